@@ -21,7 +21,12 @@ import type { SchedNode } from '#engine/node/node'
 import { type NodeOptions, openNode } from '#engine/node/open-node'
 import { type NodeSecurity, openSecurity } from '#engine/node/port-security'
 import { reload } from '#engine/node/reload'
-import { exitCodeOf, isFullDisk, removedExit } from '#engine/node/start-failure'
+import {
+  describeSpaceNeeded,
+  exitCodeOf,
+  isFullDisk,
+  removedExit,
+} from '#engine/node/start-failure'
 import { openTracer } from '#engine/node/tracing/open-tracer'
 import { startWatchdog } from '#engine/node/watchdog'
 
@@ -130,6 +135,7 @@ async function openWhenDiskHasRoom(
       return await openNode(options)
     } catch (error) {
       if (!isFullDisk(error)) throw error
+      error.message += `; ${await describeSpaceNeeded(options.config.node.dataDirectory)}`
       if (isFirst) onFullDisk?.(error)
       logger.warn({ event: 'warning', error: String(error) }, 'waits for disk space')
       await pause(systemClock, fullDiskPauseMs)
@@ -168,6 +174,11 @@ export async function startNode(
       if (event.type === 'ready') served?.calls.setServing(true)
       // An error that no restart can fix gets the same exit code as it would at startup.
       if (event.type === 'fatal') setTimeout(finish, fatalGraceMs, exitCodeOf(event.error))
+      if (event.type === 'fatal' && isFullDisk(event.error)) {
+        void describeSpaceNeeded(config.node.dataDirectory).then((advice) =>
+          logger.warn({ event: 'warning' }, advice),
+        )
+      }
       if (event.type === 'removed') end(removedExit)
       if (event.type === 'restart') end(restartExit)
     },

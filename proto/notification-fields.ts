@@ -86,6 +86,8 @@ export const notificationRows = {
     lateTasks: { label: 'Late tasks', section: 'advanced' },
     pausedSchedules: { label: 'Paused schedules', section: 'advanced' },
     missedRuns: { label: 'Missed runs', section: 'advanced' },
+    lowDisks: { label: 'Low disks', section: 'advanced', since: 12 },
+    failingBackups: { label: 'Failing backups', section: 'advanced', since: 12 },
     fireAfter: {
       flag: '--fire-after <duration>',
       help: 'notify when a condition has held this long (default: 1m)',
@@ -156,6 +158,18 @@ export const notificationRows = {
       flag: '--ignore-overlap', help: 'runs skipped for overlap are not missed',
       helpOfNo: 'runs skipped for overlap count as missed',
       label: 'Ignore runs skipped for overlap',
+    },
+  },
+  LowDisksCondition: {
+    onlyFull: {
+      flag: '--only-full-disks', help: 'a disk counts only when new work is refused',
+      helpOfNo: 'every low disk counts', label: 'Only when new work is refused',
+    },
+  },
+  FailingBackupsCondition: {
+    minFailures: {
+      flag: '--min-failed-backups <count>', help: 'in a row (default: 1)',
+      label: 'Failed backups in a row', hint: '1',
     },
   },
 } satisfies Partial<FieldTable>

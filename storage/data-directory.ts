@@ -13,6 +13,7 @@
 //   <dir>/facts.json   backup copy of the node metadata (node-metadata.ts)
 //   <dir>/history      counts of the last week, which may be lost (engine/shard/history/)
 //   <dir>/members      the nodes' client addresses, for schedctl (engine/node/member-file.ts)
+//   <dir>/reserve      space that is set aside for a start on a full disk (data-disk.ts)
 //   <dir>/state.*      quarantined and salvaged states (state-quarantine.ts)
 
 import * as fs from 'node:fs'
@@ -82,7 +83,7 @@ export class DataDirectoryError extends Error {
 
 /** The configuration key that messages point to. */
 const setting = 'node.dataDirectory'
-/** The free space that a start requires. With less, the node's first writes would fail. */
+/** With less free space a start is not even tried, because its first writes would fail. */
 const roomBytesMin = 2 * 2 ** 20
 
 export interface DataDirectoryRequest extends DataIdentity {
@@ -132,7 +133,7 @@ function assertFreeSpace(path: string): void {
   const { bavail, bsize } = fs.statfsSync(path)
   if (bavail * bsize >= roomBytesMin) return
   const free = `${Math.floor((bavail * bsize) / 1024)} KiB free for ${path}, ${setting}`
-  throw new DiskFailure('DISK_FULL', `${free}; a start needs ${roomBytesMin / 2 ** 20} MiB`)
+  throw new DiskFailure('DISK_FULL', free)
 }
 
 function openAt(path: string, request: DataDirectoryRequest): DataDirectory {

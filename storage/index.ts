@@ -9,6 +9,8 @@ export {
   openDataDirectory,
   readDataIdentity,
 } from './data-directory.ts'
+export { DataDisk } from './data-disk.ts'
+export { computeWantedFreeBytes } from './disk-budget.ts'
 export { type DiskDamage, findDamage, isQuarantined } from './disk-check.ts'
 export { visitDueEntries } from './due-entries.ts'
 export { scanIndex } from './index-scan.ts'
@@ -26,6 +28,7 @@ export {
 } from './range-install.ts'
 export { chunkBytesMax, encodeRange, RangeReader, RangeStreamError } from './range-stream.ts'
 export { type RecordFile, recordFile } from './record-file.ts'
+export type { StateCompactor } from './state-compactor.ts'
 export { DiskFailure, StateDamageError, StateLockedError } from './state-errors.ts'
 export { type StateBatch, stateLimits } from './state-batch.ts'
 export {

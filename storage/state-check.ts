@@ -111,7 +111,7 @@ export async function findDropped(directory: string): Promise<string | undefined
 
 // ---------------------------------------------------------------------------------------- manifest
 
-async function currentManifest(directory: string): Promise<Manifest> {
+export async function currentManifest(directory: string): Promise<Manifest> {
   return readManifest(directory, await readFile(join(directory, 'CURRENT')))
 }
 

@@ -7,6 +7,8 @@ import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
+import type { DataDisk } from './data-disk.ts'
+import { chooseFileSizes, type FileSizes } from './disk-budget.ts'
 import { isLost } from './files.ts'
 import { readMetadataCopy } from './node-metadata.ts'
 import type { Database } from './state-batch.ts'
@@ -29,17 +31,14 @@ export interface StateStoreOptions {
   readonly compression?: boolean
   /** The node's id, which staggers the size of the write buffer among replicas. */
   readonly node?: number
+  /** The store's disk, and the file sizes for it. Without it, the store has no compactor. */
+  readonly space?: { readonly disk: DataDisk; readonly sizes: FileSizes }
   readonly writeBufferBytes?: number
   readonly maxFileBytes?: number
   /** `structure` skips data blocks, so that tests can open a damaged store. */
   readonly verify?: 'full' | 'structure'
 }
 
-/**
- * The size of LevelDB's memtable. Each new table is merged with up to 100 MB of others, so a few
- * large ones cost less than many small ones. After a crash this much is replayed from the log.
- */
-const writeBufferBytes: number = 128 << 20
 /**
  * Each node's buffer is smaller by up to this share. Replicas write the same data and would
  * otherwise all compact at once, leaving no majority free for clients.
@@ -123,6 +122,7 @@ async function catchDamage(check: Promise<unknown>): Promise<StateDamageError | 
 }
 
 function createDatabase(directory: string, options: StateStoreOptions): Database {
+  const { writeBufferBytes, tableBytes } = options.space?.sizes ?? chooseFileSizes(Infinity)
   const share = 1 - writeBufferSpread * (((options.node ?? 0) * goldenRatio) % 1)
   return new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',
@@ -131,7 +131,7 @@ function createDatabase(directory: string, options: StateStoreOptions): Database
     writeBufferSize: options.writeBufferBytes ?? Math.round(writeBufferBytes * share),
     cacheSize: 32 * 1024 * 1024,
     blockSize: 8 * 1024,
-    maxFileSize: options.maxFileBytes ?? 16 * 1024 * 1024,
+    maxFileSize: options.maxFileBytes ?? tableBytes,
   })
 }
 

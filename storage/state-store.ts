@@ -32,6 +32,7 @@ import {
   stateLimits,
 } from './state-batch.ts'
 import { type CheckReport, checkTablesOnline } from './state-check.ts'
+import { StateCompactor } from './state-compactor.ts'
 import { countsAfter, decodeCounts, encodeCounts } from './state-counts.ts'
 import {
   StateDamageError,
@@ -96,6 +97,8 @@ export interface StateStore {
   eraseRaftGroup(group: RaftGroupId): Promise<void>
   /** Reads every live table file and checks every block; fails the store if one is damaged. */
   scrub(options?: ScrubOptions): Promise<CheckReport>
+  /** Frees the space of deleted rows. Only the store of a node on a real disk has one. */
+  readonly compactor?: StateCompactor | undefined
   /** The first failure, after which every call throws and the node has to stop (STORAGE-8). */
   readonly failure: StateFailure | undefined
   close(): Promise<void>
@@ -133,7 +136,7 @@ const openHere = new Set<string>()
 
 async function open(directory: string, options: StateStoreOptions): Promise<StateStore> {
   const db = await openDatabase(directory, options)
-  const store = new LevelStateStore(db, directory, options.metadataCopyFile)
+  const store = new LevelStateStore(db, directory, options)
   try {
     await store.start()
     return store
@@ -147,6 +150,7 @@ async function open(directory: string, options: StateStoreOptions): Promise<Stat
 
 class LevelStateStore implements StateStore {
   failure: StateFailure | undefined
+  readonly compactor: StateCompactor | undefined
   private readonly db: Database
   private readonly directory: string
   private readonly metadataCopyFile: string | undefined
@@ -160,10 +164,21 @@ class LevelStateStore implements StateStore {
   private viewsOpen = 0
   private isClosed = false
 
-  constructor(db: Database, directory: string, metadataCopyFile: string | undefined) {
+  constructor(db: Database, directory: string, { metadataCopyFile, space }: StateStoreOptions) {
     this.db = db
     this.directory = directory
     this.metadataCopyFile = metadataCopyFile
+    this.compactor =
+      space &&
+      new StateCompactor({
+        ...space,
+        directory,
+        compactRange: (from, through) => (db as Database & NodeOnly).compactRange(from, through),
+        readStats: () => (db as Database & NodeOnly).getProperty('leveldb.stats'),
+        writeEmptyBatch: () => this.write(this.batch()),
+        hasOpenViews: () => this.viewsOpen > 0,
+        isClosed: () => this.isClosed,
+      })
   }
 
   /** Loads the batch counts and the node metadata, and reconciles the latter's two copies. */
@@ -317,6 +332,7 @@ class LevelStateStore implements StateStore {
       this.throwIfFailed()
       assert(!this.writing, 'one write is in flight at a time (STORAGE-6)')
       this.writing = true
+      await this.compactor?.makeRoom(batch.bytes)
       await this.writeBatch(batch)
     } catch (error) {
       throw this.fail(error)
@@ -418,5 +434,7 @@ type Snapshot = ReturnType<Database['snapshot']>
 
 /** The types of `level` cover only the methods that browsers have too. */
 interface NodeOnly {
+  getProperty(name: string): string
+  compactRange(from: Uint8Array, through: Uint8Array): Promise<void>
   approximateSize(from: Uint8Array, until: Uint8Array): Promise<number>
 }

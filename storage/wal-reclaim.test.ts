@@ -106,6 +106,27 @@ describe('reclaiming segments', () => {
     assert.ok(removed > 20, `${removed} segments removed`)
   })
 
+  // If this breaks, an idle node keeps the payloads of deleted tasks in its last segment.
+  it('frees a segment that was sealed early, once its entries are released', async () => {
+    const disk = new SimulatedDisk()
+    const store = await open(disk, { growthBytes: 0 })
+    const group = raftGroupId(1)
+    await store.write([{ group, entries: [entryAt(1)] }])
+    store.sealSegment?.()
+    await store.write([])
+    await store.write([{ group, entries: [entryAt(2)] }])
+    assert.equal(listSegments(disk).length, 2)
+    store.release(group, { ...emptySnapshot, index: logIndex(1), term: term(1) })
+    await store.close()
+    assert.equal(listSegments(disk).length, 1)
+    const reopened = await open(disk)
+    assert.deepEqual(
+      reopened.recovered()[0]?.entries.map((entry) => entry.index),
+      [2],
+    )
+    await reopened.close()
+  })
+
   // If this breaks, one group that is never released (a stuck state store, an idle shard) holds all
   // segments forever.
   it('moves the entries of a stuck group out of the way', async () => {

@@ -138,6 +138,7 @@ class Wal implements LogStore {
   readonly #damaged: readonly DamagedRaftGroup[]
   readonly #releases = new Map<RaftGroupId, SnapshotMeta>()
   #isWriting = false
+  #isSealRequested = false
   /** The latest write, for `close` to wait for. */
   #lastWrite: Promise<void> = Promise.resolve()
   #failure: Error | undefined
@@ -204,6 +205,11 @@ class Wal implements LogStore {
     this.#releases.set(group, snapshot)
   }
 
+  sealSegment(): void {
+    // A new segment takes one step of preallocation, so replacing a smaller one would free nothing.
+    this.#isSealRequested = this.#segment.point.end > this.#settings.growthBytes
+  }
+
   async close(): Promise<void> {
     assert(!this.#isClosed, 'closed once')
     this.#isClosed = true
@@ -228,7 +234,8 @@ class Wal implements LogStore {
       if (behind !== undefined) throw behind.cause
       const copies = type === 'closed' ? [] : await this.#reclaimer.takeEntriesToCopy()
       const all = [...copies, ...this.#takeReleases(), ...parts()]
-      if (all.length > 0 || type === 'closed') await this.#writeFrame(all, type)
+      if (all.length > 0 || type === 'closed' || this.#isSealRequested)
+        await this.#writeFrame(all, type)
     } catch (error) {
       this.#failure = asFailure(this.#settings.directory, error)
       throw this.#failure
@@ -244,6 +251,7 @@ class Wal implements LogStore {
     const isFull = this.#mustRotate()
     // The checkpoint holds the state before this round, which follows it in the new segment.
     if (isFull) await this.#rotate()
+    this.#isSealRequested = false
     const { point, header } = this.#segment
     for (const part of parts) {
       const problem = this.#ledger.findViolation(part)
@@ -259,7 +267,7 @@ class Wal implements LogStore {
     const { point, hasRounds } = this.#segment
     const fits = point.end + this.#encoder.bytes <= this.#settings.segmentBytesMax
     // A round larger than a segment gets one of its own. Rotating again would leave an empty one.
-    return !fits && hasRounds
+    return (!fits || this.#isSealRequested) && hasRounds
   }
 
   async #rotate(): Promise<void> {

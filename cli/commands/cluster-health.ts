@@ -18,7 +18,6 @@ const lagMax = 10_000
 const clockOffsetMsMax = 200
 /** A shard whose clock lags by more than this needs attention. */
 const shardLateMsMax = 5_000
-const diskFreeMin: number = 2 ** 30
 const pollMs = 500
 /** If more shards than this have the same problem, only their number is printed. */
 const shardsNamedMax = 3
@@ -150,9 +149,11 @@ const buildWarningCheck = (about: string, warnings: readonly string[]): Check[] 
 
 function checkDisks({ nodes, warnings }: Status): Check {
   const isMeasured = ({ alive, diskUsedBytes }: Node): boolean => alive && Number(diskUsedBytes) > 0
-  // A replica that is being rebuilt needs space next to the old one.
-  const isLow = ({ diskFreeBytes: free, diskUsedBytes: used }: Node): boolean =>
-    Number(free) < Math.max(diskFreeMin, Number(used))
+  // Servers before 0.8.0 send no threshold, so they are judged as their own schedctl would.
+  const findThreshold = (node: Node): number =>
+    Number(node.diskWantedFreeBytes) || Math.max(2 ** 30, Number(node.diskUsedBytes))
+  const isLow = (node: Node): boolean =>
+    node.diskFull || Number(node.diskFreeBytes) < findThreshold(node)
   return {
     about: 'disks',
     summary: 'all have enough free space',
@@ -160,7 +161,10 @@ function checkDisks({ nodes, warnings }: Status): Check {
       .filter((node) => isMeasured(node) && isLow(node))
       .map((node) => {
         const mebibytes = Math.floor(Number(node.diskFreeBytes) / 2 ** 20)
-        return `${formatNode(node)} has ${mebibytes} MiB left: free some, or it will stop`
+        const advice = node.diskFull
+          ? 'new work is refused until you free some'
+          : 'free some, or it will stop'
+        return `${formatNode(node)} has ${mebibytes} MiB left: ${advice}`
       }),
     warnings: warnings.filter((warning) => warning.includes(' has quarantined ')),
     unknown: nodes.filter((node) => !isMeasured(node)),

@@ -1,7 +1,7 @@
 // `schedctl rule …` manages the rules that decide which conditions trigger a notification.
 
 import type { MessageInputs } from '#proto'
-import { listChoosableParts } from '#proto/fields'
+import { clusterConditions, listChoosableParts } from '#proto/fields'
 import { camelCase, kebabCase, parseOptionalNames, snakeCase } from '../input/values.ts'
 import { type Definition, type GivenOptions, readDefinition } from '../options/resource-options.ts'
 import { UsageError } from '../process/failure.ts'
@@ -18,7 +18,7 @@ export const conditionNames = listChoosableParts('NotificationRule').map(([name]
 )
 
 const onOption = {
-  '--on <conditions>': `${conditionNames.map(kebabCase).join(', ')} (default: all)`,
+  '--on <conditions>': `${conditionNames.map(kebabCase).join(', ')} (default: the first five)`,
 }
 
 type Rule = MessageInputs['NotificationRule']
@@ -29,6 +29,7 @@ export const ruleCommands = [
     examples: [
       'rule create everything --channel team',
       'rule create billing --queue billing --on dead-letters,late-tasks --channel on-call',
+      'rule create cluster --on low-disks,failing-backups --channel on-call',
     ],
     options: onOption,
     read: (options) => readRule(options),
@@ -76,7 +77,7 @@ async function readRule(options: Options<typeof onOption>, current?: Rule): Prom
   for (const name of conditionNames) {
     const property = camelCase(name)
     const wasOn = Boolean(current?.[property as keyof Rule])
-    const isOn = on?.includes(name) ?? (wasOn || isNew)
+    const isOn = on?.includes(name) ?? (wasOn || (isNew && !clusterConditions.has(property)))
     if (!isOn && property in rule) {
       const problem = `an option belongs to ${kebabCase(name)}`
       throw new UsageError(problem, 'the rule does not watch that', 'add it to --on')
@@ -92,8 +93,8 @@ async function readRule(options: Options<typeof onOption>, current?: Rule): Prom
 }
 
 /**
- * Handles a refusal to create a rule during an upgrade. A rule watches all conditions by default,
- * but the cluster may not support `missed-runs` until the upgrade is finalized. Returns a change
+ * Handles a refusal to create a rule during an upgrade. A rule watches `missed-runs` by default,
+ * but the cluster may not support that until the upgrade is finalized. Returns a change
  * that drops this condition, unless the user chose the conditions explicitly.
  */
 function dropMissedRunsDuringUpgrade(

@@ -131,6 +131,9 @@ function suggestRemedy(error: SchedulerError, endpoints: readonly string[]): str
   if (code === 'OVERLOADED' && storageQuota.test(metadata['limit'] ?? '')) {
     return 'make room, or raise the quota with "schedctl ns update" or "schedctl queue update"'
   }
+  if (code === 'OVERLOADED' && metadata['limit'] === 'disk_space') {
+    return 'see the disks with "schedctl node list", and the tasks with "schedctl queue list"'
+  }
   if (code === 'TASK_NOT_COMPLETED' && endedStates.test(metadata['state'] ?? '')) {
     return 'see how it ended with "task get" or "task attempts"'
   }

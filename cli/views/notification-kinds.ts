@@ -94,6 +94,8 @@ function listRuleProblems(rule: Json): string[] {
 
 function describeConditions(rule: Json): string[] {
   const { deadLetters, failingReceivers, lateTasks, pausedSchedules, missedRuns } = rule
+  const { lowDisks, failingBackups } = rule
+  const failedBackups = text(object(failingBackups)['minFailures'] ?? 1)
   const skips = object(missedRuns)['ignoreOverlap'] ? 'skipped but for overlap' : 'skipped'
   const { minFailures = 5, minPercent = 50 } = object(failingReceivers)
   const failing = `${text(minFailures)} failures a minute and ${text(minPercent)}% of attempts`
@@ -104,6 +106,8 @@ function describeConditions(rule: Json): string[] {
     lateTasks && `late-tasks: due for ${duration(object(lateTasks)['lateAfter']) || '5m'}`,
     pausedSchedules && `paused-schedules: ${includeManual ? 'all' : 'automatic'} pauses`,
     missedRuns && `missed-runs: expired or ${skips}`,
+    lowDisks && `low-disks: ${object(lowDisks)['onlyFull'] ? 'only full ones' : 'low or full'}`,
+    failingBackups && `failing-backups: ${failedBackups} or more in a row`,
   ].filter((what) => typeof what === 'string')
 }
 

@@ -153,8 +153,7 @@ groups:
           runbook: docs/operate/runbooks.md#scheddnoderestarting
 
       - alert: ScheddDiskSpaceLow
-        # A replica that is being rebuilt needs room next to the old one.
-        expr: schedd_disk_free_bytes < clamp_min(schedd_disk_used_bytes, 2 ^ 30)
+        expr: schedd_disk_free_bytes < schedd_disk_wanted_free_bytes
         for: 5m
         labels: { severity: critical }
         annotations:

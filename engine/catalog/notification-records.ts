@@ -20,6 +20,8 @@ export const conditions = [
   'LATE_TASKS',
   'PAUSED_SCHEDULES',
   'MISSED_RUNS',
+  'LOW_DISKS',
+  'FAILING_BACKUPS',
 ] as const
 export type Condition = (typeof conditions)[number]
 export type Severity = 'info' | 'warning' | 'error' | 'critical'
@@ -56,7 +58,7 @@ export interface Alert {
   readonly raisedBy?: string
 }
 
-/** A queue or a schedule that an alert is about. */
+/** A queue, a schedule, a node or a backup check that an alert is about. */
 export interface Subject {
   readonly id: string
   readonly detail: string

@@ -15,6 +15,8 @@ export interface PeerState {
   readonly version: string
   /** True if the peer is giving up its leaderships. */
   readonly isDraining: boolean
+  /** True if the peer's disk is too full for new work. */
+  readonly isDiskFull: boolean
   /** The highest feature level that the peer supports. */
   readonly commandLevel: number
 }
@@ -42,7 +44,8 @@ export class PeerRegistry {
     this.failures.delete(peer)
     const { sessionId, version, draining: isDraining, commandLevel } = pong
     const lastSeenMs = receivedMs
-    this.states.set(peer, { lastSeenMs, sessionId, version, isDraining, commandLevel })
+    const isDiskFull = pong.diskFull === true
+    this.states.set(peer, { lastSeenMs, sessionId, version, isDraining, isDiskFull, commandLevel })
     if (before?.sessionId === sessionId) return 'same'
     return before === undefined ? 'first' : 'restarted'
   }

@@ -17,6 +17,7 @@ function callsWith(cutSnapshot: () => Promise<object | undefined>, done: string[
     config: { backup: {} },
     clock: new FrozenClock(),
     shards: { locals: new Map([[2 as RaftGroupId, shard as never]]) },
+    reclaimer: { request: () => void done.push('store') },
     host: { write: async () => void done.push('log') },
   }
   return new NodeCalls(self, {} as never, nodeCallHandlers(node as never))
@@ -29,7 +30,7 @@ test('the state is on disk before the log is let go of, and nothing is kept open
     return { meta: { index: 70 }, close: async () => void done.push('closed') }
   }, done)
   assert.deepEqual(await calls.call(self, 'compact', { group: 2 }), { index: 70 })
-  assert.deepEqual(done, ['state', 'closed', 'log', 'log'])
+  assert.deepEqual(done, ['state', 'closed', 'log', 'log', 'store'])
 })
 
 test('a replica that is being replaced is left alone, one that is elsewhere too', async () => {

@@ -28,6 +28,7 @@ import type { LogStore } from '#raft/host/ports'
 import {
   type DataDirectory,
   type DataDirectoryRequest,
+  DataDisk,
   openDataDirectory,
   openStateStore,
   openWal,
@@ -64,6 +65,8 @@ export interface NodeEnvironment {
    * enough for its small load to reach.
    */
   readonly backups?: { open(location: string): BackupStore; readonly unarchivedBytesMax: number }
+  /** Returns the disk of the data directory at `path`. If it is absent, space never runs out. */
+  dataDisk?(path: string): DataDisk
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>
@@ -94,9 +97,16 @@ export const realEnvironment: NodeEnvironment = {
   clock: systemClock,
   random: randomInt,
   openDirectory: openDataDirectory,
-  openState: ({ state, metadataCopyFile, nodeId }) =>
-    openStateStore(state, { metadataCopyFile, node: nodeId }),
-  openLog: (directory) => openWal({ directory: directory.wal }),
+  dataDisk: (path) => new DataDisk(path),
+  openState: async ({ path, state, metadataCopyFile, nodeId }) => {
+    const disk = new DataDisk(path)
+    const space = { disk, sizes: await disk.chooseFileSizes() }
+    return await openStateStore(state, { metadataCopyFile, node: nodeId, space })
+  },
+  openLog: async ({ path, wal }) => {
+    const { segmentBytes } = await new DataDisk(path).chooseFileSizes()
+    return await openWal({ directory: wal, segmentBytesMax: segmentBytes })
+  },
   historyFile: ({ path }) => recordFile(join(path, 'history')),
   memberFile: ({ path }) => memberFilePath(path),
   measure: (directory) => measureDisk(directory.path),

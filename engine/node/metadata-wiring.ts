@@ -13,6 +13,7 @@ import { IcalDownloads } from '#engine/api/calendars/ical-download'
 import { createRebalanceJob } from '#engine/api/cluster/auto-rebalance'
 import { DeclarationApplier } from '#engine/api/config/waiting-declarations'
 import { ForecastWatch } from '#engine/api/forecast/forecast-watch'
+import type { NodeAnswers } from '#engine/api/notifications/cluster-findings'
 import { notificationJobs } from '#engine/api/notifications/notification-jobs'
 import { operationSteps } from '#engine/api/operation-steps'
 import { OperationRunner } from '#engine/api/operations/operation-runner'
@@ -87,6 +88,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     allowNetworks: () => node.config.webhook.allowNetworks,
     route: node.environment.route,
     openStore: createStoreOpener(node),
+    findFullNode: node.diskSpace.findFullNode,
     isChainEnded: () => node.archiver.isChainEnded,
     shardCount: () => raftGroup.state.shards,
     workers: () =>
@@ -123,6 +125,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     ...context,
     keyring: node.keyring,
     config: () => node.config,
+    askNodes: () => askNodes(node),
   })
   const jobs = [
     { name: 'start operations', run: () => operations.startOperations() },
@@ -153,6 +156,12 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     dispatcher.stop()
   }
   return { jobs, forecast, backups: checker, abortRequests }
+}
+
+async function askNodes(node: NodeParts): Promise<NodeAnswers> {
+  const ask = async (id: NodeId) =>
+    [id, node.peers.isAlive(id) ? await node.cluster.tryCall(id, 'status', {}) : undefined] as const
+  return new Map(await Promise.all(node.nodeIds().map(ask)))
 }
 
 function createDeclarationApplier(

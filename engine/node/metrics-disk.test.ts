@@ -16,7 +16,11 @@ test('a disk that hangs is asked once, and scrapes report its last answer', asyn
     if (asked > 1) return new Promise(() => {})
     return Promise.resolve({ diskFreeBytes: 7, diskUsedBytes: 1 })
   }
-  const disk = new DiskMetrics({ clock, environment: { measure } } as never)
+  const disk = new DiskMetrics({
+    clock,
+    diskSpace: { isFull: false },
+    environment: { measure },
+  } as never)
   for (let scrape = 0; scrape < 3; scrape += 1) {
     await disk.refresh()
     const page = new MetricsPage()

@@ -3,6 +3,7 @@
 // most.
 
 import type { DiskReport } from '#engine/cluster/metadata/node-status'
+import { computeWantedFreeBytes } from '#storage'
 import type { MetricsPage } from './metrics-page.ts'
 import type { NodeContext } from './node-context.ts'
 
@@ -11,7 +12,7 @@ const measureEveryMs = 5_000
 /** A scrape waits this long for a measurement, then reports the previous one. */
 const waitMsMax = 1_000
 
-type Source = Pick<NodeContext, 'clock' | 'environment' | 'files'>
+type Source = Pick<NodeContext, 'clock' | 'diskSpace' | 'environment' | 'files'>
 
 export class DiskMetrics {
   readonly #node: Source
@@ -42,6 +43,16 @@ export class DiskMetrics {
       'schedd_disk_used_bytes',
       'Size of the data directory: log and state',
       last?.diskUsedBytes ?? [],
+    )
+    page.gauge(
+      'schedd_disk_wanted_free_bytes',
+      'Free space below which the disk is reported as a problem',
+      last === undefined ? [] : computeWantedFreeBytes(last.diskUsedBytes),
+    )
+    page.gauge(
+      'schedd_disk_full',
+      '1 while the disk is so full that the cluster refuses new work',
+      Number(this.#node.diskSpace.isFull),
     )
     page.gauge(
       'schedd_disk_quarantined',

@@ -34,6 +34,7 @@ import { pauseBarrier } from './pause-barrier.ts'
 import { restoredPointOf } from './restored-start.ts'
 import { scrubBytesPerSecondMax } from './scrub.ts'
 import type { NodeParts } from './shard-set.ts'
+import type { SpaceReclaimer } from './space-reclaimer.ts'
 
 const transferPollMs = 20
 /** A requested restart is delayed by this long, so that the response is sent first. */
@@ -49,6 +50,7 @@ interface DiskUsage {
 }
 
 interface Node extends NodeParts {
+  readonly reclaimer: SpaceReclaimer
   readonly leaderWork: LeaderWork | undefined
 }
 
@@ -114,6 +116,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
     startedMs: node.startedMs,
     memoryBytes: process.memoryUsage.rss(),
     ...disk,
+    isDiskFull: node.diskSpace.isFull,
     tzdataVersion: process.versions['tz'] ?? '',
     rootKeyId: node.cluster.rootKeyId,
     exposures: findExposures(node.config),
@@ -157,9 +160,10 @@ function findSnapshotSource(node: NodeParts, raftGroup: number): BackupSource {
 
 /**
  * Flushes a replica's state so that its log on disk can be released. Lagging followers still catch
- * up from the entries in memory (raft/host/raft-group.ts), as after any flush.
+ * up from the entries in memory (raft/host/raft-group.ts), as after any flush. The state store is
+ * compacted afterwards, in the background.
  */
-async function compact(node: NodeParts, raftGroup: number): Promise<{ index: number }> {
+async function compact(node: Node, raftGroup: number): Promise<{ index: number }> {
   const cut = await findSnapshotSource(node, raftGroup).cutSnapshot()
   if (cut === undefined) {
     const message = `the replica of shard ${raftGroup} is being replaced by a snapshot; try again`
@@ -170,6 +174,7 @@ async function compact(node: NodeParts, raftGroup: number): Promise<{ index: num
   // write syncs them, and the second releases them.
   await node.host.write([])
   await node.host.write([])
+  node.reclaimer.request()
   return { index: cut.meta.index }
 }
 

@@ -21,6 +21,7 @@ import type { StateFormat } from '#engine/shard/codec/record-codec'
 import type { Membership, RaftConfig, RestoredState, SnapshotMeta } from '#raft/core'
 import type { Host } from '#raft/host'
 import type { DataDirectory, StateStore } from '#storage'
+import type { DiskSpace } from './disk-space.ts'
 import type { NodeEnvironment } from './environment.ts'
 import type { Leaderships } from './leaderships.ts'
 import type { NodeEvent } from './node-events.ts'
@@ -47,6 +48,7 @@ export interface NodeContext {
   readonly peers: PeerRegistry
   readonly wakeups: WakeupScheduler
   readonly background: BackgroundScheduler
+  readonly diskSpace: DiskSpace
   readonly scrubber: Scrubber
   readonly archiver: Archiver
   readonly executor: Executor

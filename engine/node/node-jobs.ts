@@ -11,8 +11,10 @@ import type { LeaderWork } from './metadata-wiring.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 import { createRestoreReportJob } from './restored-start.ts'
 import type { NodeParts } from './shard-set.ts'
+import type { SpaceReclaimer } from './space-reclaimer.ts'
 
 interface Node extends NodeParts {
+  readonly reclaimer: SpaceReclaimer
   readonly replicas: ReplicaManager
   readonly members: MembershipDriver
   readonly propose: Propose
@@ -42,6 +44,8 @@ export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[
     },
     ...shards.backgroundJobs(),
     ...shards.history.backgroundJobs(node.background),
+    ...node.diskSpace.backgroundJobs(),
+    ...node.reclaimer.backgroundJobs(),
     ...node.scrubber.backgroundJobs(),
     ...node.leaderships.backgroundJobs(),
     { name: 'announce readiness', run: () => node.announceIfReady() },

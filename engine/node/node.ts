@@ -43,6 +43,7 @@ import type { LogStore, RecoveredRaftGroup } from '#raft/host/ports'
 import type { DataDirectory, StateStore } from '#storage'
 import { createArchiver } from './backup-wiring.ts'
 import { ClockHealth } from './clock-health.ts'
+import { DiskSpace } from './disk-space.ts'
 import type { NodeEnvironment } from './environment.ts'
 import { finishAttempts, leaveShards } from './graceful-shutdown.ts'
 import { Leaderships } from './leaderships.ts'
@@ -56,6 +57,7 @@ import { ReplicaManager } from './replica-manager.ts'
 import { introduceIfSameRestore } from './restored-start.ts'
 import { Scrubber } from './scrub.ts'
 import { type NodeParts, ShardSet } from './shard-set.ts'
+import { SpaceReclaimer } from './space-reclaimer.ts'
 import { connectPeers } from './transport-wiring.ts'
 import { WakeupScheduler } from './wakeup-scheduler.ts'
 
@@ -87,6 +89,8 @@ export class SchedNode implements NodeParts {
   readonly transport: PeerNetwork
   readonly wakeups: WakeupScheduler
   readonly background: BackgroundScheduler
+  readonly diskSpace: DiskSpace
+  readonly reclaimer: SpaceReclaimer
   readonly scrubber: Scrubber
   readonly archiver: Archiver
   readonly members: MembershipDriver
@@ -143,6 +147,8 @@ export class SchedNode implements NodeParts {
     this.raftConfig = { ...defaultRaftConfig, self, seed, electionTicks, heartbeatTicks }
     this.wakeups = new WakeupScheduler(clock, onFatal)
     this.background = new BackgroundScheduler(clock, onFatal)
+    this.diskSpace = new DiskSpace(this, environment.dataDisk?.(this.files.path))
+    this.reclaimer = new SpaceReclaimer(this, this.log)
     this.scrubber = new Scrubber({ store, clock })
     this.archiver = createArchiver(this)
     this.keyring = new Keyring(
@@ -339,6 +345,7 @@ export class SchedNode implements NodeParts {
       ...this.log.damagedRaftGroups(),
       ...this.store.damagedRaftGroups,
     ])
+    await this.diskSpace.check()
     await this.transport.listen()
     try {
       await awaitAdmission({

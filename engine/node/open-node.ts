@@ -25,6 +25,7 @@ export interface NodeOptions {
  */
 export async function openNode(options: NodeOptions): Promise<SchedNode> {
   const { config, environment = realEnvironment } = options
+  await environment.dataDisk?.(config.node.dataDirectory).releaseReserveIfNeeded()
   const directory = environment.openDirectory({
     path: config.node.dataDirectory,
     clusterId: config.cluster.name,

@@ -46,6 +46,7 @@ export function connectPeers(
     isMember: () => node.startedMetadata?.state.nodes.some(({ id }) => id === self) === true,
     onCaller,
     isDraining: () => node.stopping || node.leaderships.isGivingWay,
+    isDiskFull: () => node.diskSpace.isFull,
     admit: async (peer, theirs) => {
       if (!incarnations.knows(peer)) await assertSameRestore(node, peer)
       return await incarnations.admit(peer, theirs)

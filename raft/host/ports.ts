@@ -68,6 +68,11 @@ export interface LogStore {
    * it any more.
    */
   release(group: RaftGroupId, snapshot: SnapshotMeta): void
+  /**
+   * Makes the next write begin a new segment file, so that the current one can be freed before it
+   * is full. A log without files omits this.
+   */
+  sealSegment?(): void
   close(): Promise<void>
 }
 

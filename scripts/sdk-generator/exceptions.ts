@@ -415,7 +415,7 @@ const configuration: Readonly<Record<string, View>> = {
     output: 'NotificationRule',
     isArgument: true,
     order: `description labels queue channels severity disabled deadLetters failingReceivers
-      lateTasks pausedSchedules missedRuns`,
+      lateTasks pausedSchedules missedRuns lowDisks failingBackups`,
     fields: {
       namespace: noNamespace,
       ruleId: required,
@@ -425,6 +425,8 @@ const configuration: Readonly<Record<string, View>> = {
       lateTasks: condition('lateTasks'),
       pausedSchedules: condition('pausedSchedules'),
       missedRuns: condition('missedRuns'),
+      lowDisks: condition('lowDisks'),
+      failingBackups: condition('failingBackups'),
       fireAfter: ruleMs,
       resolveAfter: ruleMs,
       groupInterval: ruleMs,

@@ -40,6 +40,7 @@ import type {
   Dedupe,
   EmailChannel,
   Explanation,
+  FailingBackupsCondition,
   FailingReceiversCondition,
   Fairness,
   ForecastFields,
@@ -61,6 +62,7 @@ import type {
   LateTasksCondition,
   Limit,
   LogLine,
+  LowDisksCondition,
   MatchingTime,
   MessageOfTask,
   MissedRunsCondition,
@@ -921,6 +923,20 @@ export function missedRunsConditionOf(
   }
 }
 
+export function lowDisksConditionOf(wire: MessageOutputs['LowDisksCondition']): LowDisksCondition {
+  return {
+    onlyFull: wire.onlyFull,
+  }
+}
+
+export function failingBackupsConditionOf(
+  wire: MessageOutputs['FailingBackupsCondition'],
+): FailingBackupsCondition {
+  return {
+    minFailures: wire.minFailures,
+  }
+}
+
 export function alertSubjectOf(wire: MessageOutputs['AlertSubject']): AlertSubject {
   return {
     id: wire.id,
@@ -968,6 +984,8 @@ export function notificationRuleOf(wire: MessageOutputs['NotificationRule']): No
     severity: optionalName('ALERT_SEVERITY_', wire.severity) ?? 'ERROR',
     disabled: wire.disabled,
     missedRuns: wire.missedRuns && missedRunsConditionOf(wire.missedRuns),
+    lowDisks: wire.lowDisks && lowDisksConditionOf(wire.lowDisks),
+    failingBackups: wire.failingBackups && failingBackupsConditionOf(wire.failingBackups),
     etag: wire.etag,
     createTime: dateOf(wire.createTime),
     updateTime: dateOf(wire.updateTime),

@@ -40,6 +40,7 @@ import type {
   DeadLetterSettings,
   DedupeInput,
   EmailSettings,
+  FailingBackupsConditionInput,
   FailingReceiversConditionInput,
   FairnessInput,
   ForecastQuery,
@@ -50,6 +51,7 @@ import type {
   KafkaDestinationInput,
   LateTasksConditionInput,
   Limit,
+  LowDisksConditionInput,
   MessageInput,
   MissedRunsConditionInput,
   NamespaceInput,
@@ -835,6 +837,22 @@ export function missedRunsConditionToWire(
   }
 }
 
+export function lowDisksConditionToWire(
+  input: LowDisksConditionInput,
+): MessageInputs['LowDisksCondition'] {
+  return {
+    onlyFull: input.onlyFull ?? false,
+  }
+}
+
+export function failingBackupsConditionToWire(
+  input: FailingBackupsConditionInput,
+): MessageInputs['FailingBackupsCondition'] {
+  return {
+    minFailures: input.minFailures ?? 0,
+  }
+}
+
 export function notificationRuleToWire(
   input: Partial<RuleInput>,
 ): MessageInputs['NotificationRule'] {
@@ -859,6 +877,10 @@ export function notificationRuleToWire(
     severity: wireEnum('ALERT_SEVERITY_', input.severity),
     disabled: input.disabled ?? false,
     missedRuns: input.missedRuns ? missedRunsConditionToWire(input.missedRuns) : null,
+    lowDisks: input.lowDisks ? lowDisksConditionToWire(input.lowDisks) : null,
+    failingBackups: input.failingBackups
+      ? failingBackupsConditionToWire(input.failingBackups)
+      : null,
   }
 }
 
@@ -874,6 +896,8 @@ export const notificationRulePaths: Paths<RuleSettings> = {
   lateTasks: 'late_tasks',
   pausedSchedules: 'paused_schedules',
   missedRuns: 'missed_runs',
+  lowDisks: 'low_disks',
+  failingBackups: 'failing_backups',
   fireAfterMs: 'fire_after',
   resolveAfterMs: 'resolve_after',
   groupIntervalMs: 'group_interval',

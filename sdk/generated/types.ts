@@ -1149,6 +1149,21 @@ export interface MissedRunsConditionInput {
   readonly ignoreOverlap?: boolean
 }
 
+/** A node of the cluster has less free disk space than its `diskWantedFreeBytes`. */
+export interface LowDisksConditionInput {
+  /** If true, a disk counts only when it is so full that new work is refused. */
+  readonly onlyFull?: boolean
+}
+
+/** The cluster's scheduled backups fail, are broken or are behind. */
+export interface FailingBackupsConditionInput {
+  /**
+   * The number of backups that must fail in a row. The default is 1. A broken or lagging backup
+   * always counts.
+   */
+  readonly minFailures?: number
+}
+
 /** The fields of {@link RuleInput} that an update can change. */
 export interface RuleSettings {
   /** Part of every message, for example a link to a runbook. At most 1024 characters. */
@@ -1159,7 +1174,7 @@ export interface RuleSettings {
   readonly queue?: string
   /** The names of 1 to 5 channels of the namespace, to which the messages go. */
   readonly channels?: readonly string[]
-  /** If set, the rule alerts on dead letters. At least one of the five conditions is required. */
+  /** If set, the rule alerts on dead letters. At least one of the conditions is required. */
   readonly deadLetters?: DeadLettersConditionInput | null
   /** If set, the rule alerts on receivers that fail. */
   readonly failingReceivers?: FailingReceiversConditionInput | null
@@ -1193,6 +1208,16 @@ export interface RuleSettings {
   readonly disabled?: boolean
   /** If set, the rule alerts on tasks and runs that expired or were skipped. */
   readonly missedRuns?: MissedRunsConditionInput | null
+  /**
+   * If set, the rule alerts on nodes that are short of disk space. Setting it needs the role viewer
+   * in all namespaces.
+   */
+  readonly lowDisks?: LowDisksConditionInput | null
+  /**
+   * If set, the rule alerts on scheduled backups that fail. Setting it needs the role viewer in all
+   * namespaces.
+   */
+  readonly failingBackups?: FailingBackupsConditionInput | null
 }
 
 /**
@@ -2899,7 +2924,22 @@ export interface MissedRunsCondition {
   readonly ignoreOverlap: boolean
 }
 
-/** A queue or schedule that meets a condition. */
+/** A node of the cluster has less free disk space than its `diskWantedFreeBytes`. */
+export interface LowDisksCondition {
+  /** If true, a disk counts only when it is so full that new work is refused. */
+  readonly onlyFull: boolean
+}
+
+/** The cluster's scheduled backups fail, are broken or are behind. */
+export interface FailingBackupsCondition {
+  /**
+   * The number of backups that must fail in a row. The default is 1. A broken or lagging backup
+   * always counts.
+   */
+  readonly minFailures: number
+}
+
+/** A queue, schedule, node or backup check that meets a condition. */
 export interface AlertSubject {
   /** Its id. */
   readonly id: string
@@ -2957,7 +2997,7 @@ export interface NotificationRule {
   readonly queue: string
   /** The names of 1 to 5 channels of the namespace, to which the messages go. */
   readonly channels: readonly string[]
-  /** If set, the rule alerts on dead letters. At least one of the five conditions is required. */
+  /** If set, the rule alerts on dead letters. At least one of the conditions is required. */
   readonly deadLetters: DeadLettersCondition | null
   /** If set, the rule alerts on receivers that fail. */
   readonly failingReceivers: FailingReceiversCondition | null
@@ -2991,6 +3031,16 @@ export interface NotificationRule {
   readonly disabled: boolean
   /** If set, the rule alerts on tasks and runs that expired or were skipped. */
   readonly missedRuns: MissedRunsCondition | null
+  /**
+   * If set, the rule alerts on nodes that are short of disk space. Setting it needs the role viewer
+   * in all namespaces.
+   */
+  readonly lowDisks: LowDisksCondition | null
+  /**
+   * If set, the rule alerts on scheduled backups that fail. Setting it needs the role viewer in all
+   * namespaces.
+   */
+  readonly failingBackups: FailingBackupsCondition | null
   /** A token for optimistic locking that changes with every change of the definition. */
   readonly etag: string
   /** When it was created. */
@@ -3975,6 +4025,10 @@ export type AlertCondition =
   | 'PAUSED_SCHEDULES'
   /** See MissedRunsCondition. */
   | 'MISSED_RUNS'
+  /** See LowDisksCondition. */
+  | 'LOW_DISKS'
+  /** See FailingBackupsCondition. */
+  | 'FAILING_BACKUPS'
 
 /** What an operation does. */
 export type OperationKind =

@@ -3,8 +3,7 @@
 // Covers: storage/ engine/shard/replica
 
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
-import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
@@ -14,6 +13,7 @@ import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
 import { Load } from '../rig/load.ts'
 import { type Receiver, startReceiver } from '../receiver/receiver.ts'
 import { checkTasksEnded } from '../checkers/records-check.ts'
+import { fillDisk, mountDisk } from '../rig/small-disk.ts'
 import { readStoredShards, type StoredShard } from '../rig/stored-state.ts'
 
 const shardCount = 2
@@ -89,44 +89,12 @@ async function caughtUp(t: TestContext, cluster: ProcessCluster): Promise<void> 
   })
 }
 
-/**
- * The small disk holds less than half of what the test writes, and the large one holds all of it.
- */
-const diskMebibytes = { small: 14, large: 512 } as const
-
-/**
- * Mounts a small disk for one node, and returns a function that enlarges it, or undefined if
- * mounting is not permitted. Call it before creating the cluster, so that the disk is unmounted
- * before its directory is removed.
- */
-function mountDisk(t: TestContext, path: string): (() => void) | undefined {
-  mkdirSync(path, { recursive: true })
-  const mount = (options: string): boolean =>
-    spawnSync('mount', ['-t', 'tmpfs', '-o', options, 'none', path]).status === 0
-  if (!mount(`size=${diskMebibytes.small}m`)) return undefined
-  t.after(() => {
-    spawnSync('umount', ['-l', path])
-  })
-  return () => assert.ok(mount(`remount,size=${diskMebibytes.large}m`), 'the disk is enlarged')
-}
-
-function fill(file: string): void {
-  for (;;) {
-    try {
-      appendFileSync(file, Buffer.alloc(64 * 1024))
-    } catch (error) {
-      assert.equal((error as NodeJS.ErrnoException).code, 'ENOSPC')
-      return
-    }
-  }
-}
-
 // If this broke, a full disk would take the cluster down, or take acknowledged tasks with it.
 test('a full disk stops its node by name; with space again it catches up', async (t) => {
   const receiver = await receiverFor(t)
   const directory = mkdtempSync(join(tmpdir(), 'schedd-disk-'))
-  const enlarge = mountDisk(t, join(directory, 'node-3', 'data'))
-  if (enlarge === undefined) {
+  const resize = mountDisk(t, join(directory, 'node-3', 'data'), 64)
+  if (resize === undefined) {
     t.skip('mounting a tmpfs is not permitted here')
     return
   }
@@ -135,7 +103,13 @@ test('a full disk stops its node by name; with space again it catches up', async
   await cluster.start()
   const load = loadOf(t, cluster, { receiver, prefix: 'd', count: 8_000, perSecond: 700 })
   const running = load.run()
-  const fatal = await within(60_000, 'node 3 meets its full disk', node.event('fatal'))
+  await within(30_000, 'the load begins', load.awaitAcknowledged(700))
+  // Another program takes all the space, including whatever the node frees.
+  const data = join(node.directory, 'data')
+  const filler = setInterval(() => fillDisk(join(data, 'wal', 'filler')), 10)
+  const fatal = await within(60_000, 'node 3 meets its full disk', node.event('fatal')).finally(
+    () => clearInterval(filler),
+  )
   assert.match(String(fatal['error']), /no space left|disk is full/)
   assert.match(String(fatal['error']), /free .*start the node/)
   assert.equal(await within(20_000, 'the end of node 3', node.ended()), 1)
@@ -147,8 +121,8 @@ test('a full disk stops its node by name; with space again it catches up', async
     load.awaitAcknowledged(Math.min(8_000, acknowledged + 700)),
   )
 
-  const data = join(node.directory, 'data')
-  fill(join(data, 'wal', 'filler'))
+  rmSync(join(data, 'reserve'))
+  fillDisk(join(data, 'wal', 'filler'))
   node.start()
   const refused = await within(20_000, 'node 3 says what is full', node.event('refused'))
   assert.match(String(refused['error']), /disk is full: free space .*data, node\.dataDirectory/)
@@ -160,7 +134,7 @@ test('a full disk stops its node by name; with space again it catches up', async
   assert.match(String(waits['error']), /disk is full/)
   assert.equal((await fetch(`http://${cluster.nodes[2]?.admin}/livez`)).status, 200)
   rmSync(join(data, 'wal', 'filler'))
-  enlarge()
+  resize(512)
   await within(60_000, 'node 3 is ready by itself', node.event('ready'))
   await within(60_000, 'all is registered', running)
   await assertDelivered(t, cluster, { load, receiver })

@@ -17,6 +17,7 @@ export interface Cause {
 const raftGroupWarning = /^(shard \d+|the metadata group) (.+)$/
 const deadNodeWarning = /^node \d+( \(.*\))? does not answer/
 const pauseWarning = /^the cluster is paused/
+const fullDiskWarning = /new work is refused$/
 const noMajority = /^has no leader/
 const fewerReplicas = /^lacks \d+ of its voting/
 
@@ -46,7 +47,9 @@ export function summarizeWarnings({ nodes = [], warnings = [] }: Status): Cause[
   )
   return [
     ...(dead.length + effects.length > 0 ? [main] : []),
-    ...[...others, ...ofGroups].map((title): Cause => ({ tone: 'warn', title, detail: '' })),
+    ...[...others, ...ofGroups].map(
+      (title): Cause => ({ tone: fullDiskWarning.test(title) ? 'bad' : 'warn', title, detail: '' }),
+    ),
   ]
 }
 

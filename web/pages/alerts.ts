@@ -80,8 +80,14 @@ function renderNoRulesHint(namespace: string): ComponentChildren {
 function alertTable(alerts: readonly Alert[], route: Route): ComponentChildren {
   const subjects = ({ condition, subjects = [], subjectCount = 0 }: Alert): ComponentChildren => {
     const usual = condition === 'ALERT_CONDITION_PAUSED_SCHEDULES' ? 'schedule' : 'queue'
+    const link = (id: string, kind: string): ComponentChildren => {
+      const href = linkTo(route, { page: 'cluster' })
+      if (condition === 'ALERT_CONDITION_LOW_DISKS') return h('a', { href }, `node ${id}`)
+      if (condition === 'ALERT_CONDITION_FAILING_BACKUPS') return h('a', { href }, 'backups')
+      return h('a', { href: linkTo(route, { page: `${kind}s`, id }) }, id)
+    }
     const lines = subjects.map(({ id = '', detail, kind = usual }) =>
-      h('li', null, h('a', { href: linkTo(route, { page: `${kind}s`, id }) }, id), `: ${detail}`),
+      h('li', null, link(id, kind), `: ${detail}`),
     )
     const more = subjectCount - subjects.length
     return h('ul', null, lines, more > 0 && h('li', null, `and ${more} more`))
@@ -129,6 +135,8 @@ function ruleTable(rules: readonly Rule[]): ComponentChildren {
       rule.lateTasks && 'late tasks',
       rule.pausedSchedules && 'paused schedules',
       rule.missedRuns && 'missed runs',
+      rule.lowDisks && 'low disks',
+      rule.failingBackups && 'failing backups',
     ].filter(Boolean)
     const where = rule.queue === undefined ? 'all queues' : `queue ${rule.queue}`
     const notes = [`${where}; tells ${rule.channels?.join(', ')}`, ...(rule.warnings ?? [])]

@@ -2,7 +2,7 @@
 // to notify.
 
 import { type ComponentChildren, h } from 'preact'
-import { listChoosableParts, resources } from '#proto/fields'
+import { clusterConditions, listChoosableParts, resources } from '#proto/fields'
 import { pill } from '../controls.ts'
 import type { Values } from '../form.ts'
 import type { Message } from '../messages.ts'
@@ -66,7 +66,8 @@ function describeConditions(rule: Rule): ComponentChildren {
 export function Rules(props: PageProps): ComponentChildren {
   const { value = [] } = useResources(channelKind, props.route.namespace)
   const channels = value.map(({ channelId = '' }) => channelId)
-  const everything = Object.fromEntries(conditions.map(([name]) => [name, 'true']))
+  const usual = conditions.filter(([name]) => !clusterConditions.has(name))
+  const everything = Object.fromEntries(usual.map(([name]) => [name, 'true']))
   const listing: Listing<Rule> = {
     kind: buildRuleKind(channels),
     title: 'Rules',

@@ -38,6 +38,7 @@ export interface ApiNode {
   }
   readonly router: Router
   readonly cluster: NodeCalls
+  readonly diskSpace: { readonly findFullNode: () => number | undefined }
   readonly peers: PeerRegistry
   readonly metadata: MetadataGroup
   readonly resources: MetadataClient

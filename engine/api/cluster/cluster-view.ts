@@ -27,6 +27,7 @@ import { invalid } from '#engine/kernel/violations'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import type { Duration__Output } from '#proto'
+import { computeWantedFreeBytes } from '#storage'
 import { accessWarnings } from './access-warnings.ts'
 import type { ApiNode } from './api-node.ts'
 import {
@@ -35,6 +36,7 @@ import {
   listBackupWarnings,
   noBackupsWarning,
 } from './backup-health.ts'
+import { type DiskWarning, formatDiskWarning, listDiskWarnings } from './disk-warnings.ts'
 import { placementWarnings } from './machine-rule.ts'
 
 /**
@@ -58,6 +60,8 @@ export interface ClusterView {
   /** The warnings about backups. All but the one that none are scheduled are in `warnings`. */
   readonly backupWarnings: readonly string[]
   readonly backupProblems: readonly BackupWarning[]
+  /** The nodes that are short of disk space. They are in `warnings` too. */
+  readonly disks: readonly DiskWarning[]
 }
 
 export async function viewCluster(node: ApiNode): Promise<ClusterView> {
@@ -72,7 +76,9 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
       return { id, addresses: [client, admin], rootKeyId, exposures }
     }),
   )
+  const disks = listDiskWarnings(reports)
   const warnings = [
+    ...disks.map(formatDiskWarning),
     ...collectWarnings(node, reports, raftGroups),
     ...placementWarnings(state),
     ...ofAccess,
@@ -83,7 +89,15 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
   warnings.push(...backupProblems.map(formatBackupWarning))
   const backups = { backupWarnings: ofBackups.map(formatBackupWarning), backupProblems }
   const health = computeHealth(node, raftGroups)
-  return { nodes, groups: raftGroups, health, warnings, accessWarnings: ofAccess, ...backups }
+  return {
+    nodes,
+    groups: raftGroups,
+    health,
+    warnings,
+    accessWarnings: ofAccess,
+    disks,
+    ...backups,
+  }
 }
 
 export async function viewNode(node: ApiNode, id: number): Promise<NodeView | null> {
@@ -146,6 +160,8 @@ function buildNodeView(
     leaderCount: led.filter(({ shardId }) => shardId !== metadataGroupId).length,
     diskUsedBytes: String(report?.diskUsedBytes ?? 0),
     diskFreeBytes: String(report?.diskFreeBytes ?? 0),
+    diskWantedFreeBytes: String(computeWantedFreeBytes(report?.diskUsedBytes ?? 0)),
+    diskFull: report?.isDiskFull === true,
     memoryBytes: String(report?.memoryBytes ?? 0),
     fsyncP99: toPreciseDuration(report?.writeP99Ms),
     roundTrip: toPreciseDuration(sample?.roundTripMs),

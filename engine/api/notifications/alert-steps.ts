@@ -104,6 +104,8 @@ function hasGrown(alert: Alert, found: Finding): boolean {
   // doubling of their number also counts as growth.
   const isOfLosses = alert.condition === 'DEAD_LETTERS' || alert.condition === 'MISSED_RUNS'
   if (isOfLosses && found.weight >= 2 * alert.weight) return true
+  // A disk that was low is now full, so the cluster has begun to refuse work.
+  if (alert.condition === 'LOW_DISKS' && found.weight > alert.weight) return true
   // The list of subjects is truncated, so a name that is new in it may only have moved up in rank.
   if (alert.subjectCount > subjectsNamedMax) return false
   return found.subjects.some(({ id }) => !alert.subjects.some((known) => known.id === id))

@@ -17,6 +17,7 @@ import { listCriteria } from '../problems/problem.ts'
 import { Survey, type SurveyContext } from '../problems/survey.ts'
 import { createLeaderJob } from '../service/leader-job.ts'
 import { closeAlert, nextAlert, nextStreak, type Streak } from './alert-steps.ts'
+import type { NodeAnswers } from './cluster-findings.ts'
 import { conditionField, evaluateCondition, type Observation } from './findings.ts'
 import { buildAlertPolicy } from './rule-input.ts'
 import type { StateWriter, StateWriterOptions } from './state-writer.ts'
@@ -37,6 +38,8 @@ const failure = 'notification rules could not be evaluated; the next round tries
 
 export interface EvaluatorOptions extends StateWriterOptions, SurveyContext {
   readonly writer: StateWriter
+  /** Asks every node for its status. */
+  readonly askNodes: () => Promise<NodeAnswers>
 }
 
 /** What this node has observed of one condition since it became leader. */
@@ -112,6 +115,8 @@ export class Evaluator {
       rules.length === 0
         ? new Survey([])
         : await Survey.take(this.options, query, evaluatorLimits.timeoutMs)
+    const watchesCluster = rules.some((rule) => rule.lowDisks || rule.failingBackups)
+    const nodes: NodeAnswers = watchesCluster ? await this.options.askNodes() : new Map()
     const { table } = store
     const scene = {
       survey,
@@ -122,7 +127,7 @@ export class Evaluator {
       forecast: new Map(),
     }
     const list = readsAll ? new ProblemList(scene) : undefined
-    return { scene, isAcknowledged: (problem) => list?.isAcknowledged(problem) === true }
+    return { scene, nodes, isAcknowledged: (problem) => list?.isAcknowledged(problem) === true }
   }
 
   private nextState(

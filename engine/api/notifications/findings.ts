@@ -12,6 +12,12 @@ import { findDeadLetters, findFailingAttempts, findLateTasks } from '../problems
 import type { ProblemInputs } from '../problems/scene.ts'
 import { findMissedRuns, findPausedSchedules } from '../problems/schedule-problems.ts'
 import type { QueueTotals } from '../problems/survey.ts'
+import {
+  type ClusterFinding,
+  findFailingBackups,
+  findLowDisks,
+  type NodeAnswers,
+} from './cluster-findings.ts'
 import { ruleLimits } from './rule-input.ts'
 
 /** The maximum number of subjects that a message names. Further subjects are only counted. */
@@ -26,8 +32,8 @@ export interface Finding {
   readonly subjectCount: number
   readonly weight: number
   /**
-   * The ids of all queues with failing receivers. The set is empty for other conditions, since only
-   * this one depends on the previous evaluation.
+   * The ids of all subjects. The set may be empty for a condition that does not depend on the
+   * previous evaluation.
    */
   readonly ids: ReadonlySet<string>
   /** False if problems may have been left out. An empty result then does not prove recovery. */
@@ -40,10 +46,15 @@ export const conditionField = {
   LATE_TASKS: 'lateTasks',
   PAUSED_SCHEDULES: 'pausedSchedules',
   MISSED_RUNS: 'missedRuns',
+  LOW_DISKS: 'lowDisks',
+  FAILING_BACKUPS: 'failingBackups',
 } as const satisfies Record<Condition, keyof RuleMessage>
 
 const finders: Readonly<
-  Record<Condition, (queue: QueueTotals, scene: ProblemInputs) => Problem[]>
+  Record<
+    Exclude<Condition, 'LOW_DISKS' | 'FAILING_BACKUPS'>,
+    (queue: QueueTotals, scene: ProblemInputs) => Problem[]
+  >
 > = {
   DEAD_LETTERS: findDeadLetters,
   FAILING_RECEIVERS: findFailingAttempts,
@@ -54,6 +65,8 @@ const finders: Readonly<
 
 export interface Observation {
   readonly scene: ProblemInputs
+  /** It is empty unless a rule watches the disks or the backups. */
+  readonly nodes: NodeAnswers
   readonly isAcknowledged: (problem: Problem) => boolean
 }
 
@@ -62,11 +75,13 @@ export interface Observation {
  * previous evaluation.
  */
 export function evaluateCondition(
-  { scene, isAcknowledged }: Observation,
+  { scene, nodes, isAcknowledged }: Observation,
   rule: RuleMessage,
   condition: Condition,
   wasFound: (id: string) => boolean,
 ): Finding {
+  if (condition === 'LOW_DISKS') return toFinding(findLowDisks(nodes, rule, wasFound))
+  if (condition === 'FAILING_BACKUPS') return toFinding(findFailingBackups(nodes, rule, scene))
   const all = scene.survey.queuesOf(rule.namespace)
   const queues = rule.queue === '' ? [...all.values()] : [all.get(rule.queue) ?? []].flat()
   const own = { ...scene, criteria: buildCriteria(rule, wasFound) }
@@ -81,6 +96,16 @@ export function evaluateCondition(
     weight: sumWeights(named),
     ids: new Set(condition === 'FAILING_RECEIVERS' ? found.map(({ subject }) => subject) : []),
     isComplete: open.length === found.length && hasSeenAll(own, condition),
+  }
+}
+
+function toFinding({ subjects, isSevere, isComplete }: ClusterFinding): Finding {
+  return {
+    subjects: subjects.slice(0, subjectsNamedMax),
+    subjectCount: subjects.length,
+    weight: isSevere ? 2 : 1,
+    ids: new Set(subjects.map(({ id }) => id)),
+    isComplete,
   }
 }
 

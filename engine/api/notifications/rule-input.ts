@@ -44,6 +44,8 @@ const conditionFields = [
   'late_tasks',
   'paused_schedules',
   'missed_runs',
+  'low_disks',
+  'failing_backups',
 ]
 
 export function checkRule(v: Violations, rule: RuleMessage): void {
@@ -61,12 +63,14 @@ export function checkRule(v: Violations, rule: RuleMessage): void {
     checkResourceId(v, field, channel)
     if (channels.indexOf(channel) < position) v.add(field, 'is a duplicate; name each channel once')
   }
-  if (!deadLetters && !failingReceivers && !lateTasks && !pausedSchedules && !rule.missedRuns) {
+  const ofTasks = deadLetters ?? failingReceivers ?? lateTasks ?? pausedSchedules ?? rule.missedRuns
+  if (!ofTasks && !rule.lowDisks && !rule.failingBackups) {
     v.add('rule', `watches nothing: set at least one of ${conditionFields.join(', ')}`)
   }
   const counts = { min: 0, max: apiLimits.deadLetterCountMax }
   checkRange(at('dead_letters.min_count'), deadLetters?.minCount, counts)
   checkRange(at('failing_receivers.min_failures'), failingReceivers?.minFailures, counts)
+  checkRange(at('failing_backups.min_failures'), rule.failingBackups?.minFailures, counts)
   const percent = { min: 0, max: 100 }
   checkRange(at('failing_receivers.min_percent'), failingReceivers?.minPercent, percent)
   checkDuration(at('late_tasks.late_after'), lateTasks?.lateAfter, { min: 1_000, max: spanMsMax })

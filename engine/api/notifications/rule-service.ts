@@ -8,10 +8,12 @@ import {
   type RuleMessage,
   decodeRule,
 } from '#engine/catalog/notification-records'
+import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { keyPrefix } from '#machine'
 import type { MessageOutputs } from '#proto'
+import { callerHasRole } from '../access/guard.ts'
 import { findBrokenChannels, findMissingReferences } from '../problems/rule-problems.ts'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
@@ -55,8 +57,8 @@ const rules: EditableType<RuleMessage> = {
    * Rejects references to resources that do not exist, because a misspelt name would leave the rule
    * silent. An update may keep a reference that was already broken.
    */
-  admit(context, name, next) {
-    assertStorable(context, name, next)
+  admit(context, name, next, call) {
+    assertStorable(context, name, next, call)
     const { namespace, key } = name
     const record = context.store.table.get('rule', key)
     const before =
@@ -90,7 +92,30 @@ export const ruleMethods: Methods<'NotificationService', ResourceContext> = {
   DeleteNotificationRule: (...args) => deleteResource(rules, ...args),
 }
 
-function assertStorable({ store }: ResourceContext, name: ResourceName, next: RuleMessage): void {
+/** Only a caller who may see the cluster's problems may have them sent somewhere. */
+function assertMayWatch(
+  before: RuleMessage | undefined,
+  next: RuleMessage,
+  { caller }: CallContext,
+): void {
+  const isAdded =
+    (next.lowDisks && !before?.lowDisks) || (next.failingBackups && !before?.failingBackups)
+  if (!isAdded || caller === undefined || callerHasRole(caller, 'ROLE_VIEWER', undefined)) return
+  const message =
+    `${caller.actor} may not watch the disks or the backups: ` +
+    'it needs the role viewer in all namespaces'
+  const metadata = { role: 'viewer', namespace: '' }
+  throw new SchedulerError('PERMISSION_DENIED', message, { metadata })
+}
+
+function assertStorable(
+  { store }: ResourceContext,
+  name: ResourceName,
+  next: RuleMessage,
+  call: CallContext,
+): void {
+  const stored = store.table.get('rule', name.key)
+  assertMayWatch(stored && decodeRule(stored), next, call)
   if (next.missedRuns) store.assertKnown?.('missed_runs')
   if (next.queue !== '') return
   const max = ruleLimits.namespaceRulesMax

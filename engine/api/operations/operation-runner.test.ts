@@ -257,3 +257,46 @@ test('waiting operations start in the order of their creation', async () => {
   await until(() => started.length === operationLimits.underWayMax)
   assert.deepEqual(started, ids.slice(0, operationLimits.underWayMax))
 })
+
+test('backfills wait for a full disk, and leave their places to a purge', async () => {
+  const store = new SoloTable()
+  const backfill = 'OPERATION_KIND_BACKFILL'
+  const { underWayMax } = operationLimits
+  for (let at = 0; at < underWayMax; at += 1) {
+    accept(store, request({ kind: backfill }), undefined, { id: `backfill-${at}`, atMs: 0 })
+  }
+  accept(store, request())
+  const runs = new Numbers(30)
+  let hasGrown = false
+  const runner = new OperationRunner({
+    store,
+    clock: new FrozenClock(),
+    steps: { [backfill]: runs.step, [kind]: new Numbers(30).step },
+    leads: () => true,
+    warn: () => {},
+    findFullNode: () => (runs.pages >= underWayMax && !hasGrown ? 1 : undefined),
+  })
+  const runUntil = (holds: () => boolean) =>
+    until(() => {
+      runner.startOperations()
+      return holds()
+    })
+  await runUntil(isOver(store))
+  assert.ok(runs.pages < 2 * underWayMax, `${runs.pages} pages were run`)
+  hasGrown = true
+  await runUntil(() => runs.changed.size === 30)
+})
+
+test('an operation that had to wait keeps to its rate', async () => {
+  const store = new SoloTable()
+  const numbers = new Numbers(30)
+  accept(store, request({ maxPerSecond: 1 }))
+  const clock = new FrozenClock()
+  clock.pass(86_400_000)
+  let leads = true
+  const options = { store, clock, steps: { [kind]: numbers.step }, warn: () => {} }
+  new OperationRunner({ ...options, leads: () => leads }).startOperations()
+  await until(() => operationOf(store).succeededCount !== '0')
+  leads = false
+  assert.equal(operationOf(store).succeededCount, '1')
+})

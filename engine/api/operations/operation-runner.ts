@@ -84,12 +84,23 @@ export type OperationStep = (
 
 export type OperationSteps = Readonly<Partial<Record<OperationKind, OperationStep>>>
 
+/**
+ * When a runner took an operation up, and how far it had come. The rate is measured from there, so
+ * that an operation which had to wait does not make up for the lost time at full speed.
+ */
+interface RunStart {
+  readonly atMs: number
+  readonly doneCount: number
+}
+
 interface RunnerOptions {
   readonly store: ResourceStore
   readonly clock: Clock
   readonly steps: OperationSteps
   /** Whether this node leads the metadata group and is not stopping. */
   readonly leads: () => boolean
+  /** Returns a node whose disk is too full for new work, if there is one. */
+  readonly findFullNode?: () => number | undefined
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
@@ -115,9 +126,21 @@ export class OperationRunner {
     records.sort((a, b) => a.createdMs - b.createdMs)
     for (const { key, version, updatedMs, value } of records) {
       const { operation } = decodeOnce(value)
+      if (this.waitsForDisk(decodeOnce(value))) continue
       if (!hasEnded(operation)) this.begin(key, operation)
       else if (updatedMs + operationLimits.keptMs < nowMs) this.remove(key, version)
     }
+  }
+
+  /**
+   * A backfill creates tasks, so it waits while a disk is full. It gives up its place meanwhile,
+   * or a few backfills would keep out the purge that makes room for them.
+   */
+  private waitsForDisk({ request, operation, phase }: OperationRecord): boolean {
+    if (request.kind !== 'OPERATION_KIND_BACKFILL' || phase === 'count') return false
+    return (
+      !operation.stopping && !hasEnded(operation) && this.options.findFullNode?.() !== undefined
+    )
   }
 
   private begin(id: string, { stopping }: OperationMessage): void {
@@ -154,6 +177,7 @@ export class OperationRunner {
       const state = 'OPERATION_STATE_RUNNING'
       await checkpoint.write({ ...checkpoint.record, operation: { ...operation, state } })
     }
+    const start = { atMs: this.options.clock.wallMs(), doneCount: Number(operation.succeededCount) }
     let failedPages = 0
     while (checkpoint.isOurs() && this.options.leads()) {
       const startedMs = this.options.clock.monotonicMs()
@@ -171,9 +195,10 @@ export class OperationRunner {
         checkpoint.record = { ...checkpoint.record, operation: failed, begun: undefined }
       }
       const { record } = checkpoint
-      const waitMs = this.paceMs(record, startedMs)
+      const waitMs = this.paceMs(record, start, startedMs)
       const isDue = startedMs + waitMs - checkpoint.writtenAtMs >= operationLimits.recordIntervalMs
-      if (hasEnded(record.operation)) return await checkpoint.write(record)
+      if (hasEnded(record.operation) || this.waitsForDisk(record))
+        return await checkpoint.write(record)
       if (isDue) await checkpoint.write(record)
       await this.wait(checkpoint, waitMs)
     }
@@ -207,14 +232,17 @@ export class OperationRunner {
   }
 
   /** Computes the wait that keeps the operation within `max_per_second`. */
-  private paceMs({ request, operation, phase }: OperationRecord, startedMs: number): number {
+  private paceMs(
+    { request, operation, phase }: OperationRecord,
+    start: RunStart,
+    startedMs: number,
+  ): number {
     if (request.maxPerSecond === 0 || phase === 'count') return 0
-    const doneCount = Number(operation.succeededCount)
-    const begunMs = Number(operation.createTime?.seconds ?? 0) * 1_000
-    const earliestMs = begunMs + (doneCount / request.maxPerSecond) * 1_000
+    const doneCount = Number(operation.succeededCount) - start.doneCount
+    const earliestMs = start.atMs + (doneCount / request.maxPerSecond) * 1_000
     const waitMs = Math.min(earliestMs - this.options.clock.wallMs(), 60_000)
     // Skip a wait that is no longer than the last page took, which began at `startedMs`. The
-    // average rate still holds, because each wait is computed from the start of the operation.
+    // average rate still holds, because each wait is computed from the start of the run.
     return waitMs > this.options.clock.monotonicMs() - startedMs ? waitMs : 0
   }
 

@@ -6,8 +6,10 @@
 import { hash53 } from '#engine/kernel/hash'
 import { formatBackupWarning } from '../cluster/backup-health.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
+import { formatDiskWarning } from '../cluster/disk-warnings.ts'
 import { lateDefaultMs } from '../forecast/prediction.ts'
 import { findBackupProblems } from './backup-problems.ts'
+import { findDiskProblems } from './disk-problems.ts'
 import {
   formatCount,
   formatNames,
@@ -82,9 +84,16 @@ export function findIncompleteChecks(survey: Survey, isForecastMissing: boolean)
 
 /** Converts the cluster's health to problems. */
 export function findHealthProblems(view: ClusterView): Problem[] {
-  const ofBackups = new Set(view.backupProblems.map(formatBackupWarning))
-  const warnings = view.warnings.filter((warning) => !ofBackups.has(warning))
-  return [...findNodeProblems({ ...view, warnings }), ...findBackupProblems(view.backupProblems)]
+  const listedApart = new Set([
+    ...view.backupProblems.map(formatBackupWarning),
+    ...view.disks.map(formatDiskWarning),
+  ])
+  const warnings = view.warnings.filter((warning) => !listedApart.has(warning))
+  return [
+    ...findNodeProblems({ ...view, warnings }),
+    ...findBackupProblems(view.backupProblems),
+    ...findDiskProblems(view.disks),
+  ]
 }
 
 /** Matches the health warnings that are only consequences of a node being down. */

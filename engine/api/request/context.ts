@@ -16,6 +16,8 @@ export interface ResourceContext {
   readonly random: RandomInt
   /** Returns this node's `tasks.payloadBytesMax` setting. If absent, the default limit applies. */
   readonly payloadBytesMax?: () => number
+  /** Returns a node whose disk is too full for new work, if there is one. */
+  readonly findFullNode?: () => number | undefined
 }
 
 /** Access to the shards, which hold tasks and schedules. */

@@ -18,6 +18,7 @@ import {
 } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { ShardContext } from '../request/context.ts'
+import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import { checkText } from '../request/policy-input.ts'
 import { buildCommandGuards } from '../request/shard-calls.ts'
 import { warnIfPauseKept } from '../service/repeated-pause.ts'
@@ -91,6 +92,7 @@ export const scheduleActionMethods: ScheduleMethods = {
       v.add('nominal_time', 'must be a time after 1970, at most ten years ahead')
     }
     await admitOverrides(context, v, { namespace, overrides }, call)
+    assertDiskHasRoom(context)
     const read = await readSchedule(context, request, call)
     const command: Command = {
       type: 'TriggerSchedule',

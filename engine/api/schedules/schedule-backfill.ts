@@ -17,6 +17,7 @@ import { buildFailure } from '../operations/bulk-step.ts'
 import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
 import { startOperation } from '../operations/operation-service.ts'
 import type { ShardContext } from '../request/context.ts'
+import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { locate } from '../request/shard-calls.ts'
 import { createCallContext } from '../request/status.ts'
@@ -68,6 +69,7 @@ export const backfillMethods: ScheduleMethods = {
     // This throws if the schedule cannot be evaluated, which is better than failing the operation
     // later.
     context.cache.timesOf(schedule)
+    if (!dryRun) assertDiskHasRoom(context)
     const overlap = parseOverlapPolicy(request.overlapPolicy) ?? ''
     const details = { scheduleId, ...range, overlap, newestFirst, ...encodeOverrides(overrides) }
     const limits = { maxAffected: String(maxAffected), maxPerSecond }

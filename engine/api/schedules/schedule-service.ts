@@ -38,6 +38,7 @@ import { required } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { describeInFlightAttempt } from '../tasks/task-calls.ts'
 import { sha256Hex } from '../tasks/task-extras.ts'
+import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import { checkQuota } from '../tasks/task-quotas.ts'
 import { usageReader } from '../tasks/usage-reader.ts'
 import { policyWarnings } from './policy-warnings.ts'
@@ -258,8 +259,8 @@ function staysCompleted({ keepsCompleted }: ScheduleContext, { state }: Schedule
 }
 
 /**
- * Returns a function that checks each schedule of one call against the `max_schedules` quota. A
- * schedule that already exists does not count again.
+ * Returns a function that checks each schedule of one call against the `max_schedules` quota and
+ * the disk space. A schedule that already exists does not count again.
  */
 export function createScheduleQuotaCheck(
   context: ServiceContext,
@@ -270,7 +271,9 @@ export function createScheduleQuotaCheck(
   const admitted = new Set<string>()
   return async (name) => {
     const max = Number(context.view.namespace(namespace)?.message.quotas?.maxSchedules ?? 0)
-    if (max === 0 || (await tryReadSchedule(context, name, call)) !== undefined) return
+    if (max === 0 && context.findFullNode?.() === undefined) return
+    if ((await tryReadSchedule(context, name, call)) !== undefined) return
+    assertDiskHasRoom(context)
     usage ??= usageReader(context)({ namespace, queue: '', countsSchedules: true }, call)
     const used = (await usage).scheduleCount + admitted.size
     if (!admitted.has(name.key)) checkQuota({ limit: 'max_schedules', namespace, used, max })

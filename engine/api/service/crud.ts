@@ -49,7 +49,7 @@ export interface EditableType<M extends object, Context = ResourceContext>
   readonly check: (v: Violations, next: M, current?: M) => void
   readonly encode: (name: ResourceName, next: M, context: Context) => Uint8Array | undefined
   /** Throws if the cluster's current state forbids the write. */
-  readonly admit?: (context: Context, name: ResourceName, next: M) => void
+  readonly admit?: (context: Context, name: ResourceName, next: M, call: CallContext) => void
 }
 
 export interface ResourceName extends QualifiedName {
@@ -85,7 +85,7 @@ export async function createResource<M extends object, C extends ResourceContext
   }
   const write = { call, requestId, method: `Create${type.message}` }
   const { repeated } = await commitChanges(context, write, () => {
-    type.admit?.(context, name, message)
+    type.admit?.(context, name, message, call)
     return [{ kind: type.kind, key: name.key, expected: 'absent', value }]
   })
   return { resource: readResource(type, context, name), repeated }
@@ -157,7 +157,7 @@ export async function updateResource<M extends { etag: string }, C extends Resou
     type.check(v, next, current)
     v.check()
     const value = type.encode(name, next, context)
-    type.admit?.(context, name, next)
+    type.admit?.(context, name, next, call)
     return [{ kind, key: name.key, expected: record?.version ?? 'absent', value }]
   }
   if (request.validateOnly) await refresh(context, call).then(plan)

@@ -1,5 +1,6 @@
 // Enforces the quotas of namespaces and queues on new tasks: `max_live_tasks`, `max_tasks` and
 // `max_payload_bytes`. The runs of schedules are exempt, so that none is lost to a quota.
+// A nearly full disk refuses the same calls as a quota does.
 //
 // Usage is cached while it is below 90% of a quota. Above that, every call asks the shards again.
 // The limits are not exact. Nodes that admit tasks concurrently may exceed a quota together, and
@@ -9,6 +10,7 @@ import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import { joinKey } from '#machine'
 import type { CallContext, ResourceContext } from '../request/context.ts'
+import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import type { UsageReader } from './usage-reader.ts'
 import { type RatedWrites, WriteRates } from './write-rates.ts'
 
@@ -59,6 +61,7 @@ export class TaskQuotas {
 
   /** Throws if the tasks would exceed a quota. The shards are queried only if there is a quota. */
   async admit(tasks: readonly NewTask[], call: CallContext): Promise<void> {
+    if (tasks.length > 0) assertDiskHasRoom(this.context)
     const bounds = this.collectBounds(tasks)
     await this.check(bounds, call)
     this.rates.take(this.countWritesByNamespace(tasks))
@@ -68,6 +71,7 @@ export class TaskQuotas {
   /** Throws if growing a payload by `payloadBytes` would exceed the namespace's quota. */
   async admitPayload(namespace: string, payloadBytes: number, call: CallContext): Promise<void> {
     if (payloadBytes <= 0) return
+    assertDiskHasRoom(this.context)
     const bounds = this.collectBounds([{ namespace, queue: '', payloadBytes }])
     const own = bounds.filter(({ limit }) => limit === 'max_payload_bytes')
     await this.check(own, call)

@@ -10,6 +10,7 @@ import { decodeTransferredTask } from '#engine/shard/codec/transferred-task'
 import { hasEnded, idOf, namespaceOf, type Outcome, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import { checkBulk, startOperation } from '../operations/operation-service.ts'
+import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import type { Methods } from '../request/methods.ts'
 import { notFound, refresh } from '../request/resource-calls.ts'
 import {
@@ -55,6 +56,7 @@ export const undoMethods: Methods<'OperationService'> = {
     const namespace = checkNamespace(v, 'namespace', request.namespace)
     checkCount(v, 'records', request.records)
     v.check()
+    assertDiskHasRoom(context)
     await refresh(context, call)
     if (context.view.namespace(namespace) === undefined) throw notFound('namespace', namespace)
     const items = request.records.map((record, at) => {

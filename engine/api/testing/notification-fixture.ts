@@ -17,6 +17,7 @@ import { overloaded } from '#engine/kernel/errors'
 import { apiCodec, type MessageName } from '#proto'
 import { ChannelSender } from '../notifications/channel-sender.ts'
 import { channelMethods } from '../notifications/channel-service.ts'
+import type { NodeAnswers } from '../notifications/cluster-findings.ts'
 import { notificationJobs } from '../notifications/notification-jobs.ts'
 import { AcknowledgementSweeper } from '../problems/acknowledgement-sweeper.ts'
 import { ProblemReader } from '../problems/problem-reader.ts'
@@ -78,6 +79,8 @@ export class NotificationFixture {
   readonly context
   /** If true, the cluster has a second shard on another node, which refuses every call. */
   isShardDown = false
+  /** What the nodes report about their disks and backups. */
+  nodes: NodeAnswers = new Map()
   timeoutMs = 30_000
   /** The caller of every request, or undefined to run without access control. */
   caller: Caller | undefined
@@ -116,6 +119,7 @@ export class NotificationFixture {
         this.workerListCount += 1
         return this.workers
       },
+      askNodes: async () => this.nodes,
       keyring: new Keyring({ keyFile: 'key', oldKeyFiles: [] }, key, random),
       config: () => ({
         cluster: { name: 'test' },

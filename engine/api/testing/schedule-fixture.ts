@@ -62,6 +62,8 @@ export class ScheduleFixture {
    * leader.
    */
   allowsNewFields = true
+  /** The node whose disk is too full for new work, if there is one. */
+  fullNode: number | undefined
   /** Sets the payload size limit of the node that serves the calls. */
   set payloadBytesMax(bytes: number) {
     this.handlers = createHandlers({ ...this.context, payloadBytesMax: () => bytes })
@@ -102,6 +104,7 @@ export class ScheduleFixture {
       router,
       shardCount,
       workers: async () => [],
+      findFullNode: () => this.fullNode,
       testConnection: () => Promise.reject(new Error('this process connects to no brokers')),
     }
     this.context = context

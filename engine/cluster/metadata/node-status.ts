@@ -23,6 +23,8 @@ export interface DiskReport {
 export interface NodeReport extends DiskReport {
   readonly startedMs: number
   readonly memoryBytes: number
+  /** True if the disk is too full for new work. Older builds omit it. */
+  readonly isDiskFull?: boolean
   readonly tzdataVersion: string
   readonly attempts?: ExecutorReport
   /** Identifies the node's root key, or is '' if authentication is off. Older builds omit it. */

@@ -103,6 +103,8 @@ export interface PeerTransportOptions {
   readonly onCall: (call: WireCall) => Promise<WireCallAnswer>
   /** Returns whether this node is giving up its leaderships. */
   readonly isDraining: () => boolean
+  /** Returns whether this node's disk is too full for new work. */
+  readonly isDiskFull?: () => boolean
   /** Returns the shards that this node leads and that have more due tasks than it can run. */
   readonly backlogged: () => readonly number[]
   /** Identifies this node's data directory. */
@@ -499,6 +501,7 @@ export class PeerTransport implements PeerNetwork {
       version: this.options.version,
       clockErrorMs: 0,
       draining: this.options.isDraining(),
+      diskFull: this.options.isDiskFull?.() === true,
       surplusShards: this.options.backlogged(), // released name
       sessionId: this.options.sessionId,
       commandLevel,

@@ -86,6 +86,7 @@ export interface WirePong {
   version: string
   clockErrorMs: number
   draining: boolean
+  diskFull?: boolean
   sessionId: number
   surplusShards: readonly number[] // released name
   commandLevel: number

@@ -57,6 +57,8 @@ const wording = {
     command: 'schedule list --state paused',
   },
   missed_runs: { noun: 'schedule', title: 'missed runs', command: 'problems' },
+  low_disks: { noun: 'node', title: 'low disk space', command: 'problems' },
+  failing_backups: { noun: 'check', title: 'failing backups', command: 'problems' },
 } as const
 
 /**

@@ -1,0 +1,71 @@
+// The arithmetic of disk space: how large the storage files may grow, and how much free space a
+// node needs in order to keep running. This file does no I/O.
+//
+// LevelDB frees space only by writing new tables before it deletes the old ones, so even deleting
+// needs free space. From the top down, the last of a disk is used like this:
+//
+//   margin      takes the writes that were accepted before every node learnt of the shortage
+//   merge room  takes the output of LevelDB's largest merge
+//   reserve     is a file that the node deletes if it cannot start otherwise (data-disk.ts)
+//
+//   SPACE-1. Each amount has a fixed upper bound. A disk with `ampleBytes` free is never full,
+//       however large it is and however much it holds.
+
+const mebibyte = 2 ** 20
+
+/** A disk with this much free space needs no closer look (SPACE-1). */
+export const ampleBytes: number = 2048 * mebibyte
+
+export interface FileSizes {
+  /**
+   * The size of LevelDB's memtable. Each new table is merged with up to 100 MB of others, so a few
+   * large ones cost less than many small ones. After a crash this much is replayed from the log.
+   */
+  readonly writeBufferBytes: number
+  readonly tableBytes: number
+  /** The size of a segment of the write-ahead log. */
+  readonly segmentBytes: number
+}
+
+/** Chooses the file sizes for a file system. They are the same for all of 8 GiB or more. */
+export function chooseFileSizes(totalBytes: number): FileSizes {
+  const share = (divisor: number): number =>
+    Math.max(mebibyte, Math.floor(Math.min(totalBytes, 8192 * mebibyte) / divisor))
+  return { writeBufferBytes: share(64), tableBytes: share(512), segmentBytes: share(128) }
+}
+
+export interface DiskBudget {
+  readonly marginBytes: number
+  readonly mergeBytes: number
+  readonly reserveBytes: number
+}
+
+/** Computes the budget of a state store of `stateBytes` on a file system of `totalBytes`. */
+export function computeDiskBudget(totalBytes: number, stateBytes: number): DiskBudget {
+  // LevelDB merges four tables of level 0 with the 10 MiB of level 1, and may write out a fifth
+  // meanwhile. No merge writes more than the store holds.
+  const largestMergeBytes = 5 * chooseFileSizes(totalBytes).writeBufferBytes + 10 * mebibyte
+  return {
+    marginBytes: Math.floor(Math.min(totalBytes / 8, 128 * mebibyte)),
+    mergeBytes: Math.min(stateBytes, largestMergeBytes),
+    reserveBytes: Math.floor(Math.min(totalBytes / 6, stateBytes + 4 * mebibyte, 384 * mebibyte)),
+  }
+}
+
+/**
+ * Returns whether the disk is too full for new work. `spareBytes` is the free space plus the size
+ * of the reserve file, so new work cannot use up a reserve that was just deleted. A full disk stays
+ * full a little longer, because its free space varies with every merge.
+ */
+export function isTooFull(budget: DiskBudget, spareBytes: number, wasFull: boolean): boolean {
+  const { marginBytes, mergeBytes, reserveBytes } = budget
+  return spareBytes < reserveBytes + mergeBytes + marginBytes * (wasFull ? 1.5 : 1)
+}
+
+/**
+ * Computes the free space below which the operator is warned. It comes long before the disk is
+ * full, because a replica that is being rebuilt needs space next to the old one.
+ */
+export function computeWantedFreeBytes(usedBytes: number): number {
+  return Math.max(1024 * mebibyte, usedBytes)
+}

@@ -1,0 +1,117 @@
+// Fills the small disk of a follower with tasks. A failure means that a node dies of accepted work,
+// or that an operator cannot get out of a full disk by deleting tasks.
+// Covers: storage/ engine/node/disk-space engine/node/space-reclaimer
+
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { mkdtempSync, rmSync, statSync, truncateSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import test from 'node:test'
+import { measureDisk } from '#engine/cluster/metadata/node-status'
+import type { SchedulerClient } from '#sdk'
+import {
+  clientFor,
+  clusterFor,
+  eventually,
+  retryWhileRefused,
+  within,
+} from '../rig/cluster-fixture.ts'
+import { fillDisk, mountDisk } from '../rig/small-disk.ts'
+
+const mebibyte = 2 ** 20
+const refusal = /the disk of node 3 is nearly full/
+const patience = { timeoutMs: 150_000, everyMs: 250 }
+const later = { worker: { handler: 'work' }, delayMs: 86_400_000 }
+
+/** Creates tasks until one is refused, and returns how many were accepted. */
+async function createUntilRefused(client: SchedulerClient): Promise<number> {
+  for (let count = 0; ; ) {
+    const tasks = Array.from({ length: 20 }, () => ({ ...later, payload: randomBytes(20_000) }))
+    const results = await client.batchCreateTasks(tasks).catch((error: Error) => [{ error }])
+    const errors = results.flatMap(({ error }) => error ?? [])
+    count += results.length - errors.length
+    if (errors.length === 0) continue
+    assert.match(String(errors[0]), refusal)
+    return count
+  }
+}
+
+/** Waits for an operation to succeed, and returns how many things it changed. */
+function finish(
+  client: SchedulerClient,
+  started: { readonly operation: { readonly operationId: string } | null },
+): Promise<number> {
+  const operationId = started.operation?.operationId ?? ''
+  const ask = async (): Promise<number | string> => {
+    const { operation } = await client.call('GetOperation', { operationId })
+    const state = String(operation?.state)
+    return state === 'OPERATION_STATE_SUCCEEDED' ? Number(operation?.succeededCount) : state
+  }
+  return eventually('the operation ends', ask, patience)
+}
+
+test('a filling disk refuses work, and deleting tasks frees it', {
+  timeout: 400_000,
+}, async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'schedd-disk-'))
+  const dataOf = (id: number): string => join(directory, `node-${id}`, 'data')
+  if (mountDisk(t, dataOf(3), 200) === undefined) return t.skip('mounting is not permitted here')
+  const cluster = await clusterFor(t, { shards: 16, directory })
+  await cluster.start()
+  const client = clientFor(t, cluster)
+  const node = cluster.process(3)
+  await finish(client, await client.call('DrainNode', { nodeId: 3 }))
+  const channel = { channelId: 'hook', webhook: { url: `http://${cluster.nodes[0]?.admin}/none` } }
+  await client.call('CreateNotificationChannel', { channel })
+  const rule = { ruleId: 'r', channels: ['hook'], lowDisks: { onlyFull: true }, fireAfter: {} }
+  await client.call('CreateNotificationRule', { rule })
+
+  const count = await createUntilRefused(client)
+  t.diagnostic(`${count} tasks were accepted`)
+  const { problems } = await client.call('ListProblems', { namespace: '-' })
+  assert.match(problems[0]?.title ?? '', /^node 3 has \d+ MiB .* new work is refused/)
+  await eventually('the rule fires', async () => {
+    const alerts = (await client.call('GetNotificationRule', { ruleId: 'r' })).rule?.alerts
+    return alerts?.[0]?.subjects[0]?.id === '3' || 'it is silent'
+  })
+  assert.equal(
+    node.count('fatal', () => true),
+    0,
+  )
+
+  // Another program takes the rest of the disk, and the node starts on its reserve.
+  const filler = join(dataOf(3), 'filler')
+  await node.kill()
+  fillDisk(filler)
+  node.start()
+  await within(60_000, 'node 3 starts on its reserve', node.event('ready'))
+
+  // It happens again, and the operator frees exactly what the node asks for.
+  await node.kill()
+  rmSync(join(dataOf(3), 'reserve'), { force: true })
+  fillDisk(filler)
+  node.start()
+  const waits = await node.event('warning', ({ msg }) => msg === 'waits for disk space')
+  const askedBytes = Number(/with (\d+) MiB free/.exec(String(waits['error']))?.[1]) * mebibyte
+  truncateSync(filler, Math.max(0, statSync(filler).size - askedBytes))
+  await within(60_000, 'node 3 starts by itself', node.event('ready'))
+
+  // A purge stores every task once more, which is more than the disk has free.
+  assert.equal(await finish(client, await client.call('PurgeQueue', { queueId: 'default' })), count)
+  const filter = { queues: ['default'] }
+  assert.equal(await finish(client, await client.call('BulkDeleteTasks', { filter })), count)
+  for (const id of [1, 2, 3]) {
+    const isFreed = async (): Promise<true | string> => {
+      const fillerBytes = id === 3 ? statSync(filler).size : 0
+      const usedBytes = (await measureDisk(dataOf(id))).diskUsedBytes - fillerBytes
+      return usedBytes < 20 * mebibyte || `it uses ${usedBytes} bytes`
+    }
+    await eventually(`node ${id} gives the space back`, isFreed, patience)
+  }
+  await retryWhileRefused(refusal, () => client.createTask(later))
+  assert.equal(
+    node.count('fatal', () => true),
+    0,
+  )
+})
