@@ -92,6 +92,8 @@ export const rulesSince = {
   excludedTimesAreNotLast: 11,
   /** A task that fails because of awaited tasks names the innermost counts and the first error. */
   groupsNameFirstError: 11,
+  /** A large task uses more of an entry's budget for timers, cancels and lost leases. */
+  largeTasksCountAsSeveral: 12,
   /** A late success completes its task even if a later attempt was granted (LEASE-9). */
   lateSuccessesPrevail: 12,
   /** Pausing a schedule does not shorten somebody else's pause (pause-rule.ts). */

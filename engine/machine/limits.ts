@@ -33,6 +33,8 @@ export const limits = {
    * How many leases of expired sessions one log entry releases. The next AdvanceClock continues.
    */
   leasesLostPerEntryMax: 1_000,
+  /** Against these two budgets, a task counts once more for each so many bytes of its content. */
+  budgetUnitBytes: 16 * 1024,
   /** How long a lease outlasts `attemptTimeoutMs` while its session is alive. */
   leaseGraceMs: 10_000,
   /** How long a task waits for a handler that is still running after its timeout (LEASE-10). */

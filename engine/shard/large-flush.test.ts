@@ -135,3 +135,17 @@ test('a count or a search reads only some of many large tasks, and says so', asy
   const page = { namespace, filter: { queues: ['other'] }, after: '', scanMax: 1_000, limit: 10 }
   assert.equal(`default/${(await scanTasks(source, page)).next}`, taskKeys.toSorted()[32])
 })
+
+test('from level 12 on, one entry removes fewer expired tasks if they are large', async () => {
+  for (const [level, removedCount] of [
+    [11, 100],
+    [12, 16],
+  ] as const) {
+    const { driven, log } = await openWithTasks(level)
+    append(log, taskKeys.map(cancel), 1_000)
+    const clockMs = 2_000 + definition.retentionMs
+    append(log, [{ type: 'AdvanceClock', clockMs, sparesSessions: false }])
+    await driven.follow(log)
+    assert.equal(taskKeys.length - driven.replica.machine.meta().taskCount, removedCount)
+  }
+})

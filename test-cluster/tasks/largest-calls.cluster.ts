@@ -126,7 +126,7 @@ test('the largest calls succeed or are refused, within a cap on memory', async (
       await call('tasks/group:addChildren', { children })
     }
     await call('tasks/group:cancel', {})
-    // The node dies while it writes the entry's changes, and has to apply the entry again.
+    // The node dies while it cancels the children, and has to replay its log.
     await holder.kill()
     await cluster.restart(holder.id)
     await awaitCount('states=TASK_STATE_CANCELLED', count + 1)

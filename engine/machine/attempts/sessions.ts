@@ -6,6 +6,7 @@
 import { sortedNumberKeys } from '#base/order'
 import { loseLease } from './attempts.ts'
 import type { CloseSession, OpenSession, Outcome, RenewSession } from '../command.ts'
+import { computeSizeSurcharge } from '../entry-budget.ts'
 import type { SessionRecord } from '../records/records.ts'
 import { ok, putSession, removeSession, type State } from '../state.ts'
 
@@ -64,10 +65,10 @@ export function expireSessions(state: State): void {
 }
 
 function releaseSessionLeases(state: State, session: SessionRecord): void {
-  if (state.leasesLostLeft === 0 && state.leases.countOf(session.id) > 0) return
+  if (state.leasesLostLeft <= 0 && state.leases.countOf(session.id) > 0) return
   for (const { key } of state.leases.listBySession(session.id)) {
-    if (state.leasesLostLeft === 0) return
-    state.leasesLostLeft -= 1
+    if (state.leasesLostLeft <= 0) return
+    state.leasesLostLeft -= 1 + computeSizeSurcharge(state, state.tasks.read(key))
     loseLease(state, key)
   }
   removeSession(state, session)

@@ -5,6 +5,7 @@
 //       it yet.
 
 import { readChild } from './ancestors.ts'
+import { computeSizeSurcharge } from '../entry-budget.ts'
 import type { Sweep } from '../records/family-records.ts'
 import { setReminder } from '../tasks/idempotency.ts'
 import { isRuleActive } from '../level.ts'
@@ -27,8 +28,8 @@ export function sweepChildren(state: State, parent: TaskRecord): void {
   let next = family?.sweep?.next ?? family?.lastChild ?? ''
   if (next === '') return
   while (next !== '' && state.expiriesLeft > 0) {
-    state.expiriesLeft -= 1
     const child = readChild(state.tasks, next, parent.number)
+    state.expiriesLeft -= 1 + computeSizeSurcharge(state, child)
     next = child?.extra?.family?.link?.previous ?? ''
     // The client's cancel also covers a child that a bulk operation has cancelled before (UNDO-1).
     if (child?.extra?.cancelMark && findOperationAbove(state.tasks, child) === undefined) {

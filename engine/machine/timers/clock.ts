@@ -13,6 +13,7 @@ import { findRemovalBlocker } from '../groups/ancestors.ts'
 import { expireLease } from '../attempts/attempts.ts'
 import { timeOutWait } from '../groups/barriers.ts'
 import type { AdvanceClock, Outcome, SparedLeases } from '../command.ts'
+import { computeSizeSurcharge } from '../entry-budget.ts'
 import { mix } from '../state-hash.ts'
 import { processEndedFamilyTasks } from '../tasks/task-ends.ts'
 import { removeReservation } from '../tasks/idempotency.ts'
@@ -55,6 +56,7 @@ function runMaintenance(state: State, removalsMax: number, spared?: SparedLeases
 function handleExpiredTimer(state: State, row: DueRow, spared?: SparedLeases): boolean {
   if (row.kind === 'LEASE') {
     if (isStaleLease(state, row)) return false
+    state.expiriesLeft -= computeSizeSurcharge(state, state.tasks.read(row.key))
     expireLease(state, row.key, spared)
     return true
   }
@@ -73,6 +75,7 @@ function handleExpiredTimer(state: State, row: DueRow, spared?: SparedLeases): b
     unlinkChild(state, task)
     removeTask(state, task)
   } else amendFamily(state, task, { keptUntilMs: state.clockMs + limits.retentionRenewalMs })
+  state.expiriesLeft -= computeSizeSurcharge(state, task)
   return true
 }
 
