@@ -53,7 +53,7 @@ for (let seed = firstSeed; seed < firstSeed + Number(process.env['SEEDS'] ?? 2);
       onBegin: (sim) => void handOver(sim),
     })
     assert.equal(violations.length, 0, violations.join('\n'))
-    const least = { starts: 5, elections: 10, 'saw job run': 100, 'saw job polled': 1 }
+    const least = { starts: plan.nodes + 1, elections: 10, 'saw job run': 100, 'saw job polled': 1 }
     for (const [name, count] of Object.entries(least))
       assert.ok((counts[name] ?? 0) >= count, `too few of "${name}" in ${JSON.stringify(counts)}`)
   })
