@@ -136,6 +136,8 @@ describe('every call', () => {
       // These methods contact another server and change no state.
       '/sched.v1.ConnectionService/TestConnection',
       '/sched.v1.NotificationService/TestNotificationChannel',
+      // Each record identifies its own removal, which is undone only once.
+      '/sched.v1.OperationService/UndeleteTasks',
     ])
   })
 

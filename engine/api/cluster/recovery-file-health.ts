@@ -15,7 +15,8 @@ export function listRecoveryFileWarnings(
   const saved = stamp?.fingerprints ?? {}
   const changed = new Set(nodes.flatMap((node) => listChangedSettings(saved, node.fingerprints)))
   if (changed.size === 0) return []
-  const detail = `it differs from the nodes in ${[...changed].join(' and ')}; run "schedd recovery-file"`
+  const names = [...changed].join(' and ')
+  const detail = `it differs from the nodes in ${names}; run "schedd recovery-file"`
   const remedy =
     'Once all nodes have the new settings, run "schedd recovery-file" as root on one of their ' +
     'machines, and replace your saved copy.'
