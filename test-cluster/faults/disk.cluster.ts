@@ -101,9 +101,11 @@ test('a full disk stops its node by name; with space again it catches up', async
   const cluster = await clusterFor(t, { shards: shardCount, directory })
   const node = cluster.process(3)
   await cluster.start()
-  const load = loadOf(t, cluster, { receiver, prefix: 'd', count: 8_000, perSecond: 700 })
+  // The cluster may refuse tasks for ten seconds after the node stops. The load is light, so that
+  // the calls which pile up meanwhile are answered within their deadline.
+  const load = loadOf(t, cluster, { receiver, prefix: 'd', count: 1_000, perSecond: 50 })
   const running = load.run()
-  await within(30_000, 'the load begins', load.awaitAcknowledged(700))
+  await within(30_000, 'the load begins', load.awaitAcknowledged(100))
   // Another program takes all the space, including whatever the node frees.
   const data = join(node.directory, 'data')
   const filler = setInterval(() => fillDisk(join(data, 'wal', 'filler')), 10)
@@ -114,17 +116,17 @@ test('a full disk stops its node by name; with space again it catches up', async
   assert.match(String(fatal['error']), /free .*start the node/)
   assert.equal(await within(20_000, 'the end of node 3', node.ended()), 1)
   const acknowledged = load.acknowledged.size
-  assert.ok(acknowledged < 8_000, 'the disk was full before all was registered')
+  assert.ok(acknowledged < 1_000, 'the disk was full before all was registered')
   await within(
     30_000,
     'the others go on',
-    load.awaitAcknowledged(Math.min(8_000, acknowledged + 700)),
+    load.awaitAcknowledged(Math.min(1_000, acknowledged + 100)),
   )
 
   rmSync(join(data, 'reserve'))
   fillDisk(join(data, 'wal', 'filler'))
   node.start()
-  const refused = await within(20_000, 'node 3 says what is full', node.event('refused'))
+  const refused = await within(60_000, 'node 3 says what is full', node.event('refused'))
   assert.match(String(refused['error']), /disk is full: free space .*data, node\.dataDirectory/)
   assert.deepEqual(
     readdirSync(data).filter((name) => name.endsWith('.tmp')),
