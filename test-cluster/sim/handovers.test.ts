@@ -27,14 +27,16 @@ const plan = {
   safetyMs: 8_000,
 } as const
 
-/** Moves the leaderships of one node after another, and restarts a node in every tenth step. */
+/** Moves the leaderships of one node after another, and restarts a node about every tenth step. */
 async function handOver({ queue, machines }: Simulation): Promise<void> {
+  let restartStep = 20
   for (let step = 1; queue.nowMs < plan.safetyMs; step += 1) {
     await new Promise<void>((resolve) => void queue.after(100, resolve))
     const machine = machines[step % machines.length]
     const areReady = machines.every((one) => one.process?.node?.isReady && isRebuilt(one, machines))
     if (!areReady || machine?.process?.node === undefined) continue
-    if (step % 10 === 0) {
+    if (step >= restartStep) {
+      restartStep = step + 10
       await machine.process.stop()
       machine.start()
       continue
@@ -53,7 +55,7 @@ for (let seed = firstSeed; seed < firstSeed + Number(process.env['SEEDS'] ?? 2);
       onBegin: (sim) => void handOver(sim),
     })
     assert.equal(violations.length, 0, violations.join('\n'))
-    const least = { starts: plan.nodes + 1, elections: 10, 'saw job run': 100, 'saw job polled': 1 }
+    const least = { starts: plan.nodes + 2, elections: 10, 'saw job run': 100, 'saw job polled': 1 }
     for (const [name, count] of Object.entries(least))
       assert.ok((counts[name] ?? 0) >= count, `too few of "${name}" in ${JSON.stringify(counts)}`)
   })
