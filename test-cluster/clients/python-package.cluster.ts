@@ -5,16 +5,15 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs'
-import { rmSync, writeFileSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
-import { after, describe, test, type TestContext } from 'node:test'
-import { makeCa, makeNodeCertificate } from '#engine'
+import { after, describe, test } from 'node:test'
 import { packClientWheel } from '../../scripts/package-wheels.ts'
-import { clusterFor } from '../rig/cluster-fixture.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
 import { serverFor } from '../servers/server-for.ts'
+import { startGuardedNode } from './guarded-node.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'schedd-python-'))
 after(() => rmSync(scratch, { recursive: true, force: true }))
@@ -70,19 +69,6 @@ async function install(python: string, what: readonly string[]): Promise<string>
   assert.equal(await run([own, '-W', 'error', '-c', look]), `${version}\n`)
   assert.notDeepEqual(globSync(join(folder, 'lib/*/site-packages/schedd/py.typed')), [])
   return own
-}
-
-/** The variables by which tests/live_calls.py finds a node with TLS and access control. */
-async function startGuardedNode(t: TestContext): Promise<NodeJS.ProcessEnv> {
-  const subject = { cluster: 'local', days: 30 }
-  const { certificateFile: authorityFile } = makeCa(scratch, subject)
-  const own = makeNodeCertificate(scratch, { ...subject, node: 1, hosts: ['127.0.0.1'] })
-  const [key, rootKeyFile] = ['root'.repeat(10), join(scratch, 'root.key')]
-  writeFileSync(rootKeyFile, key, { mode: 0o600 })
-  const tls = () => ({ ...own, authorityFile, clients: 'required' })
-  const cluster = await clusterFor(t, { nodes: 1, shards: 2, tls, access: { rootKeyFile } })
-  await cluster.start()
-  return { ENDPOINT: cluster.nodes[0]?.admin, API_KEY: key, AUTHORITY: authorityFile }
 }
 
 async function runTests(python: string, env: NodeJS.ProcessEnv): Promise<string> {
@@ -145,7 +131,7 @@ describe('the Python package', { concurrency: 2 }, () => {
       install(recent, [wheel]),
     ])
 
-    const node = await startGuardedNode(t)
+    const node = await startGuardedNode(t, scratch)
     const DATABASE_URL = `postgresql://postgres@127.0.0.1:${postgres.port}`
     const [alone, withAll] = await Promise.all([
       runTests(installed, node),
