@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { defined } from '#base/assert'
 import { createPrng } from '#base/prng'
+import { archiveLimits } from '#engine/cluster/backup/archiver'
 import { openMetadataMachine } from '#engine/node/restore/offline-raft-group'
 import { restoreBackup } from '#engine/node/restore-backup'
 import { scratchConfig } from '#engine/node/verify-backup'
@@ -45,6 +46,10 @@ for (const seed of seeds) {
     const plan = hasBound ? { retainedBytes: 1_024, safetyMs: 45_000 } : {}
     await runSeed(seed, { location, plan, onBegin, onLine })
     const { sim, checker } = defined(begun, 'the simulation began')
+    // A leader that has discarded entries waits for another replica before it skips them. A new
+    // backup during that wait would make the archive look as if it had resumed.
+    const skippedMs = sim.plan.safetyMs + faultMs + archiveLimits.skipAfterMs
+    if (hasBound) await runEvents(sim, () => sim.queue.nowMs > skippedMs)
     const untilMs = sim.queue.nowMs + recoveryMsMax
     await runEvents(sim, () => ageMs(sim) < promisedMs / 2 || sim.queue.nowMs > untilMs)
     const calmUntilMs = sim.queue.nowMs + promisedMs
