@@ -309,8 +309,14 @@ export function pauseSchedule(state: State, command: PauseSchedule): Outcome {
   const refused = checkWritePreconditions(schedule, command)
   if (refused !== undefined) return refused
   const isKept = command.expectedVersion === 0 && keepsPause(lifeOf(schedule).pause, command)
-  if (isKept && isRuleActive(state, 'longerPausesStay')) return ok(schedule.version, true)
   const { reason, by, untilMs, requestHash: hash } = command
+  if (isKept && isRuleActive(state, 'longerPausesStay')) {
+    // Remember the request, or a retry that arrives after a resume would pause the schedule again.
+    changeSchedule(state, schedule, (s) => {
+      s.requests = withRequest(s.requests, { hash, version: s.version, attempt: 0 })
+    })
+    return ok(schedule.version, true)
+  }
   reviseSchedule(state, schedule, hash, (s) => {
     const life = lifeOf(s)
     // Pausing again replaces the reason and the end, but keeps the start.
