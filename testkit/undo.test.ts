@@ -97,6 +97,13 @@ for (const filter of [{}, { parentId: 'parent' }]) {
   })
 }
 
+test('a parent that the undo had to hold runs after its children', async (t) => {
+  const { group, complete, cancelAll, undo } = await undoRig(t)
+  await group([...['a', 'b'].map((name) => ({ name, task: work('x') })), child('other')])
+  assert.equal(await undo(await cancelAll({ target: 'x' })), '2')
+  for (const handler of ['x', 'x', 'other', 'parent']) await complete(handler)
+})
+
 test("a run comes back within its schedule's overlap policy", async (t) => {
   const { client, lease, offered, complete, purge, undo } = await undoRig(t)
   const schedule = { scheduleId: 's', spec: { cron: ['0 3 29 2 *'] }, taskTemplate: work('run') }

@@ -1,13 +1,13 @@
 // Plans the undo of a bulk cancel in one shard. The plan holds no payloads, and is not stored: the
-// tasks' marks show what is left to do, so a new leader just plans again. It has three parts.
+// tasks' marks show what is left to do, so a new leader just plans again. It has two parts.
 //
 //   1. The tasks that wait for others, oldest first, so that a parent precedes its children.
 //   2. All other tasks, by due time. Overdue tasks start at once, and must stay in their order.
-//   3. The tasks of the first part again, whose waits may now end (UNDO-2).
 
 import { recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import { exclusiveKeyOf, hasBarrier, isKnownDone, type TaskRecord, taskStates } from '#machine'
+import { ChildCensus } from './child-census.ts'
 import { familyPrefix } from './child-id.ts'
 
 export interface PlannedCommand {
@@ -32,11 +32,17 @@ interface MarkedTask extends Pick<TaskRecord, 'key' | 'number' | 'endedAtMs'> {
 }
 
 export class UncancelPlanner {
+  readonly census: ChildCensus = new ChildCensus()
   private readonly marked: MarkedTask[] = []
   /** For each dedupe key of a marked task, when the newest task that ran with it was created. */
   private readonly lastUseMs = new Map<string, number>()
 
+  get hasFamilies(): boolean {
+    return this.marked.some(({ isMember }) => isMember)
+  }
+
   addMarked(task: TaskRecord): void {
+    this.census.add(task)
     const { key, number, endedAtMs, definition, origin, extra } = task
     const dedupeKey = exclusiveKeyOf(task)?.key
     if (dedupeKey !== undefined) this.lastUseMs.set(dedupeKey, 0)
@@ -82,9 +88,13 @@ export class UncancelPlanner {
     const unitOf = ({ key, isMember }: MarkedTask): string => (isMember ? familyPrefix(key) : key)
     const homeless = this.marked.filter(({ queue }) => !hasQueue(queue))
     const missingQueues = new Map(homeless.map((task) => [unitOf(task), task.queue]))
+    const incomplete = this.census.findIncomplete()
     const findObstacle = (task: MarkedTask): string | undefined => {
       const queue = missingQueues.get(unitOf(task))
       if (queue !== undefined) return `there is no queue ${queue}; create it, and undo again`
+      if (incomplete.has(unitOf(task))) {
+        return 'a record of its group has been removed; undo again to take it from the archive'
+      }
       const repeat = reruns ? undefined : this.describeRepeat(task)
       return repeat && `${repeat}; an undo with "rerun" brings it back all the same`
     }
@@ -96,10 +106,7 @@ export class UncancelPlanner {
         obstacle: findObstacle(task),
       }
     }
-    return [
-      ...[...waiters, ...others].filter(({ endedAtMs }) => endedAtMs > 0).map(uncancel),
-      ...waiters.map(({ key, bytes }) => ({ type: 'FinishUncancel', key, bytes }) as const),
-    ]
+    return [...waiters, ...others].filter(({ endedAtMs }) => endedAtMs > 0).map(uncancel)
   }
 
   private describeRepeat({

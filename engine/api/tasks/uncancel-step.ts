@@ -1,13 +1,15 @@
 // The step function of the operation that undoes a bulk cancel or a purge of a queue. For each
 // shard, it first scans for the marked tasks, and then works through a plan (uncancel-plan.ts).
-// Only the shard's number is saved as the cursor.
+// Last, it lets the waits end that it has held (UNDO-2). Only the shard's number is saved as
+// the cursor.
 
+import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { pause } from '#base/clock'
 import type { OperationRequest } from '#engine/catalog/operation-record'
-import { countThatFits } from '#engine/shard/query/record-bytes'
+import { countThatFits, recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import { idOf, type Outcome } from '#machine'
+import { idOf, type Outcome, type TaskRecord } from '#machine'
 import { buildFailure } from '../operations/bulk-step.ts'
 import {
   operationLimits,
@@ -48,74 +50,126 @@ export function uncancelStep(context: ServiceContext): OperationStep {
   }
 }
 
+/** Does one page of a phase. A page that throws is repeated. */
+type Page = (options: PageOptions) => Promise<Omit<PageResult, 'cursor'>>
+
 class ShardUncancel {
   readonly shard: RaftGroupId
   private readonly context: ServiceContext
   private readonly namespace: string
   private readonly details: UncancelDetails
-  private planner = new UncancelPlanner()
-  /** This is set during the second scan, which looks for later users of the dedupe keys. */
-  private successorFilter: TaskFilter | undefined
-  private afterId = ''
-  private plan: readonly PlannedCommand[] | undefined
-  private doneCount = 0
+  private readonly pages: Generator<Page, undefined>
+  private page: Page | undefined
 
   constructor(context: ServiceContext, request: OperationRequest, shard: RaftGroupId) {
     this.context = context
     this.namespace = request.namespace
     this.details = request.details as UncancelDetails
     this.shard = shard
+    this.pages = this.listPages()
+    this.page = this.pages.next().value
   }
 
   get isDone(): boolean {
-    return this.doneCount === this.plan?.length
+    return this.page === undefined
   }
 
   async runPage(options: PageOptions): Promise<Omit<PageResult, 'cursor'>> {
-    const deadlineMs = deadlineOf(this.context, options)
-    if (this.plan === undefined) {
-      await this.scanPage(deadlineMs)
-      return progress(undefined)
-    }
-    const next = this.plan.slice(this.doneCount, this.doneCount + options.limit)
-    const count = countThatFits(next, options.limit, ({ bytes }) => bytes)
-    const planned = next.slice(0, count)
-    const results = options.onlyCounts ? planned : await this.write(planned, deadlineMs)
-    this.doneCount += count
-    const tasks = results.filter(({ type }) => type === 'UncancelTask')
-    const failures = tasks.flatMap(({ key, obstacle }) =>
-      obstacle ? buildFailure(key, obstacle) : [],
-    )
-    return { succeeded: tasks.length - failures.length, unchanged: 0, failures }
+    const result = await defined(this.page, 'a finished shard gets no page')(options)
+    this.page = this.pages.next().value
+    return result
   }
 
-  private async scanPage(deadlineMs: number): Promise<void> {
-    const { context, namespace, planner, successorFilter, afterId } = this
-    const { operation, reruns, groupIds } = this.details
-    const filter = successorFilter ?? { markedBy: operation }
-    const limit = operationLimits.pageMax
-    const list = { kind: 'task', namespace, filter, afterId, limit, scanMax, stale: false } as const
-    const { tasks, nextAfterId } = await context.router.call(this.shard, 'list', list, deadlineMs)
-    if (!successorFilter && tasks.some(({ extra }) => extra?.family?.sweep !== undefined)) {
-      // The cancel is still spreading through a large group, so this scan would miss some members.
-      this.planner = new UncancelPlanner()
-      this.afterId = ''
-      return await pause(context.clock, pollIntervalMs)
+  private *listPages(): Generator<Page, undefined> {
+    const { reruns } = this.details
+    const planner = yield* this.findMarked()
+    const filter = reruns ? undefined : planner.buildSuccessorFilter()
+    if (filter !== undefined) yield* this.scan(filter, (task) => planner.addSuccessor(task))
+    // Children that had ended before the cancel have no mark, so they have not been counted yet.
+    for (const prefix of planner.census.findIncomplete()) {
+      yield* this.scan({ idPrefix: idOf(prefix) }, (task) => planner.census.add(task))
     }
-    const groups = new Set(groupIds.map(familyPrefix))
-    for (const task of tasks) {
-      if (successorFilter !== undefined) planner.addSuccessor(task)
-      else if (groups.size === 0 || groups.has(familyPrefix(idOf(task.key))))
-        planner.addMarked(task)
-    }
-    this.afterId = nextAfterId ?? ''
-    if (nextAfterId !== undefined) return
-    this.successorFilter = successorFilter || reruns ? undefined : planner.buildSuccessorFilter()
-    if (this.successorFilter !== undefined) return
-    this.plan = planner.plan(reruns, (id) => {
-      const queue = context.view.queue(namespace, id)
-      return queue !== undefined && queue.message.state !== 'QUEUE_STATE_DRAINING'
+    yield* this.execute(
+      planner.plan(reruns, (id) => {
+        const queue = this.context.view.queue(this.namespace, id)
+        return queue !== undefined && queue.message.state !== 'QUEUE_STATE_DRAINING'
+      }),
+    )
+    if (!planner.hasFamilies) return
+    // This takes a new scan, because the undo has also marked waiters that were never cancelled.
+    const held: PlannedCommand[] = []
+    yield* this.scanMarked((task) => {
+      if (task.endedAtMs === 0)
+        held.push({ type: 'FinishUncancel', key: task.key, bytes: recordBytes(task) })
     })
+    yield* this.execute(held)
+  }
+
+  private *findMarked(): Generator<Page, UncancelPlanner> {
+    for (;;) {
+      const planner = new UncancelPlanner()
+      let isSpreading = false
+      yield* this.scanMarked((task) => {
+        isSpreading ||= task.extra?.family?.sweep !== undefined
+        planner.addMarked(task)
+      })
+      if (!isSpreading) return planner
+      // The cancel was still spreading through a large group, so the scan has missed some members.
+      yield async () => {
+        await pause(this.context.clock, pollIntervalMs)
+        return progress(undefined)
+      }
+    }
+  }
+
+  private scanMarked(visit: (task: TaskRecord) => void): Generator<Page> {
+    const groups = new Set(this.details.groupIds.map(familyPrefix))
+    return this.scan({ markedBy: this.details.operation }, (task) => {
+      if (groups.size === 0 || groups.has(familyPrefix(idOf(task.key)))) visit(task)
+    })
+  }
+
+  private *scan(filter: TaskFilter, visit: (task: TaskRecord) => void): Generator<Page> {
+    const { context, namespace, shard } = this
+    const limit = operationLimits.pageMax
+    const cursor = { afterId: '', isAtEnd: false }
+    while (!cursor.isAtEnd) {
+      const { afterId } = cursor
+      const list = {
+        kind: 'task',
+        namespace,
+        filter,
+        afterId,
+        limit,
+        scanMax,
+        stale: false,
+      } as const
+      yield async (options) => {
+        const found = await context.router.call(shard, 'list', list, deadlineOf(context, options))
+        for (const task of found.tasks) visit(task)
+        cursor.afterId = found.nextAfterId ?? ''
+        cursor.isAtEnd = found.nextAfterId === undefined
+        return progress(undefined)
+      }
+    }
+  }
+
+  private *execute(plan: readonly PlannedCommand[]): Generator<Page> {
+    let doneCount = 0
+    const page: Page = async (options) => {
+      const next = plan.slice(doneCount, doneCount + options.limit)
+      const count = countThatFits(next, options.limit, ({ bytes }) => bytes)
+      const planned = next.slice(0, count)
+      const deadlineMs = deadlineOf(this.context, options)
+      const results = options.onlyCounts ? planned : await this.write(planned, deadlineMs)
+      doneCount += count
+      const tasks = results.filter(({ type }) => type === 'UncancelTask')
+      const failures = tasks.flatMap(({ key, obstacle }) =>
+        obstacle ? buildFailure(key, obstacle) : [],
+      )
+      return { succeeded: tasks.length - failures.length, unchanged: 0, failures }
+    }
+    while (doneCount < plan.length) yield page
   }
 
   /** Sends the commands, and returns them with the shard's refusals as further obstacles. */

@@ -55,11 +55,13 @@ export function countEnd(state: State, task: TaskRecord): void {
  * Undoes the effect of a task's failure when it is redriven. Tasks that tolerated the failure wait
  * for it again. Tasks that failed because of it go back to waiting, and so do their own dependents.
  * `was` is the column in which the task has been counted, which differs if a cancel is undone.
+ * `onRecounted` is called for each waiter whose tally has changed.
  */
 export function countRedrive(
   state: State,
   redriven: TaskRecord,
   was: keyof Tally = 'failed',
+  onRecounted?: (waiter: TaskRecord, barrier: Barrier) => void,
 ): void {
   const revived = [redriven]
   for (const task of revived) {
@@ -73,6 +75,7 @@ export function countRedrive(
         revive(state, waiter)
         revived.push(waiter)
       }
+      onRecounted?.(waiter, barrier)
     })
   }
 }

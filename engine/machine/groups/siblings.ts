@@ -33,15 +33,20 @@ export function unlinkChild(state: State, task: TaskRecord): void {
     amendFamily(state, parent, { lastChild: previous })
 }
 
-/** Returns whether the gap that a removed child has left in its parent's list is still there. */
+/**
+ * Returns whether a removed child's place in its parent's list is still there. That is the gap that
+ * it has left, or its own key if it was removed while its parent's record was gone.
+ */
 export function canRelinkChild(state: State, task: TaskRecord): boolean {
   const link = task.extra?.family?.link
   const parent = parentOf(state.tasks, task)
   // A child without a rank was added before children were linked in both directions.
   if (link?.rank === undefined || parent === undefined) return true
-  if (link.next === undefined) return parent.extra?.family?.lastChild === link.previous
-  const next = readChild(state.tasks, link.next, parent.number)
-  return next?.extra?.family?.link?.previous === link.previous
+  const named =
+    link.next === undefined
+      ? parent.extra?.family?.lastChild
+      : readChild(state.tasks, link.next, parent.number)?.extra?.family?.link?.previous
+  return named === link.previous || named === task.key
 }
 
 /** Reverses `unlinkChild`. The removed record still names the neighbours that it had (UNDO-3). */

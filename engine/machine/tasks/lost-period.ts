@@ -50,13 +50,18 @@ export function failIfInDoubt(state: State, task: TaskRecord): boolean {
 
 /**
  * Marks a task that may have run in the old cluster. That is normally inferred from the task's
- * times, so call this before changing them (RESTORED-2).
+ * times, so call this before changing them (RESTORED-2). If a cancel has erased them, pass the task
+ * as it `was` before.
  */
-export function markIfMayHaveRunBeforeRestore(state: State, task: TaskRecord): void {
+export function markIfMayHaveRunBeforeRestore(
+  state: State,
+  task: TaskRecord,
+  was: TaskRecord = task,
+): void {
   if (state.lostPeriod === undefined) return
   if (task.extra?.family === undefined && !isRuleActive(state, 'doubtsOutlastMoves')) return
   const isOnce = task.definition.guarantee === 'AT_MOST_ONCE'
-  if (isOnce ? isInDoubt(state, task) : mayHaveRun(state, task)) {
+  if (isOnce ? isInDoubt(state, was) : mayHaveRun(state, was)) {
     amendFamily(state, task, { isInDoubt: true })
   }
 }

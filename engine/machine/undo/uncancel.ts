@@ -2,12 +2,13 @@
 // waits again with its attempts, its due time and its place in its ordering key.
 //   UNDO-2. A task that waits for others keeps its mark until FinishUncancel, and its wait does not
 //       end before that. A large group comes back over many log entries. Its parent would otherwise
-//       run, or fail, as soon as the first children had finished.
+//       run, or fail, as soon as the first children had finished. A waiter that was not cancelled
+//       itself gets the mark when the first of its tasks comes back.
 
 import type { FinishUncancel, Outcome, UncancelTask } from '../command.ts'
 import { ancestorsOf } from '../groups/ancestors.ts'
-import { countRedrive, endWaitIfComplete } from '../groups/barriers.ts'
-import { hasBarrier } from '../records/family-records.ts'
+import { countRedrive, editBarrier, endWaitIfComplete } from '../groups/barriers.ts'
+import { type Barrier, hasBarrier } from '../records/family-records.ts'
 import type { CancelMark, Reservation, TaskRecord } from '../records/records.ts'
 import { taskStates } from '../records/states.ts'
 import {
@@ -16,10 +17,21 @@ import {
   rejoinSchedule,
   scheduleOf,
 } from '../schedules/run-slots.ts'
-import { addExtra, addFamily, changeTask, nowMs, ok, setCancelMark, type State } from '../state.ts'
+import {
+  addExtra,
+  addFamily,
+  amendCancelMark,
+  changeTask,
+  nowMs,
+  ok,
+  setCancelMark,
+  type State,
+} from '../state.ts'
 import { exclusiveKeyOf, findLiveReservation, reserve } from '../tasks/idempotency.ts'
+import { computeDueMsAfterEdit, markIfMayHaveRunBeforeRestore } from '../tasks/lost-period.ts'
 import { refuseIfAncestorCancelled, refuseIfDedupeKeyTaken } from '../tasks/task-commands.ts'
-import { clearCancelMark } from './cancel-marks.ts'
+import { dueAtMs, hasEnded } from '../tasks/task-rules.ts'
+import { buildCancelMark, clearCancelMark } from './cancel-marks.ts'
 
 export function uncancelTask(state: State, { key, operation }: UncancelTask): Outcome {
   const task = state.tasks.read(key)
@@ -42,7 +54,11 @@ export function uncancelTask(state: State, { key, operation }: UncancelTask): Ou
   if (refused !== undefined) return refused
   resumeWaiting(state, task, mark)
   if (reservation && !findLiveReservation(state, reservation.key)) reserve(state, reservation, key)
-  countRedrive(state, task, 'cancelled')
+  countRedrive(state, task, 'cancelled', (waiter, barrier) => {
+    if (hasEnded(waiter) || waiter.extra?.cancelMark !== undefined || !mayGetTasksBack(barrier))
+      return
+    amendCancelMark(state, waiter, buildCancelMark(waiter, operation))
+  })
   return ok(task.version)
 }
 
@@ -58,13 +74,25 @@ export function finishUncancel(state: State, { key, operation }: FinishUncancel)
 
 function resumeWaiting(state: State, task: TaskRecord, mark: CancelMark): void {
   const wasRunning = taskStates[mark.state].isLeased
-  const dueMs = wasRunning ? nowMs(state) : mark.nextAttemptAtMs
+  markIfMayHaveRunBeforeRestore(state, task, viewBeforeCancel(task, mark))
   const life = scheduleOf(state, task)?.life
   const needsSlot = life !== undefined && mustWait(life, task)
   changeTask(state, task, needsSlot || mark.state === 'PENDING' ? 'PENDING' : 'RETRYING', (t) => {
     t.endedAtMs = 0
     t.endReason = 'NONE'
+    if (t.extra?.slot === 'AWAITED' && !hasExpiredInBuffer(state, t)) {
+      // The wait for a slot must not use up its start deadline or its maximum age.
+      t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
+    }
+    // A task that was running or blocked had no time for its next attempt.
+    const dueMs =
+      mark.nextAttemptAtMs || Math.max(nowMs(state), computeDueMsAfterEdit(state, t.definition))
     t.nextAttemptAtMs = dueMs
+    // The operation itself may have ended the wait, by cancelling the awaited tasks first (UNDO-2).
+    const before = t.extra?.family?.before
+    if (before?.state === 'PASSED' && mayGetTasksBack(before)) {
+      editBarrier(t, 'before', { state: 'SEALED', sinceMs: nowMs(state) })
+    }
     // The attempt that the cancel has interrupted does not count against the retry policy.
     const attemptsBefore = (t.extra?.attemptsBefore ?? 0) + Number(wasRunning)
     addExtra(t, { endNote: '', attemptsBefore })
@@ -74,6 +102,25 @@ function resumeWaiting(state: State, task: TaskRecord, mark: CancelMark): void {
     if (needsSlot && mark.state === 'RETRYING') t.definition = { ...t.definition, fireAtMs: dueMs }
     rejoinSchedule(state, t)
   })
+}
+
+/** Unlike a redriven run, a buffered occurrence expires if it waits past its start deadline. */
+function hasExpiredInBuffer(state: State, { definition, extra }: TaskRecord): boolean {
+  if (extra?.redriveCount !== 0 || definition.startDeadlineMs === 0) return false
+  return nowMs(state) > dueAtMs(definition) + definition.startDeadlineMs
+}
+
+/** Failed tasks count too, because an undo revives those that failed for a cancelled one. */
+function mayGetTasksBack({ cancelled, failed }: Barrier): boolean {
+  return cancelled + failed > 0
+}
+
+/** Returns the task with its state and time before the cancel, ignoring any wait for a slot. */
+function viewBeforeCancel(task: TaskRecord, mark: CancelMark): TaskRecord {
+  const nextAttemptAtMs = mark.nextAttemptAtMs || dueAtMs(task.definition)
+  const was = { ...task, state: mark.state, nextAttemptAtMs }
+  addExtra(was, { slot: undefined })
+  return was
 }
 
 /** Refuses a task if an ancestor is gone, or a record that it needs to run (GROUP-4). */

@@ -6,8 +6,18 @@ import { test } from 'node:test'
 import type { Command } from '../command.ts'
 import { TallyRecount } from '../groups/recount.ts'
 import type { TaskRecord } from '../records/records.ts'
+import { occurrenceKey } from '../schedules/occurrence-name.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
-import { buildWriteTarget, child, plain, Shard, tolerant } from '../testing/family-shard.ts'
+import {
+  buildWriteTarget,
+  child,
+  once,
+  plain,
+  Shard,
+  strict,
+  tolerant,
+} from '../testing/family-shard.ts'
+import { createPlainSchedule, fireOccurrence } from '../testing/plain-schedule.ts'
 import { randomGroupBatch } from '../testing/random-groups.ts'
 import {
   assertAllEnd,
@@ -66,6 +76,90 @@ test('UNDO-2: a parent does not run while its children are still coming back', (
   shard.run('b')
   apply(finish, 'root')
   assert.equal(shard.stateOf('root'), 'PENDING')
+})
+
+for (const toleratedFailures of [1, 2]) {
+  test(`UNDO-2: a parent that was not cancelled and tolerates ${toleratedFailures} waits too`, () => {
+    const { shard, apply } = setUp()
+    shard.group([child('a'), child('b')], plain, { ...strict, toleratedFailures })
+    apply(cancel, 'a', 'b')
+    apply(uncancel, 'a')
+    shard.run('a')
+    assert.equal(shard.grant('root'), 'waits')
+    apply(finish, 'root')
+    shard.run('root')
+  })
+}
+
+test('UNDO-2: a follower whose wait was ended by the cancel waits again', () => {
+  const { shard, apply } = setUp()
+  shard.group([child('a'), child('b', { after: ['n/a'], runsIfFailed: true })])
+  apply(cancel, 'a', 'b')
+  apply(uncancel, 'b')
+  assert.equal(shard.grant('b'), 'waits')
+  apply(finish, 'b')
+  shard.run('b')
+})
+
+/** Creates a schedule with one slot. Its second run is buffered, and is due at `dueMs`. */
+function setUpRuns(template = plain, dueMs = 2_000) {
+  const { shard, apply } = setUp()
+  const key = 'n/s'
+  const define = createPlainSchedule({
+    key,
+    spec: new Uint8Array(1),
+    template,
+    nextNominalMs: 1_000,
+    requestHash: 0,
+  })
+  shard.apply({
+    ...define,
+    policy: { ...define.policy, overlap: 'BUFFER_ALL', concurrentRunsMax: 1, bufferMax: 9 },
+  })
+  const fire = (nominalMs: number, fireAtMs: number): string => {
+    shard.advance(nominalMs)
+    const times = { nominalMs, fireAtMs, nextNominalMs: nominalMs + 1_000 }
+    shard.apply(fireOccurrence({ key, expectedVersion: 1, ...times }))
+    return occurrenceKey(key, nominalMs).slice('n/'.length)
+  }
+  return { shard, apply, first: fire(1_000, 1_000), second: fire(2_000, dueMs) }
+}
+
+for (const [dueMs, expected] of [
+  [2_000, 'START_DEADLINE'],
+  [19_000, 'RUNNING'],
+  [60_000, 'PENDING'],
+] as const) {
+  test(`a buffered run that is due at ${dueMs} starts neither early nor too late`, () => {
+    const { shard, apply, first, second } = setUpRuns({ ...plain, startDeadlineMs: 5_000 }, dueMs)
+    apply(cancel, second)
+    shard.run(first)
+    shard.advance(20_000)
+    apply(uncancel, second)
+    assert.equal(shard.task(second).nextAttemptAtMs, Math.max(dueMs, 20_000))
+    assert.equal(shard.grant(second), expected)
+  })
+}
+
+for (const isSlotFree of [true, false]) {
+  test(`RESTORED-1: a run stays in doubt if it finds its slot ${isSlotFree ? 'free' : 'taken'}`, () => {
+    const { shard, apply, first, second } = setUpRuns(once)
+    apply(cancel, second)
+    shard.restore()
+    if (isSlotFree) apply(cancel, first)
+    apply(uncancel, second)
+    apply(cancel, first)
+    assert.equal(shard.grant(second), 'OUTCOME_UNKNOWN')
+  })
+}
+
+test('a child that was removed after its parent can also come back after it', () => {
+  const { shard, apply } = setUp()
+  shard.group([child('a'), child('b')])
+  apply(cancel, 'root')
+  const commands = ['root', 'b', 'a'].map((id) => undelete({ ...shard.task(id) }))
+  apply(remove, 'root', 'a', 'b')
+  assert.equal(commands.map((command) => shard.apply(command)).join(), 'ok,ok,ok')
 })
 
 test('a group stays cancelled until the records of its finished members are back', () => {
