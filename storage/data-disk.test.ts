@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { existsSync, readdirSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, renameSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
 import { openDataDirectory } from './data-directory.ts'
@@ -29,6 +29,7 @@ function createVolume(t: TestContext, mebibytes: number) {
     freeBytes: totalBytes - foreignBytes - measure(),
   }))
   return {
+    path,
     disk,
     measure,
     hasReserve: () => existsSync(join(path, 'reserve')),
@@ -87,4 +88,34 @@ test('rewriting the same rows does not fill a disk that is nearly full', async (
   }
   await store.close()
   assert.ok(usedBytesMax < 8 * mebibyte, `it used ${usedBytesMax} bytes`)
+})
+
+test('a write starts no pass for which the disk has no room', async (t) => {
+  const { path, openStore, leaveFree } = createVolume(t, 512)
+  const store = await openStore()
+  await writeRows(store, createRows())
+  const before = readdirSync(join(path, 'state'))
+  leaveFree(0.5)
+  await store.compactor?.makeRoom(16 * mebibyte)
+  await store.close()
+  assert.deepEqual(readdirSync(join(path, 'state')), before)
+})
+
+test('a pass is skipped if the tables cannot be listed or the disk cannot be measured', async (t) => {
+  const path = temporaryDirectory(t)
+  let readVolume = async () => ({ totalBytes: 512 * mebibyte, freeBytes: 8 * mebibyte })
+  const disk = new DataDisk(path, () => readVolume())
+  const space = { disk, sizes: await disk.chooseFileSizes() }
+  const store = await openStateStore(join(path, 'state'), { space })
+  const assertSkipped = async (): Promise<void> => {
+    assert.equal(await store.compactor?.compact(() => false), false)
+    await store.compactor?.makeRoom(16 * mebibyte)
+  }
+  const current = join(path, 'state', 'CURRENT')
+  renameSync(current, `${current}.away`)
+  await assertSkipped()
+  renameSync(`${current}.away`, current)
+  readVolume = () => Promise.reject(new Error('statfs failed'))
+  await assertSkipped()
+  await store.close()
 })

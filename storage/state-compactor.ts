@@ -38,7 +38,7 @@ export class StateCompactor {
   writtenBytes = 0
   readonly #options: CompactorOptions
   #checkedAtBytes = 0
-  #pass: Promise<void> | undefined
+  #pass: Promise<boolean> | undefined
   #isHoldingWrite = false
 
   constructor(options: CompactorOptions) {
@@ -50,9 +50,15 @@ export class StateCompactor {
     return this.#options.hasOpenViews()
   }
 
+  /** Returns false while the store's files cannot be opened, as when too many files are open. */
+  async canOpenFiles(): Promise<boolean> {
+    return (await this.#listTables()) !== undefined
+  }
+
   /**
    * Compacts the whole store, and pauses between slices while `mustWait` returns true. It does
    * nothing and returns false if the attempt could itself fill the disk, which would stop the node.
+   * A pass is optional, so it is also skipped if the disk or the tables cannot be measured.
    */
   async compact(mustWait: () => boolean): Promise<boolean> {
     const { compactRange, writeEmptyBatch, isClosed } = this.#options
@@ -64,8 +70,7 @@ export class StateCompactor {
     await compactRange(firstKey, firstKey)
     if (isClosed()) return false
     await writeEmptyBatch()
-    await this.#joinPass(mustWait)
-    return true
+    return await this.#joinPass(mustWait)
   }
 
   /**
@@ -78,7 +83,9 @@ export class StateCompactor {
     this.writtenBytes += bytes
     if (this.writtenBytes - this.#checkedAtBytes < sizes.writeBufferBytes / 4) return
     this.#checkedAtBytes = this.writtenBytes
-    if (await disk.hasRoomFor(bytes)) return
+    if (await disk.hasRoomFor(bytes).catch(() => true)) return
+    // The write alone may still fit on a disk that a pass would fill.
+    if (this.#pass === undefined && !(await this.#hasRoomForPass())) return
     const { promise: timeout, resolve } = Promise.withResolvers<void>()
     const timer = systemClock.after(holdMsMax, resolve)
     this.#isHoldingWrite = true
@@ -90,23 +97,27 @@ export class StateCompactor {
     }
   }
 
-  #joinPass(mustWait: () => boolean): Promise<void> {
+  #joinPass(mustWait: () => boolean): Promise<boolean> {
     this.#pass ??= this.#runPass(mustWait).finally(() => {
       this.#pass = undefined
     })
     return this.#pass
   }
 
-  async #runPass(mustWait: () => boolean): Promise<void> {
+  /** Returns whether the pass ran to its end. */
+  async #runPass(mustWait: () => boolean): Promise<boolean> {
     const { sizes, compactRange, isClosed } = this.#options
+    const tables = await this.#listTables()
+    if (tables === undefined) return false
     let from = firstKey
-    for (const end of listSliceEnds(await this.#listTables(), tablesPerSlice * sizes.tableBytes)) {
+    for (const end of listSliceEnds(tables, tablesPerSlice * sizes.tableBytes)) {
       while (!isClosed() && (this.#isBehind() || (mustWait() && !this.#isHoldingWrite)))
         await pause(systemClock, pollMs)
-      if (isClosed()) return
+      if (isClosed()) return false
       await compactRange(from, end)
       from = end
     }
+    return true
   }
 
   /**
@@ -124,15 +135,19 @@ export class StateCompactor {
   async #hasRoomForPass(): Promise<boolean> {
     const { disk, sizes } = this.#options
     const tables = await this.#listTables()
+    const volume = await disk.readVolume().catch(() => undefined)
+    if (tables === undefined || volume === undefined) return false
     // The tables of level 0 span all keys, so they and level 1 are merged in one piece.
     const upperBytes = sumSizes(tables.filter(({ level }) => level <= 1))
     const sliceBytes = Math.min(sumSizes(tables), tablesPerMergeMax * sizes.tableBytes)
     const neededBytes = Math.max((await disk.measureStateLogs()) + upperBytes, sliceBytes)
-    return (await disk.readVolume()).freeBytes > neededBytes
+    return volume.freeBytes > neededBytes
   }
 
-  async #listTables(): Promise<TableInfo[]> {
-    return [...(await currentManifest(this.#options.directory)).tables.values()]
+  /** Returns undefined if the list cannot be read, as when the process has too many open files. */
+  async #listTables(): Promise<TableInfo[] | undefined> {
+    const manifest = await currentManifest(this.#options.directory).catch(() => undefined)
+    return manifest && [...manifest.tables.values()]
   }
 }
 

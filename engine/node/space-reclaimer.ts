@@ -41,7 +41,7 @@ export class SpaceReclaimer {
         name: 'keep the log short',
         everyMs: reclaimLimits.restMsIfFull,
         isEnabled: () => diskSpace.isFull,
-        run: () => this.#shortenLog(),
+        run: () => this.#shortenLog(compactor),
       },
     ]
   }
@@ -59,14 +59,16 @@ export class SpaceReclaimer {
     const isDue = this.#policy.observe(sample) || this.#isRequested
     if (!isDue || mustWait()) return
     this.#isRequested = false
-    await this.#shortenLog()
+    await this.#shortenLog(compactor)
     if (background.isStopped) return
     if (await compactor.compact(mustWait)) this.#policy.recordPass(sample, clock.monotonicMs())
   }
 
   /** Begins a new segment, and flushes every shard so that none needs the older ones. */
-  async #shortenLog(): Promise<void> {
+  async #shortenLog(compactor: StateCompactor): Promise<void> {
     const { host, shards, background } = this.#node
+    // A segment that cannot be created would stop the node.
+    if (!(await compactor.canOpenFiles()) || background.isStopped) return
     this.#log.sealSegment?.()
     await host.write([])
     for (const { replica } of shards.locals.values()) {
