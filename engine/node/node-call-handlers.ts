@@ -50,6 +50,7 @@ interface DiskUsage {
 }
 
 interface Node extends NodeParts {
+  readonly isShuttingDown: boolean
   readonly reclaimer: SpaceReclaimer
   readonly leaderWork: LeaderWork | undefined
 }
@@ -110,6 +111,8 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
   for (const id of findMissingKeyIds(node.keyring, node.resources.table)) {
     warnings.push(`it can not open secrets under the key ${id}: add it to secrets.oldKeyFiles`)
   }
+  // This fails `cluster health`, so that a rolling restart does not stop the next node too early.
+  if (node.isShuttingDown) warnings.push('it is stopping')
   const drain = drainOf(node.topology, self)
   if (drain) warnings.push(`it is drained${drain.reason === '' ? '' : `: ${drain.reason}`}`)
   return {

@@ -404,7 +404,12 @@ export class SchedNode implements NodeParts {
   }
 
   get isReady(): boolean {
-    return this.ready && !this.failed && this.finishing === undefined
+    return this.ready && !this.failed && !this.isShuttingDown
+  }
+
+  /** Whether a graceful stop has begun. It can take minutes, in which the node still answers. */
+  get isShuttingDown(): boolean {
+    return this.finishing !== undefined
   }
 
   private topologyChanged(state: Topology): void {

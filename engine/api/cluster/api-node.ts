@@ -47,6 +47,7 @@ export interface ApiNode {
   readonly keyring: Keyring
   readonly connections: ConnectionRegistry
   readonly isReady: boolean
+  readonly isShuttingDown: boolean
   isAlive(node: number): boolean
   nodeIds(): readonly NodeId[]
   ownAddress(): { readonly client: string }

@@ -45,7 +45,8 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
       clusterVersion: versionInForce(state, node.resources.table).version,
       answeringNodeId: node.self,
       answerTime: toTimestamp(node.clock.wallMs()),
-      health: node.isReady ? health : 'CLUSTER_HEALTH_UNAVAILABLE',
+      // A stopping node is not ready either, but it still knows the cluster's health.
+      health: node.isReady || node.isShuttingDown ? health : 'CLUSTER_HEALTH_UNAVAILABLE',
       warnings: pause === null ? warnings : [formatPauseWarning(pause), ...warnings],
       accessWarnings,
       backupWarnings,
