@@ -318,11 +318,12 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     refusals: guard?.refusals,
     setServing: (serving, service) =>
       health.setStatus(service ?? '', serving ? 'SERVING' : 'NOT_SERVING'),
-    close: () => {
+    close: async () => {
       port.close()
       gateway.stop(workersGraceMs)
       maps.stop()
-      return shutDown(server, shutdownGraceMs).finally(() => gateway.close())
+      await gateway.waitForGrants()
+      await shutDown(server, shutdownGraceMs).finally(() => gateway.close())
     },
   }
 }

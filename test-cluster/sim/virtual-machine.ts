@@ -313,6 +313,7 @@ export class VirtualProcess {
     try {
       await this.node.finishAttempts()
       this.api?.gateway.stop(streamsGraceMs)
+      await this.api?.gateway.waitForGrants()
       for (let ms = 0; ms < streamsGraceMs && this.streamEnds.size > 0; ms += 1) await this.delay(1)
       this.api?.gateway.close()
       await this.node.stop()

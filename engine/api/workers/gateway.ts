@@ -79,6 +79,8 @@ export class WorkerGateway {
   private timer: Timer | undefined
   private turn = 0
   private stopGraceMs = 0
+  private grantsInFlight = 0
+  private readonly grantsSettled = Promise.withResolvers<void>()
   isStopping = false
 
   constructor(options: GatewayOptions) {
@@ -153,6 +155,29 @@ export class WorkerGateway {
     })
   }
 
+  /** Runs `lease`, which asks shards for tasks, and lets `waitForGrants` wait for it. */
+  async trackGrants<T>(lease: () => Promise<T>): Promise<T> {
+    this.grantsInFlight += 1
+    try {
+      return await lease()
+    } finally {
+      this.grantsInFlight -= 1
+      if (this.isStopping && this.grantsInFlight === 0) this.grantsSettled.resolve()
+    }
+  }
+
+  /**
+   * Waits for the grants on their way to streams and polls, for one lease timeout at most. Call it
+   * after `stop` and before closing the connections, since a lost grant costs an attempt.
+   */
+  async waitForGrants(): Promise<void> {
+    if (this.grantsInFlight === 0) return
+    const { promise, resolve } = this.grantsSettled
+    const timer = this.options.clock.after(linkLimits.leaseTimeoutMs, resolve)
+    await promise
+    timer.cancel()
+  }
+
   /** Throws the error that makes a worker try another node, if this one is stopping. */
   refuseIfStopping(): void {
     if (this.isStopping) throw new SchedulerError('STOPPING', 'the node stops')
@@ -207,7 +232,7 @@ export class WorkerGateway {
       if (orders.length === 0) return
       this.links.delete(link.group)
       this.links.set(link.group, link)
-      await this.lease(link, orders)
+      await this.trackGrants(() => this.lease(link, orders))
     }
   }
 

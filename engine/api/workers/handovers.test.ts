@@ -137,3 +137,20 @@ test('WORKER-11: a poll rests while the only task is kept for another version', 
   assert.deepEqual(await polling, [])
   assert.ok(callCount < 12, `it made ${callCount} calls`)
 })
+
+for (const kind of ['stream', 'poll']) {
+  test(`a stopping node waits for the grant in flight to a ${kind}`, async (t) => {
+    let tokenAtClose: Promise<number> | undefined
+    const { shard, gateway, assign, readToken } = await start(t, ({ name }): void => {
+      if (name !== 'leaseWork') return
+      gateway.stop(1_000)
+      tokenAtClose = gateway.waitForGrants().then(readToken)
+    })
+    if (kind === 'stream') await assign()
+    else {
+      await createWork(shard, 'a')
+      await leaseTasks(gateway, hello, { timeoutMs: 30_000 })
+    }
+    assert.ok(await tokenAtClose)
+  })
+}

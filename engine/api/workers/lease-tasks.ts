@@ -93,7 +93,7 @@ async function poll(
   while (!gateway.isStopping) {
     const leased = await gateway.options.router.trackLeaseRequest(async () => {
       call.assertStillMay?.()
-      return await leaseNow(gateway, wanted, marks)
+      return await gateway.trackGrants(() => leaseNow(gateway, wanted, marks))
     })
     const leftMs = wanted.untilMs - clock.monotonicMs()
     if (leased.length > 0 || leftMs <= 0 || gateway.isStopping || wanted.hasHungUp()) return leased
@@ -175,6 +175,7 @@ async function leaseNow(
   let failure: unknown
   let bytesMax = answerBytesMax
   for (const raftGroup of [...shards.slice(first), ...shards.slice(0, first)]) {
+    if (gateway.isStopping) break
     const { interests, deadlineMs, mayOverrun } = wanted
     const [worker, lifeMs] = [wanted.worker.workerId, sessionLifeMs(wanted.ttlMs)]
     const version = formatVersion(wanted.worker.labels)
