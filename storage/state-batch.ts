@@ -16,8 +16,11 @@ export type Database = Level<Uint8Array, Uint8Array>
 
 export const stateLimits = {
   valueBytesMax: 16 * 1024 * 1024,
-  /** The limit on queued batches. They are written one at a time (STORAGE-6). */
-  writesQueuedMax: 256,
+  /**
+   * The limit on queued batches. They are written one at a time (STORAGE-6). Each of up to 1,024
+   * shards may flush at the same moment, and snapshots write too.
+   */
+  writesQueuedMax: 4_096,
   pageRowsMax: 1_000,
   /** Rows per page when a whole range is copied or sent; `pageBytesMax` still applies. */
   wholePageRowsMax: 8_000,

@@ -66,9 +66,12 @@ export class FlushPolicy {
 
   /** Whether applying must pause until a flush has freed memory (FLUSH-1). */
   get isOverBudget(): boolean {
+    return this.#node.unwrittenBytes >= this.#node.budgetBytes || this.#exceedsShardBounds()
+  }
+
+  #exceedsShardBounds(): boolean {
     const { recordBytes, heldBytes, wideCount } = this.#since
     const { shardBytesMax } = deferralLimits
-    if (this.#node.unwrittenBytes >= this.#node.budgetBytes) return true
     // A postponed flush of small records begins at half of these bounds, and so causes no pause.
     if (heldBytes >= 2 * shardBytesMax || wideCount >= 2 * wideChangesMax) return true
     return recordBytes >= shardBytesMax
@@ -76,7 +79,9 @@ export class FlushPolicy {
 
   /** Returns whether a flush must begin now. A postponed flush is left to the background job. */
   isFull(dirty: Dirty): boolean {
-    if (this.isOverBudget && this.#since.entryCount > 0) return true
+    if (this.#exceedsShardBounds()) return true
+    // A shard without changed records would free nothing of the node's budget.
+    if (this.isOverBudget && dirty.dirtyCount > 0) return true
     if (this.#since.deferredCount > 0 && this.#fitsBudgets()) return false
     return isLarge(dirty)
   }

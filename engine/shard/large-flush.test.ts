@@ -8,12 +8,13 @@ import { latestLevel } from '#base/feature-levels'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
 import { FrozenClock, soloRaftGroup } from '#engine/testing/solo-raft-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
-import type { Command } from '#machine'
+import { type Command, plainDefinition } from '#machine'
 import type { Entry } from '#raft/core'
 import { keys, MemoryStateStore, type StateBatch } from '#storage'
 import { encodeSpec } from './codec/task-spec.ts'
 import { FlushPolicy } from './flush-policy.ts'
 import { deferralLimits, FlushScheduler } from './flush-scheduler.ts'
+import { countJobs } from './query/job-counts.ts'
 import { countTasks } from './query/task-counts.ts'
 import { scanTasks } from './query/task-scan.ts'
 import { flushBatchBytesMax } from './state-rows.ts'
@@ -148,4 +149,51 @@ test('from level 12 on, one entry removes fewer expired tasks if they are large'
     await driven.follow(log)
     assert.equal(taskKeys.length - driven.replica.machine.meta().taskCount, removedCount)
   }
+})
+
+test("only shards with changed records flush for the node's budget", () => {
+  const node = new FlushScheduler(100 * mebibyte)
+  const mustFlush = (dirtyBytes: number, logBytes: number): boolean => {
+    const policy = new FlushPolicy(new FrozenClock(), node, () => false)
+    const dirty = { dirtyCount: Math.sign(dirtyBytes), dirtyBytes }
+    policy.recordApplied(dirty, logBytes, [])
+    return policy.isFull(dirty)
+  }
+  assert.equal(mustFlush(node.budgetBytes, 10), true)
+  assert.equal(mustFlush(1, 10), true)
+  assert.equal(mustFlush(0, 10), false)
+  assert.equal(mustFlush(0, deferralLimits.shardBytesMax), true, 'its own bounds still apply')
+})
+
+test('the oldest task of a wait list is read before the large tasks of a mixed lane', async () => {
+  const { driven, log } = await openWithTasks(latestLevel)
+  append(log, [{ type: 'AdvanceClock', clockMs: definition.fireAtMs, sparesSessions: false }])
+  await driven.follow(log)
+  const { machine } = driven.replica
+  machine.collectDue(taskKeys.length)
+  const key = machine.takeReady(1)[0]?.key ?? ''
+  machine.holdReady(key, 'host|example.com')
+  assert.equal(machine.longestWaiting(() => true, 2_000).keys.indexOf(key), 1)
+})
+
+test("large waiting tasks do not hide another queue's recent failures", async () => {
+  const { store, driven, log } = await openWithTasks(latestLevel)
+  const { machine } = driven.replica
+  const [key, sessionId] = ['default/failing', 1]
+  const extra = { ...plainDefinition, basicSpec: new Uint8Array(0), handler: 'send' }
+  const retry = { ...definition.retry, maxAttempts: 1 }
+  const failing = { ...definition, queue: 'mail', fireAtMs: 1_000, retry, extra }
+  append(log, [
+    { type: 'CreateTask', key, definition: failing, requestHash: 0 },
+    { type: 'AdvanceClock', clockMs: 1_000, sparesSessions: false },
+    { type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 60_000 },
+    { type: 'GrantLeases', sessionId, start: true, keys: [key] },
+  ])
+  await driven.follow(log)
+  append(log, [{ type: 'CloseSession', sessionId }])
+  await driven.follow(log)
+  const source = { store, group: soloRaftGroup, machine }
+  const query = { namespace: 'default', queues: ['default', 'mail'], scanMax: 1_000 }
+  const { jobs } = await countJobs(source, query, () => driven.replica.flush())
+  assert.deepEqual([jobs[0]?.failed, jobs[0]?.recentFailed], [1, 1])
 })

@@ -33,6 +33,10 @@ export interface DueSample {
 }
 
 export interface LongestWaiting {
+  /**
+   * The first key of every group, then the second of every group, and so on. A reader that has to
+   * stop early has thus not spent its whole budget on one group.
+   */
   readonly keys: readonly string[]
   /**
    * The last key that was returned from each truncated group that mixes several queues. Keys of any
@@ -97,7 +101,8 @@ export class ReadyLanes {
 
   /** The oldest keys of each group, up to `limit` in all. It visits every key, but no record. */
   longestWaiting(isWanted: (queue: string) => boolean, limit: number): LongestWaiting {
-    const keys: string[] = []
+    const keysByRank = Array.from({ length: mixedKeysMax }, (): string[] => [])
+    let keyCount = 0
     const cutAt: string[] = []
     for (const flows of [this.#ready, this.#held]) {
       const left = new Map<string | Flow['group'], number>()
@@ -115,10 +120,12 @@ export class ReadyLanes {
         if (count <= 1) exhausted = group
         if (count === 0) continue
         if (isMixed && count === 1) cutAt.push(key)
-        if (keys.push(key) >= limit) return { keys, cutAt }
+        keysByRank[first - count]?.push(key)
+        keyCount += 1
+        if (keyCount >= limit) return { keys: keysByRank.flat(), cutAt }
       }
     }
-    return { keys, cutAt }
+    return { keys: keysByRank.flat(), cutAt }
   }
 
   has(key: string): boolean {

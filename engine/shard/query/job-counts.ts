@@ -14,6 +14,8 @@ import { ReadBudget } from './read-budget.ts'
 const readSizeMax = 250
 /** The fewest recent tasks that are read of a queue, however many queues share the budget. */
 const recentPerQueueMin = 20
+/** One queue may use this share of the bytes for recent tasks, which leaves some for the others. */
+const recentSharePerQueue = 1 / 4
 
 /** This query and its answer are sent between nodes. */
 export interface JobCountQuery {
@@ -103,6 +105,8 @@ class CountingPass {
   readonly #counted = new Set<number>()
   readonly #countsByQueue = new Map<string, number>()
   readonly #budget = new ReadBudget()
+  /** Recent tasks have their own budget, so that large waiting tasks do not hide failures. */
+  readonly #recentBudget = new ReadBudget()
   readonly #source: TaskSource
   readonly #namespace: string
 
@@ -111,28 +115,40 @@ class CountingPass {
     this.#namespace = namespace
   }
 
-  /** Counts a task. If it is in the queue `recentOf`, it also counts as one of the recent tasks. */
-  visit({ key, number }: IndexEntry, recentOf?: string): void {
-    if (this.#budget.isSpent || !key.startsWith(keyPrefix(this.#namespace))) return
-    const task = this.#budget.charge(this.#source.machine.peekTask(key))
-    if (task?.number !== number) return
+  /**
+   * Counts a task, and returns the record that was read. If it is in the queue `recentOf`, it also
+   * counts as one of the recent tasks.
+   */
+  visit({ key, number }: IndexEntry, recentOf?: string): TaskRecord | undefined {
+    const budget = recentOf === undefined ? this.#budget : this.#recentBudget
+    if (budget.isSpent || !key.startsWith(keyPrefix(this.#namespace))) return undefined
+    const task = budget.charge(this.#source.machine.peekTask(key))
+    if (task?.number === number) this.#count(task, recentOf)
+    return task
+  }
+
+  #count(task: TaskRecord, recentOf: string | undefined): void {
     const { queue, extra } = task.definition
     const counts = extra?.handler ? this.#findCounts(extra.handler, queue) : undefined
     if (counts !== undefined && queue === recentOf) addRecentTask(counts, task)
     const column = columns[task.state]
-    if (column === undefined || this.#counted.has(number)) return
-    this.#counted.add(number)
+    if (column === undefined || this.#counted.has(task.number)) return
+    this.#counted.add(task.number)
     this.#countsByQueue.set(queue, (this.#countsByQueue.get(queue) ?? 0) + 1)
     if (counts !== undefined) counts[column] += 1
   }
 
-  /** Reads the newest tasks of an index term. Returns false if it stopped at `scanMax`. */
+  /** Reads the newest tasks of an index term. Returns false if it stopped at a limit. */
   async readTerm(term: number, scanMax: number, recentOf?: string): Promise<boolean> {
+    const budget = new ReadBudget(recentOf === undefined ? 1 : recentSharePerQueue)
     let before = numberCeiling
     for (let left = scanMax; left > 0; left -= readSizeMax) {
       const limit = Math.min(left, readSizeMax)
       const entries = await readEntriesBefore(this.#source, term, { before, limit })
-      for (const entry of entries) this.visit(entry, recentOf)
+      for (const entry of entries) {
+        if (budget.isSpent) return false
+        budget.charge(this.visit(entry, recentOf))
+      }
       if (entries.length < limit) return true
       before = entries.at(-1)?.number ?? 0
     }

@@ -9,6 +9,12 @@ const scanBytesMax = 32 << 20
 
 export class ReadBudget {
   private bytes = 0
+  private readonly share: number
+
+  /** `share` is the fraction of a whole scan's bytes that may be read. */
+  constructor(share = 1) {
+    this.share = share
+  }
 
   /** Accounts for a task that has been read, and returns it. */
   charge<T extends TaskRecord | undefined>(task: T): T {
@@ -18,6 +24,6 @@ export class ReadBudget {
 
   /** Whether the scan must end, and report its result as incomplete. */
   get isSpent(): boolean {
-    return this.bytes >= scanBytesMax
+    return this.bytes >= scanBytesMax * this.share
   }
 }
