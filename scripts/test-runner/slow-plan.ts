@@ -34,7 +34,7 @@ export const plannedLanes = { quick: 3, slow: 2 } as const
  * The wall time to plan for. The limits are 5 and 25 minutes, and the remainder is left for
  * installation and slower machines.
  */
-export const budgetSeconds = { quick: 200, slow: 1_020 } as const
+export const budgetSeconds = { quick: 200, slow: 1_100 } as const
 /** The share of the time left after the core tests that tests covering the change may use. */
 const coveringShare = 2 / 3
 
