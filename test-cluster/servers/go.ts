@@ -52,7 +52,8 @@ export async function goFor(t: TestContext): Promise<Go | undefined> {
   }
   const run: Go['run'] = (script, cwd, more) =>
     new Promise((resolve, reject) => {
-      const args = ['-e', '-o', 'pipefail', '-c', script]
+      // Bash takes a socket on its stdin for a remote login, and ~/.bashrc may select another Go.
+      const args = ['--norc', '-e', '-o', 'pipefail', '-c', script]
       execFile('bash', args, { cwd, env: { ...env, ...more } }, (error, stdout) => {
         if (error === null) resolve(stdout)
         else reject(new Error(`${error.message}\n${stdout}`))
