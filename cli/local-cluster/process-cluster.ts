@@ -31,6 +31,7 @@ export interface ClusterOptions {
   readonly machines?: readonly string[] | undefined
   readonly name?: string
   readonly timing?: object
+  readonly tasks?: object
   readonly webhook?: object
   readonly log?: object
   /** Overrides for the configuration's `secrets` section. By default a key file is generated. */
@@ -219,6 +220,7 @@ function buildNodeConfig(options: ClusterOptions, configured: ConfiguredNode): o
       ...clusterShape(options, nodes.length),
     },
     timing: options.timing ?? {},
+    tasks: options.tasks,
     webhook: { allowNetworks: ['127.0.0.0/8', '::1/128'], ...options.webhook },
     log: options.log ?? {},
     ...(options.tls === undefined ? {} : { tls: options.tls(node.id) }),

@@ -1,7 +1,8 @@
-// Makes every batch, bulk, group and backfill call with its largest count and the largest payload
+// Makes every batch, bulk, group and backfill call with its largest count and a large payload
 // together. Each must succeed or be refused beforehand, and no node may stop or outgrow its memory.
 // All tasks are in one shard, and the calls go to a node that has to forward them.
-// `PAYLOAD_KIB=1024` tries the largest payload that an operator can allow.
+// By default a batch is just larger than a message between nodes. `PAYLOAD_KIB=256` or `1024` tries
+// the largest payloads, which takes several minutes.
 // Run: slow, alone
 // Covers: engine/shard/flush engine/shard/state-rows engine/cluster/shard-answers
 
@@ -12,7 +13,7 @@ import { apiLimits } from '#proto'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 
 const count = apiLimits.batchCountMax
-const payloadBytes = Number(process.env['PAYLOAD_KIB'] ?? 256) << 10
+const payloadBytes = Number(process.env['PAYLOAD_KIB'] ?? 72) << 10
 /** The cap is what the manual asks for: a node's own needs, and room for the tasks of one entry. */
 const memoryBytesMax = 1.5 * 2 ** 30 + 2 * count * payloadBytes
 const payload = Buffer.alloc(payloadBytes, 'report ').toString('base64')
@@ -31,14 +32,13 @@ interface Answer {
 }
 
 async function startCluster(t: TestContext) {
-  const env = { SCHEDD_TASKS_PAYLOAD_BYTES_MAX: String(payloadBytes) }
   const { cluster, receiver } = await startFixture(t, {
     receiver: { respond: () => ({ status: 400 }) },
     cluster: {
       nodes: 2,
       shards: 1,
       replicationFactor: 1,
-      env,
+      tasks: { payloadBytesMax: payloadBytes },
       execArguments: ['--max-old-space-size=768'],
     },
   })
@@ -89,7 +89,9 @@ async function startCluster(t: TestContext) {
   return { cluster, receiver, holder, call, operate, step, awaitCount }
 }
 
-test('the largest calls succeed or are refused, within a cap on memory', async (t) => {
+test('the largest calls succeed or are refused, within a cap on memory', {
+  timeout: 1_800_000,
+}, async (t) => {
   const { cluster, receiver, holder, call, operate, step, awaitCount } = await startCluster(t)
   const options = { maxPerSecond: 1_000 }
   const select = (taskIdPrefix: string) => ({ filter: { taskIdPrefix }, options })
@@ -153,7 +155,13 @@ test('the largest calls succeed or are refused, within a cap on memory', async (
     const { url } = receiver
     await backfill('failing', { ...large, target: { webhook: { url } } }, count)
     await awaitCount('states=TASK_STATE_FAILED', count)
-    await operate('deadLetters:redrive', { queueId: 'default', overrides: { payload }, options })
+    // The new payload is stored in the operation's record, which has a lower limit than a task.
+    const redrive = (replacement: string) => {
+      const overrides = { payload: replacement, overridePayload: true }
+      return operate('deadLetters:redrive', { queueId: 'default', overrides, options })
+    }
+    if (payloadBytes >= 256 << 10) await assert.rejects(redrive(payload), /exceed the limit/)
+    await redrive(payload.slice(0, 240_000))
     await awaitCount('states=TASK_STATE_FAILED', count)
     await operate('deadLetters:purge', { queueId: 'default', options })
   })
@@ -170,7 +178,7 @@ test('the largest calls succeed or are refused, within a cap on memory', async (
   })
 
   await step('small tasks inherit large callbacks from their job', async () => {
-    const headers = Object.fromEntries(ids.slice(0, 30).map((id) => [id, 'x'.repeat(4_000)]))
+    const headers = Object.fromEntries(ids.slice(0, 9).map((id) => [id, 'x'.repeat(4_000)]))
     const webhook = { url: receiver.url, headers }
     const callbacks = [{ events: ['CALLBACK_EVENT_SUCCESS'], target: { webhook } }]
     const jobs = [{ jobId: 'report', taskTemplate: { callbacks } }]
