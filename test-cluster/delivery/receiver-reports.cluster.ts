@@ -72,7 +72,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 }
 
 // If this broke, work that takes hours would be repeated with each failover, or recorded twice.
-test('a report counts after its sender died; a late one does not', async (t) => {
+test('a report counts after its sender died, and a late one if the retry fails', async (t) => {
   const { cluster, client } = await startFixture(t, { cluster: { shards: 1 } })
   const receiver = await slowReceiver(t, {
     // Only the first attempt is given up: the second one has all the time that it needs.
@@ -116,12 +116,14 @@ test('a report counts after its sender died; a late one does not', async (t) => 
   await send('silent')
   const late = await arrived('silent', 1)
   const next = await arrived('silent', 2)
+  // The late success is kept, but completes the task only when the second attempt has ended.
   assert.equal(await codeOf(client.reports.complete(late.token)), 'STALE_LEASE')
   await client.reports.fail(next.token, { message: 'no paper', permanent: true })
+  assert.equal((await client.getTask('silent')).state, 'COMPLETED')
   const attempts = await client.listAttempts('silent')
   assert.deepEqual(
     attempts.map(({ outcome }) => outcome),
-    ['TIMED_OUT', 'FAILED_PERMANENT'],
+    ['SUCCEEDED', 'FAILED_PERMANENT'],
   )
 
   // This receiver reports before it answers, so its answer must change nothing.

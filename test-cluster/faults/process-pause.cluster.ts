@@ -175,8 +175,8 @@ test('a leader stands still around due times, and tasks are moved meanwhile', as
   assert.ok(moved > named, 'no task was moved before its attempt: this run proved nothing')
 })
 
-// If this broke, a stale success would complete a task whose current attempt fails.
-test('results that come back with a node after its leases are refused', async (t) => {
+// If this broke, work that is known to be done would be sent a third time (LEASE-9).
+test('a success that comes back with a node counts once the next attempt has failed', async (t) => {
   const count = 20
   const { client, cluster, receiver } = await startFixture(t, {
     cluster: { shards: 1, timing: { sessionTtlMs } },
@@ -213,9 +213,7 @@ test('results that come back with a node after its leases are refused', async (t
   for (const taskId of ids) {
     const outcomes = (await client.listAttempts(taskId)).map(({ outcome }) => outcome)
     const arrivals = receiver.of(taskId).map(({ attempt }) => attempt)
-    assert.deepEqual(arrivals, [1, 2, 3], taskId)
-    assert.equal(outcomes.length, 3, taskId)
-    assert.notEqual(outcomes[0], 'SUCCEEDED', taskId)
-    assert.deepEqual(outcomes.slice(1), ['FAILED_RETRYABLE', 'SUCCEEDED'], taskId)
+    assert.deepEqual(arrivals, [1, 2], taskId)
+    assert.deepEqual(outcomes, ['SUCCEEDED', 'FAILED_RETRYABLE'], taskId)
   }
 })
