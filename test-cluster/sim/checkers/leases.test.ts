@@ -53,6 +53,17 @@ test('a result that counts though the task was given on', () => {
   assert.match(found[0] ?? '', /a result under token 1 counts, and 2 was given/)
 })
 
+test('a late success may count only when no later attempt runs', () => {
+  const { found, leases } = checker()
+  const first = lease('w1', 1)
+  leases.recordAssignment(first, 0)
+  leases.recordAssignment(lease('w2', 2, { givenMs: 6_001, trustedMs: 11_000 }), 0)
+  leases.recordAcceptedResult(first, 6_002, 11_000)
+  assert.equal(found.join(), '')
+  leases.recordAcceptedResult(first, 6_002, 10_999)
+  assert.match(found.join(), /a result under token 1 counts, and 2 was given/)
+})
+
 test('a task that is given early, or taken away before its time, or lost', () => {
   const { found, leases } = checker()
   const only = lease('w1', 1)

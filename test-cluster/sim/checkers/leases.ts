@@ -1,5 +1,5 @@
 // Checks workers' leases in the simulation, using its true time. Two workers never run the same
-// task at once, a result under a superseded lease is never accepted, and no task is assigned early.
+// task at once, only a late success counts under a superseded lease, and no task is assigned early.
 
 import type { TaskRecord } from '#machine'
 import type { Violated } from './raft-log.ts'
@@ -72,13 +72,17 @@ export class LeaseChecker {
     return (this.byTask.get(key) ?? []).some((other) => other.token > token)
   }
 
-  /** Records that the cluster accepted a result that was sent at `sentMs`. */
-  recordAcceptedResult(lease: WorkLease, sentMs: number): void {
+  /**
+   * Records that the cluster accepted a result that was sent at `sentMs`. Pass `answeredMs` if the
+   * result may count late. It is then enough that no later attempt still runs (LEASE-9).
+   */
+  recordAcceptedResult(lease: WorkLease, sentMs: number, answeredMs?: number): void {
     const { key, token } = lease
     const successor = this.byTask
       .get(key)
       ?.find((other) => other.token > token && other.givenMs <= sentMs)
-    if (successor !== undefined) {
+    const mayCountLate = answeredMs !== undefined && !this.isElsewhere(lease, answeredMs)
+    if (successor !== undefined && !mayCountLate) {
       this.violated(
         `${key}: a result under token ${token} counts, and ${successor.token} was given`,
       )
@@ -108,14 +112,16 @@ export class LeaseChecker {
       this.violated(`${key} was for workers, and is ${record?.state ?? 'lost'}`)
       return
     }
-    const last = record.attempts.at(-1)
+    const success = record.attempts.find(({ outcome }) => outcome === 'SUCCEEDED')
     const taken = this.taken.get(key)
-    if (last === undefined || (taken !== undefined && taken !== last.token)) {
-      this.violated(`${key} ended under token ${last?.token}, and the result of ${taken} was taken`)
+    if (success === undefined || (taken !== undefined && taken !== success.token)) {
+      this.violated(
+        `${key} ended under token ${success?.token}, and the result of ${taken} was taken`,
+      )
       return
     }
-    const said = Buffer.from(last.response).toString()
-    if (said !== buildResult(key, last.token)) this.violated(`${key} has the result "${said}"`)
+    const said = Buffer.from(success.response).toString()
+    if (said !== buildResult(key, success.token)) this.violated(`${key} has the result "${said}"`)
   }
 }
 

@@ -187,8 +187,7 @@ export class Workers {
 
   private async complete(lease: WorkLease, node?: NodeId): Promise<void> {
     const data = Buffer.from(buildResult(lease.key, lease.token))
-    // The third worker stands for the released clients, whose late results are refused.
-    const acceptLate = lease.worker !== 'worker-3'
+    const acceptLate = acceptsLate(lease)
     const tries = await this.report(
       'CompleteTask',
       lease,
@@ -278,7 +277,8 @@ export class Workers {
       tries.push(made)
       try {
         await api.callAt(target, `WorkerService/${method}`, request)
-        if (method === 'CompleteTask') sim.leases.recordAcceptedResult(lease, sentMs)
+        const answeredMs = acceptsLate(lease) ? api.nowMs : undefined
+        if (method === 'CompleteTask') sim.leases.recordAcceptedResult(lease, sentMs, answeredMs)
         history.saw(`work ${method}`)
         return tries
       } catch (error) {
@@ -298,6 +298,9 @@ export class Workers {
     return undefined
   }
 }
+
+/** The third worker stands for the released clients, whose late results are refused. */
+const acceptsLate = ({ worker }: WorkLease): boolean => worker !== 'worker-3'
 
 const buildReport = ({ key, token }: WorkLease): object => ({
   taskId: key.slice('default/'.length),
