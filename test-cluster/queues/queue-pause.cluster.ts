@@ -47,7 +47,7 @@ test('a paused queue starts nothing, over the death of every leader; others go o
     [],
   )
   const end = { seconds: String(Math.ceil(Date.now() / 1_000) + 2), nanos: 0 }
-  await client.call('PauseQueue', { queueId: 'held', reason: 'until then', until: end })
+  await client.call('PauseQueue', { queueId: 'held', reason: 'the receiver is down', until: end })
   await cameFrom(receiver, count, 'the pause ends by itself')
   const first = [...receiver.arrivals].find(({ taskId }) => taskId === held[0]?.taskId)
   const earlyMs = Number(end.seconds) * 1_000 - (first?.wallMs ?? 0)
