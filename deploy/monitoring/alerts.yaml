@@ -153,7 +153,8 @@ groups:
           runbook: docs/operate/runbooks.md#scheddnoderestarting
 
       - alert: ScheddDiskSpaceLow
-        expr: schedd_disk_free_bytes < schedd_disk_wanted_free_bytes
+        # Nodes before 0.8.0 do not report how much space they want.
+        expr: schedd_disk_free_bytes < (schedd_disk_wanted_free_bytes or clamp_min(schedd_disk_used_bytes, 2 ^ 30))
         for: 5m
         labels: { severity: critical }
         annotations:
