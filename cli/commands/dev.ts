@@ -24,7 +24,7 @@ export function registerDev(program: Command): void {
     .command('dev')
     .description('run a local cluster of three nodes')
     .option('--nodes <count>', 'number of nodes: 1, 3 or 5', '3')
-    .option('--port <port>', 'first port; node i uses port + 10 i and the two after it', '7400')
+    .option('--port <port>', "first of node 1's three ports; each further node adds 10", '7400')
     .option('--directory <path>', 'data directory', join('.schedd', 'dev'))
     .option('--demo', 'start a webhook receiver and fire tasks at it')
     .action(async (options: DevOptions) => {
