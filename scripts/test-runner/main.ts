@@ -50,7 +50,7 @@ const requiresTools = process.env['SCHEDD_SERVERS'] === 'required'
 const isChosen = patterns.length > 0 || options.name !== undefined
 const isQuick = !isChosen && !options.slow && !options.all
 const run = new TestRun({
-  env: { ...readReplayedVariables(), ...(seed === undefined ? {} : { FIRST_SEED: String(seed) }) },
+  env: { ...(seed === undefined ? {} : { FIRST_SEED: String(seed) }), ...readReplayedVariables() },
   mayFetch: requiresTools || !isQuick,
   requiresTools,
   namePattern: options.name,
