@@ -55,7 +55,8 @@ export async function killEveryLeader(t: TestContext, size: FailoverSize): Promi
     await cluster.process(nodeId).kill()
     kills.push({ nodeId, atMs: Date.now(), shards })
     for (const shard of shards) spared.delete(shard)
-    await within(30_000, `node ${nodeId} is ready again`, cluster.restart(nodeId))
+    // Beside other test jobs on two cores, merely loading the modules has taken half a minute.
+    await within(90_000, `node ${nodeId} is ready again`, cluster.restart(nodeId))
     // Wait until the node leads shards again, so that leaders are spread out before the next kill.
     await within(
       30_000,
