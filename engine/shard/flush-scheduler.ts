@@ -14,7 +14,7 @@ export const deferralLimits = {
   /** The node's budget is also limited to this share of the heap. */
   heapShare: 0.2,
   /**
-   * One shard's budget. Its flush has to fit into one batch of the store, and its log is bounded.
+   * One shard's budget. Its flush should fit into one batch of the store, and its log is bounded.
    */
   shardBytesMax: 64 << 20,
 } as const
