@@ -1,7 +1,6 @@
 // Runs each benchmark once at a tiny size, without checking its figures. A failure means that the
 // manual's figures can no longer be reproduced.
-// Run: slow, 8 parts
-// Covers: bench/
+// Run: 8 parts
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

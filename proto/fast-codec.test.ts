@@ -1,6 +1,6 @@
 // Compares the fast codec for frequently called methods with proto-loader. A failure means that
 // they decode differently, or that a damaged frame hangs or misleads a node.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

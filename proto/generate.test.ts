@@ -1,6 +1,6 @@
 // Tests the automatic generation of code from the schema. A failure means that a fresh clone does
 // not start, or runs with the schema of another commit.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

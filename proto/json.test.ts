@@ -1,6 +1,6 @@
 // Tests the JSON mapping of messages. A failure means that `-o json` and the REST gateway disagree
 // with gRPC.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

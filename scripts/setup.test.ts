@@ -1,7 +1,7 @@
 // Tests the script that installs the dependencies. A failure means that the first command of a
 // newcomer (or CI) fails without saying why, installs again and again, or runs the tests on
 // packages that are not the locked ones.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

@@ -1,6 +1,6 @@
 // Tests the code against the lint rules that need types. A failure means that some code drops a
 // promise or misses a case of a switch; `npm run check` shows it.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

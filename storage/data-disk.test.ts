@@ -1,7 +1,7 @@
 // Tests the budget of disk space, the reserve and compaction, with real files on a volume of an
 // imaginary size. A failure means that work is refused too early or too late, or that deleted rows
 // keep their space.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'

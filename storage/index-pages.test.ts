@@ -1,6 +1,6 @@
 // Tests index pages, which store neighbouring index entries in one row. A failure means that a
 // timer is lost or reappears, or that a list misses tasks.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,7 +1,7 @@
 // Tests the write-ahead log with a power loss at every point. A model gives the expected state
 // after each round of writes. A restart must find the state of the last acknowledged round or of
 // the round in flight, and nothing else.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'

@@ -2,7 +2,7 @@
 // normal writing, during recovery, and while damaged files are quarantined. After any error and any
 // following power loss, the next start must return the acknowledged rounds, plus at most the whole
 // failed round, and lose no Raft group. log-rot.test.ts covers corruption at rest.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 // Tests the write-ahead log with corrupted files. For each Raft group, a restart must either return
 // what was acknowledged or report the group as damaged. The other groups must keep working.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { basename, join } from 'node:path'

@@ -1,5 +1,5 @@
 // Checks that damage to LevelDB's files is detected instead of being read as valid data.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import {

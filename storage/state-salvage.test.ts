@@ -1,6 +1,6 @@
 // Tests salvaging a damaged state store. Intact Raft groups must be saved, damaged ones must be
 // reported, and the node's own metadata must survive.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import {

@@ -1,7 +1,7 @@
 // Tests the test cluster's virtual clock. A failure means that a test cluster delivers at another
 // time than a real one would, or in another order, or `advance` returns before the work is recorded
 // (TESTKIT-1).
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

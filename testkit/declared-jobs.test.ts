@@ -1,7 +1,6 @@
 // Tests what the server does with declared jobs. A failure means that a task runs with the wrong
 // policy, that one job swallows another's task, or that a failed group hides its cause.
 // Run: slow
-// Covers: engine/api/config/ engine/api/jobs/ engine/api/tasks/job-policy.ts
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests rolling deploys of an application. A failure means that a deploy makes dead letters, never
 // takes effect, takes effect while old workers still run, or loses the tasks of a removed job.
 // Run: slow
-// Covers: engine/api/config/ engine/api/workers/ engine/scheduler/unreadable-tasks
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

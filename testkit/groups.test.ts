@@ -1,7 +1,7 @@
 // Tests groups, in which a parent task waits for its children. A failure means that a parent runs
 // before its children are over, waits forever or without a reason, or a cancel, a redrive or the
 // retention tears a family apart.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

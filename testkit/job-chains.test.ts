@@ -1,7 +1,6 @@
 // Tests chains of jobs. A failure means that a step gets something other than the result of the
 // step before, or runs although that step has failed.
 // Run: slow
-// Covers: sdk/jobs/
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'

@@ -2,7 +2,6 @@
 // twice or ends too soon, or a digest does so with an event. The conformance suite has the common
 // cases.
 // Run: slow
-// Covers: sdk/jobs/ sdk/group-client.ts
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'

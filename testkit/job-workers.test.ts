@@ -2,7 +2,6 @@
 // others, a middleware or `retryOn` changes an outcome that it should not, finished work is
 // repeated, or a health check says something untrue.
 // Run: slow
-// Covers: sdk/jobs/ sdk/worker
 
 import assert from 'node:assert/strict'
 import { AsyncLocalStorage } from 'node:async_hooks'

@@ -2,7 +2,6 @@
 // reports something untrue, or the declared resources differ from the code. The conformance suite
 // covers the common cases.
 // Run: slow
-// Covers: sdk/jobs/ sdk/worker sdk/task-log.ts testkit/test-cluster.ts
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'

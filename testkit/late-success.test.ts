@@ -1,7 +1,6 @@
 // Tests successes that are reported after their lease has expired. A failure means that successful
 // work runs again, or that two attempts of a task overlap.
 // Run: slow
-// Covers: engine/machine/attempts/late-success.ts sdk/worker-signal.ts
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

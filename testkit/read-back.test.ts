@@ -1,7 +1,6 @@
 // Tests reading progress, errors and templates through the SDK. A failure means that the SDK cannot
 // read what the server has, or does not say what went wrong.
 // Run: slow
-// Covers: sdk/generated/ sdk/problem-client sdk/errors sdk/worker-attempt sdk/task-batch
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
 // Tests UncancelTasks, which undoes a bulk cancel or a purge. A failure means that a task does not
 // come back as it was, runs against its owner's will, or repeats work.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,6 +1,6 @@
 // Tests real workers on a test cluster. A failure means that the test clock advances while a
 // handler is still running, or waits for a worker needlessly.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -2,7 +2,7 @@
 // depend on the machine's load, so a failure means that a task has become more expensive. If a
 // change is worth the cost, raise the bound and explain why in the commit. If it saves work, lower
 // the bound.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

@@ -1,6 +1,6 @@
 // Tests the command that checks a node's configuration. A failure means that an operator discovers
 // a bad configuration only when the node fails to restart.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

@@ -1,7 +1,6 @@
 // Tests the commands that report problems. A failure means that a script considers a troubled
 // namespace healthy, a rule cannot be created during an upgrade, or an event cannot be queried.
 // Run: slow
-// Covers: cli/commands/problems.ts cli/commands/rule.ts cli/commands/events.ts
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests how `task create --file` counts rows after a lost answer. A failure means that a first run
 // reports rows as old, so that its user creates them again.
 // Run: slow
-// Covers: cli/task-file/
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

@@ -1,7 +1,6 @@
 // Tests how the commands that read backups themselves find the location. A failure means that an
 // operator who has left out --config is not told so.
 // Run: slow
-// Covers: cli/commands/backup
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests tab completion in real shells. A failure means that users get a wrong command line, or an
 // error while they type.
 // Run: slow
-// Covers: cli/commands/ cli/completion/completion-command.ts cli/program.ts
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -1,6 +1,6 @@
 // Tests the importers for other schedulers' files. A failure means that an imported job runs at
 // different times or behaves differently, without a warning.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

@@ -1,7 +1,6 @@
 // Tests the ids of imported schedules. A failure means that a viewer can read a secret in an id, or
 // that a second import doubles a schedule.
 // Run: slow
-// Covers: cli/import/
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

@@ -1,6 +1,6 @@
 // Tests the exit codes of schedctl. A failure means that a script that depends on them takes the
 // wrong branch.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'

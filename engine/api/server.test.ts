@@ -1,6 +1,6 @@
 // Checks that every API method is registered with the server, and that none bypasses access control
 // or the pacing of bursts.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

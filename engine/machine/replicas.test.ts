@@ -1,7 +1,7 @@
 // Applies the same random entries to a leader that never restarts and to a replica that restarts at
 // random, with different flushes, loads and queries in between. A failure means that replicas
 // diverge, or that a task is lost, duplicated or started early.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

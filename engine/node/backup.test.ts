@@ -1,6 +1,6 @@
 // Tests writing and restoring backups. A failure means that a damaged or partial backup is
 // accepted, or that the restored cluster loses data or reuses numbers that the old cluster issued.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'

@@ -1,6 +1,6 @@
 // Tests the watchdog in real processes. A failure means that a stuck node stays up, or that a node
 // which is only slow or suspended gets killed.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -1,7 +1,7 @@
 // Compares the evaluator of schedule times with a naive model, for random schedules in all zones
 // with clock changes. This is a small part of `npm run fuzz:times`. Set CRON_CASES=n to run longer,
 // or CRON_SEED=n for other cases. A failure prints what is needed to reproduce it.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

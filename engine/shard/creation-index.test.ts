@@ -1,7 +1,7 @@
 // Tests the index of tasks in creation order, and its backfill after an upgrade. A failure means
 // that a list of the newest tasks is wrong or never becomes available, or that deleted tasks leave
 // entries behind (INDEX-4).
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

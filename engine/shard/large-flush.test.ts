@@ -1,6 +1,6 @@
 // Checks that small commands which change many large records neither fill the memory nor leave half
 // a flush behind. Otherwise one committed entry could stop every replica, at every start.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

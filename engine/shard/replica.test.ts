@@ -1,6 +1,6 @@
 // Checks that a replica has the same state as the others after a crash or a snapshot. Otherwise it
 // would lose or duplicate tasks, or start them early.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

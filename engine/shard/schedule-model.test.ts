@@ -2,7 +2,7 @@
 // virtual time. A failure means that an occurrence is lost, duplicated, run against its policy or
 // skipped without a record, or that the result depends on step sizes or restarts. Set
 // SCHEDULE_CASES=5000 to run longer, or SCHEDULE_SEED=n for other cases.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

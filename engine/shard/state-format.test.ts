@@ -1,6 +1,6 @@
 // Tests changing the state format during an upgrade. A failure means that a rolled-back node cannot
 // read its state, or that the change alters a replica's tasks or timers.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

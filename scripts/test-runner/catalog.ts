@@ -1,16 +1,12 @@
 // Finds the test files, and reads from the opening comment of each how it is run:
-//   Run: <quick | core | slow>[, alone][, own process][, <n> parts]
-//   Covers: <path or path prefix> ...
+//   Run: [quick | slow][, alone][, own process][, <n> parts]
 // By default `*.test.ts` is quick and `*.cluster.ts` is slow, so every file belongs to a tier.
 
 import { globSync, readFileSync } from 'node:fs'
 import { join, matchesGlob } from 'node:path'
 
-/**
- * Quick tests run in `npm test`, and core tests in every CI run. Slow tests run in CI if they cover
- * a changed file, or if the rotation picks them.
- */
-export type Tier = 'quick' | 'core' | 'slow'
+/** Quick tests run in `npm test`, and slow ones in `npm run test:slow`. CI runs both. */
+export type Tier = 'quick' | 'slow'
 
 export interface TestFile {
   /** The path from the repository's root. */
@@ -25,12 +21,9 @@ export interface TestFile {
    * `2/6`.
    */
   readonly partCount: number
-  readonly covers: readonly string[]
-  /** Whether the test reads the variable FIRST_SEED, so that another run can find new failures. */
-  readonly takesSeed: boolean
 }
 
-const tiers: readonly Tier[] = ['quick', 'core', 'slow']
+const tiers: readonly Tier[] = ['quick', 'slow']
 const foldersOutside = new Set(['node_modules', 'dist', '.git', '.schedd'])
 
 export function findTestFiles(root: string): TestFile[] {
@@ -45,9 +38,13 @@ export function findTestFiles(root: string): TestFile[] {
 export const isClusterTest = (path: string): boolean => path.endsWith('.cluster.ts')
 
 export function describeFile(path: string, text: string): TestFile {
-  const words = readHeaderValues('Run', text).flatMap((value) => value.split(/\s*,\s*/))
+  const words =
+    /^\/\/ Run: (.+)$/m
+      .exec(text)?.[1]
+      ?.trim()
+      .split(/\s*,\s*/) ?? []
   const unknown = words.find(
-    (word) => !/^(quick|core|slow|alone|own process|[1-9]\d* parts)$/.test(word),
+    (word) => !/^(quick|slow|alone|own process|[1-9]\d* parts)$/.test(word),
   )
   if (unknown !== undefined) {
     const form = `${tiers.join(' | ')}[, alone][, own process][, <n> parts]`
@@ -56,7 +53,7 @@ export function describeFile(path: string, text: string): TestFile {
   const tier =
     tiers.find((each) => words.includes(each)) ?? (isClusterTest(path) ? 'slow' : 'quick')
   const setsEnvironment = /process\.env\[.+\] (\?\?)?= |(delete |assign\()process\.env/.test(text)
-  const isPlainUnitTest = !isClusterTest(path) && words.every((word) => word === 'quick')
+  const isPlainUnitTest = !isClusterTest(path) && words.every((word) => word === tier)
   const parts = words.find((word) => word.endsWith(' parts'))
   return {
     path,
@@ -64,14 +61,7 @@ export function describeFile(path: string, text: string): TestFile {
     isAlone: words.includes('alone'),
     sharesProcess: isPlainUnitTest && !setsEnvironment,
     partCount: Number.parseInt(parts ?? '1', 10),
-    covers: readHeaderValues('Covers', text).flatMap((value) => value.split(/\s+/)),
-    takesSeed: /process\.env\['FIRST_SEED'\]/.test(text),
   }
-}
-
-function readHeaderValues(name: string, text: string): string[] {
-  const lines = text.matchAll(new RegExp(`^// ${name}: (.+)$`, 'gm'))
-  return Array.from(lines, ([, value = '']) => value.trim())
 }
 
 /** Selects the files that match any pattern, either as a substring of the path or as a glob. */

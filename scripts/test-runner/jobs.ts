@@ -17,7 +17,7 @@ export interface TestJob {
 /**
  * Shared jobs are kept this short so that progress is steady and parallel jobs end close together.
  */
-const sharedSecondsMax = 12
+const sharedSecondsMax = 30
 const unmeasuredSeconds = { quick: 1, other: 60 } as const
 
 export function groupIntoJobs(files: readonly TestFile[], durations: Durations): TestJob[] {

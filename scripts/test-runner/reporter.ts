@@ -1,18 +1,19 @@
 // A reporter for node:test that writes one JSON line for each result. The test runner reads these
 // lines (test-process.ts) and prints its own summary.
 
+import { readFileSync } from 'node:fs'
 import type { TestEvent } from 'node:test/reporters'
 import { inspect } from 'node:util'
 
 export type ReportLine =
-  | { readonly kind: 'pass'; readonly name: string }
+  | { readonly kind: 'pass'; readonly name: string; readonly ms: number }
   | { readonly kind: 'skip'; readonly name: string; readonly reason: string }
   /** An outermost suite has ended. Its tests are the lines before it. */
   | { readonly kind: 'suite'; readonly name: string; readonly ms: number }
   | { readonly kind: 'fail'; readonly name: string; readonly at: string; readonly error: string }
   | { readonly kind: 'note'; readonly text: string }
   /** The last line, unless the process ended before its tests had. */
-  | { readonly kind: 'end' }
+  | { readonly kind: 'end'; readonly cpuMs: number | undefined }
 
 // Failures of this type are ignored. They only repeat that a subtest failed, which has the details.
 const echoOfChild = 'subtestsFailed'
@@ -22,7 +23,16 @@ export async function* report(source: AsyncIterable<TestEvent>): AsyncGenerator<
     const fact = toLine(event)
     for (const each of [fact, suiteEnd(event)]) if (each) yield `${JSON.stringify(each)}\n`
   }
-  yield `${JSON.stringify({ kind: 'end' } satisfies ReportLine)}\n`
+  yield `${JSON.stringify({ kind: 'end', cpuMs: readCpuMs() } satisfies ReportLine)}\n`
+}
+
+/** Returns the CPU time of this process and of the descendants that it has waited for. */
+function readCpuMs(): number | undefined {
+  if (process.platform !== 'linux') return undefined
+  const stat = readFileSync('/proc/self/stat', 'utf8')
+  const fields = stat.slice(stat.lastIndexOf(') ') + 2).split(' ')
+  // These are utime, stime, cutime and cstime, in hundredths of a second.
+  return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) * 10, 0)
 }
 
 function toLine(event: TestEvent): ReportLine | undefined {
@@ -35,7 +45,8 @@ function toLine(event: TestEvent): ReportLine | undefined {
   if (event.type === 'test:pass') {
     const { name, skip, todo, details } = event.data
     const reason = skip ?? todo
-    if (reason === undefined) return details.type === 'suite' ? undefined : { kind: 'pass', name }
+    if (reason === undefined)
+      return details.type === 'suite' ? undefined : { kind: 'pass', name, ms: details.duration_ms }
     return { kind: 'skip', name, reason: typeof reason === 'string' ? reason : 'no reason given' }
   }
   if (event.type !== 'test:fail') return undefined

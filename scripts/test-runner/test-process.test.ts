@@ -1,6 +1,6 @@
 // Tests how the test runner judges a test process. A failure means that `npm test` could pass over
 // a test that failed, hung, or never ran.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

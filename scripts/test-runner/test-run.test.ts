@@ -23,14 +23,14 @@ async function summaryAfter(body: string, options: Partial<RunOptions>, header =
   return formatSummary(run, 0).join('\n').replaceAll(path, 'FILE')
 }
 
-test('a missing tool is named, and fails only where tools are required (RUNNER-7)', async () => {
+test('a missing tool is named, and fails only where tools are required (RUNNER-4)', async () => {
   const lacking = (tool: string) => `t.skip('needs ${tool}: not here')`
   const skipped = await summaryAfter(lacking('zsh'), {})
   assert.match(skipped, /^skipped in FILE: needs zsh: not here$/m)
   assert.doesNotMatch(skipped, /^failed:/m)
   const inCi = { requiresTools: true }
   assert.match(await summaryAfter(lacking('zsh'), inCi), /^failed: FILE$[^]*^FAILED/m)
-  assert.doesNotMatch(await summaryAfter(lacking('micromamba'), inCi), /^failed:/m)
+  assert.match(await summaryAfter(lacking('micromamba'), inCi), /^failed:/m)
 })
 
 test('a failed part is repeated with its seed', async () => {

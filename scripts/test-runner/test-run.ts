@@ -1,10 +1,9 @@
 // Tracks one run of static checks and tests. It creates their jobs, prints each job's result as it
 // ends, and collects the results for the summary.
-//   RUNNER-7. Where tools are required, a test that was skipped for lack of one has failed.
-//       micromamba is the exception, since Debian's packages cannot provide it.
+//   RUNNER-4. Where tools are required, a test that was skipped for lack of one has failed.
 
 import { relative } from 'node:path'
-import { formatStepLine, root, type Step } from '../steps.ts'
+import { formatSeconds, formatStepLine, root, type Step } from '../steps.ts'
 import { isClusterTest } from './catalog.ts'
 import type { TestJob } from './jobs.ts'
 import type { Job } from './pool.ts'
@@ -19,6 +18,8 @@ export interface RunOptions {
   readonly mayFetch: boolean
   readonly requiresTools: boolean
   readonly namePattern: string | undefined
+  /** Whether to list the tests that passed, with their durations. */
+  readonly isVerbose?: boolean
   readonly print: (text: string) => void
 }
 
@@ -58,13 +59,13 @@ export class TestRun {
       this.#options.print(indent(result.output))
       this.failures.push({ name, again, details: indent(result.output) })
     }
-    return { name, seconds, isAlone: false, isOptional: false, run }
+    return { name, seconds, isAlone: false, run }
   }
 
-  testJob(job: TestJob, { isOptional } = { isOptional: false }): Job {
+  testJob(job: TestJob): Job {
     const { name, seconds, isAlone } = job
     this.#plannedSeconds += seconds
-    return { name, seconds, isAlone, isOptional, run: () => this.#runTests(job) }
+    return { name, seconds, isAlone, run: () => this.#runTests(job) }
   }
 
   async #runTests(job: TestJob): Promise<void> {
@@ -84,7 +85,7 @@ export class TestRun {
     this.#progress(job.seconds, formatJobLine(job.name, files, ended.ms))
     for (const file of files) {
       const details = formatDetails(file).join('\n')
-      if (details !== '') print(details)
+      for (const line of formatDetails(file, this.#options.isVerbose)) print(line)
       const name = job.part === undefined ? file.path : job.name
       if (!hasPassed(file))
         this.failures.push({ name, again: formatRerunCommand(env, file, paths), details })
@@ -110,7 +111,7 @@ function missingTools({ facts }: FileResult): string[] {
 }
 
 function withToolsRequired(file: FileResult): FileResult {
-  const missing = new Set(missingTools(file).filter((tool) => tool !== 'micromamba'))
+  const missing = new Set(missingTools(file))
   if (missing.size === 0 || file.problem !== undefined) return file
   return { ...file, problem: `lacks ${[...missing].join(', ')}, and SCHEDD_SERVERS is required` }
 }
@@ -119,17 +120,17 @@ function formatJobLine(name: string, files: readonly FileResult[], ms: number): 
   const facts = files.flatMap((file) => file.facts)
   const [passed, skipped] = [count(facts, 'pass'), count(facts, 'skip')]
   const mark = !files.every(hasPassed) ? 'FAIL' : passed === 0 && skipped > 0 ? 'skip' : 'pass'
-  return formatStepLine(
-    mark,
-    name,
-    ms,
-    `${passed} passed${skipped === 0 ? '' : `, ${skipped} skipped`}`,
-  )
+  const cpuMs = facts.find((fact) => fact.kind === 'end')?.cpuMs
+  const notes = [`${passed} passed`]
+  if (skipped > 0) notes.push(`${skipped} skipped`)
+  if (cpuMs !== undefined) notes.push(`${formatSeconds(cpuMs)} of CPU`)
+  return formatStepLine(mark, name, ms, notes.join(', '))
 }
 
-function formatDetails({ path, facts, problem }: FileResult): string[] {
+function formatDetails({ path, facts, problem }: FileResult, isVerbose = false): string[] {
   const textOf = (fact: ReportLine): string[] => {
     if (fact.kind === 'note') return [`     ${fact.text}`]
+    if (fact.kind === 'pass' && isVerbose) return [`     ✓ ${fact.name}  ${formatSeconds(fact.ms)}`]
     if (fact.kind !== 'fail') return []
     return [`\n     ✗ ${fact.name}  (${relative(root, fact.at)})\n${indent(fact.error)}\n`]
   }

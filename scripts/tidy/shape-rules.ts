@@ -25,11 +25,11 @@ export function checkName({ path }: SourceFile): Finding[] {
 }
 
 /**
- * Checks that a file begins with a comment. The test runner's `Run:` and `Covers:` lines do not
- * count, because they do not describe the file.
+ * Checks that a file begins with a comment. The test runner's `Run:` line does not
+ * count, because it does not describe the file.
  */
 export function checkOpening({ path, text, isTest }: SourceFile): Finding[] {
-  if (/^(#!.*\n)?\s*\/[/*](?! (Run|Covers):)/.test(text)) return []
+  if (/^(#!.*\n)?\s*\/[/*](?! Run:)/.test(text)) return []
   const says = isTest ? 'what it checks, or what its failure means' : 'what it is for'
   return [{ path, line: 1, message: `a file begins with a comment that says ${says}` }]
 }

@@ -1,6 +1,5 @@
 // Deploys an application to three real nodes, one of which dies. If this breaks, a deploy makes
 // dead letters, a failover or a restore forgets a declaration, or `schedctl job` is wrong.
-// Covers: engine/api/config/ engine/api/jobs/ engine/api/workers/ cli/commands/job
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,7 +1,6 @@
 // Tests how a node describes its API. A failure means that a tool that knows only a node's address
 // cannot learn the API from it (OpenAPI, gRPC reflection), or it learns or does more than its key
 // allows.
-// Covers: proto/ engine/api/reflection/ engine/api/rest/
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

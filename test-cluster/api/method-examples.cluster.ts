@@ -1,7 +1,6 @@
 // Tests the REST examples against a real node. A failure means that a reader copies an example from
 // docs/reference/methods.md, and the server does not know its path or refuses a field; or the
 // OpenAPI document describes another exchange.
-// Covers: proto/ engine/api/ scripts/pages/method-examples.ts
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'

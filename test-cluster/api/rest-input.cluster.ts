@@ -1,6 +1,5 @@
 // Tests hand-written REST requests. A failure means that they are misread, or rejected without an
 // explanation.
-// Covers: proto/ engine/api/rest/ engine/api/request/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,5 @@
 // Tests the REST API on a real cluster. A failure means that someone with only curl cannot use it,
 // or gets unclear errors.
-// Covers: proto/ engine/api/rest/ engine/api/request/
 
 import assert from 'node:assert/strict'
 import { readdirSync, statSync } from 'node:fs'

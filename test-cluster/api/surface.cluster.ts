@@ -1,5 +1,4 @@
 // Checks that a real node implements every method of the API.
-// Covers: proto/ engine/api/server.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,5 +1,4 @@
 // Checks that the attempts of `schedctl worker exec` end as docs/reference/attempts.md specifies.
-// Covers: cli/exec/ sdk/worker engine/machine/attempts
 
 import { test } from 'node:test'
 import { execPath } from './exec-path.ts'

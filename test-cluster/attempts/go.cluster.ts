@@ -1,5 +1,4 @@
 // Checks that a Go worker's attempts end as docs/reference/attempts.md specifies.
-// Covers: clients/go/ engine/api/workers/ engine/machine/attempts
 
 import { test } from 'node:test'
 import { goPath } from './library-path.ts'

@@ -1,5 +1,4 @@
 // Checks that a Node worker's attempts end as docs/reference/attempts.md specifies.
-// Covers: sdk/worker engine/api/workers/ engine/machine/attempts
 
 import { test } from 'node:test'
 import { nodePath } from './library-path.ts'

@@ -1,7 +1,6 @@
 // Tests current workers against an older node. A failure means that a worker that is upgraded
 // before its cluster retries at once, or takes no more tasks, because a 0.5.0 node refuses what it
 // says (CLIENT-20).
-// Covers: sdk/worker clients/python/src/schedd/_worker/ clients/go/schedd/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,4 @@
 // Checks that webhook and broker attempts end as docs/reference/attempts.md specifies.
-// Covers: engine/delivery/ docs/reference/attempts.md engine/machine/attempts
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

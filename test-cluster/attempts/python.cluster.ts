@@ -1,5 +1,4 @@
 // Checks that a Python worker's attempts end as docs/reference/attempts.md specifies.
-// Covers: clients/python/ engine/api/workers/ engine/machine/attempts
 
 import { test } from 'node:test'
 import { pythonPaths } from './library-path.ts'

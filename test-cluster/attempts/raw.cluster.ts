@@ -1,6 +1,5 @@
 // Checks that the attempts of workers without a client library end as docs/reference/attempts.md
 // specifies.
-// Covers: engine/api/workers/ engine/scheduler/worker- engine/machine/attempts
 
 import { test } from 'node:test'
 import { rawPaths } from './raw-paths.ts'

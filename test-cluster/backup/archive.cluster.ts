@@ -1,6 +1,5 @@
 // Tests restoring from a continuous backup on a real S3 server: after the loss of every node and
 // disk under load, and after a mistaken bulk delete.
-// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
 import { rmSync, writeFileSync } from 'node:fs'

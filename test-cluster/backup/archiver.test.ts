@@ -1,7 +1,6 @@
 // Checks that log entries kept for the archive are released. Otherwise they stay in memory, and
 // their shard rejects writes.
 // Run: slow
-// Covers: engine/cluster/backup/archiver.ts raft/host/handle.ts raft/host/raft-group.ts
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,8 +1,6 @@
 // Tests at-most-once tasks with continuous backup. A failure means that a restore would repeat an
 // at-most-once task that ran ahead of its time, or an unreachable location would hold such a task
 // back for good (ARCHIVE-11, RESTORED-1, RESTORED-2).
-// Covers: engine/scheduler/limits/archive-wait.ts engine/cluster/backup/archiver.ts
-// Covers: engine/node/restore/ engine/api/schedules/schedule-backfill.ts
 
 import assert from 'node:assert/strict'
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'

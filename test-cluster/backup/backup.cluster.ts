@@ -1,5 +1,4 @@
 // Backs up a cluster under load, destroys it, and restores a new cluster from the backup.
-// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

@@ -1,7 +1,5 @@
 // Tests that a running cluster proves its backups. A failure means that health and metrics stay
 // green while nothing can be restored, or that a corrected setting has to wait (BACKUP-21).
-// Covers: engine/api/backup/ engine/cluster/backup/chain-check engine/cluster/backup/archive-bundle
-// Covers: engine/api/cluster/backup-health engine/api/problems/backup- engine/node/backup-
 
 import assert from 'node:assert/strict'
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs'

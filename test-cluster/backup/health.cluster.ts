@@ -1,6 +1,5 @@
 // Checks that failing backups appear in the cluster's health and problems, and not only in its
 // metrics.
-// Covers: engine/api/cluster/backup-health cli/commands/cluster-health
 
 import assert from 'node:assert/strict'
 import { mkdirSync, rmSync, symlinkSync } from 'node:fs'

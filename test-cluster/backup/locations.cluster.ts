@@ -1,6 +1,5 @@
 // Tests which backup locations a caller may list. A failure means that whoever may view a cluster
 // can browse other buckets with the nodes' S3 key.
-// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,9 +1,6 @@
 // Tests bringing a cluster back with its recovery file alone, as docs/operate/restore.md describes.
 // A failure means that the file lacks something on the worst day, that a restore picks outdated
 // backups, or that work is repeated without a warning.
-// Covers: cli/setup/ cli/commands/setup.ts engine/api/cluster/join-bundle.ts
-// Covers: engine/node/restore/lost-tasks.ts engine/node/restore/restore-point.ts
-// Covers: engine/kernel/recovery-stamp.ts engine/api/backup/recovery-stamp-job.ts
 
 import assert from 'node:assert/strict'
 import * as fs from 'node:fs'

@@ -1,5 +1,4 @@
 // Tests the safety checks and reports of backup and restore, with real nodes and schedctl.
-// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

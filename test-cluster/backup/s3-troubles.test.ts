@@ -1,7 +1,6 @@
 // Tests the S3 store with a faulty server. A failure means that a brief outage aborts a restore, an
 // interrupted upload counts as stored, or one backup in cold storage hides all others.
 // Run: slow
-// Covers: engine/cluster/backup/s3- engine/cluster/backup/backup-
 
 import assert from 'node:assert/strict'
 import { buffer } from 'node:stream/consumers'

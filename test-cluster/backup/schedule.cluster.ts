@@ -1,6 +1,5 @@
 // Tests scheduled backups of real clusters while nodes and the backup store fail, and checks them
 // with schedctl.
-// Covers: engine/api/backup/ engine/cluster/backup/ engine/node/restore cli/commands/backup
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

@@ -1,6 +1,6 @@
 // Tests the backup stores against a real directory and S3 server, and encryption against the `age`
 // program. A failure means that a backup is stored incorrectly, or that a partial file is accepted.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

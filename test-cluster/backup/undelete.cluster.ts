@@ -1,9 +1,6 @@
 // Tests `schedctl backup undelete` and `op undo`. A failure means that a deleted task does not come
 // back as it was, that one which has run or was cancelled is run, or that a second undelete creates
 // something twice (UNDELETE-1 to UNDELETE-4).
-// Covers: cli/commands/operation-undo cli/commands/archive-access engine/api/tasks/undo-service
-// Covers: engine/node/undelete/ cli/undelete/ cli/commands/backup-undelete
-// Covers: engine/node/restore/replay-archive engine/api/tasks/new-task.ts
 
 import assert from 'node:assert/strict'
 import { readdirSync, rmSync, statSync } from 'node:fs'

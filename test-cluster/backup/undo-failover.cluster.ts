@@ -1,6 +1,6 @@
 // Undoes a purge on three nodes and sixteen shards, and kills the node that runs the undo. A
 // failure means that a task is lost, repeated, delivered out of order, or delivered despite a
-// pause. Covers: engine/machine/undo/ engine/api/tasks/uncancel- cli/commands/operation-undo
+// pause.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,5 @@
 // Runs the same checks for every driver against its real broker. A failure means that a message
 // that was reported as published is missing, or that one reported as not sent has arrived.
-// Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
 // Tests the Kafka driver's handling of partitions. A failure means that one rejected message makes
 // stored ones count as failed, or that a key goes to a different partition than with other clients.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

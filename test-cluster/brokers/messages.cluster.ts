@@ -1,7 +1,6 @@
 // Sends thousands of messages through a real cluster to three real brokers while a node and a
 // broker die. A failure means that a completed task's message is missing, a message is duplicated
 // without an unknown outcome, or an AT_MOST_ONCE message is duplicated at all.
-// Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,5 @@
 // Tests the NATS driver against JetStream's deduplication and limits. A failure means that a task
 // is dropped because another namespace uses the same id, or that one rejected message fails others.
-// Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

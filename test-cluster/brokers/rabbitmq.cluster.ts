@@ -1,6 +1,5 @@
 // Tests messages that RabbitMQ rejects. A failure means that one forbidden message leaves a
 // thousand others with an unknown outcome, so that they are delivered twice or never.
-// Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'

@@ -1,6 +1,5 @@
 // Tests the Redis driver with replicas, Redis Cluster and restricted users. A failure means that
 // tasks fail although a writable server is available.
-// Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

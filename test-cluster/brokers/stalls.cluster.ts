@@ -1,7 +1,6 @@
 // Tests the broker drivers in a process that stalls. A failure means that a node that stalled
 // publishes a message again, although the broker's confirmation was waiting in its socket. Or it
 // waits forever for a broker that hangs.
-// Covers: engine/delivery/brokers/ engine/delivery/in-flight.ts
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

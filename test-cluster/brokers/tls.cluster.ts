@@ -1,6 +1,5 @@
 // Tests TLS connections to brokers. A failure means that messages and passwords could go to an
 // impostor, a private CA cannot be used, or a failed attempt does not say why.
-// Covers: engine/delivery/brokers/ engine/api/connections/
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

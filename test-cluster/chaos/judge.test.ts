@@ -1,6 +1,6 @@
 // Checks that the judge of chaos runs notices lost, duplicated and unfinished tasks. Valid evidence
 // comes from a simulated cluster, and each test falsifies one part of it.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { before, test } from 'node:test'

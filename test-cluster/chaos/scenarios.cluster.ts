@@ -1,7 +1,6 @@
 // Runs real processes through a chaos scenario for each kind of fault. A failure means that a task
 // is lost or fires early.
-// Run: slow, 28 parts
-// Covers: raft/ storage/ engine/cluster/
+// Run: 28 parts
 
 import { isShort, testScenario } from './scenario-test.ts'
 import { scenarios } from './scenarios.ts'

@@ -1,6 +1,5 @@
 // Runs real processes through the most common faults. A failure means that a task is lost or fires
 // early.
-// Run: core
 
 import { isShort, testScenario } from './scenario-test.ts'
 import { scenarios } from './scenarios.ts'

@@ -1,5 +1,4 @@
 // Checks that `schedctl dev` exits after a failed start, instead of hanging and ignoring Ctrl-C.
-// Covers: cli/commands/dev cli/local-cluster/
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

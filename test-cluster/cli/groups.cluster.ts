@@ -1,6 +1,5 @@
 // `schedctl group` against a real node. If this breaks, a group is sealed without all of its rows,
 // a rerun adds a child twice, or --parent reaches other tasks than the children.
-// Covers: cli/commands/group.ts cli/task-file/ cli/exec/exec-worker.ts
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

@@ -1,6 +1,5 @@
 // The script of `import celery-script` in a real Django project with Celery. If this breaks, the
 // script fails for users, or a schedule runs at other times than beat ran it.
-// Covers: cli/import/celery cli/import/foreign-cron.ts
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

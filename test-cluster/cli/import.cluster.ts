@@ -1,7 +1,6 @@
 // Tests imported files against a real node, with `worker exec` as a real process. A failure means
 // that an import cannot be applied, or that a command does not run, cannot be stopped, or runs
 // without being requested.
-// Covers: cli/import/ cli/exec/
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'

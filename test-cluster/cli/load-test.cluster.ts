@@ -1,6 +1,5 @@
 // Tests `schedctl bench` on a running cluster. A failure means that it wrongly reports lost tasks,
 // or leaves thousands of its own behind.
-// Covers: cli/commands/bench
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

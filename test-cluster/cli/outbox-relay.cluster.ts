@@ -1,6 +1,5 @@
 // `schedctl outbox` as a process, with a real PostgreSQL and a real node. If this breaks, committed
 // rows do not become tasks, or an operator cannot see why.
-// Covers: cli/tools/outbox-relay.ts cli/tools/postgres- cli/commands/outbox.ts sdk/outbox
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

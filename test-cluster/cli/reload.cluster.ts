@@ -1,6 +1,5 @@
 // Tests reloading a node's configuration. A failure means that after SIGHUP a node claims a setting
 // that it does not use, is silent about one that needs a restart, or is ended by a typing error.
-// Covers: engine/node/reload.ts cli/commands/serve.ts deploy/schedd.service
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

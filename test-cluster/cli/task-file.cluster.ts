@@ -1,6 +1,5 @@
 // Tests `schedctl task create --file` against a real node. A failure means that a row is misread,
 // silently dropped, or created twice.
-// Covers: cli/task-file/ cli/options/task-options.ts
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -1,6 +1,5 @@
 // Tests updates with schedctl against a real node. A failure means that an update silently changes
 // a field that none of its options named.
-// Covers: cli/options/ proto/destination-syntax.ts engine/api/tasks/task-overrides.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,7 +1,6 @@
 // Tests the billing example. A failure means that the manual's recipe for subscriptions charges on
 // the wrong day, charges after a churn, or does not suspend a customer whose card stays declined.
 // Run: slow
-// Covers: examples/billing/ sdk/jobs/ docs/guides/billing.md
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

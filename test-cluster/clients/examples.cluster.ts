@@ -1,6 +1,5 @@
 // Runs the programs of sdk/examples against a real cluster, as users would. A failure means that
 // the manual shows examples that do not work.
-// Covers: sdk/examples/ sdk/worker
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'

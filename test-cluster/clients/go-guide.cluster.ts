@@ -1,7 +1,6 @@
 // Tests the Go guide. A failure means that a reader of docs/guides/go.md cannot install the Go
 // client or gets other output than the page shows; or the example programs lose work when a node
 // dies.
-// Covers: clients/go/ docs/guides/go.md
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

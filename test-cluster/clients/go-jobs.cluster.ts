@@ -1,6 +1,5 @@
 // Tests the Go client's jobs. A failure means that a job in Go goes wrong on the test clock, or
 // when its node or its worker stops.
-// Covers: clients/go/ testkit/main.ts
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -1,6 +1,5 @@
 // Tests Go's outbox and dedupe store. A failure means that a task of a committed transaction is
 // lost, or handled twice.
-// Covers: clients/go/ sdk/outbox-rows.ts sdk/worker-dedupe.ts
 
 import { test } from 'node:test'
 import { buildGoDriver } from './drivers.ts'

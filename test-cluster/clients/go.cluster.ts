@@ -1,6 +1,5 @@
 // Tests the Go client against real nodes. A failure means that the Go client loses or repeats work
 // when the cluster has a fault, or one of its calls no longer fits the API.
-// Covers: clients/go/ test-cluster/conformance/
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,7 +1,6 @@
 // Tests groups with a key that has only the worker role. A failure means that a worker cannot read
 // the results that it waited for, or that a job counts as complete although it was not allowed to
 // start its children.
-// Covers: sdk/group-client.ts sdk/jobs/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests jobs on a real node. A failure means that a restart of the node loses a job's result or
 // log, ends a wait for it, or keeps an application from starting; or `once` commits the writes of a
 // job that has failed.
-// Covers: sdk/jobs/ sdk/worker sdk/task-log.ts
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,5 @@
 // Runs the conformance suite for jobs in every client language. A failure means that a job behaves
 // differently in one of them.
-// Covers: sdk/jobs/ test-cluster/conformance/ clients/python/ clients/go/
 
 import { type TestContext, test } from 'node:test'
 import { type Program, runJobConformance } from '../conformance/job-suite.ts'

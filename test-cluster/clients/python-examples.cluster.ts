@@ -1,6 +1,5 @@
 // Tests the Python examples against a real cluster. A failure means that the programs of
 // clients/python/examples do not work as users run them, or lose or repeat work when a node dies.
-// Covers: clients/python/ docs/guides/python.md
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'

@@ -1,6 +1,5 @@
 // Tests the Python client's jobs. A failure means that Python's jobs have wrong types, do not run
 // on the test clock, or need glue in a Django project that has installed the wheel.
-// Covers: clients/python/ testkit/main.ts
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile, spawn } from 'node:child_process'

@@ -1,6 +1,5 @@
 // Tests Python's outbox and dedupe store. A failure means that a task of a committed transaction is
 // lost, or handled twice.
-// Covers: clients/python/ sdk/outbox-rows.ts sdk/worker-dedupe.ts
 
 import { describe, test } from 'node:test'
 import { findPythonDriver } from './drivers.ts'

@@ -1,6 +1,5 @@
 // Tests the packaging of the Python client. A failure means that the Python package cannot be
 // installed, has wrong types, or fails its own tests (clients/python/tests) as it is installed.
-// Covers: clients/python/ docs/guides/python.md scripts/package-wheels.ts
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

@@ -1,7 +1,6 @@
 // Tests how the Python client carries values, and its integrations with pytest and `django.tasks`.
 // A failure means that an argument changes on its way, that a return value fails finished work, or
 // that a user's test or Django task reports something other than what happened.
-// Covers: clients/python/ testkit/main.ts
 
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,6 +1,5 @@
 // Tests the Python client with the conformance suite. A failure means that the Python client loses
 // or repeats work when the cluster has a fault.
-// Covers: clients/python/ test-cluster/conformance/
 
 import { describe, test } from 'node:test'
 import { runConformance } from '../conformance/suite.ts'

@@ -1,6 +1,5 @@
 // Tests queues, namespaces, calendars and declared resources through the SDK, on a real node.
 // Written fields must read back unchanged, and omitted fields must keep their values.
-// Covers: sdk/ engine/api/config/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

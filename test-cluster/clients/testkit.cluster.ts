@@ -1,7 +1,6 @@
 // Checks that a scenario leaves the same records on @schedd/testing as on a real node, so that
 // users' tests are meaningful. It also checks that a real node does not let callers move its clock
 // (TESTKIT-2).
-// Covers: testkit/
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -1,6 +1,5 @@
 // Tests the TypeScript SDK with the conformance suite. A failure means that the TypeScript SDK
 // loses or repeats work when the cluster has a fault.
-// Covers: sdk/ test-cluster/conformance/ engine/api/workers/
 
 import { test } from 'node:test'
 import { runConformance } from '../conformance/suite.ts'

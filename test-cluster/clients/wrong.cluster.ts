@@ -1,5 +1,4 @@
 // Checks that the conformance suite rejects clients with deliberate bugs.
-// Covers: test-cluster/conformance/
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

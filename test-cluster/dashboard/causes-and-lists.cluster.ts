@@ -1,7 +1,6 @@
 // Tests failure causes and lists in a browser. A failure means that grouping hides a cause or
 // redirects tasks to the wrong endpoint, or that tasks and schedules cannot be searched, counted,
 // changed or exported.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

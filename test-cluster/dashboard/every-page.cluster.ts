@@ -1,5 +1,4 @@
 // Checks that every dashboard page works with a screen reader, in the dark theme, and on a phone.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests the pages for tasks, failures and receivers in a browser. A failure means that an operator
 // cannot find out what failed and why, or a retry, an edit or a bulk action changes other tasks
 // than the page said.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

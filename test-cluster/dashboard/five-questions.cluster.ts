@@ -1,6 +1,5 @@
 // Checks that the dashboard answers each of an on-call engineer's five main questions within two
 // clicks. It must stay accurate when a node dies, including the node that serves the page.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

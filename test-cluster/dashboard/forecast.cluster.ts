@@ -1,7 +1,6 @@
 // Tests the forecast and schedule pages in a browser. A failure means that people cannot see what
 // runs tonight, flatten a peak, or create, change and understand a schedule in the dashboard; or
 // they overwrite each other's changes unawares.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

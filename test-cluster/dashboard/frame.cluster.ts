@@ -1,6 +1,5 @@
 // Tests what all dashboard pages share (keyboard, search, forms, long tables and time zones), and
 // checks that the overview, events and alerts are accurate.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

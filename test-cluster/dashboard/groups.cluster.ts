@@ -1,6 +1,5 @@
 // Tests task groups in the dashboard. A failure means that a group's page hides its failed children
 // or loses them on its second page, calls a waiting task due, or ends a wait without saying so.
-// Covers: web/tasks/ web/pages/task.ts web/paged.ts
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

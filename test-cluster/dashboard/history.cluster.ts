@@ -1,6 +1,5 @@
 // Tests the history page in a browser. A failure means that users cannot see activity by queue and
 // receiver, or mistake missing data for a quiet period.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'

@@ -1,6 +1,5 @@
 // Tests jobs in the dashboard. A failure means that a job's figures are wrong, that a job which
 // nobody can run looks fine, or that a failed or stalled group hides its cause.
-// Covers: web/jobs/ web/pages/job web/tasks/ web/pages/queues.ts web/on-demand.ts
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,5 @@
 // Tests the dashboard without a mouse: dialogs, shortcuts, returning to a list, saved views, frozen
 // pages, and the on-call questions of five-questions.cluster.ts.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

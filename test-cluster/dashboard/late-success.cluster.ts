@@ -1,6 +1,5 @@
 // Tests how the dashboard shows a handler that outlives its attempt. A failure means that the
 // dashboard hides that a handler is still running, or that it has succeeded.
-// Covers: web/tasks/verdict.ts web/tasks/timeline.ts
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests the dashboard with many tasks on three nodes. A failure means that the task list loses rows
 // or its place when it is long, or a bulk action that was started on the dashboard stops halfway
 // when a node dies.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests how problems are displayed and acknowledged. A failure means that the dashboard or schedctl
 // says that everything is fine while a namespace is in trouble, they disagree with each other, or
 // an acknowledgement does not reach everybody.
-// Covers: web/overview/ web/frame/ engine/api/problems/ cli/commands/problems.ts
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests the queue pages in a browser. A failure means that a queue cannot be run from the
 // dashboard, one admin overwrites another's change, or a change whose answer was lost is reported
 // as somebody else's.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

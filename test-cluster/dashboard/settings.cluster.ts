@@ -1,7 +1,6 @@
 // Tests the settings pages in a browser. A failure means that a setting cannot be made from the
 // dashboard, the command beside a form does something other than the form, or a role sees controls
 // that it cannot use.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -1,6 +1,5 @@
 // Tests signing in to the dashboard. A failure means that people are signed out for no reason, stay
 // signed in when they must not, or another page can act in their name.
-// Covers: web/ engine/api/sign-in/
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

@@ -1,7 +1,6 @@
 // Tests the live view of a task's log. A failure means that a running handler's log or progress
 // does not reach the dashboard or a terminal, its text is taken for markup or escape codes, or it
 // is gone when the attempt has ended.
-// Covers: web/tasks/ web/pages/task.ts cli/commands/task-logs.ts engine/api/tasks/task-log.ts
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

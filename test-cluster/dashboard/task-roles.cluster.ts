@@ -1,7 +1,6 @@
 // Tests the dashboard with each role. A failure means that the pages of tasks and failures offer
 // what a role may not do, hide what it may, or show a payload to a viewer; or a tenant's charts
 // count the tasks of others.
-// Covers: web/
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,6 +1,5 @@
 // Tests per-host connection limits on real nodes. A failure means that a limit cannot be raised
 // without a restart, or is not reported as the reason why tasks wait.
-// Covers: engine/delivery/host-connections engine/delivery/adaptive-limit engine/api/targets/
 
 import assert from 'node:assert/strict'
 import type { ServerResponse } from 'node:http'

@@ -1,6 +1,5 @@
 // Runs the example of docs/guides/exactly-once.md while its receivers, its relays and the cluster's
 // nodes are killed in turn. Every order must be charged exactly once.
-// Covers: examples/exactly-once/ sdk/outbox sdk/receiver/
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'

@@ -1,6 +1,5 @@
 // Tests work stealing with a single shard and a slow receiver. The other nodes must take the tasks
 // for which the leader has no free slot, and keep them until they finish.
-// Covers: engine/scheduler/work-stealing engine/scheduler/executor- engine/node/work-stealer
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

@@ -1,6 +1,5 @@
 // Checks that a bad receiver among a hundred does not delay the others, and that a target that
 // answers 410 is no longer called.
-// Covers: engine/delivery/circuit-breaker engine/api/targets/
 
 import assert from 'node:assert/strict'
 import { createServer } from 'node:net'

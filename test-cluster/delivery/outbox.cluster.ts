@@ -1,6 +1,5 @@
 // Tests the outbox with a real PostgreSQL and a real node. Each committed row must become exactly
 // one task.
-// Covers: sdk/outbox
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,5 @@
 // Tests what attempts record for each kind of receiver fault. The record must show whether the
 // request was sent, whether it may have taken effect, and what to do about it.
-// Covers: engine/delivery/webhook/ engine/delivery/failures
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

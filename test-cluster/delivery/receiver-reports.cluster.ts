@@ -1,6 +1,5 @@
 // Tests receivers that answer 202 and report their result later. A report must count exactly once,
 // even after the sending leader has died, and never under an old token.
-// Covers: engine/delivery/webhook/ sdk/report-client
 
 import assert from 'node:assert/strict'
 import { createServer } from 'node:http'

@@ -1,6 +1,5 @@
 // Tests the SDK's dedupe stores against real Redis and PostgreSQL servers, including a server's
 // death.
-// Covers: sdk/receiver/
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

@@ -1,6 +1,5 @@
 // Tests receivers that fail in every possible way. The recorded attempts must match what happened,
 // and each failure must lead to the right retry or final state.
-// Covers: engine/delivery/retry-rules engine/machine/attempts/retry.ts engine/machine/attempts
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

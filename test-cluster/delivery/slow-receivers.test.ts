@@ -1,7 +1,6 @@
 // Tests the throughput to slow receivers. A failure means that some cap other than the receivers'
 // connections makes a burst late. Time is virtual, so the nodes' CPU plays no part.
 // Run: slow
-// Covers: engine/delivery/circuit-breaker engine/delivery/host-connections engine/scheduler/limits/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,5 @@
 // Tests workers that pull tasks from a real cluster over raw streams. A lease must be exclusive,
 // and must survive the death of the worker's gateway node or the shard's leader.
-// Covers: engine/api/workers/ engine/scheduler/worker-
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

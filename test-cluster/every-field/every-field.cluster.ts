@@ -2,8 +2,6 @@
 // clients, jobs, schedctl's options, updates, resource files, the Raft log and a shard's files. A
 // "route" is one way to call the server. The fields are read from the schema; if the server rejects
 // a new one, see samples.ts.
-// Covers: proto/ sdk/ clients/ test-cluster/conformance/ cli/ engine/shard/codec/
-// Covers: engine/api/tasks/ engine/api/schedules/ engine/api/queues/
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

@@ -14,7 +14,6 @@ import { quickScopes, scopeWith } from './scopes.ts'
 // A failure means that message loss, duplication, reordering, timeouts and a crash can make three
 // replicas diverge or lose a committed entry. `npm run explore` prints the sequence.
 // Run: slow
-// Covers: raft/core/
 
 const core = await openCore()
 const statesMax = 1_000_000

@@ -1,5 +1,4 @@
 // Checks that nodes keep serving, and can stop, while nothing reads their log output.
-// Covers: engine/node/log
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

@@ -1,6 +1,5 @@
 // Fills the small disk of a follower with tasks. A failure means that a node dies of accepted work,
 // or that an operator cannot get out of a full disk by deleting tasks.
-// Covers: storage/ engine/node/disk-space engine/node/space-reclaimer
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'

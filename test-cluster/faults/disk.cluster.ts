@@ -1,6 +1,5 @@
 // Checks that a node catches up to the others' state after its disk was full, and after it was down
 // for longer than the log is kept.
-// Covers: storage/ engine/shard/replica
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'

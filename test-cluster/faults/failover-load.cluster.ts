@@ -1,7 +1,6 @@
 // Kills every leader in turn, like failover.cluster.ts, but with the default number of shards and a
 // load that saturates two cores.
-// Run: slow, alone
-// Covers: raft/ engine/scheduler/ engine/shard/history/ engine/shard/stats/ engine/cluster/
+// Run: alone
 
 import test from 'node:test'
 import { killEveryLeader } from './leader-kills.ts'

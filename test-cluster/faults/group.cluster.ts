@@ -1,8 +1,6 @@
 // Tests a group of 100,000 tasks while nodes are killed. A failure means that a node that dies in
 // the middle of a large group loses a member, counts one twice, or lets the parent run early or
 // never.
-// Covers: engine/machine/groups/barriers.ts engine/machine/groups/group-commands.ts
-// Covers: engine/api/tasks/group-
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

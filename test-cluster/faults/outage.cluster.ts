@@ -1,6 +1,5 @@
 // Checks that an outage shows in the log and to load balancers, and that nodes with intact data
 // find each other at new addresses.
-// Covers: engine/index.ts engine/node/health- engine/node/node-addresses.ts engine/node/admin-
 
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'

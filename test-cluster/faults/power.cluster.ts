@@ -1,6 +1,5 @@
 // Simulates power failures by killing all nodes at once, while they create and run tasks and while
 // they recover. No acknowledged task may be lost.
-// Run: core
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

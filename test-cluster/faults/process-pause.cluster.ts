@@ -1,6 +1,5 @@
 // Suspends and resumes node processes. A resumed node must not act on leases, leaderships or task
 // definitions that became outdated in the meantime.
-// Covers: raft/ engine/scheduler/clock- engine/scheduler/executor-
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

@@ -1,6 +1,5 @@
 // Checks that idle Raft groups stop ticking ("sleep"), and that they still notice their leader's
 // death.
-// Covers: raft/host/ engine/node/wakeup-
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

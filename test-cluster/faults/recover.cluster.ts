@@ -1,6 +1,5 @@
 // Tests forced recovery after two of three nodes are lost permanently. The third must continue with
 // its data, and the old majority must be unable to return.
-// Covers: engine/cluster/recovery/
 
 import assert from 'node:assert/strict'
 import { cpSync, renameSync, rmSync } from 'node:fs'

@@ -1,6 +1,5 @@
 // Checks that a misconfigured or damaged node refuses to start or is rebuilt, and says why and what
 // to do. The other nodes must keep working.
-// Covers: storage/ engine/node/open-node engine/node/start-failure engine/kernel/config
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

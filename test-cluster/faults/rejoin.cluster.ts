@@ -1,6 +1,5 @@
 // Checks that a node that has lost all or part of its disk rejoins as a new Raft member, because it
 // has forgotten its votes.
-// Run: core
 
 import assert from 'node:assert/strict'
 import { renameSync, rmSync } from 'node:fs'

@@ -1,6 +1,5 @@
 // Checks that a leader with a slow disk hands over its leadership. A slow disk causes neither
 // errors nor elections, so it would otherwise delay everyone (PITFALL-26).
-// Covers: engine/node/disk-health engine/node/leaderships
 
 import assert from 'node:assert/strict'
 import { rmSync, writeFileSync } from 'node:fs'

@@ -2,7 +2,6 @@
 // docs/reference/grpc.md give a user code that does not compile or cannot call a node; or code that
 // was generated from the last release no longer can. Compilers and libraries come from Debian.
 // Neither it nor conda-forge has protobuf for C#.
-// Covers: proto/ docs/reference/grpc.md
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

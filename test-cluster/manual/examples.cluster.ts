@@ -1,9 +1,7 @@
 // Tests the examples of the manual, except those of the guides. A failure means that a reader who
 // copies an example from the manual gets an error, or other output than the page shows. README.md
 // in this folder explains the markers.
-// Run: slow, alone
-// Covers: README.md docs/quickstart.md docs/operate/ docs/reference/ cli/commands/
-// Covers: cli/completion/completion-command.ts cli/program.ts
+// Run: alone
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

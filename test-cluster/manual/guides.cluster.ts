@@ -1,7 +1,6 @@
 // Tests the examples of the guides by running them. A failure means that a reader who copies an
 // example from a guide gets an error, or other output than the page shows.
-// Run: slow, alone
-// Covers: docs/guides/ cli/commands/ cli/completion/completion-command.ts cli/program.ts
+// Run: alone
 
 import { isGuide, testPages } from './page-suite.ts'
 import { manualPages } from './page.ts'

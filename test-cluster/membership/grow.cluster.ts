@@ -1,5 +1,4 @@
 // Adds a node to a running cluster, rebalances replicas onto it, and removes an old node.
-// Covers: engine/cluster/membership/ engine/cluster/metadata/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,7 +1,5 @@
 // Tests setting up a cluster with one command per machine. A failure means that the cluster is
 // insecure, a join token admits the wrong machine, or repeating a command destroys keys.
-// Covers: cli/setup/ cli/commands/setup.ts engine/cluster/tls/ engine/api/cluster/join-
-// Covers: engine/api/cluster/auto-rebalance.ts engine/cluster/membership/unlisted-peers.ts
 
 import assert from 'node:assert/strict'
 import * as fs from 'node:fs'

@@ -1,6 +1,5 @@
 // Tests several nodes on one machine. A failure means that two replicas of a shard can be placed on
 // one machine, that existing cases go unreported, or that a whole machine cannot be drained.
-// Covers: engine/api/cluster/ cli/commands/node.ts
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

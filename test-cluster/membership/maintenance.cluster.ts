@@ -1,5 +1,4 @@
 // Tests two maintenance operations on a running shard: compacting its log and scrubbing its files.
-// Covers: storage/ engine/node/scrub
 
 import assert from 'node:assert/strict'
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs'

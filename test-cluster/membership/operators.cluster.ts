@@ -1,6 +1,5 @@
 // Tests an operator's calls on a running cluster: reading its status, moving leaders, draining a
 // node, and diagnosing problems.
-// Covers: engine/api/cluster/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,5 @@
 // Checks that running nodes use their renewed certificates. Otherwise they would lose contact when
 // the old certificate expires or its CA is removed (TLS-3).
-// Covers: engine/cluster/tls/ engine/node/port-security.ts
 
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'

@@ -1,9 +1,6 @@
 // Tests replacing every machine of a cluster that `schedd init` made, without editing any file. A
 // failure means that a node or a context cannot find the cluster once its first peers are gone
 // (NODE-9, CONTEXT-1), or that a node with an empty disk founds a second cluster.
-// Covers: cli/setup/bring-up.ts cli/settings/known-members.ts engine/node/member-file.ts
-// Covers: engine/cluster/membership/admission.ts engine/cluster/transport/peer-transport.ts
-// Covers: engine/node/open-node.ts engine/node/transport-wiring.ts
 
 import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'

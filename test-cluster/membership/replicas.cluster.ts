@@ -1,6 +1,5 @@
 // Raises a cluster from one replica per shard to three, and checks that it then survives the loss
 // of a node.
-// Covers: engine/cluster/membership/ engine/cluster/metadata/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,5 +1,4 @@
 // Planned restarts: each node is stopped as an init system does it, under load, and started again.
-// Covers: engine/node/graceful-shutdown cli/commands/serve
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

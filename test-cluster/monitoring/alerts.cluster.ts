@@ -2,7 +2,6 @@
 // production and nobody is woken, somebody is woken by a healthy cluster, or a dashboard is empty.
 // Each alert fires here because the thing it watches is broken in a real cluster that a real
 // Prometheus scrapes.
-// Covers: deploy/monitoring/ engine/node/metrics
 
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'

@@ -1,7 +1,6 @@
 // Tests the task counters on real nodes. A failure means that they disagree with the tasks, a
 // failover or restart looks like a burst of work, or Prometheus's increase() misses a queue's first
 // dead letter.
-// Covers: engine/node/metrics engine/machine/effects/measurements.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,5 @@
 // Tests the history of task counts on real nodes. A failure means that it is lost in a failover or
 // restart, counts something twice, or shows missing data as a quiet period.
-// Covers: engine/shard/history/ engine/api/history/ cli/commands/history cli/views/history-text.ts
 
 import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'

@@ -1,7 +1,6 @@
 // Tests a real node's metrics. A failure means that Prometheus refuses /metrics or the rules, a
 // query written for the last release finds nothing, or the manual lists other metrics, events or
 // alerts than there are. After adding a metric: REWRITE=1 npm test -- monitoring/metrics
-// Covers: deploy/monitoring/ engine/node/metrics docs/operate/monitoring.md
 
 import assert from 'node:assert/strict'
 import { globSync, readFileSync, writeFileSync } from 'node:fs'

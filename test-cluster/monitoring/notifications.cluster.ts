@@ -1,6 +1,5 @@
 // Tests notifications on a real cluster. A failure means that an alert is lost, repeated or left
 // open when the node that evaluates rules dies.
-// Covers: engine/api/notifications/ engine/delivery/notifications/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,7 +1,6 @@
 // Tests the list of problems on a real cluster. A failure means that a key sees or acknowledges the
 // problems of another namespace, an acknowledgement dies with a node or outlives its problem, or a
 // cluster without a majority is called fine.
-// Covers: engine/api/problems/ engine/api/access/
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

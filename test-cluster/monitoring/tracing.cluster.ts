@@ -1,6 +1,5 @@
 // Traces from an application through real nodes to receivers and workers. If this broke, traces
 // would have holes or secrets, or a collector's outage would hold up tasks.
-// Covers: engine/node/tracing/ sdk/task-tracing
 
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -1,6 +1,6 @@
 // Tests how a run with a planted bug (a mutant) is judged. A failure means that the mutant counts
 // as caught although no assertion failed, or the reverse.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'

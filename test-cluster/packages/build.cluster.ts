@@ -1,6 +1,5 @@
 // Tests the release build. A failure means that `npm run build` fails, one of its smoke tests does,
 // or it ships test code.
-// Run: core
 
 import assert from 'node:assert/strict'
 import { existsSync, globSync } from 'node:fs'

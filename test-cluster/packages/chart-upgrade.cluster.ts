@@ -1,7 +1,6 @@
 // Tests rolling upgrades with the Helm chart. A failure means that `helm upgrade` stops a node
 // while another is down, drained or behind, and so takes the majority away; or it fails halfway on
 // a value that cannot change.
-// Covers: deploy/helm/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,5 @@
 // Tests the container deployments. A failure means that pods of the Helm chart never form a
 // cluster, stop without handing over, or stay drained; or the compose file does not start one.
-// Covers: deploy/helm/ deploy/compose/
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'

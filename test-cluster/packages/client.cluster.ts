@@ -1,7 +1,6 @@
 // Tests the client's npm package. A failure means that the installed client has grown, npm finds
 // fault with its bundled dependencies, it does not survive an application's bundler, or it refuses
 // the credentials that an application makes with its own copy of grpc-js.
-// Covers: sdk/ scripts/build
 
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'

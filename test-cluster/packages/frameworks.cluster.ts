@@ -1,6 +1,5 @@
 // Tests the framework examples. A failure means that the guide's Hono or NestJS application does
 // not compile against the real framework, or does not receive a node's webhooks.
-// Covers: sdk/frameworks/ docs/guides/frameworks.md
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

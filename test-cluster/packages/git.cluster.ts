@@ -1,6 +1,5 @@
 // Checks that npm can install schedd from a git URL. The test installs the checkout's last commit,
 // not its working tree.
-// Covers: package.json scripts/build scripts/setup.mjs
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

@@ -1,6 +1,5 @@
 // Tests the Next.js example. A failure means that the guide's Next.js application does not build,
 // or does not create and receive tasks.
-// Covers: sdk/frameworks/next scripts/build-libraries proto/schema-text docs/guides/frameworks.md
 
 import { test } from 'node:test'
 import { canInstall } from './application.ts'

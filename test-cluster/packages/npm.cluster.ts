@@ -1,7 +1,6 @@
 // Tests the npm packages. A failure means that the npm tarballs do not install or do not work in an
 // application: on one of the supported Nodes, as one kind of module, or with one of TypeScript's
 // resolutions.
-// Covers: package.json scripts/build scripts/package
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests the Debian package, the tarball and the container image. A failure means that schedd can
 // not be installed on a machine without npm, or what is installed lacks something that only the
 // repository has.
-// Covers: package.json scripts/package deploy/debian/ deploy/schedd.
 
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'

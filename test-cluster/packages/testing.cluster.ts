@@ -1,7 +1,6 @@
 // Tests the test kit's npm package. A failure means that the tarball of @schedd/testing does not
 // work in an application: on one of the supported Nodes, as one kind of module, or with the guide's
 // examples for a test framework.
-// Covers: testkit/ scripts/build docs/guides/testing.md examples/billing/
 
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'

@@ -2,7 +2,6 @@
 // is neither tested nor exempted, two values are never combined, or the manual no longer has a
 // statement that a checker quotes.
 // Run: slow
-// Covers: proto/sched/v1/ docs/guides/ docs/concepts.md docs/reference/
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

@@ -1,8 +1,6 @@
 // Runs a simple example for each promise of the manual. A failure means that the promise is broken,
 // or that its checker observes nothing.
 // Run: slow
-// Covers: engine/machine/ engine/scheduler/ engine/shard/history/ engine/shard/stats/
-// Covers: engine/api/tasks/ engine/api/schedules/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

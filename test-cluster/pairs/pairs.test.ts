@@ -1,6 +1,6 @@
 // Checks that no pair of options, or of an option and an event, breaks a promise of the manual.
 // Every seed covers all pairs, but combines them into different cases.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

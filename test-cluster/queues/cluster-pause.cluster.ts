@@ -1,6 +1,5 @@
 // Pauses a real cluster under load and kills a leader. Nothing may start until the resume, and then
 // every accepted task must arrive once and not early.
-// Covers: engine/node/pause-barrier engine/api/cluster/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

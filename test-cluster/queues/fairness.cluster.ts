@@ -1,7 +1,5 @@
 // Tests fairness keys and ordering keys on a real cluster, by the order in which tasks reach the
 // receiver.
-// Covers: engine/machine/dispatch/fair-queue.ts engine/machine/dispatch/ordering-waits.ts
-// Covers: engine/machine/dispatch/ordering-keys.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,5 @@
 // Tests the limits of queues and hosts on real processes. The tasks are spread over all shards and
 // nodes, and one node dies during the test.
-// Covers: engine/scheduler/limits/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

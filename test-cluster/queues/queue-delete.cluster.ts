@@ -1,6 +1,5 @@
 // Checks, on real processes, that the forced deletion of a queue completes although every node is
 // killed along the way.
-// Covers: engine/api/queues/ engine/node/pause-barrier
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

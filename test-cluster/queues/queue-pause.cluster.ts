@@ -1,6 +1,5 @@
 // Tests pausing a queue on real processes. It must accept tasks and start none, under any leader,
 // until the pause ends. Other queues must keep running.
-// Covers: engine/api/queues/ engine/node/pause-barrier
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

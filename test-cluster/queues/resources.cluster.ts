@@ -1,6 +1,5 @@
 // Checks, on real processes, that queues, calendars and namespaces can be created through any node,
 // and survive the death of each leader and of all nodes at once.
-// Covers: engine/catalog/ engine/api/calendars/ engine/api/namespaces/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,5 @@
 // Runs the Go examples and public tests of each release against today's client. A failure means
 // that upgrading the module breaks a program.
-// Covers: clients/go/
 
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'

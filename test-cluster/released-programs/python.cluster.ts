@@ -1,6 +1,5 @@
 // Runs the Python examples and public tests of each release against today's client. A failure means
 // that upgrading the package breaks a program or its test suite.
-// Covers: clients/python/
 
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,5 @@
 // Runs the TypeScript examples and public tests of each release against today's client and test
 // kit. A failure means that upgrading the package breaks a program.
-// Covers: sdk/ testkit/
 
 import assert from 'node:assert/strict'
 import { existsSync, globSync, symlinkSync, writeFileSync } from 'node:fs'

@@ -1,7 +1,6 @@
 // Tests building the index of creation order after an upgrade. A failure means that an upgrade with
 // many tasks never gets them listed newest first, gets a list that leaves some out, or cannot roll
 // back before the finalization.
-// Covers: engine/node/replica-jobs storage/index-
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

@@ -1,6 +1,5 @@
 // Declares jobs during and after an upgrade from 0.6.0. A failure means that a new
 // client rules out the rollback, or that the upgrade forgets a dedupe window and repeats a job.
-// Covers: engine/api/config/ engine/machine/tasks/job-keys
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

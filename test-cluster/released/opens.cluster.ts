@@ -1,7 +1,6 @@
 // Opens a copy of the data that a killed node of each release left behind. This version must give
 // the answers that the release gave, and a day later it must run the pending work. A failure means
 // that an upgrade loses or misreads stored data.
-// Run: core
 
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'

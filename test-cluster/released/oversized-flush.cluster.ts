@@ -1,6 +1,5 @@
 // Lets 0.7.0 commit an entry whose changes it cannot flush, so that it dies at every start. The
 // current version must open that directory with all of its tasks.
-// Covers: engine/shard/flush engine/shard/state-rows storage/state-batch
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

@@ -1,7 +1,6 @@
 // Tests the list of problems in a cluster of mixed versions. A failure means that during an upgrade
 // the list of problems fails or is falsely empty, or something is stored that the released version
 // cannot read.
-// Covers: engine/api/problems/survey.ts engine/scheduler/backlog/shard-conditions.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -2,7 +2,6 @@
 // docs/operate/upgrade.md gets stuck, cannot roll back, or loses or repeats a task. The commands
 // are read from that page. Each runs the schedctl that its machine has at that moment; `apt
 // install` is played by a restart of the node as that version.
-// Covers: engine/cluster/metadata/feature-levels docs/operate/upgrade.md
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

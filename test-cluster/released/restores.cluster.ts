@@ -1,8 +1,6 @@
 // Tests restoring the backups of earlier releases. A failure means that this version cannot restore
 // the continuous backup that a release wrote, or replays its log to another result. The fixture's
 // base backup is of an empty cluster, so all that is compared here comes from the archived log.
-// Covers: engine/cluster/backup/ engine/node/restore engine/shard/codec/ engine/machine/
-// Covers: cli/setup/
 
 import assert from 'node:assert/strict'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,6 +1,5 @@
 // Tests switching one node between versions. A failure means that a rollback from this version to
 // the released one leaves a node that does not start, or that has forgotten what it had.
-// Covers: engine/shard/ engine/machine/ engine/catalog/ storage/
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

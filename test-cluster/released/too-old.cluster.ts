@@ -1,6 +1,5 @@
 // Checks that a node older than the cluster's finalized version is rejected with an explanation.
 // Otherwise it would crash on newer entries, or apply them differently.
-// Covers: engine/cluster/transport/peer-transport.ts engine/cluster/metadata/version-in-force.ts
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,5 @@
 // Upgrades a cluster under load and rolls it back. A failure means that the two versions apply the
 // same log differently, or that a task is lost, repeated or rejected.
-// Covers: engine/shard/ engine/machine/ engine/cluster/transport/ proto/
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

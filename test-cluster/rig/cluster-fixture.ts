@@ -38,21 +38,24 @@ export async function clusterFor(
   t: TestContext,
   options?: ClusterOptions,
 ): Promise<ProcessCluster> {
-  const cluster = await ProcessCluster.create(options)
+  const cluster = await ProcessCluster.create({ shards: 16, ...options })
   t.after(async () => {
     const keeps = keepFiles && !hasPassed(t)
-    if (!hasPassed(t)) {
-      for (const process of cluster.processes) {
-        // Our test runner prints only diagnostics that start with "note:".
-        t.diagnostic(`note: last lines of node ${process.id}:\n${process.lastLines()}`)
-      }
-    }
+    showLogsIfFailed(t, cluster)
     for (const process of cluster.processes) process.signal('SIGCONT')
     // Simply kill the nodes. Graceful shutdown has its own test.
     await cluster.killAll()
     if (!keeps) rmSync(cluster.directory, { recursive: true, force: true })
   })
   return cluster
+}
+
+export function showLogsIfFailed(t: TestContext, cluster: ProcessCluster): void {
+  if (hasPassed(t)) return
+  for (const process of cluster.processes) {
+    // Our test runner prints only diagnostics that start with "note:".
+    t.diagnostic(`note: last lines of node ${process.id}:\n${process.lastLines()}`)
+  }
 }
 
 /** The type declarations of node:test omit `passed`. */

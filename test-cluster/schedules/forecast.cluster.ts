@@ -1,5 +1,4 @@
 // Compares the forecast's delays with those that a real cluster has.
-// Covers: engine/api/forecast/ engine/scheduler/forecast/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

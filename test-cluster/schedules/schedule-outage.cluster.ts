@@ -1,7 +1,5 @@
 // Tests schedules that fire every second, on real processes, through an outage, a leader's death
 // and concurrent updates. Every occurrence must have exactly one record, under any policy.
-// Covers: engine/api/schedules/ engine/scheduler/schedules/ engine/machine/records/
-// Covers: engine/machine/schedules/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,7 +1,5 @@
 // Tests bulk operations on schedules, and the policies for slow and failing runs, through the SDK
 // on real processes.
-// Covers: engine/api/schedules/ engine/scheduler/schedules/ engine/machine/records/
-// Covers: engine/machine/schedules/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,4 @@
 // Recurring schedules while leaders die: every nominal time becomes one task, and one delivery.
-// Covers: engine/api/schedules/ engine/scheduler/schedules/ engine/machine/records/
-// Covers: engine/machine/schedules/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,5 @@
 // Tests access control on a real cluster. A failure means that it admits strangers, rejects valid
 // callers, or still accepts a revoked key on some node.
-// Run: core
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

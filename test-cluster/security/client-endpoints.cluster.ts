@@ -1,7 +1,6 @@
 // Tests how the Node client finds a cluster from the environment. A failure means that it does not
 // accept the SCHEDD_ENDPOINTS that the other clients do, or leaves its user guessing when TLS or
 // the CA is missing.
-// Covers: sdk/endpoints sdk/security sdk/errors sdk/connection
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,6 +1,5 @@
 // Checks that a receiver that follows Standard Webhooks can verify every webhook while the secret
 // is rotated and nodes die.
-// Covers: engine/api/secrets/ engine/delivery/webhook/
 
 import assert from 'node:assert/strict'
 import { createHmac, timingSafeEqual } from 'node:crypto'

@@ -1,6 +1,5 @@
 // Tests a cluster with TLS on all ports. A failure means that it is unusable, accepts plaintext
 // connections, or needs a restart to replace a certificate.
-// Run: core
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

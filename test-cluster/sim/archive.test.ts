@@ -2,7 +2,6 @@
 // means that a restore lacks entries that were reported as archived, or that archiving does not
 // restart after a gap.
 // Run: slow
-// Covers: engine/cluster/backup/ engine/api/backup/ engine/node/restore raft/host/handle.ts
 
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'

@@ -1,7 +1,6 @@
 // Runs simulations and checks that every kind of fault and call occurs in them. Otherwise they
 // could pass without testing anything.
 // Run: slow
-// Covers: raft/ engine/machine/ engine/scheduler/ engine/shard/history/ engine/shard/stats/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

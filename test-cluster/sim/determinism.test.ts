@@ -1,6 +1,6 @@
 // Tests that the simulation is deterministic. A failure means that a seed does not reproduce its
 // run, so a failed simulation cannot be studied.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

@@ -1,7 +1,6 @@
 // Tests task groups and digests in the simulation. A failure means that a member runs early, never
 // or under a cancelled ancestor, or that an event is missing from its digest.
 // Run: slow
-// Covers: engine/machine/ engine/api/tasks/group-
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

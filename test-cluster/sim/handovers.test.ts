@@ -1,6 +1,6 @@
 // Simulates workers during leader transfers and a rolling restart. A failure means that planned
 // maintenance repeats a job or uses up an attempt, or that a node spins.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests the failure of whole machines in the simulation. A failure means that with several nodes on
 // a machine, the loss of one machine could lose tasks.
 // Run: slow
-// Covers: engine/cluster/metadata/ engine/cluster/membership/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,5 @@
 // Checks that background work waits during a peak of late tasks, and catches up afterwards.
 // Run: slow
-// Covers: engine/kernel/background/ engine/shard/flush- engine/node/replica-jobs raft/host/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,5 @@
 // Runs the same simulations as simulation.test.ts, with further seeds that change with each commit.
 // Run: slow, 6 parts
-// Covers: raft/ storage/ engine/
 
 import { testSeeds } from './seed-tests.ts'
 

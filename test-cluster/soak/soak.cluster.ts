@@ -2,8 +2,7 @@
 // webhooks and large payloads, with cancels, deletes, leader transfers and graceful restarts. None
 // of that is a failure, so nothing may be lost or repeated, and no node may hang or exit.
 // As a test it runs for a minute. `npm run soak` runs it for long enough to judge the memory too.
-// Run: slow, alone
-// Covers: engine/node/graceful-shutdown engine/api/workers/
+// Run: alone
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

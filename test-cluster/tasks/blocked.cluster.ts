@@ -1,6 +1,5 @@
 // Checks that each reason for holding back a due task is reported on the task, on its queue, and in
 // the counts.
-// Covers: engine/scheduler/backlog/ engine/shard/stats/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

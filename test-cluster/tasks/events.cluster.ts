@@ -1,6 +1,5 @@
 // Checks, on real processes, that an event stream is complete and ordered within each task,
 // whichever node dies.
-// Covers: engine/api/events/ engine/machine/effects/events.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -3,8 +3,7 @@
 // All tasks are in one shard, and the calls go to a node that has to forward them.
 // By default a batch is just larger than a message between nodes. `PAYLOAD_KIB=256` or `1024` tries
 // the largest payloads, which takes several minutes.
-// Run: slow, alone
-// Covers: engine/shard/flush engine/shard/state-rows engine/cluster/shard-answers
+// Run: alone
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

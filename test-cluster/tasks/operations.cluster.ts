@@ -1,6 +1,5 @@
 // Tests bulk operations on real processes. A new leader must continue an operation, and exactly the
 // matching tasks must change.
-// Covers: engine/api/operations/
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,6 +1,5 @@
 // Tests a task's life cycle with three real nodes and a receiver: callbacks, cancelling a request
 // in flight, redrives, dedupe keys, waiting and counting.
-// Covers: engine/api/tasks/ engine/machine/tasks/task-commands.ts
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

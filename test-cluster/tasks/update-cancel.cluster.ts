@@ -1,6 +1,5 @@
 // Tests updates and cancels that race with a task's due time. The answer to the client must match
 // what the receiver saw.
-// Covers: engine/api/tasks/ engine/machine/tasks/task-commands.ts
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

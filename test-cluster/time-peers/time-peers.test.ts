@@ -1,7 +1,7 @@
 // Compares schedule times with independent libraries. A failure means that a schedule that was
 // migrated from another program runs at different times. This is a small part of `npm run
 // fuzz:times`.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
 // Checks that a queue's keys survive an export and apply. Otherwise, the tasks of paused keys would
 // run.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

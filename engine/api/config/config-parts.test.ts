@@ -1,7 +1,7 @@
 // Tests an apply that the client splits into several calls, against the real services, router,
 // state machine and LevelDB. A failure means that a large apply is rejected, proceeds despite an
 // invalid resource, or prunes resources that are in another call.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,7 @@
 // Exports and applies random resources of every kind and state, through the real services, state
 // machine and LevelDB. A failure means that an export does not reproduce the resources in another
 // cluster, or changes them in the same one.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

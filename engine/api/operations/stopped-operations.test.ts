@@ -1,7 +1,6 @@
 // Tests stopping a bulk cancellation. A failure means that it continues, or reports fewer tasks
 // than it cancelled (OPERATION-4).
 // Run: slow
-// Covers: engine/api/operations engine/api/tasks/task-steps.ts
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

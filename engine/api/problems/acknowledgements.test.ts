@@ -1,7 +1,6 @@
 // Tests acknowledging problems. A failure means that a new or worse problem stays hidden, a known
 // problem pages people, or runs that never started page nobody.
 // Run: slow
-// Covers: engine/api/problems/ engine/api/notifications/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests the list of problems. A failure means that it misses lost or stuck work, reports one cause
 // many times, or shows a caller problems that it may not see.
 // Run: slow
-// Covers: engine/api/problems/ engine/scheduler/backlog/ engine/shard/stats/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,7 @@
 // Tests the size limit of list pages, using real services with fabricated events and audit records.
 // A failure means that a page is too large for a gRPC client, or that a shortened page loses or
 // repeats an item.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
 // Tests /v1/openapi.json. A failure means that a client that is generated from it does not build,
 // or disagrees with the REST gateway.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

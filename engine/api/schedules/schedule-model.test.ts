@@ -2,7 +2,7 @@
 // that a schedule's runs contradict the manual. The services, bulk operations, leader's planning,
 // state machine and LevelDB are real and run on virtual time. PLAN_SEED=n sets the first seed,
 // PLAN_CASES=n the number of seeds, and PLAN_SECONDS=n the duration.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

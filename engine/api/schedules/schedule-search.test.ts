@@ -1,7 +1,6 @@
 // Tests searching and counting schedules. A failure means that the results are incomplete, stale,
 // or different from a full scan.
 // Run: slow
-// Covers: engine/api/schedules engine/shard/query
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -2,7 +2,6 @@
 // selects other tasks than were counted (FAILURE-1), or one new URL redirects tasks of different
 // endpoints, such as refunds and invoices.
 // Run: slow
-// Covers: engine/api/tasks engine/shard/query
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -2,7 +2,7 @@
 // crashes. A failure means that the service contradicts its documentation. The services, router,
 // state machine and LevelDB are real and run on virtual time. Set TASK_CASES=500 to run longer, or
 // TASK_SEED=n for other cases.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

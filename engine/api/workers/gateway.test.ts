@@ -1,6 +1,6 @@
 // Tests the worker gateway's handling of time. A failure means that a wrong clock ends a worker's
 // attempt, or that a worker receives a task whose lease may have passed to another.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -2,7 +2,6 @@
 // entries, that a restore requests every small file, or that one cold file leaves no way to
 // restore.
 // Run: slow
-// Covers: engine/cluster/backup/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,6 @@
 // Tests the certificates that nodes issue for themselves. A failure means that the nodes of a
 // cluster created by `schedd init` lose contact after ninety days, or when the CA changes.
 // Run: slow
-// Covers: engine/cluster/tls/
 
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto'

@@ -1,6 +1,6 @@
 // Tests the real drivers in their threads. A failure means that a client library can end a node, or
 // that an at-most-once task is repeated or given up wrongly when a driver crashes.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

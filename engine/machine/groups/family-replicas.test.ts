@@ -2,7 +2,6 @@
 // replicas diverge, a parent's counts are wrong, a digest loses or duplicates an event, or a member
 // runs early, never, or under a cancelled ancestor.
 // Run: slow
-// Covers: engine/machine/
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

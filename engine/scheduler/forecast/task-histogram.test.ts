@@ -1,6 +1,6 @@
 // Tests the histogram of tasks' due times. A failure means that the forecast shows tasks that do
 // not exist, misses some, or reads the whole store for each request.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

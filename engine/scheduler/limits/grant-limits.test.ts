@@ -1,6 +1,6 @@
 // Tests rate and concurrency limits across shards. A failure means that a queue exceeds its limit,
 // or that its tasks wait forever.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
 // Checks that a queue, key or host reaches its limit without exceeding it while shard leaders move.
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

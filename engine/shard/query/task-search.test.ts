@@ -1,6 +1,6 @@
 // Compares indexed searches with the task records. A failure means that a list or bulk operation
 // misses matching tasks or returns some twice (INDEX-1–INDEX-3).
-// Run: core
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
