@@ -12,7 +12,7 @@ import { parseTaskFilter, taskFilterOptions } from '../options/task-filter.ts'
 import { UsageError } from '../process/failure.ts'
 import { command, group, type Options, required } from '../session/command.ts'
 import type { Session } from '../session/session.ts'
-import { readPresent, type UndeleteRun, type Verdict } from '../undelete/undelete-run.ts'
+import type { UndeleteRun, Verdict } from '../undelete/undelete-run.ts'
 import { archiveOptions, reportUndelete } from './archive-access.ts'
 
 const commonOptions = {
@@ -62,6 +62,7 @@ export const undeleteCommands = group(
       async run(session, options) {
         assertSelection(options, scheduleFilterOptions)
         const filter = parseScheduleFilter(options)
+        const { readPresent } = await import('../undelete/undelete-run.ts')
         const { undeleteSchedules } = await import('../undelete/undelete-schedules.ts')
         await undelete(session, 'schedule', options, async function* (run) {
           const present = await readPresent(session)

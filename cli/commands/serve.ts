@@ -2,6 +2,7 @@
 // Exit codes: 0 stopped, 1 failed, 77 the node was removed from its cluster, 78 the configuration
 // or the data directory is unusable until an operator repairs it.
 
+import { flushCompileCache } from 'node:module'
 import type { Command } from 'commander'
 import { errorMessage } from '../process/failure.ts'
 import { restartWithTunedMalloc } from '../process/malloc-tuning.ts'
@@ -58,6 +59,9 @@ async function serve(path: string): Promise<number> {
   // even under nohup, so the signal would end the process.
   process.on('SIGHUP', () => {})
   const { exitCodeOf, loadConfig, restartExit, startNode } = await import('#engine')
+  // Node.js would save the compiled code only at exit. A killed node never gets there, and by then
+  // the node has changed V8's flags, so that the next start would reject the code.
+  flushCompileCache()
   // A node keeps running when the reader of its output exits.
   for (const stream of [process.stdout, process.stderr]) {
     stream.removeAllListeners('error').on('error', () => {})

@@ -1,8 +1,9 @@
-// Tests that start a process with a custom environment add this variable to it. Without the compile
-// cache, each start strips the types from all sources again, which takes seconds.
+// Tests that start a process with a custom environment add these variables to it. Without the
+// compile cache and the test runner's bundle, each start takes seconds longer.
 
 import { join } from 'node:path'
 
 export const compileCache = {
   NODE_COMPILE_CACHE: join(import.meta.dirname, '../../node_modules/.cache/compile'),
+  SCHEDD_TEST_BUNDLE: process.env['SCHEDD_TEST_BUNDLE'] ?? '',
 } as const

@@ -9,6 +9,7 @@ import { findTestFiles, selectMatchingFiles, type Tier } from './catalog.ts'
 import { readDurations, recordDurations } from './durations.ts'
 import { groupIntoJobs, createSeparateJobs } from './jobs.ts'
 import { type Job, sortForPacking, runJobs } from './pool.ts'
+import { bundleProgram } from './program-bundle.ts'
 import { formatSummary } from './summary.ts'
 import { count, stopAll } from './test-process.ts'
 import { TestRun } from './test-run.ts'
@@ -57,6 +58,7 @@ async function main(): Promise<boolean> {
     return true
   }
   stopTestsOnSignal()
+  process.env['SCHEDD_TEST_BUNDLE'] ??= await bundleProgram()
   const lanes = chooseLaneCount()
   console.log(`${jobs.length} jobs, ${lanes} at a time`)
   await runJobs(jobs, lanes)

@@ -1,6 +1,7 @@
 // The entry point of the webhook thread. It starts and aborts attempts as the main thread orders,
 // and posts their reports back.
 
+import { flushCompileCache } from 'node:module'
 import { getPriority, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, defined } from '#base/assert'
@@ -27,6 +28,8 @@ import { createWebhookExecutor } from './webhook.ts'
 const port = defined(parentPort ?? undefined, 'this file is the first of a thread')
 const { monotonicZeroMs, reportKey, ...settings } = workerData as ThreadOptions
 
+// A thread that is terminated would never save its compiled code.
+flushCompileCache()
 lowerThreadPriority()
 
 const secrets = new ReceivedSecrets()

@@ -1,0 +1,96 @@
+// Bundles `schedctl` and the node for the processes that tests start. From the sources, a node
+// spends most of its start on finding and linking 1,600 modules, and a test run starts hundreds of
+// nodes. cli/main.ts loads the bundle that the variable SCHEDD_TEST_BUNDLE names.
+
+import { hash } from 'node:crypto'
+import { existsSync, globSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { build, type Plugin } from 'esbuild'
+import { root } from '../steps.ts'
+
+const cache = join(root, 'node_modules', '.cache', 'program')
+/** Another test run may still be using an earlier bundle, so it is kept for this long. */
+const keepMs = 2 * 3_600_000
+/** These packages have native code or find their own files, or few tests load them. */
+const external = [
+  'level',
+  'msgpackr',
+  'esbuild',
+  'pg',
+  'ioredis',
+  'nodemailer',
+  'rabbitmq-client',
+  '@aws-sdk/*',
+  '@nats-io/*',
+  '@opentelemetry/*',
+  '@platformatic/*',
+]
+
+/** Returns the path of a bundle of the current sources, and builds it if there is none. */
+export async function bundleProgram(): Promise<string> {
+  const sources = globSync(join(root, '{base,cli,engine,proto,raft,sdk,storage}/**/*.ts'))
+    .filter((path) => !path.endsWith('.test.ts'))
+    .sort()
+  const inputs = [...sources, import.meta.filename, join(root, 'package-lock.json')]
+  const stamps = inputs.map((path) => `${path} ${statSync(path).mtimeMs}`)
+  const folder = join(cache, hash('sha256', stamps.join('\n')).slice(0, 12))
+  if (!existsSync(folder)) {
+    removeOldBundles()
+    const threads = sources.filter((path) => path.endsWith('-thread-main.ts'))
+    await writeBundle(folder, [join(root, 'cli', 'program.ts'), ...threads])
+  }
+  return join(folder, 'program.mjs')
+}
+
+function removeOldBundles(): void {
+  for (const folder of globSync(join(cache, '*'))) {
+    if (Date.now() - statSync(folder).mtimeMs > keepMs) rmSync(folder, { recursive: true })
+  }
+}
+
+async function writeBundle(folder: string, entryPoints: string[]): Promise<void> {
+  const draft = `${folder}.${process.pid}`
+  await build({
+    absWorkingDir: root,
+    entryPoints,
+    entryNames: '[name]',
+    outdir: draft,
+    outExtension: { '.js': '.mjs' },
+    bundle: true,
+    splitting: true,
+    format: 'esm',
+    platform: 'node',
+    // Resolve as Node.js does. By default, esbuild prefers exports that are meant for bundlers.
+    conditions: [],
+    // Errors take their names from their classes.
+    keepNames: true,
+    external,
+    banner: {
+      js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);",
+    },
+    plugins: [keepOwnPaths],
+    logLevel: 'error',
+  })
+  if (existsSync(folder)) rmSync(draft, { recursive: true })
+  else renameSync(draft, folder)
+}
+
+/** Lets a module find its data files beside its source, and its threads in the bundle. */
+const keepOwnPaths: Plugin = {
+  name: 'keep own paths',
+  setup(builder) {
+    builder.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const url = pathToFileURL(path).href
+      const meta = JSON.stringify({ url, filename: path, dirname: dirname(path), main: false })
+      const contents = readFileSync(path, 'utf8').replaceAll(
+        /-thread-main\$\{.*\}`, import\.meta\.url|import\.meta/g,
+        (found) => (found === 'import.meta' ? `(${meta})` : '-thread-main.mjs`, import.meta.url'),
+      )
+      return { contents, loader: 'ts' }
+    })
+    builder.onLoad({ filter: /node_modules\/(@grpc|grpc-health-check)\/.*\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replaceAll('__dirname', JSON.stringify(dirname(path))),
+    }))
+  },
+}
