@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { memberId, memberNumberMax, type NodeId, nodeOf, memberNumberOf } from './brand.ts'
 
 const nodes = fc.integer({ min: 1, max: 8_191 }).map((id) => id as NodeId)

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { type Linked, LinkedList } from './linked-list.ts'
 
 interface Member extends Linked<Member> {
@@ -29,6 +29,5 @@ test('members are in the order in which they came, whichever have left', () => {
         assert.deepEqual([found, list.size], [[...model], model.size])
       }
     }),
-    { seed: 1 },
   )
 })

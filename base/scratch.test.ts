@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { bytesPerCharMax, Scratch, writeText } from './scratch.ts'
 
 test('what is lent shows the bytes written so far, also after the space has grown', () => {
@@ -24,6 +24,5 @@ test('text is written as Node writes it', () => {
       const bytes = Buffer.alloc(2 + text.length * bytesPerCharMax)
       assert.deepEqual(bytes.subarray(2, 2 + writeText(bytes, text, 2)), Buffer.from(text))
     }),
-    { seed: 1 },
   )
 })

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { getHeapSpaceStatistics } from 'node:v8'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { SlotMap } from './slot-map.ts'
 
 interface Values<V> {
@@ -39,7 +39,7 @@ test('it answers as a Map does', () => {
       assert.deepEqual([...slots.values()], [...map.values()])
     }
   })
-  fc.assert(run, { seed: 4, numRuns: 500 })
+  fc.assert(run, { numRuns: 500 })
 })
 
 const sample: readonly number[] = Array.from({ length: 4_000 }, (_, i) => i + 0.5)

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
-import * as fc from 'fast-check'
+import * as fc from '#fast-check'
 import { fieldsExcept, mutableFields } from './field-set.ts'
 import { apiCodec, messageType } from './schema.ts'
 import { messageArbitrary } from './testing/random-messages.ts'
@@ -24,7 +24,7 @@ test('a field counts as set exactly if it is not what an empty message decodes t
         const message = decode(encode(given))
         assert.equal(isAnySet(message), !isDeepStrictEqual(pick(message), unset), field)
       }
-      fc.assert(fc.property(messageArbitrary(fc, type), agrees), { numRuns: 8, seed: 1 })
+      fc.assert(fc.property(messageArbitrary(fc, type), agrees), { numRuns: 8 })
     }
   }
   assert.equal(fieldsExcept('TaskOverrides', []).isAnySet({ priority: 0 }), true)

@@ -4,9 +4,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 import protojson from 'protobufjs/ext/protojson.js'
+import * as fc from '#fast-check'
 import { fromJson, JsonProblems, type JsonValue, type MessageName, toJson } from './index.ts'
 import { apiCodec, schemaRoot } from './schema.ts'
 import { messageArbitrary } from './testing/random-messages.ts'

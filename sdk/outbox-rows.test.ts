@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import * as fc from 'fast-check'
+import * as fc from '#fast-check'
 import { payloadOf } from './field-codecs.ts'
 import type { TaskInput } from './generated/types.ts'
 import { serializeOutboxTask, parseOutboxTask } from './outbox-rows.ts'
@@ -41,7 +41,7 @@ test('through the outbox a payload is what createTask would send', () => {
   const property = fc.property(payloads, (payload) => {
     assert.deepEqual(sent(parseOutboxTask(serializeOutboxTask({ payload }))), sent({ payload }))
   })
-  fc.assert(property, { seed: 51 })
+  fc.assert(property)
 })
 
 test('a row whose payload is unclear is refused with the field', () => {

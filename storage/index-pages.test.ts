@@ -7,10 +7,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import fc from 'fast-check'
 import { raftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
 import { createPrng, type Prng } from '#base/prng'
+import * as fc from '#fast-check'
+import { listSeeds } from '#seeds'
 import { decodePage, editPage, noPage, toPageKey } from './index-pages.ts'
 import { scanIndex } from './index-scan.ts'
 import { IndexWriter } from './index-writer.ts'
@@ -133,7 +134,7 @@ function anyRange(prng: Prng, { keyOf }: Modelled): ScanRange {
 }
 
 test('PAGE-1 to PAGE-3: whatever was flushed, a scan finds what rows would hold', async (t) => {
-  for (let seed = 1; seed <= Number(process.env['SEEDS'] ?? 8); seed += 1) {
+  for (const seed of listSeeds(8)) {
     const prng = createPrng(seed)
     const keyOf = seed % 2 === 0 ? keys.dueKey : keys.indexEntryKey
     const index = new Modelled(await temporaryStore(t), keyOf)
@@ -197,7 +198,7 @@ test('any bytes are refused as a page, or are the one that they are read as', ()
       const entries = page.flatMap((head, place) => (head ? [{ place, head, key: '' }] : []))
       assert.deepEqual(editPage(noPage, 0, entries), bytes)
     }),
-    { numRuns: 3_000, seed: 1 },
+    { numRuns: 3_000 },
   )
   assert.ok(accepted > 0)
 })

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as fc from 'fast-check'
 import type { RaftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
+import * as fc from '#fast-check'
 import * as keys from './keys.ts'
 
 const group = fc.integer({ min: 0, max: keys.raftGroupMax }).map((value) => value as RaftGroupId)

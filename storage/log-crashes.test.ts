@@ -5,10 +5,11 @@
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import * as fc from 'fast-check'
 import { raftGroupId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
+import * as fc from '#fast-check'
 import type { LogStore } from '#raft/host/ports'
+import { listSeeds } from '#seeds'
 import { countAcknowledged, open, record, restart, type Run } from './testing/log-fixture.ts'
 import { LogModel } from './testing/memory-store.ts'
 import {
@@ -40,7 +41,7 @@ describe('the log and crashes', () => {
 
   // This repeats the test above for disks that write sectors in any order.
   it('WAL-1: a power loss that keeps any sectors leaves the acknowledged rounds', async () => {
-    for (let seed = 0; seed < 12; seed += 1) {
+    for (const seed of listSeeds(12)) {
       const run = await record({
         seed,
         rounds: 30,

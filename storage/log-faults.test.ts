@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { createPrng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
+import { listSeeds } from '#seeds'
 import { walFindings } from './dump-wal.ts'
 import { directory, open, record, restart, segmentsIn } from './testing/log-fixture.ts'
 import { LogModel } from './testing/memory-store.ts'
@@ -203,7 +204,7 @@ describe('the log and a disk that refuses while it is opened', () => {
   // tail or an unnamed segment.
   it('the next start finds the same', async () => {
     let struck = 0
-    for (let seed = 0; seed < 24; seed += 1) {
+    for (const seed of listSeeds(24)) {
       const run = await record({ seed, rounds: 14 })
       const steps = run.disk.steps.length - (seed % 5)
       const policy = loseSectors(createPrng(seed))
@@ -283,7 +284,7 @@ describe('the log and a disk that refuses while damage is quarantined (STORAGE-2
 
   // Power fails again while a start is resuming the interrupted work.
   it('power losses on each other’s heels end at the same groups', async () => {
-    for (let seed = 0; seed < 20; seed += 1) {
+    for (const seed of listSeeds(20)) {
       const prng = createPrng(seed)
       const image = await damagedImage(seed % 6)
       const expected = await verdictOf(new SimulatedDisk(image))

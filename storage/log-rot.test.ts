@@ -8,10 +8,11 @@ import { describe, it } from 'node:test'
 import { raftGroupId, logIndex, term } from '#base/brand'
 import { createPrng } from '#base/prng'
 import type { Entry } from '#raft/core'
+import { listSeeds } from '#seeds'
 import { walFindings } from './dump-wal.ts'
 import { directory, ManualTimerClock, open, record, segmentsIn } from './testing/log-fixture.ts'
 import { describeEachRaftGroup, logShapes, recordHistory } from './testing/log-histories.ts'
-import { count, type RotTally, runRotCases } from './testing/log-rot-cases.ts'
+import { runRotCases } from './testing/log-rot-cases.ts'
 import { judgeStart, type RotOutcome } from './testing/log-rot.ts'
 import {
   crashImage,
@@ -71,18 +72,19 @@ function flipped(image: DiskImage, path: string, at: number): DiskImage {
 }
 
 describe('rot (PITFALL-21)', () => {
-  // No damage may silently drop acknowledged rounds or crash the node. `npm run fuzz:log` runs the
-  // long version.
+  // No damage may silently drop acknowledged rounds or crash the node.
   it('is never silent, in every kind of log and of damage', async () => {
-    const tally: RotTally = new Map()
     const outcomes = new Map<RotOutcome, number>()
-    await runRotCases({ from: 0, until: 1400 }, (kind, outcome) => {
-      count(tally, kind, outcome)
+    const seeds = listSeeds(10)
+    await runRotCases(seeds, (outcome) => {
       outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1)
     })
     // Were damage never noticed, or every group always lost, this would prove nothing.
     for (const outcome of ['whole', 'some groups damaged', 'all groups damaged'] as const) {
-      assert.ok((outcomes.get(outcome) ?? 0) > 140, `${outcome}: ${outcomes.get(outcome)}`)
+      assert.ok(
+        (outcomes.get(outcome) ?? 0) > 14 * seeds.length,
+        `${outcome}: ${outcomes.get(outcome)}`,
+      )
     }
   })
 

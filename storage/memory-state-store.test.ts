@@ -7,12 +7,11 @@ import { join } from 'node:path'
 import { it } from 'node:test'
 import { raftGroupId } from '#base/brand'
 import { createPrng } from '#base/prng'
+import { firstSeed } from '#seeds'
 import { keys, openStateStore, type ReadView, type StateStore } from './index.ts'
 import { MemoryStateStore } from './memory-state-store.ts'
 
-const seed = 43
-
-it(`answers random reads, scans and views as LevelDB does (seed ${seed})`, async (t) => {
+it(`answers random reads, scans and views as LevelDB does (firstSeed ${firstSeed})`, async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-testkit-'))
   const level = await openStateStore(directory)
   t.after(() => level.close().then(() => rmSync(directory, { recursive: true })))
@@ -20,7 +19,7 @@ it(`answers random reads, scans and views as LevelDB does (seed ${seed})`, async
 })
 
 async function readsOf(store: StateStore): Promise<string[]> {
-  const prng = createPrng(seed)
+  const prng = createPrng(firstSeed)
   const key = (): Uint8Array => keys.taskKey(raftGroupId(1), `default/${prng.range(0, 30)}`)
   const hex = (bytes: Uint8Array = new Uint8Array()): string => Buffer.from(bytes).toString('hex')
   const reads: string[] = []

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { crc32 } from 'node:zlib'
-import * as fc from 'fast-check'
 import { raftGroupId } from '#base/brand'
+import * as fc from '#fast-check'
 import { liveKey, metaKey, taskKey } from './keys.ts'
 import {
   chunkBytesMax,

@@ -20,6 +20,7 @@ import { test, type TestContext } from 'node:test'
 import { Level } from 'level'
 import { raftGroupId, type RaftGroupId } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import {
   dueKey,
   raftGroupRange,
@@ -184,7 +185,7 @@ test('any injury: every group is whole, or older and whole, or named (STORAGE-23
   // groups.
   const total = new Map<string, number>()
   const copy = join(temporaryDirectory(t), 'copy')
-  for (let seed = 1; seed <= 2; seed += 1) {
+  for (const seed of listSeeds(2)) {
     const sample = await sampleOf(t, seed)
     assert.ok(sample.files.filter((name) => name.endsWith('.ldb')).length >= 2, 'there are tables')
     const prng = createPrng(seed)

@@ -8,10 +8,10 @@ import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
-import * as fc from 'fast-check'
 import { Level } from 'level'
 import { raftGroupId, type RaftGroupId } from '#base/brand'
 import { compareBytes, sortedTextKeys } from '#base/order'
+import * as fc from '#fast-check'
 import {
   dueKey,
   raftGroupRange,

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { describe, it } from 'node:test'
-import * as fc from 'fast-check'
 import { raftGroupId, logIndex, nodeId, term } from '#base/brand'
+import * as fc from '#fast-check'
 import type { RaftGroupWrite } from '#raft/host/ports'
 import { dumpWal } from './dump-wal.ts'
 import { ManualTimerClock } from './testing/log-fixture.ts'
@@ -118,7 +118,7 @@ describe('the format of the log', () => {
         const { mark, previousCrc, number, type } = head
         assert.deepEqual({ mark, previousCrc, number, type }, place)
       }),
-      { seed: 1, numRuns: 300 },
+      { numRuns: 300 },
     )
   })
 
@@ -142,7 +142,7 @@ describe('the format of the log', () => {
           }
         }
       }),
-      { seed: 2, numRuns: 3000 },
+      { numRuns: 3000 },
     )
   })
 
@@ -166,7 +166,6 @@ describe('the format of the log', () => {
         writer.u64(value)
         assert.equal(new WalFieldReader(writer.bytes.subarray(0, 8)).u64(), value)
       }),
-      { seed: 3 },
     )
     assert.throws(() => new WalFieldReader(new Uint8Array(8).fill(255)).u64(), DecodeError)
   })

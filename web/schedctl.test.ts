@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { installed, orSkip } from '#test-tools'
 import { quoteForShell, schedctl } from './schedctl.ts'
 
@@ -16,7 +16,7 @@ test('bash reads every word back as it was', async (t) => {
     fc.constantFrom(...`'"\\$\`!*?~#&|;<>(){}[]= \n\t\r\u001b\u202e-aé😀`.split(/(?:)/u)),
     fc.string({ maxLength: 1 }),
   )
-  const words = fc.sample(fc.string({ unit }), { seed: 29, numRuns: 2_000 })
+  const words = fc.sample(fc.string({ unit }), { numRuns: 2_000 })
   const script = `printf '%s\\0' ${words.map(quoteForShell).join(' ')}`
   assert.doesNotMatch(script, /(?!\n)[\p{Cc}\p{Bidi_Control}]/u)
   const output = execFileSync(bash, ['--norc'], { input: script, encoding: 'utf8' })

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 
 process.env['TZ'] = 'Europe/Zurich'
 const { editableTime, parseInstant, showUtc } = await import('./zone.ts')
@@ -30,5 +30,5 @@ test('what a field shows is read back as the same time, and no text throws', () 
       return parseInstant(editableTime(ms)) === new Date(ms).toISOString()
     },
   )
-  fc.assert(property, { seed: 29 })
+  fc.assert(property)
 })

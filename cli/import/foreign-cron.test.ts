@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CronExpressionParser } from 'cron-parser'
 import { Cron } from 'croner'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { type Dialect, dialects, translateCron } from './foreign-cron.ts'
 import { nextTimes } from './report.ts'
 
@@ -29,7 +29,7 @@ function field(min: number, max: number): fc.Arbitrary<string> {
 
 const time = [field(0, 59), field(0, 23)] as const
 const fiveFields = fc.tuple(...time, field(1, 28), field(1, 12), field(0, 6))
-const runs = { numRuns: 150, seed: 39 }
+const runs = { numRuns: 150 }
 
 const ofCroner = (text: string, options: object): number[] =>
   new Cron(text, { utcOffset: 0, ...options }).nextRuns(timesCount, new Date(fromMs)).map(Number)

@@ -8,8 +8,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { parse } from 'yaml'
+import * as fc from '#fast-check'
 import { fromJson } from '#proto'
 import { compileCache } from '../testing/compile-cache.ts'
 import type { Json } from '../output/output.ts'
@@ -482,5 +482,5 @@ test('a damaged file is imported as valid resources or refused, and never crashe
       }
     },
   )
-  fc.assert(property, { numRuns: 400, seed: 39 })
+  fc.assert(property, { numRuns: 400 })
 })

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { parse, stringify } from 'yaml'
+import * as fc from '#fast-check'
 import { eraseLine, guardOutput } from './terminal.ts'
 
 /** Returns what arrives behind the guard. */
@@ -47,5 +47,5 @@ test('JSON and YAML on a terminal keep their values', () => {
       assert.deepEqual(parse(shown), { value })
     }
   }
-  fc.assert(fc.property(fc.string({ unit }), isKept), { seed: 7, numRuns: 50 })
+  fc.assert(fc.property(fc.string({ unit }), isKept), { numRuns: 50 })
 })

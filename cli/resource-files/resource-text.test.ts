@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import * as fc from 'fast-check'
+import * as fc from '#fast-check'
 import { apiCodec, internalRoot, type MessageInputs } from '#proto'
 import { messageArbitrary } from '#proto/random-messages'
 import { readResources } from './resource-files.ts'
@@ -38,7 +38,7 @@ test('any resource is the same once it was written and read', async () => {
       assert.deepEqual(await readAgain(resources, format), resources)
     },
   )
-  await fc.assert(property, { seed: Number(process.env['SEED'] ?? 1), numRuns: 150 })
+  await fc.assert(property, { numRuns: 150 })
 })
 
 test('payloads are readable where text or JSON is exactly the same bytes', async () => {

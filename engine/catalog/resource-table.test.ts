@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import {
   type ResourceChange,
   type ResourceKind,
@@ -103,7 +104,7 @@ test('each kind has its limit, and so have all values together', () => {
 })
 
 test('RESOURCE-3: whatever happened, a table made of what another one stored goes on like it', () => {
-  for (let seed = 1; seed <= 200; seed += 1) {
+  for (const seed of listSeeds(200)) {
     const prng = createPrng(seed)
     let table = new ResourceTable()
     const twin = new ResourceTable()

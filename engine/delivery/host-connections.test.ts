@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import type { AttemptReport } from './attempt.ts'
 import { CircuitBreakers } from './circuit-breaker.ts'
 import { adaptiveIdleMs, type ConnectionSetting, HostConnections } from './host-connections.ts'
@@ -66,7 +67,7 @@ function assertWithin(value: number, min: number, max: number): void {
 
 test('it grows to its ceiling while answers stay fast, however they scatter (LIMIT-17)', () => {
   assert.equal(scene({ ...auto, max: 300 }).run(4_000, steady), 300)
-  for (let seed = 1; seed <= 5; seed += 1) {
+  for (const seed of listSeeds(5)) {
     const prng = createPrng(seed)
     const exponential: Receive = () => [1 - 100 * Math.log(prng.range(1, 1_000) / 1_000)]
     assertWithin(scene(auto).run(8_000, exponential), 900, 1_000)

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { parseBucketLocation } from './backup-config.ts'
 import { parseConfig } from './config.ts'
 
@@ -47,5 +47,5 @@ test('a prefix stays below its bucket', () => {
     assert.equal(new URL(`http://127.0.0.1${path}`).pathname, path)
     assert.ok(!path.includes('//'))
   })
-  fc.assert(property, { seed: 3, numRuns: 3_000 })
+  fc.assert(property, { numRuns: 3_000 })
 })

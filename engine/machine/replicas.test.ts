@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { listSeeds } from '#seeds'
 import { endEvents } from './tasks/callbacks.ts'
 import type { AttemptResult } from './command.ts'
 import { noSession } from './attempts/leases.ts'
@@ -21,7 +22,7 @@ import {
   type World,
 } from './testing/replica-pair.ts'
 
-const seeds = Number(process.env['SEEDS'] ?? 200)
+const seeds = listSeeds(200)
 
 test('replicas agree at every index, whatever their history (WHEEL-4, WHEEL-5, OVERLAY-4)', () => {
   forEachSeed(seeds, (world) => {

@@ -5,14 +5,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
+import { firstSeed } from '#seeds'
 import type { CalendarUse, PlainCalendar } from './calendar-days.ts'
 import { compileSpec } from './evaluator.ts'
 import type { PlainSpec } from './spec.ts'
 
 const dayMs = 86_400_000
 const hourMs = 3_600_000
-const seed = Number(process.env['CALENDAR_SEED'] ?? 1)
-const cases = Number(process.env['CALENDAR_CASES'] ?? 400)
+const cases = 400
 const from = Date.UTC(2026, 0, 1)
 
 const plain: PlainSpec = {
@@ -70,7 +70,7 @@ function naive(listed: readonly number[], uses: readonly CalendarUse[]): number[
 }
 
 test(`calendars leave out, keep and move what a naive model does, in ${cases} cases (CALENDAR-1)`, () => {
-  const prng = createPrng(seed)
+  const prng = createPrng(firstSeed)
   for (let left = cases; left > 0; left -= 1) {
     const hours = [...new Set([prng.range(0, 24), prng.range(0, 24)])]
     const dates = prng.pick(['*', '*', '1-7', '2,3,15'])
@@ -83,7 +83,7 @@ test(`calendars leave out, keep and move what a naive model does, in ${cases} ca
     const untilMs = from + 50 * dayMs
     const expected = naive(listed, uses).filter((ms) => ms < untilMs)
     const evaluator = compileSpec({ ...plain, cron, calendars: uses }, 's')
-    const told = (): string => `seed ${seed}: ${JSON.stringify({ cron, uses })}`
+    const told = (): string => `seed ${firstSeed}: ${JSON.stringify({ cron, uses })}`
     const walked: number[] = []
     let time = evaluator.next(from - 1)
     while (time !== undefined && time < untilMs && walked.length <= expected.length) {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { describeCronExpression } from './cron-words.ts'
 import { compileSpec, SpecError } from './index.ts'
 
@@ -163,5 +163,5 @@ test('CRON-2: whoever follows the words arrives at the times of the evaluator', 
       }
     }
   })
-  fc.assert(property, { seed: 53, numRuns: 150 })
+  fc.assert(property, { numRuns: 150 })
 })

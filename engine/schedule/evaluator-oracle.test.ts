@@ -1,11 +1,11 @@
 // Compares the evaluator of schedule times with a naive model, for random schedules in all zones
-// with clock changes. This is a small part of `npm run fuzz:times`. Set CRON_CASES=n to run longer,
-// or CRON_SEED=n for other cases. A failure prints what is needed to reproduce it.
+// with clock changes. This is a small part of `npm run fuzz:times`.
 // Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
+import { firstSeed } from '#seeds'
 import { compileSpec } from './evaluator.ts'
 import {
   checkWindow,
@@ -18,8 +18,7 @@ import {
 } from './testing/oracle-check.ts'
 import { findChanges } from './testing/oracle.ts'
 
-const cases = Number(process.env['CRON_CASES'] ?? 1_600)
-const seed = Number(process.env['CRON_SEED'] ?? 1)
+const cases = 1_600
 const casesPerWindow = 20
 const dayMs = 86_400_000
 
@@ -64,13 +63,13 @@ function minuteIn(prng: Prng): number {
 test(`equals the oracle in ${cases} cases, from any start (EVALUATOR-1, EVALUATOR-2, DST-1, DST-2, DST-3, WALLTIME-1)`, () => {
   // If this breaks, some schedule misses an occurrence or has one twice when clocks change, or
   // when a new leader goes on where the old one was.
-  const prng = createPrng(seed)
+  const prng = createPrng(firstSeed)
   const windows = places(prng)
   const totals = newTally()
   for (let done = 0; done < cases; done += casesPerWindow) {
     const { zone, changeMs } = windows.next().value as Place
     const window = windowAt({ zone, atMs: changeMs })
-    checkWindow(window, prng, { cases: casesPerWindow, tally: totals, name: `CRON_SEED=${seed}` })
+    checkWindow(window, prng, { cases: casesPerWindow, tally: totals, name: `SEED=${firstSeed}` })
   }
   assert.ok(totals.times > cases, 'the schedules drawn have times')
   assert.ok(totals.inGaps > cases / 100, 'some of them lie in gaps')

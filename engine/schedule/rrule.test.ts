@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
+import { firstSeed } from '#seeds'
 import { compileSpec } from './evaluator.ts'
 import type { PlainSpec } from './spec.ts'
 
 const dayMs = 86_400_000
-const cases = Number(process.env['RRULE_CASES'] ?? 600)
-const seed = Number(process.env['RRULE_SEED'] ?? 1)
+const cases = 600
 
 function specOf(rrule: string, anchor: string, timeZone = 'UTC', more = {}): PlainSpec {
   return {
@@ -242,7 +242,7 @@ function dateOf(day: Date, date: number): boolean {
 }
 
 test(`equals a walk over all days in ${cases} cases, from any start (RRULE-1)`, () => {
-  const prng = createPrng(seed)
+  const prng = createPrng(firstSeed)
   for (let left = cases; left > 0; left -= 1) {
     const { text, anchorMs, matches, hours } = draw(prng)
     const expected: number[] = []
@@ -255,7 +255,7 @@ test(`equals a walk over all days in ${cases} cases, from any start (RRULE-1)`, 
     expected.sort((a, b) => a - b)
     const evaluator = compileSpec(specOf(text, new Date(anchorMs).toISOString()), 's')
     const horizonMs = firstDay + 1_500 * dayMs
-    const told = (): string => `seed ${seed}: ${text} from ${new Date(anchorMs).toISOString()}`
+    const told = (): string => `seed ${firstSeed}: ${text} from ${new Date(anchorMs).toISOString()}`
     const walked: number[] = []
     let time = evaluator.next(anchorMs - 1)
     while (time !== undefined && time < horizonMs && walked.length <= expected.length) {

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { trackAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
 
 const ttlMs = 3_000

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import type { NodeId } from '#base/brand'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
+import * as fc from '#fast-check'
 import {
   clockErrorMaxMs,
   ClockQuorum,

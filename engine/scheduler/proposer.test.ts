@@ -3,7 +3,6 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import fc from 'fast-check'
 import type { LogIndex } from '#base/brand'
 import type { SchedulerError } from '#engine/kernel/errors'
 import { commandToFields, decodeBatch } from '#engine/shard/codec/command-codec'
@@ -14,6 +13,7 @@ import {
   until,
 } from '#engine/testing/solo-raft-group'
 import { anyDefinition } from '#engine/testing/solo-shard'
+import * as fc from '#fast-check'
 import type { Command, Outcome } from '#machine'
 import type { Entry } from '#raft/core'
 import type { StateMachine } from '#raft/host/ports'

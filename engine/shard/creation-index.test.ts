@@ -11,6 +11,7 @@ import { soloRaftGroup, FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
+import { listSeeds } from '#seeds'
 import { keys, scanIndex } from '#storage'
 import { decodeMeta, decodeTask } from './codec/record-codec.ts'
 import { decodeSpec, encodeSpec } from './codec/task-spec.ts'
@@ -153,9 +154,7 @@ async function finish(driven: DrivenReplica): Promise<number> {
 }
 
 test('INDEX-4: the backfill indexes each task once, through changes, crashes and snapshots', async (t) => {
-  const first = Number(process.env['FIRST_SEED'] ?? 1)
-  const count = Number(process.env['SEEDS'] ?? 3)
-  for (let seed = first; seed < first + count; seed += 1) await play(t, seed)
+  for (const seed of listSeeds(3)) await play(t, seed)
 })
 
 test('a step of the backfill is bounded by bytes, too', async (t) => {

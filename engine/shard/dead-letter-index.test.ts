@@ -10,6 +10,7 @@ import { soloRaftGroup, FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
+import { listSeeds } from '#seeds'
 import { keys, scanIndex } from '#storage'
 import { type DeadCursor, findDeadLetters } from './query/dead-letters.ts'
 
@@ -127,5 +128,5 @@ async function play(t: TestContext, seed: number): Promise<void> {
 }
 
 test('dead letters are listed alike from rows and from pages', async (t) => {
-  for (let seed = 1; seed <= Number(process.env['SEEDS'] ?? 4); seed += 1) await play(t, seed)
+  for (const seed of listSeeds(4)) await play(t, seed)
 })

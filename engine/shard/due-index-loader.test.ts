@@ -8,6 +8,7 @@ import { append, DrivenReplica } from '#engine/testing/driven-replica'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
+import { listSeeds } from '#seeds'
 import { windowAheadMs, windowStepMs } from './due-index-loader.ts'
 
 interface Fixture {
@@ -37,7 +38,7 @@ function advance({ clock, log }: Fixture, ms: number): void {
 }
 
 test('every task is found when it is due, once, never before', async (t) => {
-  for (let seed = 1; seed <= 5; seed += 1) {
+  for (const seed of listSeeds(5)) {
     const prng = createPrng(seed)
     const fixture = await start(t)
     const { clock, driven, log, dueMs } = fixture

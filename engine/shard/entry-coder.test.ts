@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { anyDefinition } from '#engine/testing/solo-shard'
+import * as fc from '#fast-check'
 import type { AttemptResult, Command, CommandBatch, TaskDefinition } from '#machine'
 import type { Entry } from '#raft/core'
 import { commandToFields, decodeBatch } from './codec/command-codec.ts'
@@ -75,7 +75,7 @@ test('FORMAT-2: leader and followers apply what was proposed', () => {
       assert.deepEqual(read(payload), { atMs, commands })
       assert.deepEqual(onLeader, { atMs, commands })
     }),
-    { numRuns: 1_500, seed: 1 },
+    { numRuns: 1_500 },
   )
 })
 
@@ -182,6 +182,6 @@ test('any damage to a packed entry ends its reading', () => {
       }
       assert.ok(count < payload.length)
     }),
-    { numRuns: 2_000, seed: 1 },
+    { numRuns: 2_000 },
   )
 })

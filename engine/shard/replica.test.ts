@@ -11,12 +11,13 @@ import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-repl
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
+import { listSeeds } from '#seeds'
 import { keys } from '#storage'
 import { encodeMeta } from './codec/record-codec.ts'
 import { encodeSpec } from './codec/task-spec.ts'
 import { flushRecordsMax } from './flush-policy.ts'
 
-const seeds = Number(process.env['SEEDS'] ?? 6)
+const seeds = listSeeds(6)
 const entriesPerSeed = 120
 const oneIn = (prng: Prng, denominator: number): boolean =>
   prng.chance({ numerator: 1, denominator })
@@ -41,7 +42,7 @@ async function assertSame(a: DrivenReplica, b: DrivenReplica, what: string): Pro
 }
 
 test('a replica that crashes at any moment comes back to the same state', async (t) => {
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (const seed of seeds) {
     const prng = createPrng(seed)
     const clock = new FrozenClock()
     const leader = await open(t, clock)
@@ -73,7 +74,7 @@ test('a replica that crashes at any moment comes back to the same state', async 
 })
 
 test('a snapshot at any moment makes the follower what the leader was', async (t) => {
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (const seed of seeds) {
     const prng = createPrng(seed)
     const clock = new FrozenClock()
     const leader = await open(t, clock)

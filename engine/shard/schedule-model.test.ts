@@ -1,7 +1,6 @@
 // Compares the real state machine and the leader's planning of schedules with a naive model, on
 // virtual time. A failure means that an occurrence is lost, duplicated, run against its policy or
-// skipped without a record, or that the result depends on step sizes or restarts. Set
-// SCHEDULE_CASES=5000 to run longer, or SCHEDULE_SEED=n for other cases.
+// skipped without a record, or that the result depends on step sizes or restarts.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -25,9 +24,9 @@ import {
   skipReasons,
   type TaskRecord,
 } from '#machine'
+import { firstSeed } from '#seeds'
 
-const cases = Number(process.env['SCHEDULE_CASES'] ?? 40)
-const seed = Number(process.env['SCHEDULE_SEED'] ?? 1)
+const cases = 40
 const actionsPerCase = 60
 const key = 'n/s'
 const sessionId = 1
@@ -365,7 +364,7 @@ function fatesOf(world: World): Map<number, string> {
 test(`equals the model in ${cases} lives, whatever the steps, restarts and leaders (SCHEDULE-1–SCHEDULE-7)`, () => {
   for (let at = 0; at < cases; at += 1) {
     const told: string[] = []
-    const world = new World(seed * 1_000 + at)
+    const world = new World(firstSeed * 1_000 + at)
     try {
       for (let left = actionsPerCase; left > 0; left -= 1) {
         told.push(`${world.nowMs - startMs}: ${act(world)}`)
@@ -375,7 +374,7 @@ test(`equals the model in ${cases} lives, whatever the steps, restarts and leade
       }
       world.shell.machine.checkInvariants()
     } catch (error) {
-      throw new Error(`SCHEDULE_SEED=${seed}, case ${at}:\n${told.join('\n')}`, { cause: error })
+      throw new Error(`SEED=${firstSeed}, case ${at}:\n${told.join('\n')}`, { cause: error })
     }
   }
 })

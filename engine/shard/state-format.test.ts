@@ -10,6 +10,7 @@ import { soloRaftGroup, FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Command } from '#machine'
 import type { Entry } from '#raft/core'
+import { listSeeds } from '#seeds'
 import { keys, type Row, scanIndex } from '#storage'
 import { latestStateFormat } from './codec/record-codec.ts'
 import { decodeSpec, encodeSpec } from './codec/task-spec.ts'
@@ -42,7 +43,7 @@ function burst(prng: Prng, name: string, nowMs: number): Command[] {
 }
 
 test('FORMAT-1: a replica that changes its format between crashes agrees with one that does not', async (t) => {
-  for (let seed = 1; seed <= Number(process.env['SEEDS'] ?? 4); seed += 1) {
+  for (const seed of listSeeds(4)) {
     const prng = createPrng(seed)
     const clock = new FrozenClock()
     const [old, upgraded] = [await open(t, clock), await open(t, clock)]

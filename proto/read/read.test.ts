@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import {
   readChoice,
   readDuration,
@@ -114,7 +114,7 @@ describe('times', () => {
     })
     const isSame = (one: Date): void =>
       assert.equal(valueOf(readTime(one.toISOString())), one.getTime())
-    fc.assert(fc.property(date, isSame), { seed: 7, numRuns: 500 })
+    fc.assert(fc.property(date, isSame), { numRuns: 500 })
   })
 
   test('a time in a zone is what the zone shows then', () => {
@@ -133,7 +133,7 @@ describe('times', () => {
       if (read.ok) assert.equal(read.value, atMs, text)
       else assert.match(read.wrong, /twice/)
     }
-    fc.assert(fc.property(fc.constantFrom(...zones), minute, isSame), { seed: 7, numRuns: 500 })
+    fc.assert(fc.property(fc.constantFrom(...zones), minute, isSame), { numRuns: 500 })
   })
 
   test('moments may be relative, or numbers whose length says their unit', () => {

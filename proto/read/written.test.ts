@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { type DateOrder, readMoment, spellOutNumber, spellOutTime } from './index.ts'
 
 function spell(text: string, order?: DateOrder): string | undefined {
@@ -62,7 +62,7 @@ test('a date as a country writes it is read as itself or refused, and its order 
       assert.equal(spell(text, order), right)
       if (spell(text) !== right) assert.match(spell(text) ?? '', /may be/)
     }
-    fc.assert(fc.property(second, isRead), { seed: 7, numRuns: 100 })
+    fc.assert(fc.property(second, isRead), { numRuns: 100 })
   }
 })
 

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as fc from 'fast-check'
 import { nodeId, type NodeId } from '#base/brand'
+import * as fc from '#fast-check'
 import { decodeMembershipEntry, encodeMembershipEntry } from './membership-codec.ts'
 import { assertMembership, isJoint, leaveJoint, planChange } from './membership.ts'
 import type { MembershipChange } from './messages.ts'
@@ -12,7 +12,7 @@ import type { Membership } from './types.ts'
 
 const plain = { noNullPrototype: true }
 /** The default is small, for speed. A long run uses 100000. */
-const cases = Number(process.env['MEMBERSHIP_CASES'] ?? 1000)
+const cases = 1000
 const node = fc.integer({ min: 1, max: 6 }).map(nodeId)
 const action = fc.constantFrom<'addVoter' | 'addLearner' | 'remove'>(
   'addVoter',

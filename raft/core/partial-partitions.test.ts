@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logIndex, nodeId, term } from '#base/brand'
 import { createPrng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import { createRaftNode, defaultRaftConfig, type Membership, type RaftNode } from './index.ts'
 import type { PeerMessage } from './messages.ts'
 import { describeStatus } from './testing/describe.ts'
@@ -93,7 +94,7 @@ test('PITFALL-6: whichever one-way links of three are cut, two that can talk kee
 test('PITFALL-6: of five, three that can talk keep one leader, whichever other links are cut', () => {
   // Keep three nodes fully connected. If only one node reaches a majority and its log is behind,
   // Raft cannot elect anyone.
-  for (let seed = 1; seed <= 150; seed++) {
+  for (const seed of listSeeds(150)) {
     const prng = createPrng(seed)
     const cut = new Set<string>()
     const ids = [1, 2, 3, 4, 5]

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import * as fc from 'fast-check'
 import { nodeId, term } from '#base/brand'
+import * as fc from '#fast-check'
 import type { Message, RaftNode } from './index.ts'
 import { acknowledgement, append, entry, drainOutputs, start, vote } from './testing/test-node.ts'
 

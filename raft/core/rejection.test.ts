@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logIndex } from '#base/brand'
 import { createPrng, type Prng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import type { PeerMessage } from './messages.ts'
 import type { RaftNode } from './node.ts'
 import { drainOutputs, sent, start, vote } from './testing/test-node.ts'
@@ -62,7 +63,7 @@ test('two logs meet after at most one refusal per term in dispute, and are equal
   // If this breaks, the leader searches for the point of divergence entry by entry, or never finds
   // it.
   let most = 0
-  for (let seed = 1; seed <= 3000; seed++) {
+  for (const seed of listSeeds(3000)) {
     const [leaderLog, followerLog] = drawPair(createPrng(seed))
     const plain = { preVote: false, checkQuorum: false }
     const leader = start({ self: 1, terms: leaderLog, term: termMax, config: plain })

@@ -1,21 +1,17 @@
 // Simulates Raft groups under random faults, and checks safety and recovery.
 
 import { test } from 'node:test'
+import { listSeeds } from '#seeds'
 import { runSimulation, type SimulationResult } from './testing/simulated-cluster.ts'
 
 // A failure means that replicas diverge, lose an acknowledged write, serve a stale read, or never
-// recover. To replay it, run this file with SEED=n.
+// recover. To replay it, run this file with SEED=n SEEDS=1.
 
-const seedsDefault = 200
-const only = process.env['SEED']
-const seeds = Number(process.env['SEEDS'] ?? seedsDefault)
-const first = Number(process.env['FIRST_SEED'] ?? 1)
+const seeds = listSeeds(200)
 
 function run(options: { readonly voters: number; readonly spares: number }): void {
-  const list =
-    only === undefined ? Array.from({ length: seeds }, (_, i) => first + i) : [Number(only)]
   const total = { committed: 0, readsAnswered: 0, snapshots: 0, membershipChanges: 0, crashes: 0 }
-  for (const seed of list) {
+  for (const seed of seeds) {
     let result: SimulationResult
     try {
       result = runSimulation({ seed, ...options, steps: 10_000 })
@@ -29,9 +25,9 @@ function run(options: { readonly voters: number; readonly spares: number }): voi
     total.crashes += result.crashes
   }
   // A simulation in which nothing happens proves nothing.
-  if (only !== undefined) return
+  if (seeds.length === 1) return
   for (const [what, count] of Object.entries(total)) {
-    if (count < list.length) throw new Error(`vacuous: ${what}=${count} in ${list.length} seeds`)
+    if (count < seeds.length) throw new Error(`vacuous: ${what}=${count} in ${seeds.length} seeds`)
   }
   if (process.env['VERBOSE'] !== undefined) console.log(options, total)
 }

@@ -6,11 +6,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import type { ProposalOutcome, ReadOutcome } from './pending.ts'
 import { nextTurn, until } from './testing/memory-ports.ts'
 import { propose, Trio } from './testing/trio.ts'
 
-const seeds = Number(process.env['SEEDS'] ?? 40)
+const seeds = listSeeds(40)
 const steps = 300
 const oneIn = (prng: Prng, denominator: number): boolean =>
   prng.chance({ numerator: 1, denominator })
@@ -117,7 +118,7 @@ function judge({ asks, reads }: Run, texts: readonly string[]): void {
 
 test('every answer comes once and is true (HOST-3)', { timeout: 120_000 }, async (t) => {
   const seen = new Map<string, number>()
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (const seed of seeds) {
     const prng = createPrng(seed)
     const run: Run = { trio: new Trio({ seed, electionTicks: 4 }), prng, asks: [], reads: [] }
     t.after(() => run.trio.stop())

@@ -8,6 +8,7 @@ import { defined } from '#base/assert'
 import type { NodeId } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import { mailboxMessagesMax, proposalsQueuedMax, retainedBytesMax } from './raft-group.ts'
 import type { ProposalOutcome } from './pending.ts'
 import { group1, membership, nextTurn, until } from './testing/memory-ports.ts'
@@ -57,7 +58,7 @@ test(
   'nothing that promises durability leaves before its write returned (HOST-1)',
   limits,
   async (t) => {
-    for (let seed = 1; seed <= 6; seed += 1) {
+    for (const seed of listSeeds(6)) {
       const prng = createPrng(seed)
       const trio = startTrio(t, seed)
       for (const { disk } of trio.nodes) disk.turns = () => prng.range(0, 12)

@@ -4,8 +4,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { type RaftGroupId, memberId, type NodeId, nodeOf } from '#base/brand'
+import * as fc from '#fast-check'
 import type { PeerMessage } from '#raft/core'
 import { Outgoing } from './outgoing.ts'
 import { beatMessagesMax, type RaftGroupMessage, type NodeBeat, type Transport } from './ports.ts'

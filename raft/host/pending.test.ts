@@ -6,8 +6,8 @@ import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
 import type { LogIndex, Term } from '#base/brand'
+import * as fc from '#fast-check'
 import {
   PendingProposals,
   PendingReads,

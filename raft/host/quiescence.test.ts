@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { LogIndex, NodeId, Term } from '#base/brand'
 import { createPrng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import type { NodeBeat, SleepNotice } from './ports.ts'
 import { group1 } from './testing/memory-ports.ts'
 import { pacedElectionTicks as electionTicks, PacedTrio } from './testing/paced-trio.ts'
@@ -99,7 +100,7 @@ test('a read in a sleeping group asks a quorum, at any node (HOST-7)', async (t)
 })
 
 test('when the leader’s node falls silent another one leads (HOST-6)', async (t) => {
-  for (let seed = 1; seed <= 5; seed += 1) {
+  for (const seed of listSeeds(5)) {
     const trio = await startTrio(t, seed)
     const dead = await trio.tickUntilAsleep()
     trio.network.cutOff.add(dead.id)
@@ -238,7 +239,7 @@ test('the leadership of a sleeping group can be handed over', async (t) => {
 })
 
 test('under any faults only settled replicas sleep; at the end all agree and sleep', async (t) => {
-  for (let seed = 1; seed <= 30; seed += 1) {
+  for (const seed of listSeeds(30)) {
     const prng = createPrng(seed)
     const trio = await startTrio(t, seed)
     const acknowledged: string[] = []

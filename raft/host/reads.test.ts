@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import type { ReadOutcome } from './pending.ts'
 import { pacedElectionTicks, PacedTrio } from './testing/paced-trio.ts'
 import { propose, read, type TrioNode } from './testing/trio.ts'
@@ -36,7 +37,7 @@ test('a leader asks both followers before it answers a read', async (t) => {
 })
 
 test('a leader that is cut off answers no read from the past', async (t) => {
-  for (let seed = 1; seed <= 12; seed += 1) {
+  for (const seed of listSeeds(12)) {
     const prng = createPrng(seed)
     const trio = await start(t, seed)
     if (prng.range(0, 3) === 0) await trio.tickUntilAsleep()

@@ -19,7 +19,7 @@ import { TestRun } from './test-run.ts'
  */
 const bytesPerLane = { quick: 2 ** 30, slow: 2 ** 31 } as const
 /** These variables affect test results, so the command for reproducing a failure includes them. */
-const replayedVariables = ['SCHEDD_SERVERS', 'SEED', 'SEEDS', 'FIRST_SEED']
+const replayedVariables = ['SCHEDD_SERVERS', 'SEED', 'SEEDS']
 
 const { values: options, positionals: patterns } = parseArgs({
   allowPositionals: true,

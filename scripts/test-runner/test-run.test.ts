@@ -34,9 +34,9 @@ test('a missing tool is named, and fails only where tools are required (RUNNER-4
 })
 
 test('a failed part is repeated with its seed', async () => {
-  const body = "if (process.env.PART + process.env.FIRST_SEED === '2/27') throw new Error('no')"
-  const summary = await summaryAfter(body, { env: { FIRST_SEED: '7' } }, '// Run: 2 parts\n')
-  assert.deepEqual(summary.match(/again: .*/g), ['again: FIRST_SEED=7 PART=2/2 npm test -- FILE'])
+  const body = "if (process.env.PART + process.env.SEED === '2/27') throw new Error('no')"
+  const summary = await summaryAfter(body, { env: { SEED: '7' } }, '// Run: 2 parts\n')
+  assert.deepEqual(summary.match(/again: .*/g), ['again: SEED=7 PART=2/2 npm test -- FILE'])
 })
 
 test('tests are told not to download', async () => {

@@ -48,6 +48,7 @@ const cases: readonly Case[] = [
   ['bench/*.ts', 'f(Math.random())', 'no-restricted-properties'],
   ['raft/core/*.ts', 'f(Math.random())', 'no-restricted-properties'],
   ['sdk/*.ts', 'f(Math.random())'],
+  ['sdk/*.test.ts', "import fc from 'fast-check'\nf(fc)", 'no-restricted-imports'],
   ...inputs.flatMap((text): Case[] => [
     ['raft/core/*.ts', text, 'no-restricted-globals'],
     ['engine/machine/*.ts', text, 'no-restricted-globals'],

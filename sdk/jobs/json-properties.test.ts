@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import * as v from 'valibot'
 import { z } from 'zod'
+import * as fc from '#fast-check'
 import { encodeResult, OmittedResult } from '../base/handler-result.ts'
 import { serializeInput } from './json-values.ts'
 import { decodeInput, readResult, toStoredResult } from './payloads.ts'
@@ -141,7 +141,7 @@ async function sendInput(value: unknown, input: StandardSchema | undefined): Pro
   return true
 }
 
-const runs = { seed: 50, numRuns: 400 }
+const runs = { numRuns: 400 }
 
 test('CLIENT-22: an input arrives equal or is refused, and only for a reason', async () => {
   const property = fc.asyncProperty(cases, async ({ schema, value, isSafe }) => {

@@ -5,7 +5,7 @@ import { bulkSteps } from './bulk-steps.ts'
 import { Comparison } from './comparison.ts'
 import { basicSteps, otherSteps } from './steps.ts'
 
-export const stepsPerRun = 200
+const stepsPerRun = 200
 
 /** The fields of commands that a failure report includes. */
 const reportedFields =
@@ -35,7 +35,7 @@ export async function runComparison(seed: number): Promise<void> {
     const history = run.commands
       .map((command) => JSON.stringify(command, reportedFields))
       .join('\n')
-    const replay = `npm run fuzz:families -- --seed ${seed} --seconds 0`
+    const replay = `SEED=${seed} SEEDS=1 npm test -- family-model`
     throw new Error(`${history}\n${String(cause)}\nReplay it with: ${replay}`, { cause })
   }
 }

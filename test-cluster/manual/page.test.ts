@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { manualPages, findMissingLine, parsePage, root } from './page.ts'
 
 const block = (language: string, code: string): string => `\`\`\`${language}\n${code}\n\`\`\`\n`
@@ -69,5 +69,5 @@ test('any text can be parsed, and any output matches itself', () => {
     parsePage(page)
     assert.equal(findMissingLine(page, page), undefined)
   })
-  fc.assert(property, { seed: 1, numRuns: 500 })
+  fc.assert(property, { numRuns: 500 })
 })

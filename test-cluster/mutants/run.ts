@@ -35,9 +35,11 @@ export async function run(
     ...process.env,
     // Under `node --test` this would make the detector report to a parent that does not listen.
     NODE_TEST_CONTEXT: undefined,
-    // The recorded detectors were found with the tests' default seeds, so ignore CI's per-commit
-    // seed.
-    FIRST_SEED: undefined,
+    // The recorded detectors were found with the tests' default seeds.
+    SEED: undefined,
+    SEEDS: undefined,
+    // The hook changes source files, so nodes must not load the test runner's bundle.
+    SCHEDD_TEST_BUNDLE: '',
     PART: undefined,
     // Processes that a test starts inherit these, and so have the bug as well.
     NODE_OPTIONS: `--max-old-space-size=${limits.heapMibMax} --import ${hook}`,

@@ -9,13 +9,14 @@ import { test } from 'node:test'
 import protobuf from 'protobufjs'
 import { objectTypeOf } from '#engine/api/rest/openapi-schemas'
 import { behaviorOf, internalRoot, isFieldSet } from '#proto'
+import { firstSeed } from '#seeds'
 import { generateCases } from './cases.ts'
 import { excuses } from './excuses.ts'
 import { scheduleOptions, taskOptions, timetable } from './options.ts'
 import { buildQueue, buildSchedule, buildTask } from './requests.ts'
 import { promises } from './verdicts.ts'
 
-const cases = generateCases(Number(process.env['FIRST_SEED'] ?? 1))
+const cases = generateCases(firstSeed)
 const excused = new Set(excuses.flatMap(([, names]) => names))
 const typeOf = (name: string): protobuf.Type => internalRoot().lookupType(`sched.v1.${name}`)
 

@@ -4,14 +4,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { firstSeed } from '#seeds'
 import { generateCases } from './cases.ts'
 import { play } from './story.ts'
 import { findBrokenPromises, formatTimeline, formatCase } from './verdicts.ts'
 
-const seed = Number(process.env['SEED'] ?? process.env['FIRST_SEED'] ?? 1)
-
-for (const [at, c] of generateCases(seed).entries()) {
-  test(`case ${at} of seed ${seed}`, async () => {
+for (const [at, c] of generateCases(firstSeed).entries()) {
+  test(`case ${at} of seed ${firstSeed}`, async () => {
     const replay = `npm run pairs -- '${formatCase(c)}'`
     const history = await play(c).catch((cause: unknown) =>
       assert.fail(`${replay}\n${String(cause)}`),

@@ -7,6 +7,7 @@ import { systemClock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
 import type { AttemptReport, WebhookAttempt } from '#engine/delivery/attempt'
 import { createWebhookExecutor } from '#engine/delivery/webhook/webhook'
+import { firstSeed } from '#seeds'
 import { type Answer, startReceiver } from './receiver.ts'
 
 const attemptCount = 600
@@ -58,9 +59,8 @@ function hasStatus(answer: Answer | undefined): boolean {
 
 // If this broke, a task could end as done that was never sent, or be sent again after it was done.
 test('what is reported is what happened, and exactly once', async (t) => {
-  const seed = Number(process.env['SEED'] ?? 1)
-  t.diagnostic(`seed ${seed}`)
-  const prng = createPrng(seed)
+  t.diagnostic(`seed ${firstSeed}`)
+  const prng = createPrng(firstSeed)
   const answers = new Map<string, Answer | undefined>()
   const receiver = await startReceiver({ respond: ({ taskId }) => answers.get(taskId) })
   const executor = createWebhookExecutor({
@@ -95,10 +95,10 @@ test('what is reported is what happened, and exactly once', async (t) => {
   let unsent = 0
   for (const [taskId, [report, second]] of reports) {
     assert.ok(report !== undefined)
-    assert.equal(second, undefined, `seed ${seed}: ${taskId} was reported twice (DELIVERY-1)`)
+    assert.equal(second, undefined, `seed ${firstSeed}: ${taskId} was reported twice (DELIVERY-1)`)
     const arrivals = receiver.of(taskId).length
     const told = JSON.stringify(answers.get(taskId))
-    const what = `seed ${seed}: ${taskId}, told ${told}: ${JSON.stringify(report)}`
+    const what = `seed ${firstSeed}: ${taskId}, told ${told}: ${JSON.stringify(report)}`
     if (report.error.startsWith('never sent')) {
       unsent += 1
       assert.equal(arrivals, 0, what)

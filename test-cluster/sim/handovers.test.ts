@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { listSeeds } from '#seeds'
 import { isRebuilt } from './rebuilt.ts'
 import { runSeed } from './run.ts'
 import type { Simulation } from './simulation.ts'
@@ -47,8 +48,7 @@ async function handOver({ queue, machines }: Simulation): Promise<void> {
   }
 }
 
-const firstSeed = Number(process.env['FIRST_SEED'] ?? 1)
-for (let seed = firstSeed; seed < firstSeed + Number(process.env['SEEDS'] ?? 2); seed += 1) {
+for (const seed of listSeeds(2)) {
   test(`planned handovers repeat no job, with seed ${seed}`, async () => {
     const { violations, counts } = await runSeed(seed, {
       plan,

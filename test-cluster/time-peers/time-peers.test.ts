@@ -5,10 +5,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { firstSeed } from '#seeds'
 import { orSkip } from '../servers/missing-tool.ts'
 import { compareCron, compareRules, type Comparison, newComparison } from './compare-times.ts'
-
-const seed = Number(process.env['SEED'] ?? 1)
 
 function assertAlike({ compared, explained, different }: Comparison, least: number): void {
   assert.deepEqual(different, [])
@@ -19,13 +18,13 @@ function assertAlike({ compared, explained, different }: Comparison, least: numb
 
 test('cron expressions run when croner runs them', () => {
   const found = newComparison()
-  compareCron(seed, 300, found)
+  compareCron(firstSeed, 300, found)
   assertAlike(found, 300)
 })
 
 test('recurrence rules run when python-dateutil and libical say', async (t) => {
   const found = newComparison()
-  const compared = compareRules(seed, 150, found).then(() => found)
+  const compared = compareRules(firstSeed, 150, found).then(() => found)
   if ((await orSkip(t, compared)) === undefined) return
   assertAlike(found, 200)
 })

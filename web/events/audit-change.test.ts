@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { listRequestChanges } from './audit-change.ts'
 
 test('an update shows the fields of its mask, and only those', () => {
@@ -33,5 +33,5 @@ test('any text gives pairs of texts', () => {
       .flat()
       .every((part) => typeof part === 'string'),
   )
-  fc.assert(property, { seed: 29 })
+  fc.assert(property)
 })

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import type { Schedule } from '../messages.ts'
 import { durationText } from '../resources/setting.ts'
 import {
@@ -137,5 +137,5 @@ test('any text is either sent or refused at its own field', () => {
       assert.equal((error as { field?: string }).field, field)
     }
   })
-  fc.assert(property, { seed: 49, numRuns: 1_000 })
+  fc.assert(property, { numRuns: 1_000 })
 })

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { formatResourceFile, placeOf, resourcesIn } from './resource-file.ts'
 
 const meant = { 'queue.labels.*': 'text', payloadJson: 'json' } as const
@@ -45,5 +45,5 @@ test('any text is a list of resources, or is refused in our own words', () => {
     }
     assert.ok(Array.isArray(resources))
   })
-  fc.assert(any, { seed: 48, numRuns: 500 })
+  fc.assert(any, { numRuns: 500 })
 })

@@ -66,7 +66,7 @@ func anyResult(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applicatio
 				firstRead[seeds[i]] = read
 			}
 			if err != nil && !errors.Is(err, schedd.ErrInvalidResult) || read != firstRead[seeds[i]] {
-				t.Errorf("FIRST_SEED=%d, %s: %s, %v", seeds[i], job.Name(), read, err)
+				t.Errorf("SEED=%d, %s: %s, %v", seeds[i], job.Name(), read, err)
 			}
 		}
 	}
@@ -96,7 +96,7 @@ func anyArgument(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applicat
 		}
 		acceptedCount++
 		if got, err := must(run, err).Result(t.Context()); got != arbitrary.Dump(sent) {
-			t.Errorf("FIRST_SEED=%d: sent %s, got %s, %v", seed, arbitrary.Dump(sent), got, err)
+			t.Errorf("SEED=%d: sent %s, got %s, %v", seed, arbitrary.Dump(sent), got, err)
 		}
 	}
 	expect(t, acceptedCount > 20, "true")

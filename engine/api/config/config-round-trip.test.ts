@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as fc from 'fast-check'
+import * as fc from '#fast-check'
 import { apply, exportAllPages, summarizeChanges } from '../testing/config-fixture.ts'
 import { resourcesArbitrary } from '../testing/random-resources.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
@@ -39,8 +39,6 @@ async function contentsOf(fixture: ScheduleFixture, namespace: string): Promise<
   return JSON.parse(text)
 }
 
-const seed = Number(process.env['SEED'] ?? 1)
-
 test('an export round-trips, in the same cluster and in another', async (t) => {
   const [here, elsewhere] = [await ScheduleFixture.start(t), await ScheduleFixture.start(t)]
   let runs = 0
@@ -68,5 +66,5 @@ test('an export round-trips, in the same cluster and in another', async (t) => {
     assert.deepEqual(await contentsOf(elsewhere, namespace), await contentsOf(here, namespace))
   }
   const resources = resourcesArbitrary(fc, here.nowMs)
-  await fc.assert(fc.asyncProperty(resources, property), { seed, numRuns: 25 })
+  await fc.assert(fc.asyncProperty(resources, property), { numRuns: 25 })
 })

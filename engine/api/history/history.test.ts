@@ -17,6 +17,7 @@ import type { ApplyListener } from '#engine/shard/replica'
 import type { Measurement } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { Entry } from '#raft/core'
+import { listSeeds } from '#seeds'
 import { checkHistory } from './history-input.ts'
 import { readHistory, type HistorySources } from './history-view.ts'
 
@@ -126,7 +127,7 @@ function textOf({ steps, incomplete }: HistoryPart): string {
 
 test('through crashes, replays and snapshots a step is exact, or says that it is not', async () => {
   const seen = { exact: 0, incomplete: 0 }
-  for (let seed = 1; seed <= 12; seed += 1) {
+  for (const seed of listSeeds(12)) {
     const prng = createPrng(seed)
     const shard = new Shard(1 + (seed % 3))
     for (let round = 0; round < 60; round += 1) {

@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as fc from 'fast-check'
 import type { Notification } from '#engine/delivery/notifications/notification'
+import * as fc from '#fast-check'
+import { firstSeed } from '#seeds'
 import { NotificationFixture, startEndpoint } from '../testing/notification-fixture.ts'
 import { dispatchLimits } from './dispatcher.ts'
 
-const seed = Number(process.env['SEED'] ?? 1)
 const flips = ['problem', 'outage', 'shard', 'swap', 'disable'] as const
 const step = fc.constantFrom(...flips, 'failover', 'evaluate', 'dispatch', 'round', 'round')
 
@@ -28,7 +28,7 @@ test('NOTIFY-2, NOTIFY-3: in the end, the last message of each channel is true',
     await f.ask('UpdateNotificationRule', { rule, updateMask: { paths: ['channels', 'disabled'] } })
   }
   // Each run continues from the state that the one before has left.
-  for (const steps of fc.sample(fc.array(step, { minLength: 12 }), { seed, numRuns: 40 })) {
+  for (const steps of fc.sample(fc.array(step, { minLength: 12 }), { numRuns: 40 })) {
     for (const name of steps) {
       if (name === 'failover') f.failOver()
       else if (name === 'round') await f.after(1_000)
@@ -45,7 +45,7 @@ test('NOTIFY-2, NOTIFY-3: in the end, the last message of each channel is true',
     assert.deepEqual(
       believed,
       [fires && !is.swap, fires && is.swap],
-      `seed: ${seed} ${steps.join()}`,
+      `seed: ${firstSeed} ${steps.join()}`,
     )
   }
 })

@@ -1,17 +1,15 @@
 // Compares a queue with a naive model through random pauses, purges, deletions, limits and crashes.
 // A failure means that the queue keeps or loses the wrong tasks. The test uses the real services,
-// operations, trimmer, state machine and LevelDB on virtual time. Set QUEUE_CASES=200 to run
-// longer, or QUEUE_SEED=n for other cases.
+// operations, trimmer, state machine and LevelDB on virtual time.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { SchedulerError } from '#engine/kernel/errors'
 import { until } from '#engine/testing/solo-raft-group'
+import { listSeeds } from '#seeds'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 
-const cases = Number(process.env['QUEUE_CASES'] ?? 6)
-const firstSeed = Number(process.env['QUEUE_SEED'] ?? 1)
 const actionsPerCase = 60
 const minuteMs = 60_000
 const queueId = 'mail'
@@ -229,10 +227,10 @@ async function play(t: TestContext, seed: number): Promise<void> {
       await compare(world)
     }
   } catch (error) {
-    throw new Error(`QUEUE_SEED=${seed}, after ${done.slice(-12).join(', ')}`, { cause: error })
+    throw new Error(`SEED=${seed}, after ${done.slice(-12).join(', ')}`, { cause: error })
   }
 }
 
-for (let seed = firstSeed; seed < firstSeed + cases; seed += 1) {
+for (const seed of listSeeds(6)) {
   test(`a queue holds what the model says, seed ${seed}`, (t) => play(t, seed))
 }

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Validator } from '@seriousme/openapi-schema-validator'
-import * as fc from 'fast-check'
+import * as fc from '#fast-check'
 import { fromJson, fromQuery, internalRoot, type JsonValue, type MessageName, toJson } from '#proto'
 import { messageArbitrary } from '#proto/random-messages'
 import { serviceNames } from '../server.ts'
@@ -126,6 +126,6 @@ test('whatever the gateway can write matches the schema of its answer', () => {
       const json = parsed(written.replace(/"(NaN|-?Infinity)"/g, '0'))
       assert.deepEqual(lenient.answerProblems(operationId, 200, json), [])
     })
-    fc.assert(matches, { numRuns: 5, seed: 1, endOnFailure: true })
+    fc.assert(matches, { numRuns: 5, endOnFailure: true })
   }
 })

@@ -1,25 +1,21 @@
 // Compares schedules with a naive model through random calls, outages and crashes. A failure means
 // that a schedule's runs contradict the manual. The services, bulk operations, leader's planning,
-// state machine and LevelDB are real and run on virtual time. PLAN_SEED=n sets the first seed,
-// PLAN_CASES=n the number of seeds, and PLAN_SECONDS=n the duration.
+// state machine and LevelDB are real and run on virtual time.
 // Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { systemClock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
 import { timestampMs, toDuration } from '#engine/kernel/wire-time'
 import { ScheduleModel } from '#engine/scheduler/testing/schedule-model'
 import type { OverlapPolicy, SchedulePolicy } from '#machine'
+import { listSeeds } from '#seeds'
 import { type Action, runActions, type World as RunWorld } from '../testing/random-run-actions.ts'
 import { playTimeChanges } from '../testing/random-time-changes.ts'
 import { runId, runOperation, startAtLevel, tryLease } from '../testing/run-actions.ts'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { at, type Page } from '../testing/schedule-requests.ts'
 
-const cases = Number(process.env['PLAN_CASES'] ?? 5)
-const firstSeed = Number(process.env['PLAN_SEED'] ?? 1)
-const seconds = Number(process.env['PLAN_SECONDS'] ?? 0)
 const actionsPerCase = 80
 const scheduleId = 's'
 const overlaps: readonly OverlapPolicy[] = [
@@ -283,19 +279,15 @@ async function play(t: TestContext, seed: number): Promise<void> {
     world.fixture.shard.replica.machine.checkInvariants()
     await deleteSchedule(world)
   } catch (error) {
-    throw new Error(`PLAN_SEED=${seed}, after ${done.slice(-12).join(', ')}`, { cause: error })
+    throw new Error(`SEED=${seed}, after ${done.slice(-12).join(', ')}`, { cause: error })
   }
 }
 
-const untilMs = systemClock.monotonicMs() + seconds * 1_000
-const goesOn = (seed: number): boolean =>
-  seconds > 0 ? systemClock.monotonicMs() < untilMs : seed < firstSeed + cases
-
-for (let seed = firstSeed; goesOn(seed); seed += 1) {
-  await test(`a schedule is what the model says, seed ${seed}`, (t) => play(t, seed))
-  await test(`new times repeat or drop no period in silence, seed ${seed}`, (t) =>
+for (const seed of listSeeds(5)) {
+  test(`a schedule is what the model says, seed ${seed}`, (t) => play(t, seed))
+  test(`new times repeat or drop no period in silence, seed ${seed}`, (t) =>
     playTimeChanges(t, seed))
 }
 
-await test('a move onto the instant of a run from an older definition warns', (t) =>
+test('a move onto the instant of a run from an older definition warns', (t) =>
   playTimeChanges(t, 3_000_046))

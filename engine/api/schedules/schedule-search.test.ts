@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import type { MessageOutputs } from '#proto'
+import { firstSeed } from '#seeds'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { createTestSchedule, minuteMs, start, template } from '../testing/schedule-requests.ts'
 
@@ -51,7 +52,7 @@ test('any part of an id is found, failing schedules come first, and counts follo
 })
 
 test('the shards find what reading all schedules finds, with the same page tokens', async (t) => {
-  const prng = createPrng(Number(process.env['SEED'] ?? 1))
+  const prng = createPrng(firstSeed)
   const { fixture } = await start(t)
   await fixture.ask('QueueService/CreateQueue', { queue: { queueId: 'mail' } })
   const define = (scheduleId: string) => ({

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { oidcSchema } from '#engine/kernel/oidc-config'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
+import * as fc from '#fast-check'
 import { Sealer } from './sealer.ts'
 import { readSessionCookie, readPageSecret, formatSetCookie } from './session-cookie.ts'
 import { Sessions } from './sessions.ts'
@@ -13,7 +13,7 @@ import { Sessions } from './sessions.ts'
 const [pageSecret, otherSecret] = ['a'.repeat(64), 'b'.repeat(64)]
 const browser = { pageSecret, cookie: '', check: () => Promise.resolve() }
 const lifeMs = 3_600_000
-const seeded = { seed: 48, numRuns: 200 }
+const runs = { numRuns: 200 }
 
 function nodeOf(rootKey: string, clock = new FrozenClock()) {
   const sealer = new Sealer(rootKey, clock)
@@ -63,7 +63,7 @@ test('a damaged cookie opens nothing, and throws nothing', async () => {
     const cookie = value.slice(0, at) + junk + value.slice(at)
     assert.equal(await sessions.readCredentials(pageSecret, cookie), undefined)
   })
-  await fc.assert(damaged, seeded)
+  await fc.assert(damaged, runs)
 })
 
 test("a page's cookie is found among any others", () => {
@@ -74,7 +74,7 @@ test("a page's cookie is found among any others", () => {
     assert.equal(readSessionCookie({ cookie: all.join('; ') }, pageSecret), 'ours')
     assert.equal(readPageSecret({ 'schedd-session': before }), undefined)
   })
-  fc.assert(among, seeded)
+  fc.assert(among, runs)
 })
 
 test('a provider is reached over TLS, unless it is on this machine', () => {

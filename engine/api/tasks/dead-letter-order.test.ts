@@ -7,6 +7,7 @@ import { createPrng, type Prng } from '#base/prng'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import type { DeadCursor } from '#engine/shard/query/dead-letters'
 import type { TaskRecord } from '#machine'
+import { listSeeds } from '#seeds'
 import {
   type Found,
   isBefore,
@@ -16,7 +17,7 @@ import {
   toShardCursor,
 } from './dead-letter-order.ts'
 
-const seeds = Number(process.env['SEEDS'] ?? 300)
+const seeds = listSeeds(300)
 
 function deadTask(number: number, endedAtMs: number): TaskRecord {
   return {
@@ -81,7 +82,7 @@ function part(
 }
 
 test('pages of any size over any shards are the whole list, once, in order (DLQ-1)', () => {
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (const seed of seeds) {
     const prng = createPrng(seed)
     const shards = Array.from({ length: prng.range(1, 5) }, () => drawShard(prng))
     const limit = prng.range(1, 8)

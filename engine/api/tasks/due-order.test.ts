@@ -6,9 +6,10 @@ import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import type { TaskRecord } from '#machine'
+import { listSeeds } from '#seeds'
 import { toShardCursor, merge, type Position, type ShardPart } from './due-order.ts'
 
-const seeds = Number(process.env['SEEDS'] ?? 300)
+const seeds = listSeeds(300)
 
 function waitingTask(number: number, nextAttemptAtMs: number): TaskRecord {
   return {
@@ -69,7 +70,7 @@ function partOf(
 const isWanted = ({ number }: TaskRecord): boolean => number % 3 !== 0
 
 test('TASKLIST-1: pages of any size are the whole list, once, the next one first', () => {
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (const seed of seeds) {
     const prng = createPrng(seed)
     const shards = Array.from({ length: prng.range(1, 5) }, () => drawShard(prng))
     const limit = prng.range(1, 6)

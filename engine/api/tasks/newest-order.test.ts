@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { TaskRecord } from '#machine'
+import { listSeeds } from '#seeds'
 import { exhaustedCursor, mergeNewest, type NewestPart, readCursors } from './newest-order.ts'
 
 function taskOf(number: number, createdAtMs: number): TaskRecord {
@@ -30,7 +31,7 @@ function partOf(tasks: readonly TaskRecord[], before: number, scanMax: number): 
 }
 
 test('TASKLIST-1: pages of any size add up to all tasks, newest first', () => {
-  for (let seed = 1; seed <= 300; seed += 1) {
+  for (const seed of listSeeds(300)) {
     const prng = createPrng(seed)
     const isSkewed = seed % 2 === 0
     const shards = Array.from({ length: prng.range(1, 5) }, () => {

@@ -1,7 +1,6 @@
 // Compares the task service with a naive model through random calls, attempts, time steps and
 // crashes. A failure means that the service contradicts its documentation. The services, router,
-// state machine and LevelDB are real and run on virtual time. Set TASK_CASES=500 to run longer, or
-// TASK_SEED=n for other cases.
+// state machine and LevelDB are real and run on virtual time.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -9,11 +8,10 @@ import { test, type TestContext } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { WireTimestamp } from '#engine/kernel/wire-time'
+import { listSeeds } from '#seeds'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { modelBackoffMs, modelRetentionMs, type Refusal, TaskModel } from '../testing/task-model.ts'
 
-const cases = Number(process.env['TASK_CASES'] ?? 12)
-const firstSeed = Number(process.env['TASK_SEED'] ?? 1)
 const actionsPerCase = 120
 const ids = ['a', 'b', 'c', 'd', 'ab', 'abc'] as const
 const queues = ['default', 'mail'] as const
@@ -290,10 +288,10 @@ async function play(t: TestContext, seed: number): Promise<void> {
       await compare(world)
     }
   } catch (error) {
-    throw new Error(`TASK_SEED=${seed}, after ${done.slice(-12).join(', ')}`, { cause: error })
+    throw new Error(`SEED=${seed}, after ${done.slice(-12).join(', ')}`, { cause: error })
   }
 }
 
-for (let seed = firstSeed; seed < firstSeed + cases; seed += 1) {
+for (const seed of listSeeds(12)) {
   test(`tasks are what the model says, seed ${seed}`, (t) => play(t, seed))
 }

@@ -24,7 +24,7 @@ export async function playTimeChanges(t: TestContext, seed: number): Promise<voi
   await createTestSchedule(fixture, { spec, overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL' })
   const read = (): ScheduleRecord =>
     fixture.shard.replica.machine.readSchedule('default/s') as ScheduleRecord
-  const log = [`PLAN_SEED=${seed}`, JSON.stringify(spec)]
+  const log = [`SEED=${seed}`, JSON.stringify(spec)]
   const warned = new Set<string>()
   let [runCount, lastPeriod] = [0, NaN]
 

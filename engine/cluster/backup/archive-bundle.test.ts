@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
-import fc from 'fast-check'
 import { defined } from '#base/assert'
 import { createPrng } from '#base/prng'
+import * as fc from '#fast-check'
 import { bundleBytesMax, bundleFolder, isBundleName } from './archive-bundle.ts'
 import { ArchiveReader } from './archive-reader.ts'
 import { newSegmentKey } from './archive-segment.ts'
@@ -67,7 +67,7 @@ test('bundling changes nothing that a restore sees, wherever it is interrupted (
       assert.deepEqual(await replay(store, after), lasts)
     }
   })
-  return fc.assert(property, { seed: 1, numRuns: 100 })
+  return fc.assert(property, { numRuns: 100 })
 })
 
 test('a restore reads one file for each past hour', async () => {

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict'
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import fc from 'fast-check'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
+import * as fc from '#fast-check'
 import { formatBackupId, beginBackup, completeBackup } from './backup-folder.ts'
 import { DirectoryStore } from './directory-store.ts'
 import { partName } from './part-file.ts'
@@ -115,7 +115,7 @@ test('the newest ones stay, and the last of each recent day (BACKUP-14)', () => 
       past.filter((hour) => !kept.has(hour)),
     )
   })
-  fc.assert(property, { seed: 7, numRuns: 500 })
+  fc.assert(property, { numRuns: 500 })
 })
 
 test('backups that begin new chains count as one with that of their due time', () => {

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { findElements, escapeXml, readElementText } from './s3-xml.ts'
 
 test('any texts come back from their elements', () => {
@@ -14,7 +14,7 @@ test('any texts come back from their elements', () => {
       texts,
     )
   })
-  fc.assert(property, { seed: 1, numRuns: 500 })
+  fc.assert(property, { numRuns: 500 })
   assert.equal(readElementText('<E>&quot;&#34;&#x22;&#034;&amp;lt;</E>', 'E'), '""""&lt;')
 })
 
@@ -24,5 +24,5 @@ test('no answer makes the reader throw', () => {
     const xml = `<K>${pieces.join('')}</K>`
     assert.ok(readElementText(xml, 'K').length < xml.length)
   })
-  fc.assert(property, { seed: 2, numRuns: 3_000 })
+  fc.assert(property, { numRuns: 3_000 })
 })

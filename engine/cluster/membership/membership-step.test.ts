@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { memberId, type NodeId, nodeOf } from '#base/brand'
+import * as fc from '#fast-check'
 import { type Membership, planChange } from '#raft/core'
 import type { WantedMembers } from '../metadata/topology.ts'
 import {

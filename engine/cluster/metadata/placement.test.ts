@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { placeShards } from './placement.ts'
 
 test('replicas are on different nodes and as many zones as there are (TOPOLOGY-1), evenly (TOPOLOGY-2)', () => {

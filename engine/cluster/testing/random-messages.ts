@@ -1,9 +1,9 @@
 // fast-check arbitraries for Raft messages. They are checked against the message types, so a new
 // message or field does not compile until it is added here.
 
-import fc from 'fast-check'
 import { memberId, memberNumberMax, type NodeId } from '#base/brand'
 import { bytes, list, natural, record, typed } from '#engine/shard/testing/random-values'
+import * as fc from '#fast-check'
 import type { Entry, Membership, PeerMessage } from '#raft/core'
 
 /** Generates natural numbers, cast to a branded type such as a term or a log index. */

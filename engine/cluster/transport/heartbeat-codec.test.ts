@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
 import { list, natural, record } from '#engine/shard/testing/random-values'
+import * as fc from '#fast-check'
 import { internalCodec } from '#proto'
 import {
   type BeatMessage,

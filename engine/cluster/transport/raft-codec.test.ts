@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import { natural, record } from '#engine/shard/testing/random-values'
+import * as fc from '#fast-check'
 import { internalCodec } from '#proto'
 import type { SnapshotMeta } from '#raft/core'
 import { membership, message } from '../testing/random-messages.ts'
@@ -48,7 +48,7 @@ test('every message is read as it was sent, through the bytes of a frame', () =>
 test('a snapshot is announced by its stream: in a frame it is refused', () => {
   const announced = fc.sample(
     message.filter(({ type }) => type === 'InstallSnapshot'),
-    { numRuns: 5, seed: 1 },
+    { numRuns: 5 },
   )
   for (const one of announced) {
     const [wire] = overTheWire([messageToWire(raftGroup, one)])

@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import { FairQueue, type Flow, noShare, type Share } from './fair-queue.ts'
 
 /** A fair queue, with the map of waiting tasks that its owner would keep. */
@@ -139,7 +140,7 @@ function takeOne(fixture: Fixture, told: readonly Told[], begin: () => void): vo
 }
 
 test('READY-5: keys are taken in proportion to their weights, each first in, first out', () => {
-  for (let seed = 1; seed <= 300; seed += 1) {
+  for (const seed of listSeeds(300)) {
     try {
       play(createPrng(seed))
     } catch (error) {

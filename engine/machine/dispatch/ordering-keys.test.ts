@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import type { Command } from '../command.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { plainDefinition } from '../tasks/task-rules.ts'
@@ -12,7 +13,7 @@ import { isItsTurn } from '../testing/order-model.ts'
 import { anyDefinition } from '../testing/plain-definition.ts'
 import { randomBatch } from '../testing/random-commands.ts'
 
-const seeds = Number(process.env['SEEDS'] ?? 60)
+const seeds = listSeeds(60)
 
 /**
  * Simulates clients, executors and a leader that proposes arbitrary grants, with one command per
@@ -64,14 +65,17 @@ function pick(task: TaskRecord): Partial<TaskRecord> {
 
 test('ORDER-7: no attempt begins out of turn, whatever the leader offers and whoever restarts', () => {
   let granted = 0
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (const seed of seeds) {
     try {
       granted += play(seed)
     } catch (error) {
       throw new Error(`seed ${seed}`, { cause: error })
     }
   }
-  assert.ok(granted > seeds, `${granted} ordered tasks were granted: too few to say anything`)
+  assert.ok(
+    granted > seeds.length,
+    `${granted} ordered tasks were granted: too few to say anything`,
+  )
 })
 
 test('a task that retries holds up the rest, and one that failed for good does not', () => {

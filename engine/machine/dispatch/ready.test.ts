@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import { noShare } from './fair-queue.ts'
 import { ReadyLanes } from './ready.ts'
 import { waitListKey } from './wait-list.ts'
@@ -67,7 +68,7 @@ test('a follower keeps about as many entries as keys that wait (READY-3)', () =>
 })
 
 test('lanes against a list: first in, first out, whatever was forgotten in between', () => {
-  for (let seed = 1; seed <= 60; seed += 1) {
+  for (const seed of listSeeds(60)) {
     const prng = createPrng(seed)
     const lanes = new ReadyLanes(1)
     let model: string[] = []

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defined } from '#base/assert'
+import { listSeeds } from '#seeds'
 import { TallyRecount } from './recount.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
@@ -19,7 +20,7 @@ import {
   type World,
 } from '../testing/replica-pair.ts'
 
-const seeds = Number(process.env['SEEDS'] ?? 200)
+const seeds = listSeeds(200)
 
 type Tasks = ReadonlyMap<string, TaskRecord>
 

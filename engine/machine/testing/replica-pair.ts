@@ -66,8 +66,8 @@ function newWorld(seed: number): World {
   }
 }
 
-export function forEachSeed(seeds: number, play: (world: World) => void): void {
-  for (let seed = 1; seed <= seeds; seed += 1) {
+export function forEachSeed(seeds: readonly number[], play: (world: World) => void): void {
+  for (const seed of seeds) {
     try {
       play(newWorld(seed))
     } catch (error) {

@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
+import { listSeeds } from '#seeds'
 import type { DueRow } from '../machine.ts'
 import { TimingWheel } from './timing-wheel.ts'
 
@@ -88,7 +89,7 @@ function popSome(play: Play): void {
 }
 
 test('the wheel pops what a sorted list would (WHEEL-3, WHEEL-5)', () => {
-  for (let seed = 1; seed <= 150; seed += 1) {
+  for (const seed of listSeeds(150)) {
     const prng = createPrng(seed)
     const play: Play = {
       prng,

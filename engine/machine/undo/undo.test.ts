@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { listSeeds } from '#seeds'
 import type { Command } from '../command.ts'
 import { TallyRecount } from '../groups/recount.ts'
 import type { TaskRecord } from '../records/records.ts'
@@ -193,7 +194,7 @@ test('a removal is undone only once, and outlasts its retention until then', () 
 
 test('random undos keep tallies and links right, and the replicas equal', () => {
   const done = new Set<string>()
-  forEachSeed(Number(process.env['SEEDS'] ?? 4), (world) => {
+  forEachSeed(listSeeds(4), (world) => {
     const tasks = new Map<string, TaskRecord>()
     let removed: TaskRecord[] = []
     let linksBefore: unknown

@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { checkTraceContext } from '#engine/api/tasks/task-extras'
 import { Violations } from '#engine/kernel/violations'
+import * as fc from '#fast-check'
 import { formatHeaders, parseHeaders } from './trace-headers.ts'
 
 const [traceId, spanId] = ['0af7651916cd43dd8448eb211c80319c', 'b7ad6b7169203331']
@@ -39,5 +39,5 @@ test('whatever is parsed is written as a context that the API takes', () => {
     violations.check()
     assert.equal(parseHeaders(traceContext)?.spanId, context.spanId)
   })
-  fc.assert(property, { seed: 1, numRuns: 1_000 })
+  fc.assert(property, { numRuns: 1_000 })
 })

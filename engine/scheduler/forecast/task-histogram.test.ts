@@ -4,9 +4,9 @@
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'
-import fc from 'fast-check'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
+import * as fc from '#fast-check'
 import type { Command } from '#machine'
 import { keys, type ReadView } from '#storage'
 import { paceLimits, Pacer, pacerOf } from './pacer.ts'
@@ -94,7 +94,7 @@ test('FORECAST-1: the histogram equals the waiting tasks, however scans and flus
     { ...task, type: 'UpdateTask', queue: 'mail', next: 'settle' },
   ] as const
   const examples = limitsToTry.map((limits) => [[...movesToAnotherQueue], limits])
-  await fc.assert(property, { seed: 49, numRuns: 30, examples: examples as never })
+  await fc.assert(property, { numRuns: 30, examples: examples as never })
 })
 
 type Placed = (at: number) => { readonly queue: string; readonly afterMs: number }

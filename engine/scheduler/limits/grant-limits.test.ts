@@ -4,9 +4,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import type { RaftGroupId } from '#base/brand'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
+import * as fc from '#fast-check'
+import { listSeeds } from '#seeds'
 import {
   LimitSimulation,
   type LimitWorld,
@@ -69,7 +70,7 @@ test('starts in any span stay within the rate and one bucket (LIMIT-1)', async (
 
 test('no window has more starts than five percent over the rate, and one bucket', async () => {
   const limit = { ratePerSecond: 40, burst: 10, concurrentMax: free, slowStartMs: 0 }
-  for (let seed = 1; seed <= 10; seed += 1) {
+  for (const seed of listSeeds(10)) {
     const world = { shards: 8, tasks: 400, seed, lost: 0, homeChangesAt: 0, runMs: 15_000 }
     const play = new LimitSimulation({ ...world, view: createSingleLimitView(limit) })
     await play.run()

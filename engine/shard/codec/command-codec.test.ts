@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { Packr } from 'msgpackr'
+import * as fc from '#fast-check'
 import type { Command } from '#machine'
 import { command, definition } from '../testing/random-records.ts'
 import { natural } from '../testing/random-values.ts'
@@ -60,7 +60,7 @@ test('fields that a newer build added at the end are ignored', () => {
       const fields = [...whole, ...more] as unknown as CommandFields
       assert.deepEqual(decodeBatch(encodeBatch(1, [fields])).commands, [drawn])
     }),
-    { seed: 1, numRuns: 1_000 },
+    { numRuns: 1_000 },
   )
 })
 

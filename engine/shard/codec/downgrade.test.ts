@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { defined } from '#base/assert'
 import { SchedulerError } from '#engine/kernel/errors'
 import { anyDefinition } from '#engine/testing/solo-shard'
+import * as fc from '#fast-check'
 import type { Command } from '#machine'
 import { command as anyCommand } from '../testing/random-records.ts'
 import { type CommandFields, commandFromFields, commandToFields } from './command-codec.ts'
@@ -81,5 +81,5 @@ test('TOPOLOGY-17: a command is treated alike, whether or not a newer one shares
     if (together instanceof SchedulerError) assert.deepEqual(alone, together)
     else assert.deepEqual(alone, together.slice(0, 1))
   })
-  fc.assert(property, { numRuns: 400, seed: 1 })
+  fc.assert(property, { numRuns: 400 })
 })

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { natural, text } from '../testing/random-values.ts'
 import { decodeEvents, encodeEvents, type EntryEvents, eventTypes } from './event-codec.ts'
 
@@ -32,7 +32,7 @@ test('a row of events is read as it was written, in every format', () => {
         assert.deepEqual(decodeEvents(encodeEvents(entries, format)), expected)
       }
     }),
-    { numRuns: 300, seed: 1 },
+    { numRuns: 300 },
   )
 })
 

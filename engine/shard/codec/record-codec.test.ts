@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
 import { defined } from '#base/assert'
 import { raftGroupId } from '#base/brand'
 import { membership } from '#engine/cluster/testing/random-messages'
+import * as fc from '#fast-check'
 import {
   type DueRow,
   emptyShardMeta,
@@ -48,7 +48,7 @@ test('tasks, schedules and reservations are read as they were written', () => {
 })
 
 test('a packed task is read as it was written, also after many others were packed', () => {
-  const drawn = fc.sample(task, { numRuns: 1_000, seed: 1 })
+  const drawn = fc.sample(task, { numRuns: 1_000 })
   const large = { ...(drawn[0] as TaskRecord), key: `a/${'ü'.repeat(70_000)}` }
   drawn.splice(500, 0, large)
   const packed = drawn.map((one) => encodeTask(one, 2))
@@ -66,7 +66,7 @@ test('a packed task has the key of its bytes, whichever key the reader expects',
 })
 
 test('a packed task that is cut short or goes on is refused, unless only rare parts are gone', () => {
-  for (const drawn of fc.sample(task, { numRuns: 30, seed: 2 })) {
+  for (const drawn of fc.sample(task, { numRuns: 30 })) {
     const bytes = encodeTask(drawn, 2)
     const ends = Array.from({ length: bytes.length - 1 }, (_, at) => at + 1).filter((end) => {
       try {

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import { decodeSpec, encodeSpec } from './task-spec.ts'
 import {
   locateAddress,
@@ -13,7 +13,6 @@ import {
   splitSpec,
 } from './spec-parts.ts'
 
-const seed = 55
 const text = fc.string({ unit: 'grapheme', maxLength: 150 })
 const texts = fc.dictionary(fc.stringMatching(/^[a-z-]{1,9}$/), text, { maxKeys: 3 })
 const webhook = fc.record({
@@ -51,7 +50,7 @@ test('the parts are those that the whole decoder reads', () => {
     // This also fails if the message gets a field that the reader does not know.
     assert.deepEqual({ ...fields, headers: { ...headers } }, whole.target.webhook)
   })
-  fc.assert(property, { seed, numRuns: 200 })
+  fc.assert(property, { numRuns: 200 })
 })
 
 test('damaged bytes throw, or give parts that lie within them', () => {
@@ -73,7 +72,7 @@ test('damaged bytes throw, or give parts that lie within them', () => {
     }
     for (const view of views) assert.ok(cut.includes(Buffer.from(view)))
   })
-  fc.assert(property, { seed, numRuns: 200 })
+  fc.assert(property, { numRuns: 200 })
 })
 
 test('a target is read anew when its bytes were changed in place', () => {

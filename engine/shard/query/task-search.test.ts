@@ -10,6 +10,7 @@ import { Violations } from '#engine/kernel/violations'
 import { soloRaftGroup } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import { type Command, namespaceOf, type TaskRecord, type VisibleTaskState } from '#machine'
+import { listSeeds } from '#seeds'
 import { keys, scanIndex } from '#storage'
 import { commandToFields } from '../codec/command-codec.ts'
 import { decodeTask } from '../codec/record-codec.ts'
@@ -279,9 +280,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
 }
 
 test('INDEX-1, INDEX-3: whatever happened, a filter finds exactly the tasks that it means', async (t) => {
-  const first = Number(process.env['FIRST_SEED'] ?? process.env['SEED'] ?? 1)
-  const count = process.env['SEED'] === undefined ? Number(process.env['SEEDS'] ?? 12) : 1
-  for (let seed = first; seed < first + count; seed += 1) await play(t, seed)
+  for (const seed of listSeeds(12)) await play(t, seed)
 })
 
 test('what a flush under way is writing is found, too', async (t) => {

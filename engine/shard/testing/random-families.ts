@@ -1,7 +1,7 @@
 // fast-check arbitraries for the parts of records and commands that describe task groups.
 // random-records.ts uses them.
 
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import {
   type Barrier,
   barrierStates,

@@ -1,7 +1,7 @@
 // fast-check arbitraries for commands and stored records, for tests of the codecs. Each covers its
 // whole type, so a new field does not compile until it is added here.
 
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import {
   type AttemptOutput,
   type AttemptRecord,

@@ -1,7 +1,7 @@
 // fast-check arbitraries for schedule records and commands, for tests of the codecs. Each covers
 // all fields of its type.
 
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 import {
   type Backlog,
   type BufferedRun,

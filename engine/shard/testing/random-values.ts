@@ -1,7 +1,7 @@
 // fast-check arbitraries for basic values, from which random-records.ts builds records and
 // commands.
 
-import fc from 'fast-check'
+import * as fc from '#fast-check'
 
 /** Generates any count, time or hash below 2^53, with a bias towards small and boundary values. */
 export const natural: fc.Arbitrary<number> = fc.oneof(

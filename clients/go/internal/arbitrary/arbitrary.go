@@ -25,9 +25,9 @@ type Source struct {
 	IsTame bool
 }
 
-// Seeds returns count seeds. They begin at FIRST_SEED, if that is set.
+// Seeds returns count seeds. They begin at SEED, if that is set.
 func Seeds(count int) (seeds []uint64) {
-	first, _ := strconv.ParseUint(os.Getenv("FIRST_SEED"), 10, 64)
+	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
 	for i := range uint64(count) {
 		seeds = append(seeds, first+i)
 	}

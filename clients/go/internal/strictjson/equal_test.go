@@ -30,7 +30,7 @@ func TestAValueOfAnyTypeArrivesEqualOrIsRefused(t *testing.T) {
 			_, mismatch = unmarshal(data, received)
 		}
 		if want, got := arbitrary.Dump(sent), arbitrary.Dump(received); mismatch != nil || got != want {
-			t.Fatalf("FIRST_SEED=%d: %v\nsent %s\n  as %s\n got %s (%v)", seed, goType, want, data, got, mismatch)
+			t.Fatalf("SEED=%d: %v\nsent %s\n  as %s\n got %s (%v)", seed, goType, want, data, got, mismatch)
 		}
 	}
 	if refusedCount < 300 {
