@@ -96,7 +96,8 @@ function packageName(specifier: string): string {
 /** Checks that the dashboard can serve its page, script and style sheet. */
 async function dashboardLoads(dist: string): Promise<StepResult> {
   const script = `
-    const { Dashboard } = await import(${JSON.stringify(join(dist, 'engine/node/dashboard.js'))})
+    const { Dashboard } =
+      await import(${JSON.stringify(join(dist, 'engine/node/admin/dashboard.js'))})
     const dashboard = new Dashboard()
     for (const path of ['/', '/ui/main.js', '/ui/style.css']) {
       if (!(await dashboard.read(path))) throw new Error('there is no ' + path)

@@ -73,7 +73,7 @@ const entries = [
   'engine/cluster/backup/age-thread-main.js',
   'engine/delivery/brokers/driver-thread-main.js',
   'engine/delivery/webhook/webhook-thread-main.js',
-  'engine/node/watchdog-thread-main.js',
+  'engine/node/process/watchdog-thread-main.js',
   ...libraries.flatMap(listEntryPoints),
 ]
 
@@ -101,7 +101,7 @@ function removeTestTools(): string {
 }
 
 function bundleDashboard(): string {
-  const script = join(root, 'engine', 'node', 'dashboard-bundle.ts')
+  const script = join(root, 'engine', 'node', 'admin', 'dashboard-bundle.ts')
   execFileSync(process.execPath, [script, join(dist, 'web')])
   return 'dist/web'
 }

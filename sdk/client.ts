@@ -2,9 +2,9 @@
 
 import type { ListTasksRequest } from '../proto/index.ts'
 import type { TraceContext } from './base/tracing.ts'
-import { Batcher } from './batcher.ts'
-import { CalendarClient } from './calendar-client.ts'
-import { Calls, longPoll, pages } from './calls.ts'
+import { Batcher } from './tasks/batcher.ts'
+import { CalendarClient } from './resources/calendar-client.ts'
+import { Calls, longPoll, pages } from './calls/calls.ts'
 import type {
   BatchCreateOptions,
   BatchResult,
@@ -27,14 +27,19 @@ import type {
   TaskPage,
   WaitOptions,
   WatchOptions,
-} from './client-types.ts'
-import { Cluster } from './cluster.ts'
-import { type ClusterStatus, toClusterStatus, type ShardMap, toShardMap } from './cluster-status.ts'
-import { ConfigClient } from './config-client.ts'
-import { ConnectionClient } from './connection-client.ts'
-import { answered, invalidArgument, SchedulerError } from './errors.ts'
-import { watchEvents } from './event-stream.ts'
-import { FailureClient } from './failure-client.ts'
+} from './calls/client-types.ts'
+import { Cluster } from './calls/cluster.ts'
+import {
+  type ClusterStatus,
+  toClusterStatus,
+  type ShardMap,
+  toShardMap,
+} from './monitoring/cluster-status.ts'
+import { ConfigClient } from './config/config-client.ts'
+import { ConnectionClient } from './resources/connection-client.ts'
+import { answered, invalidArgument, SchedulerError } from './base/errors.ts'
+import { watchEvents } from './tasks/event-stream.ts'
+import { FailureClient } from './monitoring/failure-client.ts'
 import {
   attemptOf,
   deadLetterOf,
@@ -60,25 +65,35 @@ import type {
   TaskResult,
   TaskState,
 } from './generated/types.ts'
-import { GroupClient } from './group-client.ts'
-import type { MethodName, RequestOf, ResponseOf } from './methods.ts'
-import { NamespaceClient } from './namespace-client.ts'
-import { ChannelClient, RuleClient } from './notification-client.ts'
-import { OperationClient } from './operation-client.ts'
-import { type CallOptions, type SchedulerClientOptions, resolveClientSettings } from './options.ts'
-import { ProblemClient } from './problem-client.ts'
-import { QueueClient } from './queue-client.ts'
-import { ReportClient } from './report-client.ts'
-import { ScheduleClient } from './schedule-client.ts'
-import type { Schedule, SchedulePage } from './schedule-types.ts'
-import { CredentialClient, SecretClient } from './secret-client.ts'
-import { applySchemes } from './endpoints.ts'
-import { createClientSecurity } from './security.ts'
-import { StickyShard } from './sticky-shard.ts'
-import { BatchEntry, type Created, type Entry, failedResult, TaskBatches } from './task-batch.ts'
-import { toWireOverrides, wireChangesOf, wireTaskOf } from './task-codec.ts'
-import { followTaskLog, readTaskLog, type TaskLog, type TaskLogOptions } from './task-log.ts'
-import { tracedBatch, tracedCreate, withTrace } from './task-tracing.ts'
+import { GroupClient } from './tasks/group-client.ts'
+import type { MethodName, RequestOf, ResponseOf } from './calls/methods.ts'
+import { NamespaceClient } from './resources/namespace-client.ts'
+import { ChannelClient, RuleClient } from './resources/notification-client.ts'
+import { OperationClient } from './resources/operation-client.ts'
+import {
+  type CallOptions,
+  type SchedulerClientOptions,
+  resolveClientSettings,
+} from './calls/options.ts'
+import { ProblemClient } from './monitoring/problem-client.ts'
+import { QueueClient } from './resources/queue-client.ts'
+import { ReportClient } from './tasks/report-client.ts'
+import { ScheduleClient } from './resources/schedule-client.ts'
+import type { Schedule, SchedulePage } from './resources/schedule-types.ts'
+import { CredentialClient, SecretClient } from './resources/secret-client.ts'
+import { applySchemes } from './calls/endpoints.ts'
+import { createClientSecurity } from './calls/security.ts'
+import { StickyShard } from './tasks/sticky-shard.ts'
+import {
+  BatchEntry,
+  type Created,
+  type Entry,
+  failedResult,
+  TaskBatches,
+} from './tasks/task-batch.ts'
+import { toWireOverrides, wireChangesOf, wireTaskOf } from './tasks/task-codec.ts'
+import { followTaskLog, readTaskLog, type TaskLog, type TaskLogOptions } from './tasks/task-log.ts'
+import { tracedBatch, tracedCreate, withTrace } from './tasks/task-tracing.ts'
 import {
   pageOf,
   shortName,
@@ -86,7 +101,7 @@ import {
   wireDuration,
   wireEnums,
   wireTime,
-} from './wire-values.ts'
+} from './base/wire-values.ts'
 
 /**
  * Talks to a schedd cluster. One is enough for a process; it keeps one connection per node. Every

@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import type { ServerWritableStream } from '@grpc/grpc-js'
-import { retryThroughOutages } from './call-retry-state.ts'
+import { retryThroughOutages } from './calls/call-retry-state.ts'
 import { SchedulerClient } from './index.ts'
 import { FakeNode, type FakeNodeOptions } from './testing/fake-node.ts'
 

@@ -1,76 +1,76 @@
 // The public exports of `@schedd/client`; exports.test.ts pins their names.
 
 export { SchedulerClient } from './client.ts'
-export type * from './client-types.ts'
+export type * from './calls/client-types.ts'
 export type {
   ClusterStatus,
   NodeStatus,
   ReplicaStatus,
   ShardMap,
   ShardStatus,
-} from './cluster-status.ts'
+} from './monitoring/cluster-status.ts'
 export {
   type FieldViolation,
   SchedulerError,
   type SchedulerErrorDetails,
   type TryAgain,
-} from './errors.ts'
-export type { MethodName, RequestOf, ResponseOf } from './methods.ts'
+} from './base/errors.ts'
+export type { MethodName, RequestOf, ResponseOf } from './calls/methods.ts'
 export {
   type BatchLimits,
   type CallOptions,
   defaultBatchLimits,
   type SchedulerClientOptions,
-} from './options.ts'
-export type { Warning } from './warnings.ts'
-export type { SecurityOptions, TlsOptions } from './security.ts'
-export { defaultRetryPolicy, type RetryPolicy } from './call-retry-policy.ts'
-export { ConnectionClient, type ConnectionTest } from './connection-client.ts'
+} from './calls/options.ts'
+export type { Warning } from './base/warnings.ts'
+export type { SecurityOptions, TlsOptions } from './calls/security.ts'
+export { defaultRetryPolicy, type RetryPolicy } from './calls/call-retry-policy.ts'
+export { ConnectionClient, type ConnectionTest } from './resources/connection-client.ts'
 export {
   ChannelClient,
   type ChannelTest,
   type NotificationChannel,
   RuleClient,
-} from './notification-client.ts'
-export type { Forecast, ForecastOptions, ForecastStep } from './forecast.ts'
-export type { HttpStatuses, Payload, TargetKind } from './field-codecs.ts'
-export { enqueueTasks, outboxSchema } from './outbox.ts'
-export * from './outbox-relay.ts'
-export { CalendarClient } from './calendar-client.ts'
+} from './resources/notification-client.ts'
+export type { Forecast, ForecastOptions, ForecastStep } from './resources/forecast.ts'
+export type { HttpStatuses, Payload, TargetKind } from './base/field-codecs.ts'
+export { enqueueTasks, outboxSchema } from './outbox/outbox.ts'
+export * from './outbox/outbox-relay.ts'
+export { CalendarClient } from './resources/calendar-client.ts'
 export {
   type ApplyOptions,
   ConfigClient,
   type Declared,
   type ResourceChange,
   type ResourceKind,
-} from './config-client.ts'
-export type * from './failure-client.ts'
+} from './config/config-client.ts'
+export type * from './monitoring/failure-client.ts'
 export type {
   ChildInput,
   GroupClient,
   GroupInput,
   GroupPolicy,
   HeldAttempt,
-} from './group-client.ts'
-export { joinKeySlices } from './key-slices.ts'
-export { type ApplyRequest, applyResources, type Change } from './resource-apply.ts'
-export type { Resource } from './resource-parts.ts'
-export { NamespaceClient } from './namespace-client.ts'
-export type * from './problem-client.ts'
-export { QueueClient } from './queue-client.ts'
-export type * from './queue-types.ts'
-export { OperationClient } from './operation-client.ts'
-export { ReportClient, type ReportedFailure } from './report-client.ts'
-export { ScheduleClient } from './schedule-client.ts'
-export { wireScheduleChangesOf, wireScheduleOf, wireTimesOf } from './schedule-codec.ts'
-export type * from './schedule-types.ts'
-export * from './secret-client.ts'
-export { wireChangesOf, wireTaskOf } from './task-codec.ts'
+} from './tasks/group-client.ts'
+export { joinKeySlices } from './config/key-slices.ts'
+export { type ApplyRequest, applyResources, type Change } from './config/resource-apply.ts'
+export type { Resource } from './config/resource-parts.ts'
+export { NamespaceClient } from './resources/namespace-client.ts'
+export type * from './monitoring/problem-client.ts'
+export { QueueClient } from './resources/queue-client.ts'
+export type * from './resources/queue-types.ts'
+export { OperationClient } from './resources/operation-client.ts'
+export { ReportClient, type ReportedFailure } from './tasks/report-client.ts'
+export { ScheduleClient } from './resources/schedule-client.ts'
+export { wireScheduleChangesOf, wireScheduleOf, wireTimesOf } from './resources/schedule-codec.ts'
+export type * from './resources/schedule-types.ts'
+export * from './resources/secret-client.ts'
+export { wireChangesOf, wireTaskOf } from './tasks/task-codec.ts'
 export { taskFilterToWire as filterOf } from './generated/to-wire.ts'
-export { dedupe, type DedupeOptions } from './worker-dedupe.ts'
-export { newTaskId } from './task-id.ts'
+export { dedupe, type DedupeOptions } from './worker/worker-dedupe.ts'
+export { newTaskId } from './base/task-id.ts'
 export type * from './generated/types.ts'
-export { Worker } from './worker.ts'
+export { Worker } from './worker/worker.ts'
 export {
   type AbortCause,
   AttemptAborted,
@@ -78,16 +78,16 @@ export {
   RetryAfter,
   Snooze,
   type SnoozeOptions,
-} from './worker-outcomes.ts'
-export type * from './worker-types.ts'
+} from './worker/worker-outcomes.ts'
+export type * from './worker/worker-types.ts'
 export {
   batched,
   type BatchHandler,
   type BatchItem,
   type BatchOptions,
   type BatchOutcomes,
-} from './worker-batch.ts'
-export type { TaskLog, TaskLogOptions } from './task-log.ts'
+} from './worker/worker-batch.ts'
+export type { TaskLog, TaskLogOptions } from './tasks/task-log.ts'
 export {
   type Application,
   application,

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { SchedulerClient } from './index.ts'
-import { resolveClientSettings } from './options.ts'
+import { resolveClientSettings } from './calls/options.ts'
 
 const page = readFileSync(new URL('../docs/reference/sdk.md', import.meta.url), 'utf8')
 const endpoints = ['127.0.0.1:9']

@@ -12,7 +12,7 @@
 //   <dir>/state/       LevelDB with the state of all Raft groups
 //   <dir>/facts.json   backup copy of the node metadata (node-metadata.ts)
 //   <dir>/history      counts of the last week, which may be lost (engine/shard/history/)
-//   <dir>/members      the nodes' client addresses, for schedctl (engine/node/member-file.ts)
+//   <dir>/members      client addresses, for schedctl (engine/node/process/member-file.ts)
 //   <dir>/reserve      space that is set aside for a start on a full disk (data-disk.ts)
 //   <dir>/state.*      quarantined and salvaged states (state-quarantine.ts)
 

@@ -7,7 +7,7 @@ import type { TaskFixture } from '#engine/api/testing/task-fixture'
 import { apiCodec, checkWireBounds } from '#proto'
 import { wireTaskOf } from '#sdk'
 import { taskOf } from '../../sdk/generated/from-wire.ts'
-import { newRequestId } from '../../sdk/task-id.ts'
+import { newRequestId } from '../../sdk/base/task-id.ts'
 
 /** The same number of callers as in the `single` benchmark. */
 export const callerCount = 64

@@ -1,4 +1,4 @@
-// Tunes glibc's malloc for a node's process. V8 is tuned in engine/node/heap.ts.
+// Tunes glibc's malloc for a node's process. V8 is tuned in engine/node/process/heap.ts.
 //
 // The first access to a memory page is expensive, especially on virtual machines: we measured 9 µs,
 // a tenth of the cost of a task. LevelDB and Node.js allocate new pages all the time. These

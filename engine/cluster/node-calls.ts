@@ -1,5 +1,5 @@
 // The typed table of node calls: requests to a particular node rather than to a shard's leader.
-// The handlers are in node/node-call-handlers.ts.
+// The handlers are in node/wiring/node-call-handlers.ts.
 
 import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'

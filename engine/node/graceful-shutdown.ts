@@ -4,8 +4,8 @@
 // serving, and stays only until the last results are recorded.
 
 import { pause } from '#base/clock'
-import { handOverAll } from './leaderships.ts'
-import type { NodeParts } from './shard-set.ts'
+import { handOverAll } from './replicas/leaderships.ts'
+import type { NodeParts } from './replicas/shard-set.ts'
 
 /** After the last attempt ends, its result gets this long to be recorded. */
 const reportMs = 10_000

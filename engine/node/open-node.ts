@@ -8,8 +8,8 @@ import { readRecoveryOrder } from '#engine/cluster/recovery/recovery-order'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { LogStore } from '#raft/host/ports'
 import { discardStaged, recoverInstalls, type StateStore } from '#storage'
-import { type NodeEnvironment, realEnvironment } from './environment.ts'
-import type { NodeEvent } from './node-events.ts'
+import { type NodeEnvironment, realEnvironment } from './process/environment.ts'
+import type { NodeEvent } from './process/node-events.ts'
 import { SchedNode } from './node.ts'
 
 export interface NodeOptions {

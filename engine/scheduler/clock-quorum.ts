@@ -8,7 +8,7 @@
 //   CLOCK-3. While a majority is known, no timestamp that a node records is behind the majority's
 //       time, or more than `clockErrorMaxMs` ahead of it, as far as the pings can tell.
 //   CLOCK-4. A node whose clock is far from the majority's reports the problem, and transfers its
-//       leaderships to eligible nodes, if there are any (node/clock-health.ts).
+//       leaderships to eligible nodes, if there are any (node/health/clock-health.ts).
 //   CLOCK-5. A relative delay ("run in 10 s") counts from an upper bound of the time that the shard
 //       could approve when the request is accepted. So it never elapses early, whichever clocks
 //       form the majority.

@@ -1,5 +1,5 @@
-// The work stealing call, from a node with free slots (node/work-stealer.ts) to a shard's leader
-// with a backlog (work-stealing.ts). Property names are a wire format.
+// The work stealing call, from a node with free slots (node/dispatch/work-stealer.ts) to a shard's
+// leader with a backlog (work-stealing.ts). Property names are a wire format.
 
 import type { TaskRecord } from '#machine'
 

@@ -1,5 +1,5 @@
-// Work stealing, the leader's side: grants due tasks to idle nodes (node/work-stealer.ts), and
-// answers them only after the grant is applied (LEADER-2).
+// Work stealing, the leader's side: grants due tasks to idle nodes (node/dispatch/work-stealer.ts),
+// and answers them only after the grant is applied (LEADER-2).
 //   LEADER-8. Tasks go to other nodes only while this node's own slots are full: the local executor
 //       is the shortest path.
 

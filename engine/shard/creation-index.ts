@@ -1,7 +1,7 @@
 // The creation index lists every task of a namespace, so that any filter can be read in order of
 // creation. An entry is added and removed with its record, and no state transition touches it. This
 // file decides whether a shard has the index, and backfills it for tasks that are older than the
-// index. node/replica-jobs.ts paces the backfill.
+// index. node/replicas/replica-jobs.ts paces the backfill.
 //   INDEX-4. In state format 3 every stored task has its entry exactly once, except for those that
 //       the meta row's `backfill` has not reached. Entries and progress are written in one batch.
 

@@ -77,7 +77,7 @@ export function generateJobOptions(root: protobuf.Root): string {
 
 import { ${findUsed(/\bcheck[A-Z]\w*/g)} } from '../generated/checks.ts'
 import type { Catchup, RetryInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
-import { ${findUsed(/(?<=\()(?!check)\w+/g)} } from '../shape.ts'
+import { ${findUsed(/(?<=\()(?!check)\w+/g)} } from '../base/shape.ts'
 import type { Duration } from './durations.ts'
 import type { JobStyle } from './job-style.ts'
 import * as codecs from './option-codecs.ts'`

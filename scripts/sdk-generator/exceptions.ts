@@ -477,8 +477,8 @@ const reports: Readonly<Record<string, View>> = {
   ForecastFields: {
     message: 'Forecast',
     output: 'ForecastFields',
-    // The parallel arrays are omitted here, because sdk/forecast.ts turns them into one object per
-    // step.
+    // The parallel arrays are omitted here, because sdk/resources/forecast.ts turns them into one
+    // object per step.
     fields: {
       startTime: always,
       step: always,

@@ -248,12 +248,12 @@ function generateImports(body: string, types: string): string {
   // Ignore comments, strings and property names when looking for the identifiers in use.
   const code = body.replaceAll(/\/\*[^]*?\*\/|'.*?'|(?<!\.)\.\w+|\w+\??:/g, '')
   const used = new Set(code.match(/\w+/g))
-  const read = (name: string): string => readFileSync(join(projectRoot, 'sdk', name), 'utf8')
+  const read = (name: string): string => readFileSync(join(projectRoot, 'sdk/base', name), 'utf8')
   const modules = {
     '../../proto/index.ts': 'export type MessageInputs export type MessageOutputs',
-    '../field-codecs.ts': read('field-codecs.ts'),
-    '../shape.ts': body.includes('shape<') ? read('shape.ts') : '',
-    '../wire-values.ts': read('wire-values.ts'),
+    '../base/field-codecs.ts': read('field-codecs.ts'),
+    '../base/shape.ts': body.includes('shape<') ? read('shape.ts') : '',
+    '../base/wire-values.ts': read('wire-values.ts'),
     './types.ts': types,
   }
   const statements = Object.entries(modules).flatMap(([path, source]) => {

@@ -57,7 +57,7 @@ export interface Rule {
   readonly mask?: string
   readonly type?: string
   readonly check?: string
-  /** A custom conversion, in which `VALUE` stands for the field. It may use sdk/field-codecs.ts. */
+  /** A custom conversion, in which `VALUE` is the field. It may use sdk/base/field-codecs.ts. */
   readonly code?: string
   /** Overrides that apply only to the input, or only to the result. */
   readonly input?: Rule

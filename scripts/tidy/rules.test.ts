@@ -186,7 +186,7 @@ describe('words', () => {
   }
   const allowed: readonly (readonly [string, string])[] = [
     ['bench/a.ts', 'const t = new Date()'],
-    ['engine/node/environment.ts', 'const random = randomInt'],
+    ['engine/node/process/environment.ts', 'const random = randomInt'],
     ['sdk/a.ts', 'randomUUID()'],
     ['engine/a.ts', 'const t = new Date(atMs)'],
     ['engine/a.ts', 'f({ ...a, ...(b ? { c } : {}) }, [...set])'],
@@ -249,7 +249,7 @@ describe('repository', () => {
   }
   test('allows what only looks like an address', () => {
     const texts: readonly (readonly [string, string])[] = [
-      ['engine/node/metrics.ts', 'registry.counter.inc()'],
+      ['engine/node/monitoring/metrics.ts', 'registry.counter.inc()'],
       ['README.md', 'https://example.org/docs and registry.json'],
       ['deploy/Dockerfile', 'FROM node:24'],
     ]

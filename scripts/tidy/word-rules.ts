@@ -43,11 +43,11 @@ const bans: readonly Ban[] = [
       text(0) === 'Date' && text(-1) === 'new' && (text(1) !== '(' || text(2) === ')'),
   },
   {
-    why: 'cannot be replayed; take the RandomInt of engine/node/environment.ts',
+    why: 'cannot be replayed; take the RandomInt of engine/node/process/environment.ts',
     holdsIn: ({ path, isTest }) =>
       !isTest &&
       /^(base|raft|storage|engine|proto)\//.test(path) &&
-      !['engine/node/environment.ts', 'storage/wal.ts'].includes(path),
+      !['engine/node/process/environment.ts', 'storage/wal.ts'].includes(path),
     found: (text) => randomSourceNames.test(text(0)),
   },
   {

@@ -3,7 +3,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SchedulerClient } from '../client.ts'
-import type { SchedulerClientOptions } from '../options.ts'
+import type { SchedulerClientOptions } from '../calls/options.ts'
 import type { ReceiverOptions } from '../receiver/index.ts'
 import { lazyReceiver, type OptionsOr } from './lazy-receiver.ts'
 

@@ -13,7 +13,7 @@ import {
   textOr,
   texts,
   whole,
-} from '../shape.ts'
+} from '../base/shape.ts'
 import type {
   CalendarUse,
   CallbackInput,

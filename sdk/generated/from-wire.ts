@@ -2,7 +2,7 @@
 // Generated from proto/sched/v1 by `npm run generate`; do not edit.
 
 import type { MessageOutputs } from '../../proto/index.ts'
-import { agesOf, skipCountsOf, statusRangeOf } from '../field-codecs.ts'
+import { agesOf, skipCountsOf, statusRangeOf } from '../base/field-codecs.ts'
 import {
   dateOf,
   datesOf,
@@ -12,7 +12,7 @@ import {
   shortName,
   unset,
   withoutUnset,
-} from '../wire-values.ts'
+} from '../base/wire-values.ts'
 import type {
   Acknowledgement,
   Alert,

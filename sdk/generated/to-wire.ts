@@ -8,7 +8,7 @@ import {
   requireOneTarget,
   wireAges,
   wireStatusRange,
-} from '../field-codecs.ts'
+} from '../base/field-codecs.ts'
 import {
   noTexts,
   type Paths,
@@ -18,7 +18,7 @@ import {
   wireEnums,
   wireTime,
   wireTimes,
-} from '../wire-values.ts'
+} from '../base/wire-values.ts'
 import type {
   AwsCredentialInput,
   BasicCredentialInput,

@@ -1,8 +1,8 @@
 // The types of inputs and results. Times are Dates, durations milliseconds.
 // Generated from proto/sched/v1 by `npm run generate`; do not edit.
 
-import type { HttpStatuses, Payload, TargetKind } from '../field-codecs.ts'
-import type { TimeInput } from '../wire-values.ts'
+import type { HttpStatuses, Payload, TargetKind } from '../base/field-codecs.ts'
+import type { TimeInput } from '../base/wire-values.ts'
 
 /**
  * An HTTP request with the task's payload as body, signed as Standard Webhooks 1.0.0 says.

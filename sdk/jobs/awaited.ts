@@ -4,9 +4,9 @@
 
 import type { SchedulerClient } from '../client.ts'
 import type { AwaitedTask, TaskState } from '../generated/types.ts'
-import { InvalidResult } from '../worker-outcomes.ts'
-import { findWatch } from '../worker-signal.ts'
-import type { WorkerContext, WorkerTask } from '../worker-types.ts'
+import { InvalidResult } from '../worker/worker-outcomes.ts'
+import { findWatch } from '../worker/worker-signal.ts'
+import type { WorkerContext, WorkerTask } from '../worker/worker-types.ts'
 import { chainedContentType } from './chain-input.ts'
 import { decodeInput, readResult, type Schemas } from './payloads.ts'
 

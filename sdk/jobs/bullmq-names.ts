@@ -1,8 +1,8 @@
 // Tells people who come from BullMQ what its options and states are called here. BullMQ's names are
 // refused instead of translated, because most of them differ in their units or defaults too.
 
-import { invalidArgument } from '../errors.ts'
-import type { Check } from '../shape.ts'
+import { invalidArgument } from '../base/errors.ts'
+import type { Check } from '../base/shape.ts'
 
 const dedupe = "pass dedupe: { key, onConflict: 'return-existing' } to enqueue"
 

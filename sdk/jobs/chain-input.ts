@@ -4,9 +4,9 @@
 
 import type { SchedulerClient } from '../client.ts'
 import type { TaskInput } from '../generated/types.ts'
-import { InvalidResult } from '../worker-outcomes.ts'
-import { findWatch } from '../worker-signal.ts'
-import type { WorkerContext, WorkerTask } from '../worker-types.ts'
+import { InvalidResult } from '../worker/worker-outcomes.ts'
+import { findWatch } from '../worker/worker-signal.ts'
+import type { WorkerContext, WorkerTask } from '../worker/worker-types.ts'
 import { InvalidPayload, readResultJson } from './payloads.ts'
 
 export const chainedContentType = 'application/vnd.schedd.chained'

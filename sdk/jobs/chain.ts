@@ -2,8 +2,8 @@
 // one flat group: the last step is the parent, and every other step is a child that runs after its
 // predecessor. chain-input.ts describes how the results are passed on.
 
-import { invalidArgument } from '../errors.ts'
-import { positionMark } from '../group-client.ts'
+import { invalidArgument } from '../base/errors.ts'
+import { positionMark } from '../tasks/group-client.ts'
 import { buildChainedContent } from './chain-input.ts'
 import { all, Group, Member, type Planned } from './group.ts'
 

@@ -1,7 +1,7 @@
 // Parses the durations in the options of jobs.
 
 import { readDuration, quoteInput } from '../../proto/index.ts'
-import { invalidArgument } from '../errors.ts'
+import { invalidArgument } from '../base/errors.ts'
 
 /** A string with units, such as `90s`, `1h30m` or `3d`, or a number of milliseconds. */
 export type Duration = string | number

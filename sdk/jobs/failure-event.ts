@@ -2,8 +2,8 @@
 // the job that has failed. The handler has to run even if that input is the cause of the failure.
 
 import type { TaskState } from '../generated/types.ts'
-import { shortName } from '../wire-values.ts'
-import { NonRetryableError } from '../worker-outcomes.ts'
+import { shortName } from '../base/wire-values.ts'
+import { NonRetryableError } from '../worker/worker-outcomes.ts'
 import { chainedContentType, fetchChainedInput, type Reader } from './chain-input.ts'
 import { JobFailed } from './job-failed.ts'
 import type { Declaration } from './job-options.ts'

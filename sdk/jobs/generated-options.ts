@@ -10,7 +10,7 @@ import {
   checkTraceContextInput,
 } from '../generated/checks.ts'
 import type { Catchup, RetryInput, ScheduleSettings, TaskInput } from '../generated/types.ts'
-import { elsewhere, flag, listOf, number, text, textOr, texts, whole } from '../shape.ts'
+import { elsewhere, flag, listOf, number, text, textOr, texts, whole } from '../base/shape.ts'
 import type { Duration } from './durations.ts'
 import type { JobStyle } from './job-style.ts'
 import * as codecs from './option-codecs.ts'

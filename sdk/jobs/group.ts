@@ -3,11 +3,11 @@
 // after the set. Nothing is sent to the cluster until `enqueue` or `context.start` is called.
 
 import type { SchedulerClient } from '../client.ts'
-import { invalidArgument } from '../errors.ts'
+import { invalidArgument } from '../base/errors.ts'
 import type { TaskInput } from '../generated/types.ts'
-import { type AnyIterable, type ChildInput, type GroupPolicy } from '../group-client.ts'
-import { positionMark, requireUnconsumed } from '../group-client.ts'
-import { elsewhere, oneOf, shape, text } from '../shape.ts'
+import { type AnyIterable, type ChildInput, type GroupPolicy } from '../tasks/group-client.ts'
+import { positionMark, requireUnconsumed } from '../tasks/group-client.ts'
+import { elsewhere, oneOf, shape, text } from '../base/shape.ts'
 import type { JobHandle } from './job-handle.ts'
 import { type Duration, optionalMs } from './durations.ts'
 

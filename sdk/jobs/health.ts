@@ -3,8 +3,8 @@
 
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
-import { invalidArgument } from '../errors.ts'
-import type { WorkerHealth } from '../worker-types.ts'
+import { invalidArgument } from '../base/errors.ts'
+import type { WorkerHealth } from '../worker/worker-types.ts'
 
 export interface HealthOptions {
   /** The port to listen on. With 0, the system chooses one. */

@@ -2,7 +2,7 @@
 // options stay undefined, so that the defaults of the queue and the server apply.
 
 import { quoteInput } from '../../proto/index.ts'
-import { invalidArgument } from '../errors.ts'
+import { invalidArgument } from '../base/errors.ts'
 import type { ScheduleSettings, TaskInput } from '../generated/types.ts'
 import {
   type Check,
@@ -15,8 +15,8 @@ import {
   textOr,
   texts,
   whole,
-} from '../shape.ts'
-import { withoutUnset } from '../wire-values.ts'
+} from '../base/shape.ts'
+import { withoutUnset } from '../base/wire-values.ts'
 import { explainBullmqOptions } from './bullmq-names.ts'
 import { callOnlyOptions, scheduleOptions, taskOptions } from './generated-options.ts'
 import type { EnqueueOptions, Handlers, JobBatch, JobDefaults, JobDigest } from './job-types.ts'

@@ -3,8 +3,8 @@
 // generated checks of the plain client, so a new field needs no code here. The plain spellings are
 // accepted too, because released programs use them.
 
-import { invalidArgument } from '../errors.ts'
-import type { Check } from '../shape.ts'
+import { invalidArgument } from '../base/errors.ts'
+import type { Check } from '../base/shape.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
 
 /** The names that jobs use instead of the plain client's. */

@@ -2,7 +2,7 @@
 // handlers.
 
 import type { DedupeStore } from '../receiver/store.ts'
-import type { WorkerContext, WorkerTask } from '../worker-types.ts'
+import type { WorkerContext, WorkerTask } from '../worker/worker-types.ts'
 import type { AwaitedJobs } from './awaited.ts'
 import type { Duration } from './durations.ts'
 import type { CallOnlyOptions, ScheduleOptions, TaskOptions } from './generated-options.ts'

@@ -6,7 +6,7 @@
 //       transform is applied to a value twice.
 
 import { isDeepStrictEqual, types } from 'node:util'
-import type { FieldViolation } from '../errors.ts'
+import type { FieldViolation } from '../base/errors.ts'
 import { depthMax, type Holder, isHolder, keysOf, validateWithDates } from './json-dates.ts'
 import type { Issue, StandardSchema } from './standard-schema.ts'
 

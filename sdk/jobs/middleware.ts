@@ -1,9 +1,9 @@
 // Runs an application's middleware around a job's handler, and applies the job's `retryOn` to what
 // comes out.
 
-import { NonRetryableError, RetryAfter, Snooze, UnretriedError } from '../worker-outcomes.ts'
-import { findWatch } from '../worker-signal.ts'
-import type { WorkerContext } from '../worker-types.ts'
+import { NonRetryableError, RetryAfter, Snooze, UnretriedError } from '../worker/worker-outcomes.ts'
+import { findWatch } from '../worker/worker-signal.ts'
+import type { WorkerContext } from '../worker/worker-types.ts'
 import type { JobCall, Middleware, RetryOn } from './job-types.ts'
 
 /**

@@ -3,7 +3,7 @@
 // assign one of these codecs to each option.
 
 import type { Catchup, RetryInput } from '../generated/types.ts'
-import { type Check, type Fields, flag, listOf, oneOf, shape } from '../shape.ts'
+import { type Check, type Fields, flag, listOf, oneOf, shape } from '../base/shape.ts'
 import { explainBullmqOptions } from './bullmq-names.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
 import { toPlainStyle, toUpperCaseChoice } from './job-style.ts'

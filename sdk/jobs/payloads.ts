@@ -3,7 +3,7 @@
 // under the same names.
 
 import { OmittedResult, omissionPrefix } from '../base/handler-result.ts'
-import { NonRetryableError } from '../worker-outcomes.ts'
+import { NonRetryableError } from '../worker/worker-outcomes.ts'
 import { parseAndValidate, serializeResult, violationsText } from './json-values.ts'
 import type { StandardSchema } from './standard-schema.ts'
 

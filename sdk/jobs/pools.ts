@@ -4,10 +4,10 @@
 
 import { createHash } from 'node:crypto'
 import { apiLimits } from '../../proto/index.ts'
-import { invalidArgument } from '../errors.ts'
-import type { HandlerTraits } from '../worker-attempt.ts'
-import type { WorkerHandler } from '../worker-types.ts'
-import { concurrencyDefault, concurrencyMax } from '../worker.ts'
+import { invalidArgument } from '../base/errors.ts'
+import type { HandlerTraits } from '../worker/worker-attempt.ts'
+import type { WorkerHandler } from '../worker/worker-types.ts'
+import { concurrencyDefault, concurrencyMax } from '../worker/worker.ts'
 import { buildJobHandlers, type ServedJob } from './job-handlers.ts'
 
 export interface PoolSettings {

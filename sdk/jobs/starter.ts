@@ -5,10 +5,10 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { SchedulerClient } from '../client.ts'
-import { SchedulerError } from '../errors.ts'
-import { type ChildInput, claimName, type GroupPolicy } from '../group-client.ts'
-import { findWatch } from '../worker-signal.ts'
-import type { WorkerContext, WorkerTask } from '../worker-types.ts'
+import { SchedulerError } from '../base/errors.ts'
+import { type ChildInput, claimName, type GroupPolicy } from '../tasks/group-client.ts'
+import { findWatch } from '../worker/worker-signal.ts'
+import type { WorkerContext, WorkerTask } from '../worker/worker-types.ts'
 import { all, toGroupContent, type GroupMember, Members } from './group.ts'
 import { InvalidGroup } from './payloads.ts'
 

@@ -2,7 +2,7 @@
 //   CLIENT-26. Such a call keeps its released meaning. Each job warns once about each kind of
 //       mistake, and only a job with the option `strict` refuses it.
 
-import { type FieldViolation, SchedulerError } from '../errors.ts'
+import { type FieldViolation, SchedulerError } from '../base/errors.ts'
 
 export class Strictness {
   private readonly job: string

@@ -15,37 +15,37 @@ interface Fault {
 
 export const faults: Readonly<Record<string, Fault>> = {
   'retries under a new request id': {
-    file: 'sdk/calls.ts',
+    file: 'sdk/calls/calls.ts',
     right: 'connection.unary(method, named,',
     wrong: 'connection.unary(method, { ...named, requestId: randomUUID() },',
     foundBy: 'lost answer: other writes keep their request id',
   },
   'forgets that an earlier try may have been applied': {
-    file: 'sdk/call-retry-state.ts',
+    file: 'sdk/calls/call-retry-state.ts',
     right: 'finalError(error, this.maybeDone)',
     wrong: 'error',
     foundBy: 'lost answer: a later refusal',
   },
   'ignores the wait that a node asks for': {
-    file: 'sdk/call-retry-policy.ts',
+    file: 'sdk/calls/call-retry-policy.ts',
     right: 'Math.max(failure.retryAfterMs,',
     wrong: 'Math.max(0,',
     foundBy: 'overload: the retry waits',
   },
   'stops at an empty page': {
-    file: 'sdk/calls.ts',
+    file: 'sdk/calls/calls.ts',
     right: 'yield page\n',
     wrong: 'yield page\nif (page.tasks.length === 0) return\n',
     foundBy: 'pages: all are read',
   },
   'runs on after its lease has expired': {
-    file: 'sdk/lease-deadline.ts',
+    file: 'sdk/worker/lease-deadline.ts',
     right: 'sentMs + ttlMs - marginMs',
     wrong: 'sentMs + 100 * ttlMs',
     foundBy: 'leases: a handler is stopped',
   },
   'stops without waiting for its handlers': {
-    file: 'sdk/worker.ts',
+    file: 'sdk/worker/worker.ts',
     right: 'this.drain(options.deadlineMs ?? stopMsDefault,',
     wrong: 'this.drain(0,',
     foundBy: 'stop: a running handler',

@@ -12,7 +12,7 @@ import {
   queueStatsOf,
   taskOf,
 } from '../../sdk/generated/from-wire.ts'
-import { scheduleOf } from '../../sdk/schedule-codec.ts'
+import { scheduleOf } from '../../sdk/resources/schedule-codec.ts'
 import { type Answer, type Kind, type Route, type Step, createSequentialRunner } from './route.ts'
 import { type Json, type JsonObject, typeOf } from './samples.ts'
 import { createByJob } from './sdk-jobs.ts'

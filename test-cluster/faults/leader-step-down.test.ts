@@ -4,8 +4,13 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
-import { hangMsMin, restMsMin } from '#engine/node/disk-health'
-import { balanceLeaders, giveWay, Leaderships, type Replica } from '#engine/node/leaderships'
+import { hangMsMin, restMsMin } from '#engine/node/health/disk-health'
+import {
+  balanceLeaders,
+  giveWay,
+  Leaderships,
+  type Replica,
+} from '#engine/node/replicas/leaderships'
 import { createTicker } from '#engine/testing/job-ticker'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { nextTurn, nodeIds, until } from '../../raft/host/testing/memory-ports.ts'

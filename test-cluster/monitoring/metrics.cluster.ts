@@ -167,7 +167,7 @@ test('the manual lists every log event', () => {
   const files = globSync(['engine/**/*.ts', 'cli/commands/serve.ts'], { cwd: root })
   const sources = files.filter((file) => !/\.test\.ts$|\/testing\//.test(file)).map(read)
   const direct = sources.flatMap((text) => text.match(/(?<=\bevent: ')[a-z]\w*/g) ?? [])
-  const told = read('engine/node/node-events.ts').match(/(?<=\btype: ')\w+/g) ?? []
+  const told = read('engine/node/process/node-events.ts').match(/(?<=\btype: ')\w+/g) ?? []
   const section = /^## Log\n[^]*?(?=^## )/m.exec(read('docs/operate/monitoring.md'))?.[0] ?? ''
   const listed = section.match(/(?<=^\| `)\w+/gm) ?? []
   assert.deepEqual(listed.toSorted(), [...new Set([...direct, ...told])].sort())

@@ -6,7 +6,7 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'follower-never-postpones',
     rule: 'HOST-11',
-    file: 'engine/node/shard-set.ts',
+    file: 'engine/node/replicas/shard-set.ts',
     find: 'mayPostpone: () => replica.isPostponed',
     replace: 'mayPostpone: () => false',
     effect: 'followers take the time of late tasks',
@@ -78,7 +78,7 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'backlog-never-worked-off',
     rule: 'HOST-11',
-    file: 'engine/node/shard-set.ts',
+    file: 'engine/node/replicas/shard-set.ts',
     find: 'createCatchUpJob(options, locals),',
     replace: '',
     effect: 'followers stay behind long after a peak',
@@ -102,7 +102,7 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'lease-holder-keeps-backlog',
     rule: 'HOST-11',
-    file: 'engine/node/shard-set.ts',
+    file: 'engine/node/replicas/shard-set.ts',
     find: 'else if (session.hasWork)',
     replace: 'else if (false)',
     effect: 'a stolen attempt goes on after its cancel',
@@ -118,7 +118,7 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'overloaded-leader-gives-way',
     rule: 'NODE-8',
-    file: 'engine/node/leaderships.ts',
+    file: 'engine/node/replicas/leaderships.ts',
     find: 'isLagging?.() === true',
     replace: 'false',
     effect: 'shards move from node to node in a peak, and calls time out',
@@ -126,7 +126,7 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'overload-forgotten-before-catching-up',
     rule: 'NODE-8',
-    file: 'engine/node/leaderships.ts',
+    file: 'engine/node/replicas/leaderships.ts',
     find: 'wasOverloaded || ',
     replace: '',
     effect: 'after a peak, shards move to nodes with a backlog, and calls wait for seconds',

@@ -49,7 +49,7 @@ export const creationIndexMutants: readonly Mutant[] = [
   {
     id: 'restore-forgets-backfill',
     rule,
-    file: 'engine/node/restore-backup.ts',
+    file: 'engine/node/backup/restore-backup.ts',
     find: 'payloadBytes: _, ...kept }',
     replace: 'payloadBytes: _, backfill: __, ...kept }',
     effect: 'a cluster restored from a backup takes its half-built index for complete',

@@ -272,7 +272,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'read-rows-dropped',
     rule: 'CLIENT-23',
-    file: 'sdk/group-client.ts',
+    file: 'sdk/tasks/group-client.ts',
     find: 'isResumable && !isInvalid',
     replace: 'false',
     effect: 'a second try over a used cursor seals a short group',
@@ -280,7 +280,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'sealed-inner-group-skipped',
     rule: 'CLIENT-23',
-    file: 'sdk/group-client.ts',
+    file: 'sdk/tasks/group-client.ts',
     find: 'to.leaseToken === undefined',
     replace: 'false',
     effect: 'an add succeeds without storing its children',

@@ -126,7 +126,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'stopped-handler-succeeds',
     rule: 'CLIENT-25',
-    file: 'sdk/worker-signal.ts',
+    file: 'sdk/worker/worker-signal.ts',
     find: 'watch.wasRead = true',
     replace: '',
     effect: 'a handler that gave up at its signal completes its task',
@@ -134,7 +134,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'stopped-batch-succeeds',
     rule: 'CLIENT-25',
-    file: 'sdk/worker-batch.ts',
+    file: 'sdk/worker/worker-batch.ts',
     find: 'watches.some(',
     replace: 'watches.every(',
     effect: 'a batch that gave up at one signal completes its other tasks',

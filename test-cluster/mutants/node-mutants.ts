@@ -6,7 +6,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'restored-index-not-raised',
     rule: 'PITFALL-30',
-    file: 'engine/node/restore-backup.ts',
+    file: 'engine/node/backup/restore-backup.ts',
     find: 'index: (index + indexRaise) as LogIndex,',
     replace: 'index: index as LogIndex,',
     effect: 'the new cluster gives out fencing tokens that the old one gave out',
@@ -14,7 +14,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'restored-term-not-raised',
     rule: 'PITFALL-30',
-    file: 'engine/node/restore-backup.ts',
+    file: 'engine/node/backup/restore-backup.ts',
     find: 'term: (term + indexRaise) as Term,',
     replace: 'term: term as Term,',
     effect: 'messages of the old cluster are of the new one’s terms',
@@ -22,7 +22,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'restored-under-the-old-name',
     rule: 'BACKUP-5',
-    file: 'engine/node/restore-backup.ts',
+    file: 'engine/node/backup/restore-backup.ts',
     find: 'if (cluster.name === manifest.clusterName) {',
     replace: 'if (false as boolean) {',
     effect: 'nodes of the old cluster are taken for those of the new one',
@@ -38,7 +38,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'one-clock-judges',
     rule: 'CLOCK-4',
-    file: 'engine/node/clock-health.ts',
+    file: 'engine/node/health/clock-health.ts',
     find: 'if (side.length < majority) continue',
     replace: 'if (side.length === 0) continue',
     effect: 'one node with a wrong clock makes all others hand over to it',
@@ -54,7 +54,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'scheduler-runs-alone',
     rule: 'cost',
-    file: 'engine/node/wakeup-scheduler.ts',
+    file: 'engine/node/dispatch/wakeup-scheduler.ts',
     find: 'Math.max(this.nextMs, this.pausedUntilMs) - this.clock.monotonicMs()',
     replace: '0',
     effect: 'at a steady rate each task pays for log writes of its own',
@@ -62,7 +62,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'batches-overlap',
     rule: 'NODE-7',
-    file: 'engine/node/burst-pace.ts',
+    file: 'engine/node/dispatch/burst-pace.ts',
     find: 'this.isWaiting = this.room <= 0',
     replace: 'this.isWaiting = false',
     effect: 'a burst fills the event loops, and clients wait behind it',
@@ -70,7 +70,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'stuck-batch-counts',
     rule: 'NODE-7',
-    file: 'engine/node/burst-pace.ts',
+    file: 'engine/node/dispatch/burst-pace.ts',
     find: 'this.reservedBefore = this.reserved',
     replace: 'this.reservedBefore = 0',
     effect: 'a shard without a quorum stops the due tasks of all others',
@@ -78,7 +78,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'same-shard-first',
     rule: 'NODE-7',
-    file: 'engine/node/wakeup-scheduler.ts',
+    file: 'engine/node/dispatch/wakeup-scheduler.ts',
     find: 'a.grantedAtMs - b.grantedAtMs',
     replace: 'b.grantedAtMs - a.grantedAtMs',
     effect: 'one shard takes every batch of a burst',
@@ -94,7 +94,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'leaving-replica-ended',
     rule: 'TOPOLOGY-9',
-    file: 'engine/node/replica-manager.ts',
+    file: 'engine/node/replicas/replica-manager.ts',
     find: 'isLeaving(state, { group: raftGroup, node })',
     replace: 'false',
     effect: 'a replica that is to go is thrown away before another one has what it had',
@@ -102,7 +102,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'late-founder-alone',
     rule: 'TOPOLOGY-14',
-    file: 'engine/node/replica-manager.ts',
+    file: 'engine/node/replicas/replica-manager.ts',
     find: 'createMembership(founders)',
     replace: 'createMembership(nodes)',
     effect: 'a node that starts late leads a shard by itself, beside those that have its tasks',
@@ -110,7 +110,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'old-directory-dismisses',
     rule: 'TOPOLOGY-9',
-    file: 'engine/node/replica-manager.ts',
+    file: 'engine/node/replicas/replica-manager.ts',
     find: 'const isSure = this.isConfirmed',
     replace: 'const isSure = true',
     effect:
@@ -119,7 +119,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'scrub-once',
     rule: 'PITFALL-22',
-    file: 'engine/node/scrub.ts',
+    file: 'engine/node/health/scrub.ts',
     find: 'clock.monotonicMs() + scrubIntervalMs',
     replace: 'Infinity',
     effect: 'after the first scrub nobody looks for rot again',
@@ -127,7 +127,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'scrub-tells-nobody',
     rule: 'PITFALL-22',
-    file: 'engine/node/scrub.ts',
+    file: 'engine/node/health/scrub.ts',
     find: 'this.scrub()',
     replace: 'this.scrub().catch(() => {})',
     effect: 'a scrub finds damage, and the node goes on with it',
@@ -135,7 +135,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'log-waits-for-its-reader',
     rule: 'PITFALL-27',
-    file: 'engine/node/log.ts',
+    file: 'engine/node/process/log.ts',
     find: 'stdout.isFIFO() || stdout.isSocket()',
     replace: 'stdout.isSocket()',
     effect: 'a node that has to end does not, because nobody reads its log',
@@ -143,7 +143,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'log-unbounded',
     rule: 'PITFALL-27',
-    file: 'engine/node/log.ts',
+    file: 'engine/node/process/log.ts',
     find: 'stream.writableLength + line.length > logBufferBytesMax',
     replace: 'stream.writableLength < 0',
     effect: 'a log that nobody reads eats all memory',
@@ -151,7 +151,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'dropped-lines-untold',
     rule: 'PITFALL-27',
-    file: 'engine/node/log.ts',
+    file: 'engine/node/process/log.ts',
     find: 'if (lines > 0) this',
     replace: 'if (lines < 0) this',
     effect: 'a log has a hole, and nobody knows',
@@ -159,7 +159,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'lone-shard-hurries',
     rule: 'TOPOLOGY-11',
-    file: 'engine/node/leaderships.ts',
+    file: 'engine/node/replicas/leaderships.ts',
     find: 'if (applied === lastIndex) for',
     replace: 'for',
     effect: 'a queue that was paused while its node was down is worked on after the start',
@@ -167,7 +167,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'slow-disk-leads-on',
     rule: 'PITFALL-26',
-    file: 'engine/node/leaderships.ts',
+    file: 'engine/node/replicas/leaderships.ts',
     find: '() => this.isGivingWay',
     replace: '() => false',
     effect: 'a leader with a slow disk makes everybody wait',
@@ -175,7 +175,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'hanging-write-unseen',
     rule: 'PITFALL-26',
-    file: 'engine/node/disk-health.ts',
+    file: 'engine/node/health/disk-health.ts',
     find: 'underWayMs > this.slowWriteMs ? underWayMs : 0',
     replace: '0',
     effect: 'a leader whose disk hangs leads on: only writes that return are measured',
@@ -183,7 +183,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'slow-disk-never-rests',
     rule: 'PITFALL-26',
-    file: 'engine/node/disk-health.ts',
+    file: 'engine/node/health/disk-health.ts',
     find: 'isRelapse ? Math.min(2 * this.restMs, restMsMax) : restMsMin',
     replace: 'restMsMin',
     effect: 'leaderships go to and fro for as long as a disk is worn',
@@ -191,7 +191,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'gives-way-to-nobody-better',
     rule: 'PITFALL-26',
-    file: 'engine/node/leaderships.ts',
+    file: 'engine/node/replicas/leaderships.ts',
     find: 'handOver(handle, mayLead)',
     replace: 'handOver(handle, (node) => node !== self)',
     effect: 'where all disks are slow, leaderships go round in circles',
@@ -199,7 +199,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'target-far-behind',
     rule: 'PITFALL-29',
-    file: 'engine/node/leaderships.ts',
+    file: 'engine/node/replicas/leaderships.ts',
     find: 'lastIndex - target.match > lagMax',
     replace: 'lastIndex - target.match < 0',
     effect: 'a group stands still until its new leader has caught up',
@@ -207,7 +207,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'slow-disk-untold',
     rule: 'PITFALL-26',
-    file: 'engine/node/transport-wiring.ts',
+    file: 'engine/node/wiring/transport-wiring.ts',
     find: 'node.stopping || node.leaderships.isGivingWay',
     replace: 'node.stopping',
     effect: 'a slow node is given its leaderships back every two seconds',
@@ -215,7 +215,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'state-failure-goes-on',
     rule: 'STORAGE-8',
-    file: 'engine/node/node-jobs.ts',
+    file: 'engine/node/wiring/node-jobs.ts',
     find: 'store.failure !== undefined',
     replace: 'false',
     effect: 'a node whose disk was found damaged stays, and can do nothing any more',
@@ -223,7 +223,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'stolen-trusted-from-answer',
     rule: 'STEAL-3',
-    file: 'engine/node/work-stealer.ts',
+    file: 'engine/node/dispatch/work-stealer.ts',
     find: 'session.recordRenewal(askedAtMs)',
     replace: 'session.recordRenewal(clock.monotonicMs())',
     effect: "an attempt is sent under a lease that is another one's by then",
@@ -231,7 +231,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'lost-answer-forgotten',
     rule: 'STEAL-2',
-    file: 'engine/node/work-stealer.ts',
+    file: 'engine/node/dispatch/work-stealer.ts',
     find: "if (error.tryAgain === 'sameRequestId') this.needsLeaseCheck.add(raftGroup)",
     replace: "if (error.tryAgain === 'sameRequestId') this.needsLeaseCheck.delete(raftGroup)",
     effect: 'a task whose grant was confirmed too late ends as lost, though nobody began it',
@@ -239,7 +239,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'late-answer-begun',
     rule: 'STEAL-2',
-    file: 'engine/node/work-stealer.ts',
+    file: 'engine/node/dispatch/work-stealer.ts',
     find: 'if (session.settledCount === settledCount) {',
     replace: 'if (session.settledCount >= settledCount) {',
     effect: 'what a node gave back when it led is sent all the same: twice',
@@ -247,7 +247,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'others-before-own',
     rule: 'STEAL-4',
-    file: 'engine/node/work-stealer.ts',
+    file: 'engine/node/dispatch/work-stealer.ts',
     find: 'if (isBusy()) return 0',
     replace: '',
     effect: 'the tasks of its own shards wait for those of others',
@@ -255,7 +255,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'result-elsewhere-forgotten',
     rule: 'STEAL-1',
-    file: 'engine/node/node-executor.ts',
+    file: 'engine/node/dispatch/node-executor.ts',
     find: 'session.settleReport(report, undefined)',
     replace: 'session.settleReport(report, [])',
     effect: 'what ran while its leader died is run again',

@@ -182,7 +182,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'scrub-in-peak',
     rule: 'PEAK-1',
-    file: 'engine/node/scrub.ts',
+    file: 'engine/node/health/scrub.ts',
     find: 'waitsForPeak: true',
     replace: 'waitsForPeak: false',
     effect: 'a scrub takes the disk from late tasks',
@@ -190,7 +190,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'backfill-in-peak',
     rule: 'PEAK-1',
-    file: 'engine/node/replica-jobs.ts',
+    file: 'engine/node/replicas/replica-jobs.ts',
     find: ' || background.postpones(name)',
     replace: '',
     effect: 'the backfill takes the time of late tasks',
@@ -198,7 +198,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'forwarded-write-not-paced',
     rule: 'NODE-7',
-    file: 'engine/node/step-pacing.ts',
+    file: 'engine/node/replicas/step-pacing.ts',
     find: 'node.router.callCount',
     replace: '0',
     effect: 'a write waits behind the burst of the node that takes it',

@@ -14,7 +14,7 @@ export const sdkMutants: readonly Mutant[] = [
   {
     id: 'no-time-to-stop',
     rule: 'CLIENT-10',
-    file: 'sdk/lease-deadline.ts',
+    file: 'sdk/worker/lease-deadline.ts',
     find: 'sentMs + ttlMs - marginMs',
     replace: 'sentMs + ttlMs',
     effect: 'a handler is told to stop when another worker may have begun',
@@ -22,7 +22,7 @@ export const sdkMutants: readonly Mutant[] = [
   {
     id: 'refusal-is-shared',
     rule: 'CLIENT-18',
-    file: 'sdk/request-merger.ts',
+    file: 'sdk/tasks/request-merger.ts',
     find: 'isRefusal(sent.error) ? sender.send(batch) : sent',
     replace: 'sent',
     effect: "a call fails because another call's queue is draining or full",

@@ -2,7 +2,7 @@
 // injected. Then all faults are healed, and all acknowledged work must finish within a time limit.
 
 import { isMainThread } from 'node:worker_threads'
-import { startWatchdog } from '#engine/node/watchdog'
+import { startWatchdog } from '#engine/node/process/watchdog'
 import type { TaskRecord } from '#machine'
 import { checkEndings, checkRecord, endStates } from './checkers/endings.ts'
 import { checkRepeats } from './checkers/repeats.ts'

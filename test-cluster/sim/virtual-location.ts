@@ -3,7 +3,7 @@
 
 import type { Prng } from '#base/prng'
 import { type BackupStore, MissingFileError } from '#engine/cluster/backup/backup-store'
-import type { NodeEnvironment } from '#engine/node/environment'
+import type { NodeEnvironment } from '#engine/node/process/environment'
 
 /** File contents, keyed by `folder/name`. */
 export type Files = Map<string, Buffer>

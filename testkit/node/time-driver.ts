@@ -4,7 +4,7 @@
 //       work is recorded, or when the wait for its receiver or worker has timed out.
 
 import { systemClock } from '#base/clock'
-import { stepMs } from '#engine/node/wakeup-scheduler'
+import { stepMs } from '#engine/node/dispatch/wakeup-scheduler'
 import { advanceIntervalMs } from '#engine/scheduler/leader-scheduler'
 import type { Machine } from '#machine'
 import type { ManualClock } from './manual-clock.ts'

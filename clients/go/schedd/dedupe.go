@@ -34,7 +34,7 @@ func DedupeHandler(
 		// The first task with an id is stored under that id. A later task that reuses the id gets a
 		// key that includes its creation time. A retry checks that key first, because the first
 		// task's entry may have expired in the meantime. The keys match those of
-		// sdk/worker-dedupe.ts.
+		// sdk/worker/worker-dedupe.ts.
 		idKey := options.Scope + job.IdempotencyKey
 		ownKey, createdMs := idKey+"/undefined", int64(0)
 		// The creation time is ignored for a schedule's run, whose id contains its time. If a

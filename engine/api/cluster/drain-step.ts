@@ -1,6 +1,6 @@
 // The long-running operation that waits until a drained node has transferred all its leaderships
-// (engine/node/leaderships.ts) and has finished its attempts. The operation's cursor is the number
-// of leaderships that the node still had at the last poll.
+// (engine/node/replicas/leaderships.ts) and has finished its attempts. The operation's cursor is
+// the number of leaderships that the node still had at the last poll.
 
 import type { NodeId } from '#base/brand'
 import { drainOf } from '#engine/cluster/metadata/topology'

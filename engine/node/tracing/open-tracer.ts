@@ -3,7 +3,7 @@
 import { systemClock } from '#base/clock'
 import type { NodeConfig } from '#engine/kernel/config'
 import { resolveTracingSettings } from '#engine/kernel/tracing-config'
-import type { NodeLog } from '../log.ts'
+import type { NodeLog } from '../process/log.ts'
 import type { NodeTracer } from './tracer.ts'
 
 export async function openTracer(

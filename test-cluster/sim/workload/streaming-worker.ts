@@ -1,5 +1,5 @@
-// A simulated worker with a stream. It follows the protocol as sdk/worker.ts does, which cannot run
-// here because it uses real sockets and timers.
+// A simulated worker with a stream. It follows the protocol as sdk/worker/worker.ts does, which
+// cannot run here because it uses real sockets and timers.
 
 import type { MessageOutputs } from '#proto'
 import type { StreamListener, VirtualStream } from '../virtual-stream.ts'

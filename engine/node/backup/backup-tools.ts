@@ -1,0 +1,16 @@
+// Re-exports the functions that the CLI needs to work on backups without a running cluster.
+
+export { readIdentities } from '#engine/cluster/backup/age-stream'
+export {
+  listBackups,
+  noteVerified,
+  readManifest,
+  readMoved,
+} from '#engine/cluster/backup/backup-folder'
+export { describeBackup } from '#engine/cluster/backup/backup-listing'
+export { openBackupStore } from '#engine/cluster/backup/open-store'
+export { locationProblem, parseConfiguredMs } from '#engine/kernel/backup-config'
+export { holdsData } from '#storage'
+export { readCompleteManifest } from '../restore/restore-point.ts'
+export { ArchivedMoment, NoArchiveError } from '../undelete/archived-moment.ts'
+export { scratchConfig, verifyByRestoring } from './verify-backup.ts'

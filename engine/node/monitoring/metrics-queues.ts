@@ -1,0 +1,173 @@
+// The metrics by namespace and queue. They consist of the counters from metrics-counters.ts, and
+// gauges of the tasks in the shards that this node leads.
+
+import { Holds } from '#engine/catalog/holds'
+import { ResourceView } from '#engine/catalog/resource-view'
+import {
+  attemptOutcomes,
+  countedStates,
+  joinKey,
+  namesByCode,
+  repeatCauses,
+  skipReasons,
+  splitKey,
+  terminalStates,
+} from '#machine'
+import { otherQueues, type QueueCounters } from '../counters/metrics-counters.ts'
+import type { Labels, MetricsPage, Sample } from './metrics-page.ts'
+import type { NodeParts } from '../replicas/shard-set.ts'
+
+/**
+ * The maximum number of queues whose due tasks a scrape reports. The queues with the most due tasks
+ * are chosen.
+ */
+const dueQueuesMax = 500
+
+const outcomes = namesByCode(attemptOutcomes, 'record')
+/**
+ * SKIPPED is left out, because a skipped occurrence was never a task that could run. It has a
+ * counter of its own.
+ */
+const finalStates = terminalStates.filter((state) => state !== 'SKIPPED')
+
+export async function addQueueMetrics(page: MetricsPage, node: NodeParts): Promise<void> {
+  const view = new ResourceView(node.resources)
+  const existing = view.namespaces().flatMap(({ message: { namespace } }) => {
+    return view.queues(namespace).map(({ message }) => joinKey(namespace, message.queueId))
+  })
+  const series = node.shards.counters.series(existing, node.clock.monotonicMs())
+  addCounters(page, series)
+  addStored(page, node, [...series.keys()])
+  const due = await addDue(page, node)
+  addPaused(page, node, new Set([...series.keys(), ...due]))
+}
+
+function labelsOf(name: string): Labels {
+  const { namespace, id } = splitKey(name)
+  return { namespace, queue: id }
+}
+
+function addCounters(page: MetricsPage, series: ReadonlyMap<string, QueueCounters>): void {
+  const queues = [...series].map(([name, counters]) => [labelsOf(name), counters] as const)
+  const each = <Value>(read: (counters: QueueCounters) => Value): Sample<Value>[] =>
+    queues.map(([labels, counters]) => [labels, read(counters)])
+  const by = <Key extends string>(
+    label: string,
+    keys: readonly Key[],
+    read: (counters: QueueCounters) => ReadonlyMap<Key, number>,
+  ): Sample[] =>
+    each(read).flatMap(([labels, counts]) =>
+      keys.map((key): Sample => [{ ...labels, [label]: key }, counts.get(key) ?? 0]),
+    )
+  page.counter(
+    'schedd_tasks_created_total',
+    'Tasks created, including runs of schedules and callbacks',
+    each(({ created }) => created),
+  )
+  page.counter(
+    'schedd_tasks_finished_total',
+    'Tasks that reached a final state; a redriven task counts again',
+    by('state', finalStates, ({ finished }) => finished),
+  )
+  page.counter(
+    'schedd_attempts_total',
+    'Attempts that ended',
+    by('outcome', outcomes, ({ attempts }) => attempts),
+  )
+  page.counter(
+    'schedd_retries_total',
+    'Failed attempts after which another one was scheduled',
+    each(({ retries }) => retries),
+  )
+  page.counter(
+    'schedd_attempts_repeated_total',
+    'Attempts granted after one with an unknown outcome, which may have done the work',
+    by('cause', repeatCauses, ({ repeated }) => repeated),
+  )
+  page.counter(
+    'schedd_dead_letters_total',
+    'Tasks that failed for good',
+    each(({ finished }) => finished.get('FAILED') ?? 0),
+  )
+  page.counter(
+    'schedd_occurrences_skipped_total',
+    'Occurrences of schedules that did not run',
+    by('reason', skipReasons, ({ skipped }) => skipped),
+  )
+  page.histogram(
+    'schedd_dispatch_delay_seconds',
+    'Time from when an attempt was due until its lease was granted',
+    each(({ delay }) => delay),
+  )
+  page.histogram(
+    'schedd_attempt_duration_seconds',
+    'Time from the start of an attempt to its result',
+    each(({ duration }) => duration),
+  )
+}
+
+function addStored(page: MetricsPage, node: NodeParts, names: readonly string[]): void {
+  const sums = new Map(names.map((name) => [name, countedStates.map(() => 0)]))
+  for (const { handle, replica } of node.shards.locals.values()) {
+    if (!handle.isLeader) continue
+    for (const { namespace, queue, counts } of replica.machine.counts()) {
+      const sum = sums.get(joinKey(namespace, queue)) ?? sums.get(otherQueues) ?? []
+      for (const [at, count] of counts.entries()) sum[at] = (sum[at] ?? 0) + count
+    }
+  }
+  page.gauge(
+    'schedd_queue_tasks',
+    'Stored tasks, in the shards led here',
+    [...sums].flatMap(([name, sum]) =>
+      countedStates.map((state, at): Sample => [{ ...labelsOf(name), state }, sum[at] ?? 0]),
+    ),
+  )
+}
+
+/**
+ * Adds the number, age and wait reasons of the due tasks in the shards that this node leads.
+ * Returns the names of the reported queues.
+ */
+async function addDue(page: MetricsPage, node: NodeParts): Promise<string[]> {
+  const held = new Map<string, number>()
+  const byQueue = new Map<string, { count: number; sinceMs: number }>()
+  for (const local of node.shards.locals.values()) {
+    if (!local.handle.isLeader) continue
+    const due = await local.dueNow()
+    for (const [reason, count] of due.held) held.set(reason, (held.get(reason) ?? 0) + count)
+    for (const [name, { pending, retrying, oldestMs }] of due.queues) {
+      const { count, sinceMs } = byQueue.get(name) ?? { count: 0, sinceMs: Infinity }
+      const sum = { count: count + pending + retrying, sinceMs: Math.min(sinceMs, oldestMs) }
+      byQueue.set(name, sum)
+    }
+  }
+  const most = [...byQueue].sort(([, a], [, b]) => b.count - a.count).slice(0, dueQueuesMax)
+  const nowMs = node.clock.wallMs()
+  page.gauge(
+    'schedd_queue_ready',
+    'Due tasks, in the shards led here',
+    most.map(([name, { count }]) => [labelsOf(name), count]),
+  )
+  page.gauge(
+    'schedd_queue_oldest_ready_seconds',
+    'How long the oldest due task has waited',
+    most.map(([name, { sinceMs }]) => [labelsOf(name), Math.max(0, nowMs - sinceMs) / 1_000]),
+  )
+  page.gauge(
+    'schedd_tasks_held',
+    'Due tasks that a pause, a limit, a receiver or a missing worker holds back',
+    [...held].map(([reason, count]) => [{ reason }, count]),
+  )
+  return most.map(([name]) => name)
+}
+
+function addPaused(page: MetricsPage, node: NodeParts, names: ReadonlySet<string>): void {
+  const holds = new Holds({ table: () => node.resources.table }, node.quorumBoundedClock)
+  const isPaused = (name: string): boolean =>
+    holds.pausedScopeOf(name, splitKey(name).id) !== undefined
+  page.gauge(
+    'schedd_queue_paused',
+    '1 while the queue, its namespace or the cluster is paused',
+    [...names].map((name) => [labelsOf(name), Number(isPaused(name))]),
+  )
+}

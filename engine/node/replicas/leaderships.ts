@@ -1,0 +1,217 @@
+// Leader balancing: transfers leaderships to healthy preferred leaders, and all of them while this
+// node's disk is slow (PITFALL-26), its clock is wrong (CLOCK-4) or it is drained. Nothing is
+// forced: a failed transfer is retried, and if all disks are slow every leader stays.
+//   NODE-6. A leader that is sending a snapshot stays until it has arrived: the next leader would
+//       start over, so a slow replica might never finish. Only a hanging disk, a wrong clock or a
+//       drain overrides this.
+//   NODE-8. The same holds for a leader that a peak overloads. Its writes look slow because its
+//       event loop lags. A successor would first apply its backlog, lag too, and pass the shard on.
+//       The overload therefore counts until this node has worked off its own backlog.
+
+import { type NodeId, nodeOf } from '#base/brand'
+import type { Clock } from '#base/clock'
+import { metadataGroupId } from '#engine/cluster/metadata/topology'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
+import type { RaftGroupHandle } from '#raft/host'
+import type { ClockHealth } from '../health/clock-health.ts'
+import { DiskHealth, restMsMin, windowMs } from '../health/disk-health.ts'
+
+const balanceIntervalMs = 2_000
+/** A transfer is given up after an election timeout; then it may be tried again. */
+const giveWayIntervalMs = 1_000
+/** An overload is remembered for as long as it can make the disk look slow. */
+const overloadRestMs = windowMs + restMsMin
+/** Entries that a node may lag behind and still be given the leadership. */
+const lagEntriesMax = 100
+
+/** A Raft group that has a replica on this node. */
+export interface Replica {
+  readonly handle: RaftGroupHandle
+  /** The nodes that hold a replica, preferred leader first. Empty means no preference. */
+  readonly nodes: readonly NodeId[]
+}
+
+export interface LeadershipsOptions {
+  readonly self: NodeId
+  readonly clock: Clock
+  /** A write of the log that takes longer is slow. */
+  readonly slowWriteMs: number
+  readonly clockHealth: Pick<ClockHealth, 'isWrong' | 'aheadMs'>
+  readonly replicas: () => readonly Replica[]
+  /** Whether a peer is alive and takes leaderships. */
+  readonly isFit: (peer: NodeId) => boolean
+  /** An operator has drained this node or is stopping it, so it should lead nothing. */
+  readonly isDrained: () => boolean
+  /** Whether the node's event loop lags. */
+  readonly isLagging?: () => boolean
+  /** Whether the node is in a peak, or its followers still have a backlog from one. */
+  readonly hasPeakWork?: () => boolean
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+}
+
+export class Leaderships {
+  readonly disk: DiskHealth
+  private readonly options: LeadershipsOptions
+  private isDiskSlow = false
+  private isClockWrong = false
+  private overloadedUntilMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: LeadershipsOptions) {
+    this.options = options
+    this.disk = new DiskHealth(options.clock, options.slowWriteMs)
+  }
+
+  /** The node is shedding its leaderships and should not receive any. */
+  get isGivingWay(): boolean {
+    return this.isDiskSlow || this.isClockWrong || this.options.isDrained()
+  }
+
+  get hasSlowDisk(): boolean {
+    return this.isDiskSlow
+  }
+
+  backgroundJobs(): BackgroundJob[] {
+    const { self, replicas, isFit, clockHealth } = this.options
+    return [
+      { name: 'campaign as the only voter', run: () => leadAlone(replicas()) },
+      { name: 'check the load', run: () => this.noteLoad() },
+      { name: 'check the disk', run: () => this.noteDisk(this.disk.isSlow()) },
+      { name: 'check the clock', run: () => this.noteClock(clockHealth.isWrong()) },
+      {
+        name: 'shed leaderships',
+        everyMs: giveWayIntervalMs,
+        isEnabled: () => this.isGivingWay,
+        run: () => this.shed(),
+      },
+      {
+        name: 'balance leaders',
+        everyMs: balanceIntervalMs,
+        run: () => void balanceLeaders(self, this.listMovable(), isFit),
+      },
+    ]
+  }
+
+  private shed(): void {
+    const { self, replicas, isFit } = this.options
+    const isUrgent = this.disk.isHanging() || this.isClockWrong || this.options.isDrained()
+    giveWay(self, isUrgent ? replicas() : this.listMovable(), isFit)
+  }
+
+  private noteLoad(): void {
+    const { isLagging, hasPeakWork, clock } = this.options
+    if (hasPeakWork?.() !== true) return
+    const nowMs = clock.monotonicMs()
+    const wasOverloaded = nowMs < this.overloadedUntilMs
+    if (wasOverloaded || isLagging?.() === true) this.overloadedUntilMs = nowMs + overloadRestMs
+  }
+
+  /** Returns the leaderships that may move without an urgent reason (NODE-6, NODE-8). */
+  private listMovable(): readonly Replica[] {
+    if (this.options.clock.monotonicMs() < this.overloadedUntilMs) return []
+    return this.options.replicas().filter(({ handle }) => {
+      if (!handle.isLeader) return false
+      return !handle.status().peers.some((peer) => peer.state === 'snapshot' && peer.recentActive)
+    })
+  }
+
+  private noteDisk(isSlow: boolean): void {
+    if (isSlow === this.isDiskSlow) return
+    this.isDiskSlow = isSlow
+    const message = isSlow
+      ? 'writes of the log take long: leaderships go to nodes that are faster; look at this disk'
+      : 'the log is written fast enough again: leaderships are taken'
+    this.options.warn(message, { isSlow })
+  }
+
+  private noteClock(isWrong: boolean): void {
+    if (isWrong === this.isClockWrong) return
+    this.isClockWrong = isWrong
+    const { aheadMs } = this.options.clockHealth
+    const message = isWrong
+      ? `this clock is ${formatOffset(aheadMs)} those of a majority of nodes: ` +
+        'leaderships go to nodes whose clocks agree; look at what sets the time here'
+      : 'this clock agrees with the others again: leaderships are taken'
+    this.options.warn(message, { isClockWrong: isWrong, aheadMs })
+  }
+
+  /** Human-readable reasons for shedding leaderships. */
+  warnings(): string[] {
+    const warnings: string[] = []
+    if (this.isDiskSlow) warnings.push('its disk is slow: it gives its leaderships away')
+    if (this.isClockWrong) {
+      const { aheadMs } = this.options.clockHealth
+      warnings.push(
+        `its clock is ${formatOffset(aheadMs)} the others: it gives its leaderships away`,
+      )
+    }
+    return warnings
+  }
+}
+
+const formatOffset = (aheadMs: number): string =>
+  `${Math.abs(aheadMs)} ms ${aheadMs > 0 ? 'ahead of' : 'behind'}`
+
+/**
+ * A single voter need not wait for an election timeout. But its shard must first know decisions
+ * such as a paused queue, so this applies only once the node is also the sole metadata leader and
+ * has applied its whole log. With other voters, the election timeout leaves time to catch up.
+ */
+export function leadAlone(replicas: readonly Replica[]): void {
+  // A candidate is waiting for its disk; another campaign would restart that wait.
+  const waiting = replicas.filter(({ handle }) => {
+    return handle.leader === 0 && handle.isOnlyVoter && handle.status().role === 'follower'
+  })
+  if (waiting.length === 0) return
+  const directory = replicas.find(({ handle }) => handle.id === metadataGroupId)?.handle
+  if (directory?.isLeader !== true || !directory.isOnlyVoter) return
+  const { applied, lastIndex } = directory.status()
+  if (applied === lastIndex) for (const { handle } of waiting) handle.campaign()
+}
+
+/** Transfers leaderships to their preferred leaders; returns how many. */
+export function balanceLeaders(
+  self: NodeId,
+  replicas: readonly Replica[],
+  isFit: (peer: NodeId) => boolean,
+): number {
+  const mayLead = (node: NodeId): boolean => node !== self && isFit(node)
+  const handed = replicas.filter(({ handle, nodes }) =>
+    handOver(handle, (node) => node === nodes[0] && mayLead(node)),
+  )
+  return handed.length
+}
+
+/** Transfers all leaderships to fit nodes; returns how many. */
+export function giveWay(
+  self: NodeId,
+  replicas: readonly Replica[],
+  isFit: (peer: NodeId) => boolean,
+): number {
+  const mayLead = (node: NodeId): boolean => node !== self && isFit(node)
+  return replicas.filter(({ handle }) => handOver(handle, mayLead)).length
+}
+
+/** Transfers to the most up-to-date eligible voter, if it lags by at most `lagMax` entries. */
+function handOver(
+  handle: RaftGroupHandle,
+  mayLead: (node: NodeId) => boolean,
+  lagMax = lagEntriesMax,
+): boolean {
+  if (!handle.isLeader) return false
+  const { peers, lastIndex } = handle.status()
+  const candidates = peers.filter(
+    ({ node, recentActive, learner }) => recentActive && !learner && mayLead(nodeOf(node)),
+  )
+  const match = Math.max(...candidates.map((peer) => peer.match))
+  const best = candidates.filter((peer) => peer.match === match).sort((a, b) => a.node - b.node)
+  // Shards go to equal candidates in turn, so that no single node has to catch up in all of them.
+  const target = best[Math.max(0, handle.id - 1) % best.length]
+  if (target === undefined || lastIndex - target.match > lagMax) return false
+  handle.transferLeadership(target.node)
+  return true
+}
+
+/** Before a stop: transfers every leadership, however far the best follower lags. */
+export function handOverAll(self: NodeId, handles: readonly RaftGroupHandle[]): void {
+  for (const handle of handles) handOver(handle, (node) => node !== self, Infinity)
+}

@@ -1,0 +1,184 @@
+// Starts this node's metadata replica and creates the metadata leader's background jobs.
+
+import { defined } from '#base/assert'
+import type { NodeId } from '#base/brand'
+import { withAudit } from '#engine/api/audit/audit-trail'
+import { createBundlingJob } from '#engine/api/backup/archive-bundler'
+import { BackupChecker } from '#engine/api/backup/backup-checker'
+import { BackupScheduler } from '#engine/api/backup/backup-scheduler'
+import { createRecoveryStampJob } from '#engine/api/backup/recovery-stamp-job'
+import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
+import { CalendarRefresher } from '#engine/api/calendars/calendar-follower'
+import { IcalDownloads } from '#engine/api/calendars/ical-download'
+import { createRebalanceJob } from '#engine/api/cluster/auto-rebalance'
+import { DeclarationApplier } from '#engine/api/config/waiting-declarations'
+import { ForecastWatch } from '#engine/api/forecast/forecast-watch'
+import type { NodeAnswers } from '#engine/api/notifications/cluster-findings'
+import { notificationJobs } from '#engine/api/notifications/notification-jobs'
+import { operationSteps } from '#engine/api/operation-steps'
+import { OperationRunner } from '#engine/api/operations/operation-runner'
+import { AcknowledgementSweeper } from '#engine/api/problems/acknowledgement-sweeper'
+import { QueueWatch } from '#engine/api/queues/queue-watch'
+import { Trimmer } from '#engine/api/queues/trimmer'
+import { resourceHandlers, type ResourceServicesContext } from '#engine/api/resource-handlers'
+import type { LeaderJobContext } from '#engine/api/service/leader-job'
+import { listAllWorkers } from '#engine/api/workers/list-workers'
+import { ResourceView } from '#engine/catalog/resource-view'
+import { commandLevel, isKnown } from '#engine/cluster/metadata/feature-levels'
+import { reportedRaftGroupStatus } from '#engine/cluster/metadata/raft-group-status'
+import { MetadataGroup } from '#engine/cluster/metadata/metadata-group'
+import { metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
+import { callPeer } from '#engine/cluster/transport/peer-call'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
+import type { LoggedEvent } from '#engine/shard/event-log'
+import { fingerprintKeys } from '#engine/kernel/recovery-stamp'
+import { createStoreOpener } from './backup-wiring.ts'
+import type { RunningMember } from '../replicas/replica-manager.ts'
+import type { NodeParts } from '../replicas/shard-set.ts'
+
+export function startMetadataGroup(
+  node: NodeParts,
+  { id, bootstrap }: RunningMember,
+  onChange: (state: Topology) => void,
+): Promise<MetadataGroup> {
+  const { self, store, host, clock, warn, onFatal, peers } = node
+  return MetadataGroup.start({
+    self,
+    store,
+    host,
+    clock,
+    warn,
+    onFatal,
+    bootstrap,
+    onChange,
+    cluster: node.config.cluster,
+    raftConfig: { ...node.raftConfig, self: id },
+    restore: (durable) => node.restoreRaftGroup(metadataGroupId, durable, bootstrap),
+    askLeader: (to, body, timeoutMs) =>
+      callPeer(node.transport, { kind: 'directory', from: self, to, body, timeoutMs }),
+    onResources: () => node.shards.resourcesChanged(),
+    isAlive: (other) => peers.isAlive(other as NodeId),
+    reportedRaftGroupStatus: (nodes) => reportedRaftGroupStatus(node.cluster, nodes),
+    levelOf: (other) => (other === self ? commandLevel : peers.get(other as NodeId)?.commandLevel),
+    clockOffsetMs: (other) => node.clocks.peers().find((peer) => peer.node === other)?.offsetMs,
+  })
+}
+
+export interface LeaderWork {
+  readonly jobs: readonly BackgroundJob[]
+  readonly forecast: ForecastWatch
+  readonly backups: BackupChecker
+  /** Aborts the downloads and notifications that are in flight. */
+  abortRequests(): void
+}
+
+export function createLeaderWork(node: NodeParts): LeaderWork {
+  const { router, cluster, clock, warn, background, metadata: raftGroup } = node
+  const { client } = raftGroup
+  const context = {
+    store: client,
+    leads: () => !background.isStopped && raftGroup.leads(),
+    background,
+    router,
+    cluster,
+    clock,
+    warn,
+    view: new ResourceView(client),
+    random: node.environment.random,
+    allowNetworks: () => node.config.webhook.allowNetworks,
+    route: node.environment.route,
+    openStore: createStoreOpener(node),
+    findFullNode: node.diskSpace.findFullNode,
+    isChainEnded: () => node.archiver.isChainEnded,
+    shardCount: () => raftGroup.state.shards,
+    workers: () =>
+      listAllWorkers({
+        cluster,
+        nodeIds: () => raftGroup.state.nodes.map(({ id }) => id as NodeId),
+      }),
+    emit: (event: LoggedEvent) => raftGroup.journal.event(event),
+  }
+  const ofBackups = { ...context, clock: node.quorumBoundedClock }
+  const backupConfig = () => node.config.backup
+  const keyFingerprints = () => fingerprintKeys(node.config)
+  const backups = new BackupScheduler({ ...ofBackups, keyFingerprints }, backupConfig)
+  const checker = new BackupChecker(ofBackups, backupConfig)
+  const mayBundle = () => isKnown(raftGroup.levels, 'archiveBundles')
+  const steps = operationSteps({
+    ...context,
+    stopTimeoutMs: node.config.timing.stopTimeoutMs,
+    clock: node.quorumBoundedClock,
+    onCompleted: (backupId, location) => {
+      backups.noteCompleted(backupId, location)
+      node.emit({ type: 'backupCompleted', backupId, location })
+    },
+    topology: () => raftGroup.state,
+    isAlive: (other) => node.peers.isAlive(other),
+    propose: (command, timeoutMs) => client.propose(command, timeoutMs),
+  })
+  const operations = new OperationRunner({ ...context, steps })
+  const mayEmit = () => isKnown(raftGroup.levels, 'FORECAST_LATE')
+  const forecast = new ForecastWatch({ ...context, mayEmit })
+  const downloads = new IcalDownloads(context)
+  const calendars = new CalendarRefresher({ ...context, downloads })
+  const [evaluator, dispatcher] = notificationJobs({
+    ...context,
+    keyring: node.keyring,
+    config: () => node.config,
+    askNodes: () => askNodes(node),
+  })
+  const jobs = [
+    { name: 'start operations', run: () => operations.startOperations() },
+    ...backups.backgroundJobs(),
+    ...checker.backgroundJobs(),
+    createRecoveryStampJob(context, () => node.config),
+    createBundlingJob({ ...ofBackups, mayBundle }, backupConfig),
+    createRebalanceJob({
+      ...context,
+      isOn: () => node.config.cluster.autoRebalance,
+      topology: () => raftGroup.state,
+      isAlive: (other) => node.peers.isAlive(other),
+    }),
+    ...new Trimmer(context).backgroundJobs(),
+    ...new QueueWatch(context).backgroundJobs(),
+    ...forecast.backgroundJobs(),
+    { name: 'download calendars', run: () => calendars.startDownloads() },
+    ...new CalendarChanges(context).backgroundJobs(),
+    ...new AcknowledgementSweeper(context).backgroundJobs(),
+    ...createDeclarationApplier(node, context).backgroundJobs(),
+    ...evaluator.backgroundJobs(),
+    { name: 'send notifications', run: () => dispatcher.startSending() },
+    ...raftGroup.failureDetector.backgroundJobs(),
+    ...raftGroup.replacer.backgroundJobs(),
+  ]
+  const abortRequests = (): void => {
+    downloads.stop()
+    dispatcher.stop()
+  }
+  return { jobs, forecast, backups: checker, abortRequests }
+}
+
+async function askNodes(node: NodeParts): Promise<NodeAnswers> {
+  const ask = async (id: NodeId) =>
+    [id, node.peers.isAlive(id) ? await node.cluster.tryCall(id, 'status', {}) : undefined] as const
+  return new Map(await Promise.all(node.nodeIds().map(ask)))
+}
+
+function createDeclarationApplier(
+  node: NodeParts,
+  context: Omit<ResourceServicesContext, 'testConnection'> & LeaderJobContext,
+): DeclarationApplier {
+  const handlers = resourceHandlers({
+    ...context,
+    clock: node.quorumBoundedClock,
+    payloadBytesMax: () => node.config.tasks.payloadBytesMax,
+    testConnection: () => Promise.reject(new Error('a declaration has no connections')),
+  })
+  const audited = withAudit(handlers, {
+    ...context,
+    keepsFields: () => true,
+    write: (record) => node.metadata.journal.audit(record),
+  })
+  const declare = defined(audited['ConfigService/DeclareApplication'], 'it is a config method')
+  return new DeclarationApplier({ ...context, declare })
+}

@@ -1,0 +1,228 @@
+// This node's handlers for the calls that nodes make to each other, such as status, backup and
+// leadership transfer. cluster/node-calls.ts defines the calls.
+
+import { type RaftGroupId, nodeOf } from '#base/brand'
+import { type Clock, pause } from '#base/clock'
+import { describeDestination } from '#engine/catalog/backup-schedule'
+import { findMissingKeyIds } from '#engine/catalog/secrets/secret-records'
+import { type BackupSource, BackupWriter } from '#engine/cluster/backup/backup-writer'
+import {
+  type DiskReport,
+  raftGroupReport,
+  type NodeReport,
+} from '#engine/cluster/metadata/node-status'
+import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
+import {
+  type ActivityAnswer,
+  type StateHashAnswer,
+  type NodeCallHandlers,
+  transferTimeoutMs,
+} from '#engine/cluster/node-calls'
+import { createNotServedError } from '#engine/cluster/peer-calls'
+import { storeOrder } from '#engine/cluster/recovery/recovery-order'
+import { ScrubJobs } from '#engine/cluster/scrub-jobs'
+import { SchedulerError } from '#engine/kernel/errors'
+import { findExposures } from '#engine/kernel/exposures'
+import type { StateHashRing, IndexedStateHash } from '#engine/shard/state-hash-ring'
+import { fingerprintSettings } from '#engine/kernel/recovery-stamp'
+import { keyPrefix } from '#machine'
+import type { RaftGroupHandle } from '#raft/host'
+import { findDamage, keys } from '#storage'
+import { createStoreOpener } from './backup-wiring.ts'
+import type { LeaderWork } from './metadata-wiring.ts'
+import { pauseBarrier } from '../dispatch/pause-barrier.ts'
+import { restoredPointOf } from './restored-start.ts'
+import { scrubBytesPerSecondMax } from '../health/scrub.ts'
+import type { NodeParts } from '../replicas/shard-set.ts'
+import type { SpaceReclaimer } from '../replicas/space-reclaimer.ts'
+
+const transferPollMs = 20
+/** A requested restart is delayed by this long, so that the response is sent first. */
+const restartAfterMs = 300
+/** File sizes are measured at most this often. */
+const diskEveryMs = 10_000
+/** The maximum number of state hashes in one response. */
+const stateHashIndexesMax = 8_192
+
+interface DiskUsage {
+  readonly disk: DiskReport
+  readonly stateBytes: ReadonlyMap<number, number>
+}
+
+interface Node extends NodeParts {
+  readonly isShuttingDown: boolean
+  readonly reclaimer: SpaceReclaimer
+  readonly leaderWork: LeaderWork | undefined
+}
+
+export function nodeCallHandlers(node: Node): NodeCallHandlers {
+  const { self, clock, shards } = node
+  const backups = new BackupWriter(self, clock, createStoreOpener(node))
+  const scrubs = new ScrubJobs(
+    () => findDamage(node.files, { bytesPerSecondMax: scrubBytesPerSecondMax }),
+    () => node.scrubber.scheduleSoon(),
+  )
+  const replicaOf = (raftGroup: number) => shards.locals.get(raftGroup as RaftGroupId)?.replica
+  let measured: { atMs: number; usage: Promise<DiskUsage> } | undefined
+  return {
+    status: async () => {
+      const nowMs = clock.monotonicMs()
+      if (measured === undefined || nowMs - measured.atMs > diskEveryMs) {
+        measured = { atMs: nowMs, usage: measureDisk(node) }
+      }
+      return buildNodeReport(node, await measured.usage)
+    },
+    transfer: ({ group, target }) =>
+      transfer(findSnapshotSource(node, group).handle, target, clock),
+    digests: async ({ group, from }) => {
+      await shards.locals.get(group as RaftGroupId)?.handle.catchUp()
+      return listStateHashes(replicaOf(group)?.stateHashes, from)
+    },
+    activity: ({ groups, from }) =>
+      sumActivity(groups, (raftGroup, sums) =>
+        replicaOf(raftGroup)?.rates.activity.addTo(sums, from),
+      ),
+    namespaceActivity: ({ groups, from, namespace }) =>
+      sumActivity(groups, (raftGroup, sums) =>
+        replicaOf(raftGroup)?.rates.namespaceActivity.addTo(sums, keyPrefix(namespace), from),
+      ),
+    historyCoverage: ({ tier }) => ({ shards: shards.history.getCoverage(tier) }),
+    history: ({ query, shards: steps }) => shards.history.read(query, steps),
+    backup: ({ order }) => backups.startOrPoll(order, findSnapshotSource(node, order.group)),
+    probeBackup: ({ location, backupId }) => backups.probe(location, backupId),
+    archived: (reach) => node.archiver.mergePeerProgress(reach),
+    restoredPoint: () => ({ point: restoredPointOf(node) }),
+    scrub: ({ job }) => scrubs.startOrPoll(job),
+    compact: ({ group }) => compact(node, group),
+    workers: () => ({ workers: node.cluster.workersHere() }),
+    recover: ({ order }) => storeOrder(node.store, order),
+    restart: () => void clock.after(restartAfterMs, () => node.emit({ type: 'restart' })),
+    pauseBarrier: ({ timeoutMs }) => pauseBarrier(node, timeoutMs),
+    revoke: ({ group, leases }) => shards.executing.revoke(group, leases),
+  }
+}
+
+function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeReport {
+  const { self, shards, leaderships } = node
+  const raftGroups = [raftGroupReport(self, node.metadata.handle)]
+  for (const shard of shards.locals.values())
+    raftGroups.push(raftGroupReport(self, shard.handle, shard))
+  const warnings = leaderships.warnings()
+  for (const id of findMissingKeyIds(node.keyring, node.resources.table)) {
+    warnings.push(`it can not open secrets under the key ${id}: add it to secrets.oldKeyFiles`)
+  }
+  // This fails `cluster health`, so that a rolling restart does not stop the next node too early.
+  if (node.isShuttingDown) warnings.push('it is stopping')
+  const drain = drainOf(node.topology, self)
+  if (drain) warnings.push(`it is drained${drain.reason === '' ? '' : `: ${drain.reason}`}`)
+  return {
+    startedMs: node.startedMs,
+    memoryBytes: process.memoryUsage.rss(),
+    ...disk,
+    isDiskFull: node.diskSpace.isFull,
+    tzdataVersion: process.versions['tz'] ?? '',
+    rootKeyId: node.cluster.rootKeyId,
+    exposures: findExposures(node.config),
+    backup: {
+      isScheduled: node.config.backup.every !== undefined,
+      ...(node.config.backup.continuous && { archivedMs: node.archiver.completeMs }),
+      destination: describeDestination(node.config.backup),
+      fingerprints: fingerprintSettings(node.config),
+      proof: node.leaderWork?.backups.proof,
+    },
+    warnings,
+    attempts: shards.executing.status(),
+    writeP99Ms: leaderships.disk.times.p99Ms(),
+    heard: node.peers.listLastSeen(),
+    groups: raftGroups.map((one) => ({ ...one, stateBytes: stateBytes.get(one.group) ?? 0 })),
+  }
+}
+
+/**
+ * Measures the disk usage, and falls back to zeros on an error. A directory may be deleted during
+ * the measurement, and the rest of the status report is still useful.
+ */
+async function measureDisk({ environment, files, shards, store }: NodeParts): Promise<DiskUsage> {
+  const sizeOf = async (id: RaftGroupId) =>
+    [id, await store.sizeOf(keys.raftGroupRange(id))] as const
+  const [disk, sizes] = await Promise.all([
+    environment.measure(files).catch(() => ({ diskFreeBytes: 0, diskUsedBytes: 0 })),
+    Promise.all([metadataGroupId, ...shards.locals.keys()].map(sizeOf)).catch(() => []),
+  ])
+  return { disk, stateBytes: new Map(sizes) }
+}
+
+function findSnapshotSource(node: NodeParts, raftGroup: number): BackupSource {
+  if (raftGroup === metadataGroupId) {
+    return { handle: node.metadata.handle, cutSnapshot: () => node.metadata.machine.cutSnapshot() }
+  }
+  const shard = node.shards.locals.get(raftGroup as RaftGroupId)
+  if (shard === undefined) throw createNotServedError(`shard ${raftGroup}`)
+  return { handle: shard.handle, cutSnapshot: () => shard.replica.cutSnapshot() }
+}
+
+/**
+ * Flushes a replica's state so that its log on disk can be released. Lagging followers still catch
+ * up from the entries in memory (raft/host/raft-group.ts), as after any flush. The state store is
+ * compacted afterwards, in the background.
+ */
+async function compact(node: Node, raftGroup: number): Promise<{ index: number }> {
+  const cut = await findSnapshotSource(node, raftGroup).cutSnapshot()
+  if (cut === undefined) {
+    const message = `the replica of shard ${raftGroup} is being replaced by a snapshot; try again`
+    throw new SchedulerError('NO_LEADER', message, { retryAfterMs: 1_000 })
+  }
+  await cut.close()
+  // Two writes are needed, because log entries are released only once they are durable. The first
+  // write syncs them, and the second releases them.
+  await node.host.write([])
+  await node.host.write([])
+  node.reclaimer.request()
+  return { index: cut.meta.index }
+}
+
+async function transfer(
+  handle: RaftGroupHandle,
+  to: number,
+  clock: Clock,
+): Promise<{ leader: number }> {
+  if (!handle.isLeader) {
+    throw new SchedulerError('NOT_LEADER', `shard ${handle.id} is not led by this node`, {
+      metadata: { leader: String(nodeOf(handle.leader)) },
+    })
+  }
+  const member = handle.voters.find((voter) => nodeOf(voter) === to)
+  if (member === undefined) {
+    throw new SchedulerError('REPLICA_UNFIT', `node ${to} does not vote in shard ${handle.id}`)
+  }
+  handle.transferLeadership(member)
+  const untilMs = clock.monotonicMs() + transferTimeoutMs
+  while (clock.monotonicMs() < untilMs) {
+    if (!handle.isLeader && nodeOf(handle.leader) === to) break
+    await pause(clock, transferPollMs)
+  }
+  return { leader: nodeOf(handle.leader) }
+}
+
+function listStateHashes(ring: StateHashRing | undefined, from: number): StateHashAnswer {
+  const applied = ring?.latest?.index ?? 0
+  const stateHashes: IndexedStateHash[] = []
+  for (
+    let index = Math.max(from, applied - stateHashIndexesMax + 1);
+    index <= applied;
+    index += 1
+  ) {
+    const stateHash = ring?.at(index)
+    if (stateHash !== undefined) stateHashes.push(stateHash)
+  }
+  return { applied, digests: stateHashes }
+}
+
+function sumActivity(
+  raftGroups: readonly number[],
+  addTo: (raftGroup: number, sums: Map<number, Uint32Array>) => void,
+): ActivityAnswer {
+  const sums = new Map<number, Uint32Array>()
+  for (const raftGroup of raftGroups) addTo(raftGroup, sums)
+  return { steps: [...sums].map(([step, counts]) => [step, [...counts]] as const) }
+}

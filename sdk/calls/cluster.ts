@@ -1,0 +1,179 @@
+// Client-side routing: the cached shard map, the connection pool, and round robin as the fallback.
+// The map is only a hint, since any node accepts any call and forwards it.
+
+import { shardOf } from '../../proto/index.ts'
+import { monotonicMs } from '../base/clock.ts'
+import { Connection, type ConnectionOptions } from './connection.ts'
+import { checkEndpoint } from './endpoints.ts'
+import { SchedulerError } from '../base/errors.ts'
+import { methodOf, type ResponseOf } from './methods.ts'
+
+/** The map is refreshed at this age, and after a call finds it outdated. */
+const mapAgeMsMax = 30_000
+const refreshGapMs = 200
+const refreshTimeoutMs = 2_000
+
+interface Route {
+  readonly leader: number
+  readonly term: number
+}
+
+interface ShardMap {
+  readonly shardCount: number
+  readonly routes: Map<number, Route>
+  readonly addresses: ReadonlyMap<number, string>
+}
+
+export class Cluster {
+  private readonly endpoints: readonly string[]
+  private readonly options: ConnectionOptions
+  private readonly connections = new Map<string, Connection>()
+  private map: ShardMap | undefined
+  private refreshedMs = -Infinity
+  private refreshing: Promise<void> | undefined
+  private turn = 0
+  private closed = false
+
+  constructor(endpoints: readonly string[], options: ConnectionOptions) {
+    if (endpoints.length === 0) throw new RangeError('endpoints: give at least one host:port')
+    this.endpoints = endpoints.map(checkEndpoint)
+    this.options = { ...options, contact: { hasAnswered: false } }
+  }
+
+  /** The leader of the shard of `id`, or any node if the leader is unknown or unresponsive. */
+  nodeFor(namespace: string, id: string): Connection {
+    this.refreshIfOld()
+    return this.leaderFor(namespace, id) ?? this.anyNode()
+  }
+
+  /** Returns the leader of the shard of `id`, or undefined if it is unknown or unresponsive. */
+  leaderFor(namespace: string, id: string): Connection | undefined {
+    const nodeId = this.map?.routes.get(this.shardOf(namespace, id))?.leader ?? 0
+    const address = this.map?.addresses.get(nodeId)
+    if (address === undefined) return undefined
+    const leader = this.connection(address)
+    return leader.isAvoided ? undefined : leader
+  }
+
+  /** Picks a node by round robin, preferring nodes that have been responding. */
+  anyNode(): Connection {
+    this.refreshIfOld()
+    const addresses = this.candidates()
+    for (let i = 0; i < addresses.length; i += 1) {
+      const connection = this.connection(addresses[this.turn++ % addresses.length] as string)
+      if (!connection.isAvoided) return connection
+    }
+    return this.connection(addresses[this.turn++ % addresses.length] as string)
+  }
+
+  /** The number of shards, or 0 until the shard map has been fetched. */
+  get shardCount(): number {
+    return this.map?.shardCount ?? 0
+  }
+
+  /** Returns the shard that stores `id`, or 0 until the shard map has been fetched. */
+  shardOf(namespace: string, id: string): number {
+    return this.map === undefined ? 0 : shardOf(namespace, id, this.map.shardCount)
+  }
+
+  /**
+   * Updates the routing after a failed call. Returns true if the error named a different leader,
+   * which can be tried at once.
+   */
+  learnFromFailure(error: SchedulerError, tried: Connection, shard: number): boolean {
+    if (error.answered) tried.markResponsive()
+    else tried.markUnresponsive()
+    if (error.tryAgain !== 'no') this.refreshIfOld(refreshGapMs)
+    const leader = Number(error.metadata['leader'] ?? 0)
+    if (shard === 0 || !(leader > 0) || this.map === undefined) return false
+    const known = this.map.routes.get(shard)
+    this.map.routes.set(shard, { leader, term: known?.term ?? 0 })
+    const address = this.map.addresses.get(leader)
+    return address !== undefined && address !== tried.address
+  }
+
+  /** Fetches the map, or joins the fetch in flight. Never rejects. */
+  refresh(): Promise<void> {
+    if (this.closed) return Promise.resolve()
+    this.refreshing ??= this.fetchMap().finally(() => {
+      this.refreshing = undefined
+    })
+    return this.refreshing
+  }
+
+  get isClosed(): boolean {
+    return this.closed
+  }
+
+  close(): void {
+    this.closed = true
+    for (const connection of this.connections.values()) connection.close()
+    this.connections.clear()
+  }
+
+  private connection(address: string): Connection {
+    const known = this.connections.get(address)
+    if (known !== undefined) return known
+    if (this.closed) throw new SchedulerError('CLOSED', 'the client is closed', { tryAgain: 'yes' })
+    const connection = new Connection(address, this.options)
+    this.connections.set(address, connection)
+    return connection
+  }
+
+  /**
+   * Returns the addresses to choose from. The nodes' advertised addresses may be unreachable from
+   * this machine, so they are added only when all configured endpoints are down.
+   */
+  private candidates(): readonly string[] {
+    const down = this.endpoints.every(
+      (address) => this.connections.get(address)?.isAvoided === true,
+    )
+    if (!down || this.map === undefined) return this.endpoints
+    return [...new Set([...this.endpoints, ...this.map.addresses.values()])]
+  }
+
+  /** Fetches the shard map in the background if it is older than `ageMsMax`. */
+  refreshIfOld(ageMsMax = this.map === undefined ? refreshGapMs : mapAgeMsMax): void {
+    if (monotonicMs() - this.refreshedMs >= ageMsMax) void this.refresh()
+  }
+
+  private async fetchMap(): Promise<void> {
+    this.refreshedMs = monotonicMs()
+    const connection = this.anyNode()
+    const options = { timeoutMs: refreshTimeoutMs }
+    try {
+      const answer = await connection.unary(methodOf('GetShardMap'), {}, options)
+      connection.markResponsive()
+      this.installShardMap((answer as ResponseOf<'GetShardMap'>).shardMap)
+    } catch {
+      // Without a map, calls go to any node. The next refresh tries another node.
+      connection.markUnresponsive()
+    }
+  }
+
+  private installShardMap(map: ResponseOf<'GetShardMap'>['shardMap']): void {
+    if (map === null || map.shardCount < 1 || this.closed) return
+    const routes = new Map<number, Route>()
+    for (const route of map.routes) {
+      const reported = { leader: route.leaderNodeId, term: Number(route.term) }
+      const known = this.map?.routes.get(route.shardId)
+      // Keep the leader that we know if the responding node reports none and has no newer term.
+      // That node may simply have no replica of the shard.
+      const isUninformed =
+        reported.leader === 0 && known !== undefined && known.term >= reported.term
+      routes.set(route.shardId, isUninformed ? known : reported)
+    }
+    const addresses = new Map(
+      map.nodes
+        .filter((node) => node.clientAddress !== '')
+        .map((node) => [node.nodeId, node.clientAddress]),
+    )
+    this.map = { shardCount: map.shardCount, routes, addresses }
+    const used = new Set([...this.endpoints, ...addresses.values()])
+    for (const [address, connection] of this.connections) {
+      if (used.has(address)) continue
+      this.connections.delete(address)
+      connection.close()
+    }
+  }
+}

@@ -1,0 +1,219 @@
+// The gRPC connection to one node. It also holds the limit on batches in flight to that node, and
+// tracks whether the node seems to be down.
+//   CLIENT-5. Every call has a deadline.
+
+import {
+  type ChannelOptions,
+  type ClientDuplexStream,
+  connectivityState,
+  type Metadata,
+} from '@grpc/grpc-js'
+import { monotonicMs, wallMs } from '../base/clock.ts'
+import { Channel } from './channel.ts'
+import { describeChannel, isUrl } from './endpoints.ts'
+import {
+  type CallInfo,
+  createCancelledError,
+  convertCallError,
+  SchedulerError,
+} from '../base/errors.ts'
+import type { Method } from './methods.ts'
+import type { ClientSecurity } from './security.ts'
+import { Slots } from './slots.ts'
+
+const channelOptions: ChannelOptions = {
+  // The SDK does its own retries: gRPC knows neither request ids nor leaders.
+  'grpc.enable_retries': 0,
+  // The SDK serves no channelz, whose bookkeeping would cost time in every call.
+  'grpc.enable_channelz': 0,
+  'grpc.keepalive_time_ms': 20_000,
+  'grpc.keepalive_timeout_ms': 5_000,
+  'grpc.initial_reconnect_backoff_ms': 100,
+  'grpc.max_reconnect_backoff_ms': 2_000,
+  // A restarted container has a new address; by default gRPC keeps the old one for 30 s.
+  'grpc.dns_min_time_between_resolutions_ms': 1_000,
+  'grpc.max_receive_message_length': 16 * 1024 * 1024,
+  'grpc.max_send_message_length': 16 * 1024 * 1024,
+  // Node's default of 64 KiB makes a batch wait for a round trip per 64 KiB.
+  'grpc-node.flow_control_window': 8 * 1024 * 1024,
+}
+
+/** How long other nodes are preferred after this node has failed to respond. */
+const avoidMs = 1_000
+/**
+ * A channel that has not connected after this long is replaced. gRPC itself waits for minutes at an
+ * address whose machine has vanished, and does not resolve the name again meanwhile.
+ */
+const connectMsMax = 10_000
+/** Loopback addresses bypass any HTTP proxy. gRPC would use the proxy, which cannot reach them. */
+const loopback = /^(localhost|127(\.\d+){3}|\[::1\]):\d+$/i
+
+export interface UnaryOptions extends Pick<CallInfo, 'requestId'> {
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface ConnectionOptions {
+  readonly security: ClientSecurity
+  readonly batchesInFlightMax: number
+  /** Whether any node has answered this client. All its connections share this object. */
+  readonly contact?: { hasAnswered: boolean }
+}
+
+export class Connection {
+  readonly address: string
+  private readonly newChannel: () => Channel
+  private channel: Channel
+  /** The open server streams. They have no deadline, so `close` cancels them. */
+  private readonly streams = new Set<{ cancel(): void }>()
+  /** When a call first found the channel without a connection. */
+  private connectingSinceMs: number | undefined
+  private readonly metadata: () => Metadata
+  private readonly usesTls: boolean
+  private readonly contact: { hasAnswered: boolean }
+  private avoidUntilMs = -Infinity
+  private isClosed = false
+  readonly batchSlots: Slots
+
+  constructor(address: string, options: ConnectionOptions) {
+    const { target, credentials, options: own } = describeChannel(address, options.security)
+    this.address = address
+    this.metadata = () => options.security.metadata()
+    this.usesTls = options.security.usesTls
+    this.contact = options.contact ?? { hasAnswered: false }
+    this.batchSlots = new Slots(options.batchesInFlightMax)
+    const direct = loopback.test(address) ? { 'grpc.enable_http_proxy': 0 } : {}
+    const all = { ...channelOptions, ...own, ...direct }
+    this.newChannel = () => new Channel(target, credentials, all)
+    this.channel = this.newChannel()
+  }
+
+  private channelForCall(): Channel {
+    if (this.channel.client.getChannel().getConnectivityState(false) === connectivityState.READY) {
+      this.connectingSinceMs = undefined
+      return this.channel
+    }
+    const nowMs = monotonicMs()
+    this.connectingSinceMs ??= nowMs
+    if (nowMs - this.connectingSinceMs >= connectMsMax && !this.isClosed) {
+      this.channel.close()
+      this.channel = this.newChannel()
+      this.connectingSinceMs = nowMs
+    }
+    return this.channel
+  }
+
+  toSchedulerError(failure: { code: number; details: string }, callInfo: CallInfo): SchedulerError {
+    // With a proxy, the channel's target is the proxy's address.
+    const target = this.channel.client.getChannel().getTarget().replace(/^dns:/, '')
+    const isDirect = isUrl(this.address) || target.endsWith(this.address)
+    const mayNeedTls = !this.usesTls && !this.contact.hasAnswered
+    return convertCallError(failure, callInfo, { proxy: isDirect ? undefined : target, mayNeedTls })
+  }
+
+  /** Resolves with the answer, or rejects with a SchedulerError. */
+  unary(method: Method, request: object, options: UnaryOptions): Promise<object> {
+    const { signal } = options
+    const callInfo: CallInfo = { requestId: options.requestId, endpoint: this.address }
+    return new Promise((resolve, reject) => {
+      if (signal?.aborted === true) throw createCancelledError(signal, { endpoint: this.address })
+      // A batch picks its connection before it is sent. In between, the client may have been closed
+      // or the node may have left the cluster.
+      if (this.isClosed) {
+        throw new SchedulerError('CLOSED', 'the connection is closed', { tryAgain: 'yes' })
+      }
+      const call = this.channelForCall().start((client) =>
+        client.makeUnaryRequest(
+          method.path,
+          method.serialize,
+          method.deserialize,
+          request,
+          this.metadata(),
+          { deadline: wallMs() + Math.max(1, options.timeoutMs) },
+          (error, answer) => {
+            signal?.removeEventListener('abort', abort)
+            if (error === null && answer !== undefined) resolve(answer)
+            else if (signal?.aborted === true) reject(createCancelledError(signal, callInfo))
+            else
+              reject(this.toSchedulerError(error ?? { code: 13, details: 'no answer' }, callInfo))
+          },
+        ),
+      )
+      const abort = (): void => call.cancel()
+      signal?.addEventListener('abort', abort, { once: true })
+    })
+  }
+
+  /** Yields a server stream. Throws a SchedulerError if it breaks or is idle for `silentMs`. */
+  async *stream(
+    method: Method,
+    request: object,
+    options: { readonly silentMs: number; readonly signal: AbortSignal },
+  ): AsyncGenerator<object, void, undefined> {
+    const { signal, silentMs } = options
+    const callInfo: CallInfo = { endpoint: this.address }
+    if (signal.aborted) throw createCancelledError(signal, callInfo)
+    const { path, serialize, deserialize } = method
+    const metadata = this.metadata()
+    const call = this.channelForCall().start((client) =>
+      client.makeServerStreamRequest(path, serialize, deserialize, request, metadata),
+    )
+    this.streams.add(call)
+    const abort = (): void => call.cancel()
+    let wasSilent = false
+    const silence = setTimeout(() => {
+      wasSilent = true
+      call.cancel()
+    }, silentMs).unref()
+    signal.addEventListener('abort', abort, { once: true })
+    try {
+      for await (const answer of call as AsyncIterable<object>) {
+        silence.refresh()
+        yield answer
+        // Time spent in the consumer does not count as idle.
+        silence.refresh()
+      }
+    } catch (error) {
+      if (signal.aborted) throw createCancelledError(signal, callInfo)
+      if (this.isClosed) return
+      if (wasSilent)
+        throw this.toSchedulerError({ code: 14, details: 'the stream went silent' }, callInfo)
+      throw this.toSchedulerError(error as { code: number; details: string }, callInfo)
+    } finally {
+      this.streams.delete(call)
+      clearTimeout(silence)
+      signal.removeEventListener('abort', abort)
+      call.cancel()
+    }
+  }
+
+  /** Opens a bidirectional stream. The caller handles its errors and ends it. */
+  duplex(method: Method): ClientDuplexStream<object, object> {
+    const { path, serialize, deserialize } = method
+    return this.channelForCall().start((client) =>
+      client.makeBidiStreamRequest(path, serialize, deserialize, this.metadata()),
+    )
+  }
+
+  /** Records that the node did not respond, so that other nodes are preferred for a while. */
+  markUnresponsive(): void {
+    this.avoidUntilMs = monotonicMs() + avoidMs
+  }
+
+  /** Records that the node responded, even if the response was an error. */
+  markResponsive(): void {
+    this.contact.hasAnswered = true
+    this.avoidUntilMs = -Infinity
+  }
+
+  get isAvoided(): boolean {
+    // The common case avoids reading the clock.
+    return this.avoidUntilMs !== -Infinity && this.avoidUntilMs > monotonicMs()
+  }
+
+  close(): void {
+    this.isClosed = true
+    for (const stream of this.streams) stream.cancel()
+    this.channel.close()
+  }
+}

@@ -1,0 +1,160 @@
+// Client authentication and transport security: TLS, API keys and JWTs for gRPC.
+
+import { isIP } from 'node:net'
+import {
+  checkServerIdentity,
+  createSecureContext,
+  type PeerCertificate,
+  type SecureContext,
+} from 'node:tls'
+import { ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js'
+import { invalidArgument } from '../base/errors.ts'
+
+export interface SecurityOptions {
+  /** Enables TLS. `true` trusts Node's default CAs. By default the connection is not encrypted. */
+  readonly tls?: true | TlsOptions | undefined
+  /**
+   * An API key or a JWT. A function is called for each request, which suits expiring tokens.
+   * Without TLS the key is sent in the clear.
+   */
+  readonly apiKey?: string | (() => string) | undefined
+  /** Your own `ChannelCredentials` from `@grpc/grpc-js` 1.13 or later, to use instead of `tls`. */
+  readonly credentials?: AnyChannelCredentials | undefined
+}
+
+/**
+ * A loose type for credentials, because TypeScript considers the full classes of two grpc-js
+ * versions incompatible.
+ */
+type AnyChannelCredentials = Pick<ChannelCredentials, '_isSecure'>
+
+/** All values are PEM contents, not file names. */
+export interface TlsOptions {
+  /**
+   * The certificate of the CA that signed the nodes' certificates. Defaults to Node's built-in CAs.
+   */
+  readonly authority?: string | Uint8Array | undefined
+  /** The client certificate for mutual TLS; needs `key`. */
+  readonly certificate?: string | Uint8Array | undefined
+  readonly key?: string | Uint8Array | undefined
+}
+
+export interface ClientSecurity {
+  readonly usesTls: boolean
+  /** Returns the gRPC metadata that authenticates a call. */
+  metadata(): Metadata
+  /** The TLS settings for a request to a node's admin port. */
+  readonly httpsOptions: { readonly secureContext?: SecureContext }
+  /** A certificate must name the address's host, or one of `listOtherHosts`. */
+  channelTo(
+    address: string,
+    listOtherHosts?: () => readonly string[],
+  ): {
+    readonly credentials: ChannelCredentials
+    readonly options: ChannelOptions
+  }
+}
+
+/**
+ * The SNI name to send to a node that is addressed by IP, because SNI does not allow IP addresses.
+ */
+const placeholderServerName = 'schedd'
+
+export function createClientSecurity({
+  tls,
+  apiKey,
+  credentials: given,
+}: SecurityOptions): ClientSecurity {
+  const buildMetadata = (key: string | undefined): Metadata => {
+    const shown = new Metadata()
+    if (key !== undefined) shown.set('authorization', `Bearer ${sanitizeApiKey(key)}`)
+    return shown
+  }
+  const always = typeof apiKey === 'function' ? undefined : buildMetadata(apiKey)
+  const metadata = (): Metadata => always ?? buildMetadata((apiKey as () => string)())
+  if (given !== undefined || tls === undefined) {
+    const channel = {
+      credentials: adaptCredentials(given ?? credentials.createInsecure()),
+      options: {},
+    }
+    // oxlint-disable-next-line no-underscore-dangle -- grpc-js names the method so.
+    const usesTls = given?._isSecure() ?? false
+    return { usesTls, metadata, httpsOptions: {}, channelTo: () => channel }
+  }
+  const { authority, certificate, key } = tls === true ? ({} as TlsOptions) : tls
+  const context = createSecureContext({
+    minVersion: 'TLSv1.2',
+    ca: toBuffer(authority),
+    cert: toBuffer(certificate),
+    key: toBuffer(key),
+  })
+  return {
+    usesTls: true,
+    metadata,
+    httpsOptions: { secureContext: context },
+    channelTo: (address, listOtherHosts = () => []) => {
+      const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '')
+      const check = (_: string, shown: PeerCertificate) =>
+        listOtherHosts().some((other) => checkServerIdentity(other, shown) === undefined)
+          ? undefined
+          : checkServerIdentity(host, shown)
+      return {
+        credentials: credentials.createFromSecureContext(context, { checkServerIdentity: check }),
+        options: isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': placeholderServerName },
+      }
+    },
+  }
+}
+
+// oxlint-disable no-underscore-dangle -- grpc-js names the methods of its credentials so.
+
+/**
+ * Wraps credentials from the application's copy of grpc-js. This package bundles its own copy,
+ * whose `instanceof` check would reject them.
+ */
+function adaptCredentials(given: AnyChannelCredentials): ChannelCredentials {
+  if (given instanceof ChannelCredentials) return given
+  const foreign = given as ChannelCredentials
+  if (typeof foreign._createSecureConnector === 'function') return new CredentialsAdapter(foreign)
+  throw invalidArgument(
+    'credentials',
+    'must be ChannelCredentials of @grpc/grpc-js 1.13 or later: upgrade it, or use the option tls',
+  )
+}
+
+class CredentialsAdapter extends ChannelCredentials {
+  private readonly foreign: ChannelCredentials
+
+  constructor(foreign: ChannelCredentials) {
+    super()
+    this.foreign = foreign
+  }
+
+  override _isSecure(): boolean {
+    return this.foreign._isSecure()
+  }
+
+  override _equals(other: ChannelCredentials): boolean {
+    return other === this
+  }
+
+  override _createSecureConnector(...args: Parameters<NewConnector>): ReturnType<NewConnector> {
+    return this.foreign._createSecureConnector(...args)
+  }
+}
+
+type NewConnector = ChannelCredentials['_createSecureConnector']
+
+/**
+ * Trims a key, which ends in a line break if it was read from a file, and validates it. gRPC's own
+ * error for an invalid value would reveal the key.
+ */
+function sanitizeApiKey(key: string): string {
+  const trimmed = `${key}`.trim()
+  if (/^[ -~]*$/.test(trimmed)) return trimmed
+  throw invalidArgument('apiKey', 'must be one line of ASCII characters: give the key alone')
+}
+
+function toBuffer(pem: string | Uint8Array | undefined): Buffer | undefined {
+  return pem === undefined ? undefined : Buffer.from(pem)
+}

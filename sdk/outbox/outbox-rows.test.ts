@@ -1,0 +1,57 @@
+// Checks that a payload passes through an outbox row unchanged.
+
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import * as fc from '#fast-check'
+import { payloadOf } from '../base/field-codecs.ts'
+import type { TaskInput } from '../generated/types.ts'
+import { serializeOutboxTask, parseOutboxTask } from './outbox-rows.ts'
+
+function sent(task: TaskInput): [hex: string, contentType: string] {
+  const { payload, contentType } = payloadOf(task)
+  return [Buffer.from(payload).toString('hex'), contentType]
+}
+
+const textIn = (row: string): string =>
+  Buffer.from(payloadOf(parseOutboxTask(row)).payload).toString()
+
+test('a payload keeps the text of its row (OUTBOX-4)', () => {
+  const payloads = [
+    '{"account" : 1234567890123456789, "price": 1.10}',
+    '1e400',
+    'null',
+    String.raw`[{"payload": "}],\":\\"}, "\u0000", {"2": 0, "1": 0}]`,
+  ]
+  for (const payload of payloads) {
+    assert.equal(textIn(`{"labels": {"payload": "a"}, "payload" : ${payload} }`), payload)
+    assert.equal(textIn(`{"payload":0,"p\\u0061yload":${payload},"queue":"payload"}`), payload)
+  }
+  assert.equal(parseOutboxTask('{"payload": 1}').contentType, 'application/json')
+  assert.equal(parseOutboxTask('{"payload": 1, "contentType": "a/b"}').contentType, 'a/b')
+  assert.equal(textIn('{"payloadBase64": "YWJj\\nZA=="}'), 'abcd')
+})
+
+test('through the outbox a payload is what createTask would send', () => {
+  const payloads = fc.oneof(
+    fc.jsonValue(),
+    fc.uint8Array(),
+    fc.uint8Array().map(({ buffer }) => buffer),
+    fc.date({ noInvalidDate: true }),
+  )
+  const property = fc.property(payloads, (payload) => {
+    assert.deepEqual(sent(parseOutboxTask(serializeOutboxTask({ payload }))), sent({ payload }))
+  })
+  fc.assert(property)
+})
+
+test('a row whose payload is unclear is refused with the field', () => {
+  const rows = {
+    null: /task: is no JSON object/,
+    '[]': /task: is no JSON object/,
+    '{"payloadBase64": null}': /payloadBase64: is null/,
+    '{"payloadBase64": "\\\\x00ff"}': /payloadBase64: is not base64/,
+    '{"payloadBase64": "", "payload": 1}': /two payloads/,
+  }
+  for (const [row, message] of Object.entries(rows))
+    assert.throws(() => parseOutboxTask(row), message)
+})

@@ -1,0 +1,114 @@
+// Converts schedules to and from API messages. It adds ids, update masks and convenience fields to
+// the generated conversions in sdk/generated.
+
+import type {
+  MessageOutputs,
+  Schedule as WireSchedule,
+  ScheduleSpec as WireSpec,
+} from '../../proto/index.ts'
+import { invalidArgument } from '../base/errors.ts'
+import {
+  checkScheduleInput,
+  checkScheduleSettings,
+  checkScheduleTimes,
+} from '../generated/checks.ts'
+import { scheduleFieldsOf } from '../generated/from-wire.ts'
+import {
+  catchupPolicyPaths,
+  scheduleFieldsPaths,
+  scheduleFieldsToWire,
+  scheduleSpecToWire,
+  taskTemplatePaths,
+  taskTemplateToWire,
+} from '../generated/to-wire.ts'
+import type { ScheduleInput, ScheduleSettings, ScheduleTimes } from '../generated/types.ts'
+import type { Occurrence, Schedule, TaskTemplate } from './schedule-types.ts'
+import { wireChangesOf, withAnyTarget } from '../tasks/task-codec.ts'
+import { idFromRequestId, newRequestId } from '../base/task-id.ts'
+import { dateOf, maskOf, optionalName, shortName } from '../base/wire-values.ts'
+import { createWarningEmitter } from '../base/warnings.ts'
+
+/**
+ * Validates a new schedule and converts it to its API message. A missing id is derived from
+ * `requestId`.
+ */
+export function wireScheduleOf(
+  input: ScheduleInput,
+  requestId: string = newRequestId(),
+): WireSchedule & { readonly scheduleId: string } {
+  checkScheduleInput(input, '')
+  checkTemplate(input.task)
+  const wire = scheduleFieldsToWire(input)
+  // Leave the jitter unset, so that the queue's jitter applies.
+  if (!input.jitterMs) wire.jitter = null
+  return { ...wire, scheduleId: input.scheduleId || idFromRequestId(requestId) }
+}
+
+/**
+ * Task fields that have no effect in a template. Earlier releases accepted them, so they cause only
+ * a warning.
+ */
+const ignoredInTemplates = ['jitter', 'dedupe', 'orderingKey', 'traceContext']
+const warn = createWarningEmitter()
+
+function checkTemplate(template: TaskTemplate | undefined): void {
+  if (template === undefined) {
+    throw invalidArgument('task', 'is required: describe the task that each run creates')
+  }
+  for (const name in template) {
+    if (name in taskTemplatePaths) continue
+    const why = 'applies only to a single task; runs take it from the schedule'
+    if (!ignoredInTemplates.includes(name)) throw invalidArgument(`task.${name}`, why)
+    if (template[name as keyof TaskTemplate] === undefined) continue
+    warn({ code: 'OPTION_UNUSED', field: `task.${name}`, message: 'has no effect in a schedule' })
+  }
+}
+
+/** The update mask of a whole definition. */
+export const definitionPaths: readonly string[] = [
+  ...new Set(Object.values(scheduleFieldsPaths).map((path) => path.replace(/\..*/, ''))),
+]
+
+/** Converts changes to a schedule into the API's message and update mask. */
+export function wireScheduleChangesOf(changes: ScheduleSettings): {
+  readonly schedule: WireSchedule
+  readonly paths: string[]
+} {
+  checkScheduleSettings(changes, '')
+  const { catchup = {}, task, ...plain } = changes
+  const paths = [
+    ...maskOf(plain, scheduleFieldsPaths),
+    ...maskOf(catchup, catchupPolicyPaths).map((path) => `catchup.${path}`),
+    ...(task ? wireChangesOf(task).paths.map((path) => `task_template.${path}`) : []),
+  ]
+  if (paths.length === 0) throw invalidArgument('changes', 'are empty: say what to change')
+  const schedule = scheduleFieldsToWire({ ...plain, catchup })
+  if (task) schedule.taskTemplate = withAnyTarget(task, taskTemplateToWire)
+  return { schedule, paths }
+}
+
+/** Converts only a schedule's times, which is enough to preview an unsaved schedule. */
+export function wireTimesOf(times: ScheduleTimes): WireSpec {
+  checkScheduleTimes(times, '')
+  return scheduleSpecToWire(times)
+}
+
+export function scheduleOf(wire: MessageOutputs['Schedule']): Schedule {
+  const fields = scheduleFieldsOf(wire)
+  const { webhook, message } = fields.task
+  return { ...fields, webhook, message, runCount: fields.stats.runCount }
+}
+
+export function toOccurrence(wire: MessageOutputs['Task']): Occurrence | undefined {
+  const nominalTime = dateOf(wire.nominalTime)
+  if (nominalTime === undefined) return undefined
+  return {
+    taskId: wire.taskId,
+    nominalTime,
+    state: shortName('TASK_STATE_', wire.state),
+    skipReason: optionalName('SKIP_REASON_', wire.skipReason),
+    triggerSource: shortName('TRIGGER_SOURCE_', wire.triggerSource),
+    missedCount: wire.missedCount,
+    endTime: dateOf(wire.endTime),
+  }
+}

@@ -1,0 +1,49 @@
+// Checks that tasks without ids that are created together go to one shard, and that the shard
+// rotates. Otherwise each would need its own log entry, or all clients would load the same shard.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { shardOf } from '../../proto/index.ts'
+import { StickyShard } from './sticky-shard.ts'
+import { idFromRequestId } from '../base/task-id.ts'
+
+const namespace = 'orders'
+
+function shardsOf(places: StickyShard, { count, of }: { count: number; of: number }): number[] {
+  return Array.from({ length: count }, () => {
+    return shardOf(namespace, idFromRequestId(places.newRequestId({})), of)
+  })
+}
+
+test('tasks of one turn go to one shard, the next ones to another', async () => {
+  const places = new StickyShard({ shardCount: 16 }, namespace)
+  const seen = new Set<number>()
+  for (let turn = 0; turn < 16; turn += 1) {
+    const shards = new Set(shardsOf(places, { count: 32, of: 16 }))
+    assert.equal(shards.size, 1)
+    for (const shard of shards) seen.add(shard)
+    await nextTurn()
+  }
+  assert.equal(seen.size, 16, 'all shards have their turn')
+})
+
+test('very many of one turn go to several shards', () => {
+  const places = new StickyShard({ shardCount: 16 }, namespace)
+  assert.equal(new Set(shardsOf(places, { count: 320, of: 16 })).size, 10)
+})
+
+test('ids are new ones, whoever chooses the shard, and with 1,024 shards as well', () => {
+  for (const shardCount of [0, 1, 1_024]) {
+    const places = new StickyShard({ shardCount }, namespace)
+    const ids = Array.from({ length: 2_000 }, () => idFromRequestId(places.newRequestId({})))
+    assert.equal(new Set(ids).size, ids.length)
+    assert.ok(ids.every((id) => id.length === 26))
+  }
+})
+
+test('a task with an id is where its id says', () => {
+  const places = new StickyShard({ shardCount: 16 }, namespace)
+  const named = Array.from({ length: 64 }, (_, i) => places.newRequestId({ taskId: `task-${i}` }))
+  assert.ok(new Set(named.map((id) => shardOf(namespace, idFromRequestId(id), 16))).size > 1)
+})

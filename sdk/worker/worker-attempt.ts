@@ -1,0 +1,233 @@
+// Runs the handler for one attempt on a worker, and holds its outcome until a node has accepted it.
+
+import type { MessageInputs, MessageOutputs } from '../../proto/index.ts'
+import { encodeResult } from '../base/handler-result.ts'
+import { inProcessSpan, type Processing } from '../base/tracing.ts'
+import { taskOf } from '../generated/from-wire.ts'
+import {
+  type AbortCause,
+  AttemptAborted,
+  decodedPayload,
+  NonRetryableError,
+  errorToOutcome,
+  type ReportedOutcome,
+  Snooze,
+  UnretriedError,
+} from './worker-outcomes.ts'
+import { AttemptOutput, createLog, formatLogValue } from './worker-output.ts'
+import { addWatchedSignal, type SignalWatch } from './worker-signal.ts'
+import type { FailedAttempt, WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
+
+/**
+ * An attempt is reported as RUNNING only after this time. For shorter attempts, that is not worth a
+ * write.
+ */
+const reportRunningAfterMs = 1_000
+/** A handler counts as overdue if it is still running this long after its signal was aborted. */
+export const overdueAfterMs = 5_000
+
+/**
+ * Properties that the SDK's handler wrappers, such as jobs and batches, set to change how the
+ * worker treats them.
+ */
+export interface HandlerTraits {
+  /** The handler decodes `payloadBytes` itself, and reports malformed payloads in its own way. */
+  readonly decodesPayload?: boolean
+  /** The handler does not run tasks that name no handler, even if it is the worker's only one. */
+  readonly needsName?: boolean
+  /** The handler throws if its signal interrupts the work, so returning always means success. */
+  readonly throwsIfStopped?: boolean
+  /**
+   * This is set if the handler collects tasks into batches. `flush` runs the tasks collected so
+   * far.
+   */
+  readonly batch?: { readonly size: number; readonly flush: () => void } | undefined
+}
+
+export type Handlers = Readonly<Record<string, WorkerHandler<never> & HandlerTraits>>
+
+interface Reporting {
+  readonly started: () => void
+  /** Sends a progress report. Returns false if the worker is not connected. */
+  readonly progress: (progress: MessageInputs['AttemptProgress']) => boolean
+  readonly overdue: (reason: AttemptAborted) => void
+  readonly failed: (error: unknown, attempt: FailedAttempt) => void
+}
+
+export class WorkerAttempt {
+  readonly taskId: string
+  readonly leaseToken: string
+  /** The outcome to report. It is undefined while the handler is running. */
+  outcome: ReportedOutcome | undefined
+  /** How often the server has refused the outcome as invalid, and a fallback has replaced it. */
+  fallbackCount = 0
+  private readonly assignment: MessageOutputs['WorkerAssignment']
+  private readonly controller = new AbortController()
+  private readonly watch: SignalWatch = { signal: this.controller.signal, wasRead: false }
+  /** Whether the server has ended the attempt. Only a success is then still worth reporting. */
+  isRevoked = false
+  /**
+   * Whether the task was cancelled. The outcome is still reported, because that frees the task's
+   * slot in its queue's limits.
+   */
+  isCancelled = false
+  isOverdue = false
+  private onOverdue: Reporting['overdue'] | undefined
+  private overdueTimer: NodeJS.Timeout | undefined
+  /** The attempt's log and progress. It is created when the handler first uses either. */
+  output: AttemptOutput | undefined
+
+  constructor(assignment: MessageOutputs['WorkerAssignment']) {
+    this.assignment = assignment
+    this.taskId = assignment.task?.taskId ?? ''
+    this.leaseToken = assignment.attempt?.leaseToken ?? '0'
+  }
+
+  get name(): string {
+    return `${this.taskId} ${this.leaseToken}`
+  }
+
+  /** Whether the cluster waits for the handler beyond its timeout, and accepts late successes. */
+  get mayOverrun(): boolean {
+    return Boolean(this.assignment.overrunLimit)
+  }
+
+  abort(cause: AbortCause): void {
+    if (this.controller.signal.aborted) return
+    const reason = new AttemptAborted(cause)
+    const { onOverdue } = this
+    if (onOverdue !== undefined) {
+      this.overdueTimer = setTimeout(() => {
+        this.isOverdue = true
+        onOverdue(reason)
+      }, overdueAfterMs).unref()
+    }
+    this.controller.abort(reason)
+  }
+
+  /** Resolves with the outcome; never rejects. */
+  async run(handlers: Handlers, report: Reporting): Promise<ReportedOutcome> {
+    const shown = setTimeout(report.started, reportRunningAfterMs)
+    this.onOverdue = report.overdue
+    try {
+      const handler = findHandler(handlers, this.assignment.task?.target?.worker?.handler ?? '')
+      const task = toWorkerTask(this.assignment, handler)
+      const context = this.createContext(report.progress)
+      const result = await inProcessSpan(
+        () => describeProcessSpan(task, context),
+        () => handler(task, context),
+      )
+      const seenStop = this.watch.wasRead && !handler.throwsIfStopped ? this.abortReason : undefined
+      // A handler that has read its signal may have returned early, so this is not a success
+      // (CLIENT-25). The exception is a schedule run that a later run replaces, which may end
+      // early.
+      if (seenStop !== undefined && seenStop.cause !== 'REPLACED') throw seenStop
+      const acceptLate = this.mayOverrun && seenStop === undefined
+      return { completed: { ...(await encodeResult(result)), acceptLate } }
+    } catch (error) {
+      if (this.isFailure(error)) this.notifyHandlerError(report.failed, error)
+      // Wait until the handler has really ended. The report lets the next attempt start, and the
+      // two must not overlap.
+      if (this.mayOverrun && this.abortReason?.cause === 'TIMED_OUT') await this.watch.handlerEnd
+      return errorToOutcome(error, this.abortReason?.cause)
+    } finally {
+      clearTimeout(shown)
+      this.output?.close()
+      clearTimeout(this.overdueTimer)
+      this.onOverdue = undefined
+      this.isOverdue = false
+    }
+  }
+
+  private get abortReason(): AttemptAborted | undefined {
+    return this.controller.signal.reason as AttemptAborted | undefined
+  }
+
+  /**
+   * Decides whether to pass a thrown value to `onHandlerError`. A snooze is not a failure, and
+   * neither is stopping on an aborted signal, unless the cause was a timeout.
+   */
+  private isFailure(thrown: unknown): boolean {
+    const reason = this.abortReason
+    if (reason === undefined || reason.cause === 'TIMED_OUT') return !(thrown instanceof Snooze)
+    const isAbort = thrown === reason || (thrown instanceof Error && thrown.cause === reason)
+    return !isAbort && !(thrown instanceof Snooze)
+  }
+
+  private notifyHandlerError(failed: Reporting['failed'], error: unknown): void {
+    const { task, attempt, lastAttempt } = this.assignment
+    try {
+      failed(error instanceof UnretriedError ? error.thrown : error, {
+        taskId: this.taskId,
+        queue: task?.queue ?? '',
+        handler: task?.target?.worker?.handler ?? '',
+        attemptNumber: attempt?.attemptNumber ?? 1,
+        lastAttempt,
+      })
+    } catch (ownError) {
+      console.error('schedd worker: onHandlerError has failed:', ownError)
+    }
+  }
+
+  private createContext(send: Reporting['progress']): WorkerContext {
+    const { task, attempt, lastAttempt, idempotencyKey } = this.assignment
+    const output = (): AttemptOutput => {
+      this.output ??= new AttemptOutput(send)
+      // The handler may have left a callback that logs after the attempt has ended.
+      if (this.outcome !== undefined) this.output.close()
+      return this.output
+    }
+    const context: Omit<WorkerContext, 'signal'> = {
+      attemptNumber: attempt?.attemptNumber ?? 1,
+      lastAttempt,
+      idempotencyKey,
+      fencingToken: Number(this.leaseToken),
+      traceContext: task?.traceContext ?? undefined,
+      heartbeat: (progress) => output().setProgress({ message: formatLogValue(progress) }, true),
+      progress: (progress) => output().setProgress(progress),
+      log: createLog(output),
+    }
+    return addWatchedSignal(context, this.watch)
+  }
+}
+
+export function logFailure(error: unknown, attempt: FailedAttempt): void {
+  const { taskId, handler, attemptNumber } = attempt
+  const what = `attempt ${attemptNumber} of task ${taskId} failed in handler "${handler}"`
+  console.error(`schedd worker: ${what}:`, error)
+}
+
+function toWorkerTask(
+  assignment: MessageOutputs['WorkerAssignment'],
+  { decodesPayload }: HandlerTraits,
+): WorkerTask<never> {
+  if (assignment.task === null) throw new NonRetryableError('the assignment has no task')
+  const task = taskOf(assignment.task)
+  const payload = decodesPayload ? undefined : decodedPayload(task.payload, task.contentType)
+  return { ...task, payload: payload as never, payloadBytes: task.payload }
+}
+
+function describeProcessSpan(task: WorkerTask<never>, context: WorkerContext): Processing {
+  return {
+    queue: task.queue,
+    attributes: {
+      'schedd.task.id': task.taskId,
+      'schedd.handler': task.worker?.handler,
+      'schedd.attempt.number': context.attemptNumber,
+    },
+    traceContext: context.traceContext,
+    isInRequest: false,
+    isFailure: (thrown) => !(thrown instanceof Snooze),
+  }
+}
+
+function findHandler(handlers: Handlers, name: string): Handlers[string] {
+  const handler = Object.hasOwn(handlers, name) ? handlers[name] : handlers['*']
+  if (handler !== undefined) return handler
+  const [only, ...others] = Object.keys(handlers)
+  // A task without a handler name goes to the worker's only handler.
+  const isAlone = only !== undefined && others.length === 0 && !handlers[only]?.needsName
+  if (name === '' && isAlone) return findHandler(handlers, only)
+  const named = name === '' ? 'a task that names no handler' : `tasks of the handler "${name}"`
+  throw new Error(`this worker has no handler for ${named}: add it, or "*" for all others`)
+}

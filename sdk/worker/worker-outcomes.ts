@@ -1,0 +1,208 @@
+// The errors that a worker's handler may throw, and their conversion to reported outcomes.
+
+import { type MessageInputs, readDuration } from '../../proto/index.ts'
+import { invalidArgument } from '../base/errors.ts'
+import { wireDuration, wireTime } from '../base/wire-values.ts'
+
+/**
+ * Throw this to fail the attempt and postpone the retry by at least `delay`. That is a number of
+ * milliseconds or a text such as `90s`, and can be up to 366 days.
+ */
+export class RetryAfter extends Error {
+  override readonly name: string = 'RetryAfter'
+  readonly delayMs: number
+
+  constructor(delay: number | string, message = 'try again later', options?: ErrorOptions) {
+    super(message, options)
+    this.delayMs = parseDelay(delay)
+  }
+}
+
+/** Throw this to fail the task without further retries. The task becomes a dead letter. */
+export class NonRetryableError extends Error {
+  override readonly name: string = 'NonRetryableError'
+}
+
+/** A handler has returned something that breaks its contract. A retry would repeat its work. */
+export class InvalidResult extends NonRetryableError {
+  override readonly name: string = 'InvalidResult'
+}
+
+/**
+ * The worker could not read a job's input, and has not called its handler. The server offers the
+ * task to workers of other versions before it makes it a dead letter.
+ */
+export class UnreadablePayload extends NonRetryableError {
+  override readonly name: string = 'InvalidPayload'
+}
+
+/** Makes a handler's error permanent. The error keeps its own type, message and stack. */
+export class UnretriedError extends NonRetryableError {
+  readonly thrown: unknown
+
+  constructor(thrown: unknown) {
+    const { name, message, stack = '', cause } = asError(thrown)
+    super(message, { cause })
+    Object.assign(this, { name, stack })
+    this.thrown = thrown
+  }
+}
+
+export const asError = (thrown: unknown): Error =>
+  thrown instanceof Error ? thrown : new Error(String(thrown))
+
+function parseDelay(delay: number | string): number {
+  if (typeof delay !== 'string') return delay
+  const read = readDuration(delay)
+  if (read.ok) return read.value
+  throw invalidArgument('delay', `${read.wrong}: ${read.howToFix}`)
+}
+
+export interface SnoozeOptions {
+  /**
+   * Resets the count of attempts that the retry policy limits. Attempt numbers still keep
+   * increasing. Defaults to false.
+   */
+  readonly resetAttempts?: boolean
+}
+
+/**
+ * Throw this to postpone the task. The attempt is not a failure, and does not count towards the
+ * retry limit.
+ */
+export class Snooze extends Error {
+  override readonly name: string = 'Snooze'
+  /**
+   * When to run the task again, as a delay in milliseconds or as a time. It must be 1 second to 366
+   * days away.
+   */
+  readonly until: number | Date
+  readonly resetAttempts: boolean
+
+  /** A delay can also be a text such as `5m`. */
+  constructor(until: number | string | Date, { resetAttempts = false }: SnoozeOptions = {}) {
+    super('the task is put off')
+    this.until = typeof until === 'string' ? parseDelay(until) : until
+    this.resetAttempts = resetAttempts
+  }
+}
+
+/** The reason why a handler's signal was aborted. */
+export type AbortCause =
+  | 'CANCELLED'
+  | 'TIMED_OUT'
+  /** Another worker holds the lease, or may soon. */
+  | 'LEASE_LOST'
+  /** The schedule's overlap policy has terminated this run. */
+  | 'TERMINATED'
+  /** A later occurrence is waiting. The handler should end soon; its outcome is still reported. */
+  | 'REPLACED'
+  /** `stop()` was called, and its deadline has passed. */
+  | 'WORKER_STOPPED'
+
+/** The `reason` of a handler's aborted signal. */
+export class AttemptAborted extends Error {
+  override readonly name: string = 'AttemptAborted'
+  override readonly cause: AbortCause
+
+  constructor(cause: AbortCause) {
+    super(abortMessages[cause])
+    this.cause = cause
+  }
+}
+
+const abortMessages: Readonly<Record<AbortCause, string>> = {
+  CANCELLED: 'the task was cancelled',
+  TIMED_OUT: 'the attempt took longer than the task allows',
+  LEASE_LOST: 'the lease was lost, or could not be renewed in time',
+  TERMINATED: 'the overlap policy of the schedule ended the run',
+  REPLACED: 'a later occurrence of the schedule waits for the end of this run',
+  WORKER_STOPPED: 'the worker stopped before the handler had ended',
+}
+
+export type ReportedOutcome = Pick<
+  MessageInputs['WorkerReport'],
+  'completed' | 'failed' | 'snoozed' | 'released'
+>
+
+/** The server stores no more than this. */
+const stackCharsMax = 8 * 1024
+const messageCharsMax = 4 * 1024
+const errorTypeCharsMax = 128
+
+/**
+ * Converts the value that a handler threw into the outcome to report. `cause` is set if its signal
+ * had been aborted.
+ */
+export function errorToOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
+  try {
+    return thrownOutcome(thrown, cause)
+  } catch (error) {
+    // The thrown error had an invalid delay.
+    return thrownOutcome(error)
+  }
+}
+
+/**
+ * Builds the outcome for a handler that is still running when its worker shuts down. The retry is
+ * delayed by one lease time, within which the process usually exits.
+ */
+export function buildAbandonedOutcome(leaseTtlMs: number): ReportedOutcome {
+  const message = 'the worker stopped, and its handler did not end when it was told to'
+  return {
+    failed: { message, interrupted: true, retryAfter: wireDuration(leaseTtlMs, 'leaseTtlMs') },
+  }
+}
+
+function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
+  if (thrown instanceof Snooze) return snoozed(thrown)
+  const error = asError(thrown)
+  const retryAfterMs = thrown instanceof RetryAfter ? capDelay(thrown.delayMs) : undefined
+  const permanent = thrown instanceof NonRetryableError
+  // An abort can surface as any error. These two, however, are deliberate, so they do not count as
+  // an interruption.
+  const isVerdict = permanent || thrown instanceof RetryAfter
+  return {
+    failed: {
+      message: error.message.slice(0, messageCharsMax),
+      errorType: error.name.slice(0, errorTypeCharsMax),
+      stack: formatStack(error).slice(0, stackCharsMax),
+      permanent,
+      unreadable: thrown instanceof UnreadablePayload,
+      interrupted: cause === 'WORKER_STOPPED' && !isVerdict,
+      timedOut: error.cause instanceof AttemptAborted && error.cause.cause === 'TIMED_OUT',
+      retryAfter: wireDuration(retryAfterMs, 'delayMs'),
+    },
+  }
+}
+
+/** Caps a delay at a century. Infinity cannot be encoded, and means "as long as possible". */
+const capDelay = (ms: number): number => (ms > centuryMs ? centuryMs : ms)
+const centuryMs = 36_525 * 86_400_000
+
+/** Limits the chain of causes in a stack trace, because it may be circular. */
+const causesMax = 5
+
+function formatStack(error: Error, causesLeft: number = causesMax): string {
+  const { stack = '', cause } = error
+  if (!(cause instanceof Error) || causesLeft === 0 || stack === '') return stack
+  return `${stack}\nCaused by: ${formatStack(cause, causesLeft - 1)}`
+}
+
+function snoozed({ until, resetAttempts }: Snooze): ReportedOutcome {
+  if (until instanceof Date) return { snoozed: { until: wireTime(until, 'until'), resetAttempts } }
+  return { snoozed: { delay: wireDuration(capDelay(until), 'until'), resetAttempts } }
+}
+
+/** Decodes a payload according to its content type. Malformed JSON fails the task permanently. */
+export function decodedPayload(bytes: Uint8Array, contentType: string): unknown {
+  const type = contentType.split(';')[0]?.trim().toLowerCase() ?? ''
+  if (type.startsWith('text/')) return Buffer.from(bytes).toString()
+  if (type !== 'application/json' && !type.endsWith('+json')) return bytes
+  if (bytes.length === 0) return undefined
+  try {
+    return JSON.parse(Buffer.from(bytes).toString())
+  } catch (cause) {
+    throw new NonRetryableError(`the payload is not the ${type} that it says it is`, { cause })
+  }
+}

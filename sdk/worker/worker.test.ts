@@ -1,0 +1,446 @@
+// Tests the SDK's worker against a fake gateway. A failure means that it continues a task that has
+// passed to another worker, loses a result, or exceeds its concurrency.
+
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import { test, type TestContext } from 'node:test'
+import { status } from '@grpc/grpc-js'
+import { statusObject } from '../../proto/index.ts'
+import {
+  application,
+  AttemptAborted,
+  job,
+  NonRetryableError,
+  RetryAfter,
+  SchedulerClient,
+  Snooze,
+  Worker,
+} from '../index.ts'
+import { LeaseDeadline } from './lease-deadline.ts'
+import { methodOf } from '../calls/methods.ts'
+import { FakeNode, Refusal } from '../testing/fake-node.ts'
+import { type ScriptedStream, until } from '../testing/scripted-stream.ts'
+import { overdueAfterMs } from './worker-attempt.ts'
+import type { WorkerContext, WorkerHealth, WorkerOptions, WorkerTask } from './worker-types.ts'
+
+interface Fixture {
+  readonly gateway: FakeNode
+  readonly worker: Worker
+  readonly stream: ScriptedStream
+}
+
+type Handler = (task: WorkerTask, context: WorkerContext) => unknown
+
+async function start(
+  t: TestContext,
+  mail: Handler,
+  options: Partial<WorkerOptions> & { readonly ttlMs?: number } = {},
+): Promise<Fixture> {
+  const { ttlMs, ...rest } = options
+  const gateway = await new FakeNode({ leaseTtlMs: ttlMs }).start()
+  const endpoints = [gateway.address]
+  const worker = new Worker({ handlers: { mail }, concurrency: 2, ...rest, endpoints } as never)
+  t.after(async () => {
+    await worker.stop({ deadlineMs: 0 })
+    gateway.stop()
+  })
+  const started = worker.start()
+  const stream = await gateway.stream(0)
+  stream.welcome()
+  await started
+  return { gateway, worker, stream }
+}
+
+const json = (value: unknown): object => ({
+  payload: Buffer.from(JSON.stringify(value)),
+  contentType: 'application/json',
+})
+
+/** Creates a handler that records its contexts and runs until the test ends it. */
+function held(): { handler: Handler; contexts: WorkerContext[]; end: (result: unknown) => void } {
+  const { promise, resolve } = Promise.withResolvers<unknown>()
+  const contexts: WorkerContext[] = []
+  const handler: Handler = (_, context) => {
+    contexts.push(context)
+    return promise
+  }
+  return { handler, contexts, end: resolve }
+}
+
+test("a handler's exception is logged with its stack, or goes to the hook", async (t) => {
+  const logged = t.mock.method(console, 'error', () => {})
+  const bug = new TypeError('a bug', { cause: new RangeError('its cause') })
+  const mail: Handler = ({ taskId }) => Promise.reject(taskId === 'a' ? bug : new Snooze(5_000))
+  const heard: unknown[] = []
+  const onHandlerError = (...told: unknown[]): never => {
+    heard.push(told)
+    throw new Error('the tracker is down')
+  }
+  for (const options of [{}, { onHandlerError }]) {
+    const { stream } = await start(t, mail, options)
+    for (const id of ['a', 'snoozed']) stream.assign(id, json({}))
+    await until(() => stream.reports('a').length > 0 && stream.reports('snoozed').length > 0)
+    assert.match(stream.reports('a')[0]?.failed?.stack ?? '', /a bug[^]*Caused by: RangeError/)
+  }
+  const [first, second, ...others] = logged.mock.calls.map((call) => call.arguments)
+  assert.deepEqual(first, ['schedd worker: attempt 1 of task a failed in handler "mail":', bug])
+  assert.match(String(second), /onHandlerError has failed/)
+  assert.deepEqual(others, [])
+  assert.partialDeepStrictEqual(heard, [[bug, { taskId: 'a', handler: 'mail' }]])
+})
+
+test('a payload comes as what it is; what is returned is the result', async (t) => {
+  const seen: unknown[] = []
+  const { stream } = await start(t, ({ payload }) => {
+    seen.push(payload)
+    return { sent: true }
+  })
+  assert.deepEqual(stream.hello?.handlers, ['mail'])
+  stream.assign('a', json({ to: 'x' }))
+  stream.assign('b', { payload: Buffer.from('hi'), contentType: 'text/plain; charset=utf-8' })
+  await until(() => stream.reports('a').length > 0 && stream.reports('b').length > 0)
+  assert.deepEqual(seen, [{ to: 'x' }, 'hi'])
+  const { completed } = stream.reports('a')[0] ?? {}
+  assert.equal(Buffer.from(completed?.data ?? []).toString(), '{"sent":true}')
+  assert.equal(completed?.contentType, 'application/json')
+})
+
+test('what is thrown says what follows', async (t) => {
+  const thrown: Record<string, () => unknown> = {
+    plain: () => new TypeError('x is no y'),
+    later: () => new RetryAfter(90_000, 'busy'),
+    never: () => new NonRetryableError('no such customer'),
+    snooze: () => new Snooze(5_000),
+    nonsense: () => new RetryAfter(Number.NaN),
+  }
+  const { stream } = await start(t, ({ taskId }) => {
+    throw thrown[taskId]?.()
+  })
+  for (const id of Object.keys(thrown)) {
+    stream.assign(id)
+    await until(() => stream.reports(id).length > 0)
+  }
+  stream.assign('garbled', { payload: Buffer.from('{'), contentType: 'application/json' })
+  await until(() => stream.reports('garbled').length > 0)
+  const failure = (id: string): unknown[] => {
+    const { failed } = stream.reports(id)[0] ?? {}
+    return [failed?.errorType, failed?.permanent, Number(failed?.retryAfter?.seconds ?? 0)]
+  }
+  assert.deepEqual(failure('plain'), ['TypeError', false, 0])
+  assert.deepEqual(failure('later'), ['RetryAfter', false, 90])
+  assert.deepEqual(failure('never'), ['NonRetryableError', true, 0])
+  assert.deepEqual(failure('garbled'), ['NonRetryableError', true, 0])
+  assert.deepEqual(failure('nonsense'), ['SchedulerError', false, 0])
+  assert.equal(Number(stream.reports('snooze')[0]?.snoozed?.delay?.seconds), 5)
+})
+
+test('done is done: what was returned is kept, cut or left out with a note (CLIENT-13)', async (t) => {
+  const cycle: Record<string, unknown> = {}
+  cycle['self'] = cycle
+  const endless = new ReadableStream({ pull: (into) => into.enqueue(Buffer.alloc(40_000, 'y')) })
+  const throwing = {
+    toJSON: () => {
+      throw new Error('not now')
+    },
+  }
+  const returned: Record<string, readonly [result: unknown, data: RegExp, truncated: boolean]> = {
+    nothing: [undefined, /^$/, false],
+    bigint: [{ rows: 12n }, /left out: .*BigInt/, true],
+    cycle: [cycle, /left out: .*circular/, true],
+    function: [() => 1, /left out: a function/, true],
+    symbol: [Symbol('x'), /left out: a symbol/, true],
+    throwing: [throwing, /left out: not now/, true],
+    long: ['ä'.repeat(40_000), /^ä{32768}$/, true],
+    json: [['x'.repeat(70_000)], /^\["x{65534}$/, true],
+    bytes: [new Uint16Array([0x4141]), /^AA$/, false],
+    answer: [Response.json({ ok: 1 }, { status: 500 }), /^{"ok":1}$/, false],
+    endless: [endless, /^y{65536}$/, true],
+  }
+  const { stream } = await start(t, ({ taskId }) => returned[taskId]?.[0])
+  for (const [id, [, data, truncated]] of Object.entries(returned)) {
+    stream.assign(id)
+    await until(() => stream.reports(id).length > 0)
+    const [{ completed } = {}, ...more] = stream.reports(id)
+    assert.equal(more.length, 0)
+    assert.match(Buffer.from(completed?.data ?? []).toString(), data, id)
+    assert.equal(completed?.truncated, truncated, id)
+  }
+})
+
+test('an end that a node refuses is told plainly, and done stays done (CLIENT-13)', async (t) => {
+  const { stream } = await start(t, () => 'x', { onError: () => {} })
+  stream.refusal = { code: 3, message: 'completed.data: is odd', details: [] }
+  stream.assign('a')
+  await until(() => stream.reports('a').length === 2)
+  const [first, second] = stream.reports('a')
+  assert.equal(Buffer.from(first?.completed?.data ?? []).toString(), 'x')
+  assert.match(Buffer.from(second?.completed?.data ?? []).toString(), /left out: .*is odd/)
+  await until(() => stream.credits === 3)
+})
+
+test('a wait that an older node refuses becomes its longest, and is logged (CLIENT-20)', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {})
+  const decline = (): never => {
+    throw new RetryAfter(14 * 86_400_000, 'declined')
+  }
+  const { stream } = await start(t, decline, { onHandlerError: () => {} })
+  stream.refusal = { code: 3, message: 'failed.retry_after: must be 0s to 604800s', details: [] }
+  stream.assign('a')
+  await until(() => stream.reports('a').length === 2)
+  const failed = stream.reports('a')[1]?.failed
+  assert.deepEqual([failed?.retryAfter?.seconds, failed?.errorType], ['604800', 'RetryAfter'])
+  assert.match(failed?.message ?? '', /^declined \(its retry waits 7 days/)
+  assert.match(String(warn.mock.calls[0]?.arguments), /task a was refused .* waits 7 days/)
+})
+
+test('an end that a node fails to take is told again as it is (CLIENT-12)', async (t) => {
+  const { stream } = await start(t, () => 'x')
+  stream.refusal = { code: 13, message: 'internal error: a disk is odd', details: [] }
+  stream.assign('a')
+  await until(() => stream.reports('a').length === 2)
+  const results = stream.reports('a').map(({ completed }) => String(completed?.data))
+  assert.deepEqual(results, ['x', 'x'])
+  await until(() => stream.credits === 3)
+})
+
+test('a task that names no handler is run by the only one', async (t) => {
+  const { stream } = await start(t, () => 'by mail')
+  stream.assign('a', { target: { worker: { handler: '' } } })
+  await until(() => stream.reports('a').length > 0)
+  assert.equal(Buffer.from(stream.reports('a')[0]?.completed?.data ?? []).toString(), 'by mail')
+})
+
+test('a lost node is tried again with pauses that grow, however long it was there', async (t) => {
+  let reportCount = 0
+  const { gateway, worker } = await start(t, () => {}, { onError: () => (reportCount += 1) })
+  // Simulate a stream that has been open for many hours.
+  worker['welcomedMs'] = Number.NEGATIVE_INFINITY
+  gateway.stop()
+  // The reconnection backoff grows with this count.
+  await until(() => worker['failures'] >= 5)
+  assert.equal(reportCount, 1)
+})
+
+/** Starts an application with two pools of one slot, and with a health endpoint. */
+async function startApplication(t: TestContext, run: () => unknown) {
+  const gateway = await new FakeNode().start()
+  const jobs = [job('mail', { run }), job('other', { run })]
+  const app = application({ name: 'shop', jobs, client: { endpoints: [gateway.address] } })
+  const codes: string[] = []
+  const starting = app.start({
+    declare: false,
+    concurrency: 1,
+    jobConcurrency: { other: 1 },
+    health: { port: 0, host: '127.0.0.1' },
+    onError: ({ code }) => void codes.push(code),
+  })
+  const findStreams = (at: number) => Promise.all([gateway.stream(at), gateway.stream(at + 1)])
+  const streams = await findStreams(0)
+  for (const stream of streams) stream.welcome()
+  const running = await starting
+  t.after(async () => {
+    await running.stop({ deadlineMs: 0, graceMs: 0 })
+    app.close()
+    gateway.stop()
+  })
+  const ask = async (path: string): Promise<string> => {
+    const response = await fetch(`http://127.0.0.1:${running.healthPort}${path}`)
+    return `${response.status} ${((await response.json()) as WorkerHealth).status}`
+  }
+  const probe = async () => [await ask('/healthz'), await ask('/readyz')]
+  return { streams, findStreams, codes, probe }
+}
+
+test('a disconnected application is alive but not ready, and reports each outage once', async (t) => {
+  const { streams, findStreams, codes, probe } = await startApplication(t, () => {})
+  for (const stream of streams) stream.cut()
+  for (const stream of await findStreams(2)) stream.cut()
+  for (const stream of await findStreams(4)) stream.refuse(status.UNAUTHENTICATED)
+  const last = await findStreams(6)
+  assert.deepEqual(await probe(), ['200 disconnected', '503 disconnected'])
+  assert.deepEqual(codes, ['UNAVAILABLE', 'UNAUTHENTICATED'])
+  for (const stream of last) stream.welcome()
+  await until(() => last.every(({ credits }) => credits > 0))
+  assert.deepEqual(await probe(), ['200 ready', '200 ready'])
+  for (const stream of last) stream.cut()
+  for (const stream of await findStreams(8)) stream.welcome()
+  assert.deepEqual(codes, ['UNAVAILABLE', 'UNAUTHENTICATED', 'UNAVAILABLE'])
+})
+
+test('an application is stuck while handlers that ignore their signal fill a pool', async (t) => {
+  const { handler, contexts, end } = held()
+  const { streams, probe } = await startApplication(t, handler as () => unknown)
+  const stream = streams.find(({ hello }) => hello?.handlers.includes('mail'))
+  assert.ok(stream)
+  stream.assign('a')
+  await until(() => contexts.length === 1)
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const revocation = { taskId: 'a', leaseToken: '7', reason: 'REVOCATION_REASON_CANCELLED' }
+  stream.send({ revocation })
+  await until(() => contexts[0]?.signal.aborted === true)
+  t.mock.timers.tick(overdueAfterMs)
+  t.mock.timers.reset()
+  assert.deepEqual(await probe(), ['503 stuck', '503 stuck'])
+  end(undefined)
+  await until(() => stream.credits === 2)
+  assert.deepEqual(await probe(), ['200 ready', '200 ready'])
+})
+
+test('a closed connection suggests TLS only until a node has answered', async (t) => {
+  const gateway = await new FakeNode().start()
+  const closing = createServer((socket) => socket.once('data', () => socket.resetAndDestroy()))
+  await once(closing.listen(0, '127.0.0.1'), 'listening')
+  const address = `127.0.0.1:${(closing.address() as AddressInfo).port}`
+  const client = new SchedulerClient({ endpoints: [address, gateway.address] })
+  t.after(() => {
+    client.close()
+    closing.close()
+    gateway.stop()
+  })
+  const callClosingNode = () =>
+    client['cluster']
+      ['connection'](address)
+      .unary(methodOf('GetShardMap'), {}, { timeoutMs: 5_000 })
+  await assert.rejects(callClosingNode(), /closed the connection.*If the node uses TLS/)
+  await assert.rejects(client.getTask('a'), { code: 'UNIMPLEMENTED' })
+  await assert.rejects(callClosingNode(), /closed the connection, as a node does while it stops$/)
+})
+
+test('it asks for as much as it can do at the same time (CLIENT-11)', async (t) => {
+  const { handler, contexts, end } = held()
+  const { stream } = await start(t, handler)
+  await until(() => stream.credits === 2)
+  for (const id of ['a', 'b', 'c']) stream.assign(id)
+  // The worker releases the task that exceeds its capacity.
+  await until(() => stream.reports('c').length > 0)
+  assert.ok(stream.reports('c')[0]?.released)
+  assert.equal(contexts.length, 2)
+  assert.equal(stream.credits, 2)
+  end(undefined)
+  await until(() => stream.credits === 4)
+})
+
+test('a cancelled task: its handler hears why, and its end is reported without a complaint', async (t) => {
+  const { handler, contexts, end } = held()
+  const { stream } = await start(t, handler, { onError: (error) => assert.fail(error) })
+  assert.ok(stream.hello?.reportsStops)
+  stream.assign('a')
+  await until(() => contexts.length === 1)
+  const revocation = { taskId: 'a', leaseToken: '7', reason: 'REVOCATION_REASON_CANCELLED' }
+  stream.send({ revocation })
+  await until(() => contexts[0]?.signal.aborted === true)
+  const reason: unknown = contexts[0]?.signal.reason
+  assert.ok(reason instanceof AttemptAborted)
+  assert.equal(reason.cause, 'CANCELLED')
+  assert.equal(stream.reports('a').length, 0)
+  stream.refusal = statusObject(new Refusal(9, 'STALE_LEASE', { tryAgain: 'no' }).rich)
+  end(undefined)
+  await until(() => stream.credits === 3)
+  assert.equal(stream.reports('a').length, 1)
+})
+
+test('a run that is to make room: its handler hears so, and its end is reported', async (t) => {
+  const { handler, contexts, end } = held()
+  const { stream } = await start(t, handler)
+  stream.assign('a')
+  await until(() => contexts.length === 1)
+  const revocation = { taskId: 'a', leaseToken: '7', reason: 'REVOCATION_REASON_REPLACED' }
+  stream.send({ revocation })
+  await until(() => contexts[0]?.signal.aborted === true)
+  end(undefined)
+  await until(() => stream.reports('a').length > 0)
+  assert.ok(stream.reports('a')[0]?.completed)
+})
+
+test('trust ends before the lease does, counted from when it was renewed (CLIENT-10)', () => {
+  const trust = new LeaseDeadline()
+  assert.ok(trust.leftMs(0) <= 0)
+  trust.renewed(1_000, 10_000)
+  assert.equal(trust.leftMs(1_000), 9_000)
+  // A reply that arrives out of order must not shorten the lease.
+  trust.renewed(500, 10_000)
+  assert.equal(trust.leftMs(9_999), 1)
+  trust.renewed(2_000, 1_000)
+  assert.ok(trust.leftMs(10_000) <= 0)
+})
+
+test('without renewals its handlers are told to stop', async (t) => {
+  const { handler, contexts, end } = held()
+  const errors: unknown[] = []
+  const onError = (error: Error): void => void errors.push(error.message)
+  const { stream } = await start(t, handler, { ttlMs: 1_500, onError })
+  stream.assign('a')
+  await until(() => contexts.length === 1)
+  stream.isResponding = false
+  await until(() => contexts[0]?.signal.aborted === true)
+  const reason = contexts[0]?.signal.reason as AttemptAborted | undefined
+  assert.equal(reason?.cause, 'LEASE_LOST')
+  end(undefined)
+})
+
+test('a node goes: the next one hears what it holds, and has to tell (CLIENT-12)', async (t) => {
+  const { handler, contexts, end } = held()
+  const { gateway, stream } = await start(t, handler)
+  stream.assign('a')
+  stream.assign('b')
+  await until(() => contexts.length === 2)
+  stream.send({ goAway: { reason: 'the node stops' } })
+  const second = await gateway.stream(1)
+  const names = second.hello?.heldLeases.map(({ taskId }) => taskId)
+  assert.deepEqual(names, ['a', 'b'])
+  second.isResponding = false
+  second.welcome([{ taskId: 'b', leaseToken: '7' }])
+  await until(() => contexts[1]?.signal.aborted === true)
+  assert.equal(contexts[0]?.signal.aborted, false)
+  end('done')
+  await until(() => second.reports('a').length === 1)
+  second.cut()
+  const third = await gateway.stream(2)
+  assert.equal(third.hello?.heldLeases.length, 2)
+  third.welcome()
+  await until(() => third.reports('a').length === 1)
+  assert.ok(third.reports('a')[0]?.completed)
+})
+
+test('it stops when what it runs has ended, and gives back what it has not begun', async (t) => {
+  const { handler, contexts, end } = held()
+  const { worker, stream } = await start(t, handler)
+  stream.assign('a')
+  await until(() => contexts.length === 1)
+  const stopped = worker.stop()
+  await until(() => stream.heard.some(({ drain }) => drain))
+  stream.assign('b')
+  await until(() => stream.reports('b').length === 1)
+  assert.ok(stream.reports('b')[0]?.released)
+  assert.equal(stream.isOver, false)
+  end('done')
+  await stopped
+  assert.ok(stream.reports('a')[0]?.completed)
+  await until(() => stream.isOver)
+})
+
+test('what runs beyond the deadline of a stop is aborted, and reported', async (t) => {
+  const { worker, stream } = await start(t, (_, { signal }) => {
+    return new Promise((_, reject) => {
+      signal.addEventListener('abort', () => reject(signal.reason as Error))
+    })
+  })
+  stream.assign('a')
+  await until(() => stream.heard.some(({ credit }) => credit))
+  await worker.stop({ deadlineMs: 50 })
+  assert.equal(stream.reports('a')[0]?.failed?.errorType, 'AttemptAborted')
+})
+
+test("a worker warns if it is left in `default` while its client's namespace is another", (t) => {
+  const warn = t.mock.method(process, 'emitWarning', () => {})
+  const warningsOf = (ofClient: string, own: { readonly namespace?: string }): string => {
+    using client = new SchedulerClient({ endpoints: ['127.0.0.1:9'], namespace: ofClient })
+    warn.mock.resetCalls()
+    assert.ok(new Worker({ client, handlers: { mail: () => {} }, ...own }))
+    return warn.mock.calls.map((call) => String(call.arguments[0])).join()
+  }
+  assert.match(warningsOf('acme', {}), /give the worker namespace: 'acme'/)
+  assert.equal(warningsOf('acme', { namespace: 'default' }), '')
+  assert.equal(warningsOf('default', {}), '')
+})

@@ -1,0 +1,510 @@
+// The worker, which pulls tasks from a schedd cluster over a gRPC stream and runs the user's
+// handlers. It tracks the leases that it holds, and fails over to another node when the stream
+// ends. For flow control it grants the node credits, each of which allows one task assignment.
+//   CLIENT-11. A worker runs at most `concurrency` attempts, and holds at most as many results that
+//       no node has accepted.
+//   CLIENT-12. An outcome is resent, across connections, until a node accepts it or refuses it
+//       permanently. The lease token makes the report idempotent.
+
+import { randomUUID } from 'node:crypto'
+import { hostname } from 'node:os'
+import { isInTime, monotonicMs } from '../base/clock.ts'
+import { Cluster } from '../calls/cluster.ts'
+import type { Connection } from '../calls/connection.ts'
+import { applySchemes } from '../calls/endpoints.ts'
+import { convertItemError, invalidArgument, SchedulerError } from '../base/errors.ts'
+import { LeaseDeadline } from './lease-deadline.ts'
+import { defaultBatchLimits, securityFields } from '../calls/options.ts'
+import { defaultRetryPolicy, delayMs } from '../calls/call-retry-policy.ts'
+import { createClientSecurity, type SecurityOptions } from '../calls/security.ts'
+import { elsewhere, shape } from '../base/shape.ts'
+import { createWarningEmitter, type Warning } from '../base/warnings.ts'
+import { shortName, wireDuration } from '../base/wire-values.ts'
+import { type Handlers, logFailure, overdueAfterMs, WorkerAttempt } from './worker-attempt.ts'
+import { chooseFallback, fallbacksMax } from './worker-fallback.ts'
+import { Outage } from './worker-outage.ts'
+import { buildAbandonedOutcome, type AttemptAborted } from './worker-outcomes.ts'
+import {
+  type Assignment,
+  type HeldLease,
+  type Hello,
+  type ReportResult,
+  type Revocation,
+  WorkerStream,
+} from './worker-stream.ts'
+import type { StopOptions, WorkerHealth, WorkerOptions } from './worker-types.ts'
+
+export const concurrencyDefault = 10
+export const concurrencyMax = 10_000
+const stopMsDefault = 30_000
+const graceMsDefault = 1_000
+/** How long `stop` waits for a node to acknowledge the reports about abandoned handlers. */
+const lastReportsMsMax = 1_000
+const leaseTtlMsDefault = 15_000
+const clientVersion = '@schedd/client 0.8.0'
+
+/**
+ * These error codes reject the report itself. Other errors concern the node or the connection, and
+ * are retried.
+ */
+const reportRefusals = new Set(['STALE_LEASE', 'TASK_NOT_FOUND', 'INVALID_ARGUMENT'])
+
+/**
+ * Rejects unknown options. A worker that was given `queue` instead of `queues` would otherwise run
+ * the default queue's tasks.
+ */
+const checkNames = shape<Record<keyof WorkerOptions | keyof SecurityOptions, unknown>>({
+  ...securityFields,
+  client: elsewhere,
+  endpoints: elsewhere,
+  handlers: elsewhere,
+  queues: elsewhere,
+  concurrency: elsewhere,
+  leaseTtlMs: elsewhere,
+  workerId: elsewhere,
+  namespace: elsewhere,
+  labels: elsewhere,
+  onError: elsewhere,
+  onHandlerError: elsewhere,
+})
+
+/** A stream that lasted this long resets the reconnect backoff. */
+const steadyMs = 5_000
+
+type ReportKind = 'started' | 'progress' | 'outcome'
+
+type State = 'new' | 'running' | 'draining' | 'stopped'
+
+/**
+ * Runs tasks whose target is `worker`. After `start()` it fails over between nodes by itself, and
+ * keeps its leases. Call `stop()` before the process exits.
+ */
+export class Worker<Payloads extends object = Record<string, unknown>> {
+  /** Identifies the worker to the cluster. */
+  readonly workerId: string
+  private readonly options: WorkerOptions<Payloads>
+  private readonly concurrency: number
+  private readonly cluster: Cluster
+  private readonly onWarning: (warning: Warning) => void
+  private readonly leaseDeadline = new LeaseDeadline()
+  /**
+   * The running attempts, and the finished attempts that no node has acknowledged yet, keyed by
+   * task id and lease token.
+   */
+  private readonly attempts = new Map<string, WorkerAttempt>()
+  /** Unacknowledged reports on the current stream, by sequence number. */
+  private readonly reports = new Map<
+    string,
+    { readonly attempt: WorkerAttempt; kind: ReportKind }
+  >()
+  /** An application replaces this with one that all its pools share. */
+  private outage = new Outage()
+  private state: State = 'new'
+  private stream: WorkerStream | undefined
+  private running = 0
+  /** Credits granted to the current node that it has not used. */
+  private credits = 0
+  private sequence = 0
+  private failures = 0
+  /** When the current node accepted the stream; infinite until then. */
+  private welcomedMs = Number.POSITIVE_INFINITY
+  private wasWelcomed = false
+  private timer: NodeJS.Timeout | undefined
+  private leaseTimer: NodeJS.Timeout | undefined
+  private stopping: Promise<void> | undefined
+  private starting: Promise<void> | undefined
+  /** Settles the promise that `start` returned. */
+  private started: { resolve: () => void; reject: (error: Error) => void } | undefined
+  private idle: (() => void) | undefined
+
+  constructor(options: WorkerOptions<Payloads>) {
+    checkNames(options, '')
+    const { concurrency = concurrencyDefault, handlers } = options
+    if (!(Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= concurrencyMax)) {
+      throw invalidArgument('concurrency', `must be 1 to ${concurrencyMax}`)
+    }
+    if (Object.keys(handlers).length === 0) {
+      throw invalidArgument('handlers', 'are needed: one for each name, or "*" for all')
+    }
+    for (const [name, { batch }] of Object.entries(handlers as Handlers)) {
+      if (batch === undefined || batch.size <= concurrency) continue
+      const why = `of ${concurrency} leaves no room for a batch of ${name}`
+      throw invalidArgument('concurrency', `${why}: give at least ${batch.size}`)
+    }
+    this.options = options
+    this.concurrency = concurrency
+    this.workerId = options.workerId ?? newWorkerId()
+    this.cluster =
+      options.client === undefined
+        ? new Cluster(options.endpoints, {
+            security: createClientSecurity(applySchemes(options)),
+            batchesInFlightMax: defaultBatchLimits.inFlightMax,
+          })
+        : options.client['cluster']
+    this.onWarning = options.client?.['calls'].defaults.onWarning ?? createWarningEmitter()
+    if (options.namespace === undefined) warnOfOtherNamespace(options.client?.['namespace'])
+  }
+
+  /** Tries nodes in turn, and resolves when one accepts the worker. Rejects on invalid options. */
+  start(): Promise<void> {
+    if (this.starting === undefined) {
+      // Node 20 has no Promise.withResolvers.
+      this.starting = new Promise((resolve, reject) => {
+        this.started = { resolve, reject }
+      })
+      // A caller that does not await the promise gets the error through `onError`.
+      this.starting.catch(() => {})
+      this.state = 'running'
+      this.connect()
+    }
+    return this.starting
+  }
+
+  /** Shuts down gracefully: takes no new tasks, and waits for running ones until the deadline. */
+  stop(options: StopOptions = {}): Promise<void> {
+    this.stopping ??= this.drain(options.deadlineMs ?? stopMsDefault, options.graceMs)
+    return this.stopping
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop()
+  }
+
+  /** Describes the worker's state, for a health check. */
+  get health(): WorkerHealth {
+    return { status: this.findStatus(), running: this.running, concurrency: this.concurrency }
+  }
+
+  private findStatus(): WorkerHealth['status'] {
+    if (this.state === 'draining' || this.state === 'stopped') return 'stopping'
+    if (this.countOverdue() >= this.concurrency) return 'stuck'
+    if (!this.wasWelcomed) return 'starting'
+    return Number.isFinite(this.welcomedMs) ? 'ready' : 'disconnected'
+  }
+
+  private countOverdue(): number {
+    return [...this.attempts.values()].filter(({ isOverdue }) => isOverdue).length
+  }
+
+  // ---- connecting
+
+  private connect(): void {
+    let connection: Connection
+    try {
+      connection = this.cluster.anyNode()
+    } catch (error) {
+      // The shared client has been closed.
+      this.fail(error as SchedulerError)
+      return
+    }
+    this.stream = new WorkerStream(connection, this.buildHello(), {
+      onWelcome: (lost, warnings) => {
+        this.handleWelcome(connection, lost)
+        for (const warning of warnings) this.onWarning(warning)
+      },
+      overdueCount: () => this.countOverdue(),
+      onRenewed: (sentMs, ttlMs) => this.handleRenewal(sentMs, ttlMs),
+      onAssignment: (assignment) => this.handleAssignment(assignment),
+      onRevocation: (revocation) => this.handleRevocation(revocation),
+      onReportResult: (result) => this.handleReportResult(result),
+      onEnd: (error) => this.handleStreamEnd(connection, error),
+    })
+  }
+
+  private buildHello(): Hello {
+    const { namespace = '', queues = ['default'], handlers, labels = {}, leaseTtlMs } = this.options
+    const names = Object.keys(handlers)
+    return {
+      namespace,
+      workerId: this.workerId,
+      queues: [...queues],
+      clientVersion,
+      labels,
+      handlers: names.includes('*') ? [] : names,
+      leaseTtl: wireDuration(leaseTtlMs, 'leaseTtlMs'),
+      capacity: this.concurrency,
+      reportsStops: true,
+      reportsTimeouts: true,
+      heldLeases: [...this.attempts.values()]
+        .filter(({ isRevoked }) => !isRevoked)
+        .map(({ taskId, leaseToken }) => ({ taskId, leaseToken })),
+    }
+  }
+
+  private handleWelcome(connection: Connection, lost: readonly HeldLease[]): void {
+    connection.markResponsive()
+    this.welcomedMs = monotonicMs()
+    this.wasWelcomed = true
+    this.outage.end()
+    this.started?.resolve()
+    for (const { taskId, leaseToken } of lost) {
+      const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
+      // A finished attempt is still reported. Its lease may be gone only because its outcome was
+      // already recorded.
+      if (attempt?.outcome === undefined) attempt?.abort('LEASE_LOST')
+    }
+    for (const attempt of this.attempts.values()) this.reportOutcome(attempt)
+    if (this.state === 'draining') this.stream?.write({ drain: {} })
+    this.giveCredit()
+  }
+
+  private handleStreamEnd(connection: Connection, error: SchedulerError): void {
+    this.stream = undefined
+    this.credits = 0
+    this.reports.clear()
+    for (const attempt of this.attempts.values()) attempt.output?.settle(false)
+    if (this.state === 'stopped') return
+    // The node is shutting down or unresponsive.
+    connection.markUnresponsive()
+    if (error.tryAgain === 'no' && !this.wasWelcomed) {
+      this.fail(error)
+      return
+    }
+    if (this.outage.record(error)) this.options.onError?.(error)
+    if (monotonicMs() - this.welcomedMs >= steadyMs) this.failures = 0
+    this.welcomedMs = Number.POSITIVE_INFINITY
+    this.failures += 1
+    const waitMs = delayMs(defaultRetryPolicy, this.failures, Math.random())
+    this.timer = setTimeout(() => this.connect(), Math.max(error.retryAfterMs, waitMs))
+  }
+
+  private fail(error: SchedulerError): void {
+    this.options.onError?.(error)
+    this.finish(error)
+  }
+
+  /**
+   * Reports a problem that affects the outcome of tasks. Unlike other errors, it is logged if there
+   * is no `onError`.
+   */
+  private reportProblem(code: string, message: string, cause?: Error): void {
+    const { onError } = this.options
+    if (onError === undefined) console.warn(`schedd worker: ${message}`)
+    else onError(new SchedulerError(code, message, { tryAgain: 'no', cause }))
+  }
+
+  // ---- leases
+
+  private handleRenewal(sentMs: number, ttlMs: number): void {
+    this.leaseDeadline.renewed(sentMs, ttlMs)
+    this.watchLeaseDeadline()
+  }
+
+  /**
+   * Aborts all handlers when the leases are about to expire, before another worker can get their
+   * tasks (CLIENT-10). It checks the clock again, because timers may fire early.
+   */
+  private watchLeaseDeadline(): void {
+    clearTimeout(this.leaseTimer)
+    const leftMs = this.leaseDeadline.leftMs(monotonicMs())
+    if (leftMs > 0) {
+      this.leaseTimer = setTimeout(() => this.watchLeaseDeadline(), Math.ceil(leftMs))
+      return
+    }
+    for (const attempt of this.attempts.values()) attempt.abort('LEASE_LOST')
+  }
+
+  private handleRevocation({ taskId, leaseToken, reason }: Revocation): void {
+    const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
+    if (attempt === undefined) return
+    const cause = shortName('REVOCATION_REASON_', reason)
+    // These causes only ask the handler to finish, and the lease stays valid.
+    const isHeld = cause === 'REPLACED' || (cause === 'TIMED_OUT' && attempt.mayOverrun)
+    if (cause === 'CANCELLED' || cause === 'TERMINATED') attempt.isCancelled = true
+    else if (!isHeld) attempt.isRevoked = true
+    attempt.abort(cause)
+  }
+
+  // ---- attempts
+
+  private giveCredit(): void {
+    const unanswered = this.attempts.size - this.running
+    const room = this.concurrency - this.running - this.credits
+    if (this.state !== 'running' || room <= 0 || unanswered >= this.concurrency) return
+    this.credits += room
+    this.stream?.write({ credit: { count: room } })
+  }
+
+  private handleAssignment(assignment: Assignment): void {
+    const attempt = new WorkerAttempt(assignment)
+    this.credits = Math.max(0, this.credits - 1)
+    if (this.attempts.has(attempt.name)) return
+    this.attempts.set(attempt.name, attempt)
+    if (this.state !== 'running' || this.running >= this.concurrency) {
+      attempt.outcome = { released: {} }
+      this.reportOutcome(attempt)
+      return
+    }
+    void this.run(attempt)
+  }
+
+  private async run(attempt: WorkerAttempt): Promise<void> {
+    this.running += 1
+    const { handlers } = this.options as { handlers: object }
+    const outcome = await attempt.run(handlers as Handlers, {
+      started: () => this.report(attempt, 'started', { started: {} }),
+      progress: (progress) => this.report(attempt, 'progress', { progress }),
+      overdue: (reason) => this.reportOverdueHandler(attempt, reason),
+      failed: this.options.onHandlerError ?? logFailure,
+    })
+    this.running -= 1
+    // `stop` has abandoned this handler, and has already set the attempt's outcome.
+    if (attempt.outcome !== undefined) return
+    attempt.outcome = outcome
+    if (attempt.isRevoked && !outcome.completed?.acceptLate) this.forget(attempt)
+    else this.reportOutcome(attempt)
+    this.giveCredit()
+  }
+
+  private reportOverdueHandler({ taskId }: WorkerAttempt, reason: AttemptAborted): void {
+    const message =
+      `the handler of task ${taskId} still runs ${overdueAfterMs / 1_000} s after it was told to ` +
+      `stop (${reason.message}), and takes up one of ${this.concurrency} slots until it ends: ` +
+      'pass its signal on to whatever it waits for'
+    this.reportProblem('HANDLER_OVERDUE', message, reason)
+  }
+
+  // ---- reports
+
+  /** Sends the attempt's outcome if it has one. Sending it again is safe (CLIENT-12). */
+  private reportOutcome(attempt: WorkerAttempt): void {
+    if (attempt.outcome !== undefined) this.report(attempt, 'outcome', attempt.outcome)
+  }
+
+  private report(attempt: WorkerAttempt, kind: ReportKind, content: object): boolean {
+    if (this.stream === undefined) return false
+    this.sequence += 1
+    const sequence = String(this.sequence)
+    const { taskId, leaseToken } = attempt
+    this.reports.set(sequence, { attempt, kind })
+    const lastProgress = (kind === 'outcome' && attempt.output?.unconfirmed) || null
+    const report = { taskId, leaseToken, lastProgress }
+    this.stream.write({ report: { sequence, report, ...content } })
+    return true
+  }
+
+  private handleReportResult({ sequence, error: status }: ReportResult): void {
+    const pending = this.reports.get(sequence)
+    this.reports.delete(sequence)
+    if (pending === undefined) return
+    const { attempt, kind } = pending
+    const error = status && convertItemError(status, {}, '')
+    if (kind !== 'outcome') {
+      if (error?.code === 'STALE_LEASE') attempt.abort('LEASE_LOST')
+      // Treat permanently rejected progress as stored, so that it is not sent again.
+      if (kind === 'progress') attempt.output?.settle(!error || reportRefusals.has(error.code))
+    } else if (error === null) this.forget(attempt)
+    else this.handleRefusedOutcome(attempt, error)
+  }
+
+  private handleRefusedOutcome(attempt: WorkerAttempt, error: SchedulerError): void {
+    if (!reportRefusals.has(error.code)) {
+      if (error.tryAgain === 'no') this.options.onError?.(error)
+      const waitMs = Math.max(error.retryAfterMs, defaultRetryPolicy.delayMsMax * Math.random())
+      const { stream } = this
+      setTimeout(() => {
+        // A newer stream has resent the outcome already.
+        if (stream === this.stream) this.reportOutcome(attempt)
+      }, waitMs)
+      return
+    }
+    if (error.code === 'INVALID_ARGUMENT') this.fallBack(attempt, error)
+    else {
+      if (!attempt.isCancelled) this.options.onError?.(error)
+      this.forget(attempt)
+    }
+  }
+
+  private fallBack(attempt: WorkerAttempt, error: SchedulerError): void {
+    const { outcome = {}, taskId, fallbackCount } = attempt
+    const fallback =
+      fallbackCount < fallbacksMax ? chooseFallback(outcome, error.message) : undefined
+    const change = fallback?.change ?? 'its lease will expire'
+    const message = `the outcome of task ${taskId} was refused (${error.message}), so ${change}`
+    this.reportProblem(error.code, message, error)
+    if (fallback === undefined) {
+      this.forget(attempt)
+      return
+    }
+    attempt.fallbackCount += 1
+    attempt.outcome = fallback.outcome
+    this.reportOutcome(attempt)
+  }
+
+  private forget(attempt: WorkerAttempt): void {
+    this.attempts.delete(attempt.name)
+    this.giveCredit()
+    if (this.attempts.size === 0) this.idle?.()
+  }
+
+  // ---- shutdown
+
+  private async drain(deadlineMs: number, graceMs: number = graceMsDefault): Promise<void> {
+    if (this.state !== 'running') {
+      this.finish()
+      return
+    }
+    this.state = 'draining'
+    this.stream?.write({ drain: {} })
+    for (const { batch } of Object.values(this.options.handlers as Handlers)) batch?.flush()
+    // Assignments that were in transit arrive before `caughtUp` resolves, and are released.
+    const isIdle = async (): Promise<void> => {
+      await this.stream?.caughtUp()
+      if (this.attempts.size > 0) await new Promise<void>((resolve) => (this.idle = resolve))
+    }
+    const ended = isIdle()
+    if (!(await isInTime(ended, deadlineMs))) {
+      for (const attempt of this.attempts.values()) attempt.abort('WORKER_STOPPED')
+      if (!(await isInTime(ended, graceMs))) {
+        for (const attempt of this.attempts.values()) this.abandon(attempt)
+        await isInTime(ended, lastReportsMsMax)
+      }
+    }
+    this.finish()
+  }
+
+  /**
+   * Gives up on a handler during shutdown. The attempt is reported as interrupted, because letting
+   * its lease expire would count towards the retry limit. A cancelled task is not reported, so that
+   * it keeps its concurrency slot while the handler may still be running.
+   */
+  private abandon(attempt: WorkerAttempt): void {
+    if (attempt.outcome !== undefined) return
+    attempt.output?.close()
+    attempt.outcome = buildAbandonedOutcome(this.options.leaseTtlMs ?? leaseTtlMsDefault)
+    if (attempt.isRevoked || attempt.isCancelled) this.forget(attempt)
+    else this.reportOutcome(attempt)
+  }
+
+  private finish(error = createStoppedError()): void {
+    this.state = 'stopped'
+    this.started?.reject(error)
+    clearTimeout(this.timer)
+    clearTimeout(this.leaseTimer)
+    this.stream?.close()
+    if (this.options.client === undefined) this.cluster.close()
+  }
+}
+
+function createStoppedError(): SchedulerError {
+  return new SchedulerError('CLOSED', 'the worker was stopped', { tryAgain: 'no' })
+}
+
+export function newWorkerId(): string {
+  const host = hostname().replaceAll(/[^A-Za-z0-9_.-]/g, '-')
+  return `${host.slice(0, 80)}:${process.pid}:${randomUUID().slice(0, 8)}`
+}
+
+/**
+ * Warns if a worker defaults to a different namespace than its client. The default cannot be
+ * changed to the client's, because a deployed worker that relies on `default` would then abandon
+ * its own tasks and run another tenant's.
+ */
+function warnOfOtherNamespace(ofClient = 'default'): void {
+  if (ofClient === 'default') return
+  process.emitWarning(
+    `this Worker pulls from the namespace "default", while its client uses "${ofClient}": ` +
+      `give the worker namespace: '${ofClient}', or 'default' if that is meant`,
+    { code: 'SCHEDD_WORKER_NAMESPACE' },
+  )
+}
