@@ -123,7 +123,7 @@ export const fieldRows: FieldTable = {
     },
     maxConcurrentRuns: {
       flag: '--max-concurrent <count>', help: 'concurrent runs allowed before --overlap applies',
-      label: 'Runs at once before that', hint: '1', section: 'timing',
+      label: 'Concurrent runs allowed', hint: '1', section: 'timing',
     },
     bufferLimit: {
       flag: '--buffer <count>', help: 'maximum occurrences that buffer-all keeps waiting',
@@ -167,7 +167,7 @@ export const fieldRows: FieldTable = {
       parts: {
         maxDispatchesPerSecond: {
           flag: '--key-rate <per second>', help: 'default --rate of each concurrency key',
-          label: 'Starts per second and key',
+          label: 'Starts per second per key',
         },
         maxBurstSize: {
           flag: '--key-burst <count>', help: 'default --burst of each concurrency key',
@@ -229,7 +229,7 @@ export const fieldRows: FieldTable = {
     waits: {
       since: 10, flag: '--retry-waits <durations>',
       help: 'the wait before each retry, instead of a backoff: 1d,3d,14d',
-      label: 'Listed waits', hint: '1d, 3d, 14d',
+      label: 'Wait before each retry', hint: '1d, 3d, 14d',
     },
     backoffMultiplier: {
       flag: '--backoff-multiplier <factor>', help: 'growth factor of the delay between attempts',
@@ -338,7 +338,7 @@ export const fieldRows: FieldTable = {
     },
     maxCount: {
       flag: '--keep <count>', help: 'maximum finished tasks to retain',
-      label: 'Most finished tasks', hint: 'no limit',
+      label: 'Finished tasks to keep', hint: 'no limit',
     },
     byState: rare,
   },
@@ -350,11 +350,11 @@ export const fieldRows: FieldTable = {
     },
     maxCount: {
       flag: '--dlq-keep <count>', help: 'newest dead letters to retain',
-      label: 'Most dead letters', hint: '100000',
+      label: 'Dead letters to keep', hint: '100000',
     },
     onFull: {
       flag: '--dlq-on-full <what>', help: 'at --dlq-keep: drop-oldest (default) or stop-dispatch',
-      label: 'If there are that many',
+      label: 'When that limit is reached',
       choices: { DROP_OLDEST: 'Drop the oldest', STOP_DISPATCH: 'Pause the queue' },
     },
     disabled: {
@@ -420,7 +420,7 @@ export const fieldRows: FieldTable = {
     dstOverlapPolicy: {
       flag: '--dst-overlap <policy>',
       help: 'for local times that occur twice: first (default), last, both',
-      label: 'If they repeat it', section: 'times',
+      label: 'If the clocks repeat the time', section: 'times',
       choices: { FIRST: 'Run the first time', LAST: 'Run the second time', BOTH: 'Run twice' },
     },
   },
@@ -460,7 +460,7 @@ export const fieldRows: FieldTable = {
   CompletionPolicy: {
     deleteAfter: {
       flag: '--delete-after <duration>', help: 'delete the schedule this long after it ends',
-      label: 'Deleted after its end', hint: 'never',
+      label: 'Once ended, delete after', hint: 'never',
     },
   },
 }

@@ -101,7 +101,7 @@ export const notificationRows = {
     groupInterval: {
       flag: '--group-interval <duration>',
       help: 'least time between messages about a growing alert (default: 5m)',
-      label: 'Between updates', hint: '5m', section: 'timing',
+      label: 'Time between updates', hint: '5m', section: 'timing',
     },
     repeatInterval: {
       flag: '--repeat-interval <duration>',
@@ -125,7 +125,7 @@ export const notificationRows = {
   },
   DeadLettersCondition: {
     minCount: {
-      flag: '--min-dead-letters <count>', help: 'in one queue (default: 1)',
+      flag: '--min-dead-letters <count>', help: 'dead letters in one queue (default: 1)',
       label: 'Dead letters in a queue', hint: '1',
     },
   },
@@ -149,8 +149,8 @@ export const notificationRows = {
   },
   PausedSchedulesCondition: {
     includeManual: {
-      flag: '--include-manual', help: 'also pauses by users', helpOfNo: 'only automatic pauses',
-      label: 'Also pauses by users',
+      flag: '--include-manual', help: 'include manual pauses', helpOfNo: 'only automatic pauses',
+      label: 'Include manual pauses',
     },
   },
   MissedRunsCondition: {
@@ -168,7 +168,7 @@ export const notificationRows = {
   },
   FailingBackupsCondition: {
     minFailures: {
-      flag: '--min-failed-backups <count>', help: 'in a row (default: 1)',
+      flag: '--min-failed-backups <count>', help: 'failed backups in a row (default: 1)',
       label: 'Failed backups in a row', hint: '1',
     },
   },

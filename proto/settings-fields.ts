@@ -73,12 +73,12 @@ export const settingsRows = {
     },
     icsOnly: {
       flag: '--ics-only <text>',
-      help: 'of the file, only events with this in name, description or category',
-      label: 'Only its events with', hint: 'public holiday',
+      help: 'import only events whose name, description or category contains this text',
+      label: 'Import only events containing', hint: 'public holiday',
     },
     icsExcept: {
-      flag: '--ics-except <text>', help: 'of the file, no events with this',
-      label: 'Not its events with', hint: 'observance',
+      flag: '--ics-except <text>', help: 'skip events that contain this text',
+      label: 'Skip events containing', hint: 'observance',
     },
     icsUrl: {
       flag: '--ics-url <url>', empty: 'in update',
@@ -113,7 +113,7 @@ export const settingsRows = {
     options: {
       flag: '--option <name=value>', help: 'broker option, for example vhost=/billing',
       label: 'Options', hint: 'vhost=/billing', syntax: 'longMap', section: 'advanced',
-      note: 'One a line: vhost (RabbitMQ), domain (NATS), db (Redis), mechanism (Kafka), ca.',
+      note: 'One per line: vhost (RabbitMQ), domain (NATS), db (Redis), mechanism (Kafka), ca.',
     },
     description,
     etag,
