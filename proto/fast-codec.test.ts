@@ -4,15 +4,17 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { MessageTypeDefinition } from '@grpc/proto-loader'
+import { fromJSON, type MessageTypeDefinition, type ServiceDefinition } from '@grpc/proto-loader'
 import protobuf from 'protobufjs'
 import * as fc from '#fast-check'
 import { internalCodec } from './index.ts'
-import { hotMethods, loadPlain, loadSchedV1, serviceDefinition } from './sched-v1.ts'
+import { createLoaderCodec, loaderOptions } from './loader-codecs.ts'
+import { readSchemaText } from './schema-text.ts'
+import { hotMethods, loadSchedV1, serviceDefinition } from './sched-v1.ts'
 import { apiCodecByFullName, schemaRoot } from './schema.ts'
 import { messageArbitrary } from './testing/random-messages.ts'
 
-const plain = loadPlain()
+const plain = fromJSON(JSON.parse(readSchemaText()), loaderOptions)
 
 function messagesOf(packageName: string): protobuf.Type[] {
   const { nestedArray } = schemaRoot().lookup(packageName) as protobuf.Namespace
@@ -25,11 +27,14 @@ test('every message decodes to what proto-loader gives, and back (PROTO-2)', () 
   for (const type of messagesOf('sched.v1')) {
     const reference = plain[`sched.v1.${type.name}`] as Reference
     const codec = apiCodecByFullName(`sched.v1.${type.name}`)
+    const fromPart = createLoaderCodec(type)
     fc.assert(
       fc.property(messageArbitrary(fc, type), (message) => {
         const bytes = reference.serialize(message)
         const expected = reference.deserialize(bytes)
         assert.deepStrictEqual(codec.decode(bytes), expected, `decode ${type.name}`)
+        assert.deepStrictEqual(fromPart.decode(bytes), expected, `part for ${type.name}`)
+        assert.deepStrictEqual(fromPart.encode(message), bytes, `part for ${type.name}`)
         const again = reference.deserialize(codec.encode(message))
         assert.deepStrictEqual(again, expected, `encode ${type.name}`)
         const repeated = codec.encode(codec.decode(bytes))
@@ -40,7 +45,20 @@ test('every message decodes to what proto-loader gives, and back (PROTO-2)', () 
   }
 })
 
-test('what need not be sent is not', () => {
+test('every method is defined as proto-loader defines it', () => {
+  const describeMethods = (service: unknown) =>
+    Object.values(service as ServiceDefinition).map((method) => [
+      [method.path, method.originalName, method.requestStream, method.responseStream],
+      [method.options.idempotency_level, method.options['(google.api.http)']],
+    ])
+  const names = Object.keys(plain).filter((name) => /^sched\.v1\.\w+Service$/.test(name))
+  assert.deepEqual(Object.keys(loadSchedV1()), names)
+  for (const name of names) {
+    assert.deepEqual(describeMethods(loadSchedV1()[name]), describeMethods(plain[name]))
+  }
+})
+
+test('fields with their default value are not encoded', () => {
   const codec = apiCodecByFullName('sched.v1.Task')
   const decoded = codec.decode(codec.encode({ taskId: 'a' }))
   assert.equal(codec.encode(decoded).length, 3)

@@ -17,6 +17,7 @@ export * from './sched-v1.ts'
 export {
   apiCodec,
   internalCodec,
+  messageType,
   type MessageName,
   schemaRoot as internalRoot,
   wholeMessage,

@@ -1,9 +1,12 @@
-// The gRPC service definitions of sched.v1, loaded on first use (about 100 ms with the modules).
+// The gRPC service definitions of sched.v1. A codec is made for its first message, and not when the
+// definitions are loaded.
 
-import { fromJSON, type PackageDefinition, type ServiceDefinition } from '@grpc/proto-loader'
+import type { MethodDefinition } from '@grpc/grpc-js'
+import protobuf from 'protobufjs'
+import type { Codec } from './fast-codec.ts'
 import type { ServiceDefinitions } from './gen/types.ts'
-import { readSchemaText } from './schema-text.ts'
-import { apiCodecByFullName } from './schema.ts'
+import { createLoaderCodec } from './loader-codecs.ts'
+import { apiCodecByFullName, schemaRoot } from './schema.ts'
 
 /** These use the fast codecs. The other methods are called rarely, and use proto-loader's. */
 export const hotMethods: ReadonlySet<string> = new Set([
@@ -25,55 +28,54 @@ export const hotMethods: ReadonlySet<string> = new Set([
   '/sched.v1.EventService/WatchEvents',
 ])
 
-let loaded: PackageDefinition | undefined
+export interface ApiMethod extends MethodDefinition<object, object> {
+  readonly options: MethodOptions
+}
 
-/** Loads the services and messages of sched.v1, with the fast codecs for `hotMethods`. */
-export function loadSchedV1(): PackageDefinition {
-  if (loaded === undefined) {
-    const plain = loadPlain()
-    for (const name of Object.keys(plain)) {
-      if (name.endsWith('Service')) plain[name] = withFastCodecs(plain[name] as ServiceDefinition)
-    }
-    loaded = plain
-  }
+type Services = Readonly<Record<string, Readonly<Record<string, ApiMethod>>>>
+
+let loaded: Services | undefined
+
+/** Returns the methods of each service, by the service's full name. */
+export function loadSchedV1(): Services {
+  if (loaded !== undefined) return loaded
+  const { nestedArray } = schemaRoot().lookup('sched.v1') as protobuf.Namespace
+  const services = nestedArray.filter((member) => member instanceof protobuf.Service)
+  loaded = Object.fromEntries(
+    services.map(({ name, methodsArray }) => [
+      `sched.v1.${name}`,
+      Object.fromEntries(methodsArray.map((method) => [method.name, defineMethod(name, method)])),
+    ]),
+  )
   return loaded
 }
 
-/** Loads sched.v1 with only proto-loader's codecs. Tests compare the fast codecs with these. */
-export function loadPlain(): PackageDefinition {
-  const schema = JSON.parse(readSchemaText()) as { nested: { sched: { nested: object } } }
-  Reflect.deleteProperty(schema.nested.sched.nested, 'internal')
-  // generate.ts makes the types for the same options.
-  const options = { longs: String, enums: String, defaults: true, oneofs: true }
-  return fromJSON(schema as Parameters<typeof fromJSON>[0], options)
-}
-
-type Method = ServiceDefinition[string]
-
-function withFastCodecs(service: ServiceDefinition): ServiceDefinition {
-  const methods = Object.entries(service).map(([name, method]): [string, Method] => [
-    name,
-    hotMethods.has(method.path) ? fastMethod(method) : method,
-  ])
-  return Object.fromEntries(methods)
-}
-
-/** A codec is compiled for its first message, not when the definition is loaded. */
-function fastMethod(method: Method): Method {
-  const request = messageName(method.requestType)
-  const response = messageName(method.responseType)
+function defineMethod(service: string, method: protobuf.Method): ApiMethod {
+  const path = `/sched.v1.${service}/${method.name}`
+  // buf's lint rules keep all requests and responses in sched.v1.
+  const makeCodec = (message: string): Codec =>
+    hotMethods.has(path)
+      ? apiCodecByFullName(`sched.v1.${message}`)
+      : createLoaderCodec(schemaRoot().lookupType(`sched.v1.${message}`))
+  let request: Codec | undefined
+  let response: Codec | undefined
+  const requestCodec = (): Codec => (request ??= makeCodec(method.requestType))
+  const responseCodec = (): Codec => (response ??= makeCodec(method.responseType))
+  const options = (method.parsedOptions ?? []) as readonly MethodOptions[]
   return {
-    ...method,
-    requestSerialize: (message) => apiCodecByFullName(request).encode(message),
-    requestDeserialize: (bytes) => apiCodecByFullName(request).decode(bytes),
-    responseSerialize: (message) => apiCodecByFullName(response).encode(message),
-    responseDeserialize: (bytes) => apiCodecByFullName(response).decode(bytes),
+    path,
+    originalName: method.name.replace(/^./, (first) => first.toLowerCase()),
+    requestStream: method.requestStream === true,
+    responseStream: method.responseStream === true,
+    requestSerialize: (message) => requestCodec().encode(message),
+    requestDeserialize: (bytes) => requestCodec().decode(bytes),
+    responseSerialize: (message) => responseCodec().encode(message),
+    responseDeserialize: (bytes) => responseCodec().decode(bytes),
+    options: Object.assign(
+      { idempotency_level: 'IDEMPOTENCY_UNKNOWN' },
+      ...options,
+    ) as MethodOptions,
   }
-}
-
-/** Returns the full name of a request or response. buf's lint rules keep them all in sched.v1. */
-function messageName(definition: Method['requestType']): string {
-  return `sched.v1.${(definition.type as { readonly name: string }).name}`
 }
 
 export type ServiceName = keyof ServiceDefinitions

@@ -4,7 +4,7 @@ import {
   loadSchedV1,
   type MessageInputs,
   type MessageOutputs,
-  type MethodOptions,
+  messageType,
 } from '../../proto/index.ts'
 
 type Streaming = 'WatchShardMap' | 'WatchEvents' | 'PollTasks'
@@ -41,17 +41,15 @@ export function methodOf(name: Named): Method {
 
 function loadMethods(): Map<string, Method> {
   const found = new Map<string, Method>()
-  for (const [serviceName, service] of Object.entries(loadSchedV1())) {
-    if (!serviceName.endsWith('Service')) continue
+  for (const service of Object.values(loadSchedV1())) {
     for (const [name, definition] of Object.entries(service)) {
-      const options = definition.options as MethodOptions
-      const { field } = definition.requestType.type as { field?: readonly { name: string }[] }
+      const { fields } = messageType(`${name}Request` as keyof MessageInputs)
       found.set(name, {
         path: definition.path,
         serialize: definition.requestSerialize,
         deserialize: definition.responseDeserialize,
-        isWrite: options.idempotency_level !== 'NO_SIDE_EFFECTS',
-        hasRequestId: field?.some((f) => f.name === 'requestId') === true,
+        isWrite: definition.options.idempotency_level !== 'NO_SIDE_EFFECTS',
+        hasRequestId: 'requestId' in fields,
       })
     }
   }
