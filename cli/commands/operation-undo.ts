@@ -3,7 +3,6 @@
 // cluster, so a cancel can be undone without any backup while its tasks are still retained.
 
 import type { Operation__Output as Operation } from '#proto'
-import { SchedulerError } from '#sdk'
 import { spanToMs } from '../input/times.ts'
 import { parseBulkOptions } from '../options/bulk.ts'
 import { exitCodes } from '../process/exit-codes.ts'
@@ -11,9 +10,7 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 import { command, type Options } from '../session/command.ts'
 import { followOperation, isOver, undoableKinds } from '../session/operation-wait.ts'
 import type { Session } from '../session/session.ts'
-import { undeleteRecords } from '../undelete/undelete-records.ts'
-import { readPresent, type UndeleteRun, type Verdict } from '../undelete/undelete-run.ts'
-import { undeleteSchedules } from '../undelete/undelete-schedules.ts'
+import type { UndeleteRun, Verdict } from '../undelete/undelete-run.ts'
 import { archiveOptions, reportUndelete, withArchive } from './archive-access.ts'
 
 const undoOptions = {
@@ -74,6 +71,9 @@ async function* undoDelete(
   { operationId, namespace, succeededCount }: Operation,
   { rerun = false }: UndoOptions,
 ): AsyncGenerator<readonly Verdict[]> {
+  const { undeleteRecords } = await import('../undelete/undelete-records.ts')
+  const { readPresent } = await import('../undelete/undelete-run.ts')
+  const { undeleteSchedules } = await import('../undelete/undelete-schedules.ts')
   const { moment, session, remarks } = run
   const found = await moment.findRemovedBy(operationId, namespace, await readPresent(session))
   yield* undeleteSchedules(run, found.schedules, { pauses: false })
@@ -115,6 +115,8 @@ async function undeleteCancelled(session: Session, operation: Operation, options
   const { out } = session
   const { operationId, namespace } = operation
   const { NoArchiveError } = (await import('#engine')).backupTools
+  const { undeleteRecords } = await import('../undelete/undelete-records.ts')
+  const { readPresent } = await import('../undelete/undelete-run.ts')
   const undelete = async (run: UndeleteRun): Promise<void> => {
     const found = await run.moment.findRemovedBy(operationId, namespace, await readPresent(session))
     const records = run.moment.listRecords(found.taskKeys, options.rerun === true)
@@ -136,6 +138,7 @@ async function undeleteCancelled(session: Session, operation: Operation, options
     if (error instanceof NoArchiveError) {
       return out.note(`only tasks whose records are still kept can come back: ${error.message}`)
     }
+    const { SchedulerError } = await import('#sdk')
     if (error instanceof SchedulerError && error.code !== 'PERMISSION_DENIED') throw error
     const fix = error instanceof UsageError ? error.remedy : 'fix that'
     const remedy = `${fix}, or give --no-archive for the tasks whose records are still kept`
