@@ -1,7 +1,7 @@
 // `schedctl dev`: a three-node cluster on this machine, with `--demo` a receiver and live tasks.
 // Only the data directory outlives it, and the next start reuses that.
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
@@ -47,6 +47,7 @@ async function dev(options: DevOptions): Promise<number> {
   const timing = { stopTimeoutMs: 3_000 }
   const cluster = await ProcessCluster.create({
     nodes,
+    shards: known ? readEarlierShardCount(directory, nodes) : undefined,
     directory,
     basePort: port,
     name: 'dev',
@@ -101,6 +102,18 @@ async function dev(options: DevOptions): Promise<number> {
   await cluster.close()
   say('stopped')
   return 0
+}
+
+/** A cluster keeps its number of shards for life. Before 0.8.0, a single node got only one. */
+function readEarlierShardCount(directory: string, nodes: number): number | undefined {
+  const path = join(directory, 'node-1', 'schedd.json')
+  try {
+    return (JSON.parse(readFileSync(path, 'utf8')) as { cluster: { shards: number } }).cluster
+      .shards
+  } catch {
+    // Earlier versions did not need this file to open their data.
+    return nodes === 1 ? 1 : undefined
+  }
 }
 
 interface WatchedNode {

@@ -12,7 +12,8 @@ type PerNodeOption = 'launcher' | 'env' | 'onLine' | 'program'
 
 export interface ClusterOptions {
   readonly nodes?: number
-  readonly shards?: number
+  /** The default is sixteen, as in an installed cluster. */
+  readonly shards?: number | undefined
   readonly replicationFactor?: number
   /** The directory for all nodes' data. The default is a temporary one, which `close` removes. */
   readonly directory?: string
@@ -180,7 +181,7 @@ function ensureKeyFile(directory: string): string {
 
 function clusterShape(options: ClusterOptions, nodes: number) {
   return {
-    shards: options.shards ?? (nodes === 1 ? 1 : 16),
+    shards: options.shards ?? 16,
     replicationFactor: options.replicationFactor ?? (nodes < 3 ? 1 : 3),
   }
 }

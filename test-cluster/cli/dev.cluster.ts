@@ -1,20 +1,46 @@
-// Checks that `schedctl dev` exits after a failed start, instead of hanging and ignoring Ctrl-C.
+// Checks how `schedctl dev` starts on a new and on an old directory, and that it exits after a
+// failed start instead of hanging.
 
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { join } from 'node:path'
-import test from 'node:test'
+import { createInterface } from 'node:readline'
+import test, { type TestContext } from 'node:test'
+import { SchedulerClient } from '#sdk'
 import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
 import { claimPorts } from './dev-ports.ts'
 
 const program = join(import.meta.dirname, '../../cli/main.ts')
 
-test('a demo whose tasks are refused says so and ends', async (t) => {
+/** Runs `dev` until it is ready, and returns its cluster's number of shards. */
+async function countShards(t: TestContext, port: number, directory: string): Promise<number> {
+  const where = ['--nodes', '1', '--port', `${port}`, '--directory', directory]
+  const dev = spawn(process.execPath, [program, 'dev', ...where])
+  const ended = once(dev, 'exit')
+  t.after(() => dev.kill())
+  for await (const line of createInterface(dev.stdout)) if (line.startsWith('Ctrl-C')) break
+  const client = new SchedulerClient({ endpoints: [`127.0.0.1:${port}`] })
+  const { shardCount } = await client.clusterStatus().finally(() => client.close())
+  dev.kill()
+  assert.deepEqual(await ended, [0, null])
+  return shardCount
+}
+
+test('a single node gets sixteen shards, and keeps them at its next start', async (t) => {
   const port = await claimPorts(t)
-  const earlier = await clusterFor(t, { nodes: 1, basePort: port, name: 'dev' })
+  const directory = join((await clusterFor(t)).directory, 'new')
+  assert.equal(await countShards(t, port, directory), 16)
+  assert.equal(await countShards(t, port, directory), 16)
+})
+
+test('a directory with one shard opens, and a demo whose tasks it refuses ends', async (t) => {
+  const port = await claimPorts(t)
+  const earlier = await clusterFor(t, { nodes: 1, shards: 1, basePort: port, name: 'dev' })
   await earlier.start()
   await clientFor(t, earlier).queues.update('default', { maxTasks: 1 })
   await earlier.killAll()
+  assert.equal(await countShards(t, port, earlier.directory), 1)
 
   const where = ['--nodes', '1', '--port', `${port}`, '--directory', earlier.directory]
   const { status, stderr } = spawnSync(process.execPath, [program, 'dev', '--demo', ...where], {

@@ -38,7 +38,7 @@ export async function clusterFor(
   t: TestContext,
   options?: ClusterOptions,
 ): Promise<ProcessCluster> {
-  const cluster = await ProcessCluster.create({ shards: 16, ...options })
+  const cluster = await ProcessCluster.create(options)
   t.after(async () => {
     const keeps = keepFiles && !hasPassed(t)
     showLogsIfFailed(t, cluster)

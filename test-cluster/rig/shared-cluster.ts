@@ -32,7 +32,7 @@ export function shareCluster(clusterOptions?: ClusterOptions): JoinCluster {
   return async (t, options = {}) => {
     testCount += 1
     const namespace = options.client?.namespace ?? `test-${testCount}`
-    created ??= ProcessCluster.create({ shards: 16, ...clusterOptions })
+    created ??= ProcessCluster.create(clusterOptions)
     const cluster = await created
     t.after(() => showLogsIfFailed(t, cluster))
     const receiver = await startReceiver(options.receiver)
