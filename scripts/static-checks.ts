@@ -4,12 +4,10 @@
 import { checkLockFile } from './lock-file.ts'
 import { commandStep, type Step } from './steps.ts'
 
-export function staticChecks(): Step[] {
+/** These take seconds, and run in `npm test`. */
+export function quickChecks(): Step[] {
   return [
-    commandStep('types (tsc)', 'tsc', ['-p', '.', ...incremental('main')]),
-    commandStep('types of the dashboard (tsc)', 'tsc', ['-p', 'web', ...incremental('web')]),
     commandStep('lint (oxlint)', 'oxlint', [], lintSummary),
-    commandStep('unused files and packages (knip)', 'knip', ['--no-config-hints']),
     commandStep('format (biome)', 'biome', ['format', '.']),
     commandStep('proto lint (buf)', 'buf', ['lint']),
     commandStep('proto compatibility (buf)', 'buf', ['breaking', '--against', baseline]),
@@ -21,17 +19,19 @@ export function staticChecks(): Step[] {
   ]
 }
 
-function incremental(name: string): string[] {
-  return ['--incremental', '--tsBuildInfoFile', `node_modules/.cache/tsc/${name}.json`]
+/** These analyse the whole program, and run in `npm run test:slow`. */
+export function slowChecks(): Step[] {
+  const withTypes = ['--type-aware', '--report-unused-disable-directives']
+  return [
+    commandStep('types (tsc)', 'tsc', ['-p', '.', ...incremental('main')]),
+    commandStep('types of the dashboard (tsc)', 'tsc', ['-p', 'web', ...incremental('web')]),
+    commandStep('unused files and packages (knip)', 'knip', ['--no-config-hints']),
+    commandStep('lint with types (oxlint)', 'oxlint', withTypes, lintSummary),
+  ]
 }
 
-/**
- * Type-aware lint takes longer than all other checks together, so `npm test` leaves it out. CI and
- * `npm run check` run it.
- */
-export function typeAwareLint(): Step {
-  const flags = ['--type-aware', '--report-unused-disable-directives']
-  return commandStep('lint with types (oxlint)', 'oxlint', flags, lintSummary)
+function incremental(name: string): string[] {
+  return ['--incremental', '--tsBuildInfoFile', `node_modules/.cache/tsc/${name}.json`]
 }
 
 function lintSummary(output: string): string | undefined {

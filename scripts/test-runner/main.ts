@@ -3,7 +3,7 @@
 
 import { availableParallelism, totalmem } from 'node:os'
 import { parseArgs } from 'node:util'
-import { staticChecks } from '../static-checks.ts'
+import { quickChecks, slowChecks } from '../static-checks.ts'
 import { root } from '../steps.ts'
 import { findTestFiles, selectMatchingFiles, type Tier } from './catalog.ts'
 import { readDurations, recordDurations } from './durations.ts'
@@ -63,7 +63,7 @@ async function main(): Promise<boolean> {
   console.log(`${jobs.length} jobs, ${lanes} at a time`)
   await runJobs(jobs, lanes)
   if (options.record) {
-    const known = [...staticChecks(), ...createSeparateJobs(files, durations)].map(
+    const known = [...quickChecks(), ...slowChecks(), ...createSeparateJobs(files, durations)].map(
       ({ name }) => name,
     )
     recordDurations(run.measured, known)
@@ -74,7 +74,7 @@ async function main(): Promise<boolean> {
 }
 
 function listJobsOfTier(tier: Tier): Job[] {
-  const steps = tier === 'quick' ? staticChecks() : []
+  const steps = tier === 'quick' ? quickChecks() : slowChecks()
   const checks = steps.map((step) => run.checkJob(step, durations[step.name] ?? 1))
   const ofTier = files.filter((file) => file.tier === tier)
   const tests = groupIntoJobs(ofTier, durations).map((job) => run.testJob(job))
