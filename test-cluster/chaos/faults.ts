@@ -11,6 +11,8 @@ import type { Rig } from './rig.ts'
 import type { Fault, FaultType } from './scenario.ts'
 
 export interface ActiveFault {
+  /** The fault is prolonged while this is false, because a busy node may be slow to meet it. */
+  readonly isMet?: () => boolean | Promise<boolean>
   /** Ends the fault. Returns evidence that it took effect, or undefined if there is none. */
   readonly heal: () => Promise<string | undefined>
 }

@@ -11,25 +11,36 @@ export interface DelaySample {
 }
 
 /** A run with less activity than this has not exercised the cluster enough. */
-const callsPerSecondMin = 10
-const tasksPerSecondMin = 3
+const callsMin = 200
+const tasksMin = 60
 const kindsMin = 15
 
-/** Returns the reasons why a run is inconclusive. Its verdict counts only if there are none. */
-export function inconclusiveReasons(result: RunResult): string[] {
-  const { recorder, history, scenario, stateHashesCompared } = result
-  const reasons = recorder.faults.flatMap(({ what, proof }) =>
-    proof === undefined ? [`nothing shows that "${what}" took effect`] : [],
-  )
-  const answered = recorder.calls.filter(({ outcome }) => outcome === 'done').length
+type Activity = Pick<RunResult, 'recorder' | 'history' | 'stateHashesCompared'>
+
+/** Lists what the run has done too little of. The clients keep working until nothing is listed. */
+export function listMissingActivity({
+  recorder,
+  history,
+  stateHashesCompared,
+}: Activity): string[] {
+  const reasons: string[] = []
+  const { answeredCount } = recorder
   const made = history.acknowledged().length
-  const { seconds } = scenario
-  if (answered < callsPerSecondMin * seconds) reasons.push(`only ${answered} calls were answered`)
-  if (made < tasksPerSecondMin * seconds) reasons.push(`only ${made} tasks were made`)
+  if (answeredCount < callsMin) reasons.push(`only ${answeredCount} calls were answered`)
+  if (made < tasksMin) reasons.push(`only ${made} tasks were made`)
   if (history.done.size < kindsMin)
     reasons.push(`only ${history.done.size} kinds of call were done`)
   if (stateHashesCompared === 0) reasons.push('no two replicas were compared')
-  const undecided = history.looked.get('register undecided') ?? 0
+  return reasons
+}
+
+/** Returns the reasons why a run is inconclusive. Its verdict counts only if there are none. */
+export function inconclusiveReasons(result: RunResult): string[] {
+  const reasons = listMissingActivity(result)
+  for (const { what, proof } of result.recorder.faults) {
+    if (proof === undefined) reasons.push(`nothing shows that "${what}" took effect`)
+  }
+  const undecided = result.history.looked.get('register undecided') ?? 0
   if (undecided > 0) reasons.push(`${undecided} histories were too long to decide`)
   return reasons
 }

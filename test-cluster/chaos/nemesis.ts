@@ -7,8 +7,10 @@ import type { Direction } from './network.ts'
 import type { FaultRecord } from './recorder.ts'
 import type { Rig } from './rig.ts'
 import type { Fault, Step } from './scenario.ts'
+import { waitUntil } from './wait-until.ts'
 
 const freeEveryMs = 50
+const callsBetweenFaultsMin = 20
 
 export async function play(
   rig: Rig,
@@ -17,7 +19,12 @@ export async function play(
   const beganMs = rig.recorder.nowMs()
   const sinceMs = (): number => rig.recorder.nowMs() - beganMs
   const strikeAt = async ({ atMs, lastsMs, fault }: Step, lateMs = 0): Promise<void> => {
+    const wanted = rig.recorder.answeredCount + callsBetweenFaultsMin
     await delay(Math.max(0, atMs + lateMs - sinceMs()))
+    // Each fault must meet a cluster at work, however long that has taken to recover.
+    if (isInTurn && !(await waitUntil(() => rig.recorder.answeredCount >= wanted))) {
+      rig.reportViolation('the cluster answers too few calls, although no fault is active')
+    }
     await strike(rig, fault, lastsMs)
   }
   if (!isInTurn) {
@@ -57,6 +64,7 @@ async function strike(rig: Rig, fault: Fault, lastsMs: number): Promise<void> {
   recorder.faults.push(record)
   const active: ActiveFault = await inflict(rig, { ...fault, nodes })
   await delay(lastsMs)
+  if (active.isMet !== undefined) await waitUntil(active.isMet)
   record.proof = await active.heal()
   record.untilMs = recorder.nowMs()
   for (const node of reserved) rig.faulty.delete(node)

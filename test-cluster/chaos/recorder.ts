@@ -35,6 +35,7 @@ export class Recorder {
   readonly calls: CallRecord[] = []
   readonly leaders: LeaderRecord[] = []
   readonly faults: FaultRecord[] = []
+  answeredCount = 0
   /** When the work began: time 0 of the report. */
   beganMs: number
   onSay: (line: string) => void = () => {}
@@ -68,6 +69,7 @@ export class Recorder {
 
   call(record: CallRecord): void {
     this.calls.push(record)
+    if (record.outcome === 'done') this.answeredCount += 1
     this.write('call', record)
   }
 

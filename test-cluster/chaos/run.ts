@@ -9,6 +9,7 @@ import { createPrng } from '#base/prng'
 import { clockErrorMaxMs } from '#engine/scheduler/clock-quorum'
 import { SchedulerClient, type TaskState } from '#sdk'
 import { within } from '../rig/cluster-fixture.ts'
+import { MissingTool } from '../servers/missing-tool.ts'
 import { LeaseChecker } from '../sim/checkers/leases.ts'
 import { History } from '../sim/history.ts'
 import { workKinds } from '../sim/plan-work.ts'
@@ -16,14 +17,16 @@ import { Workers } from '../sim/workload/workers.ts'
 import { readStoredShards } from '../rig/stored-state.ts'
 import { Clients } from './clients.ts'
 import { deriveExecutorFaults, type FaultSpan } from './executor-faults.ts'
+import { listMissingActivity } from './findings.ts'
 import { type Evidence, judge, type StoredNode, type Verdict } from './judge.ts'
-import { play, describeFault } from './nemesis.ts'
+import { play } from './nemesis.ts'
 import type { NetworkParts } from './network.ts'
 import { build } from './programs.ts'
 import { Recorder } from './recorder.ts'
 import { Rig, sessionTtlMs, shardCount } from './rig.ts'
 import { needsNetwork, type Scenario, type Step } from './scenario.ts'
 import { Target } from './target.ts'
+import { waitUntil } from './wait-until.ts'
 import { Watch } from './watch.ts'
 
 export interface RunOptions {
@@ -61,8 +64,8 @@ const openStates: readonly TaskState[] = ['PENDING', 'READY', 'CLAIMED', 'RUNNIN
 const startMsMax = 150_000
 /** This exceeds the clock offset of every scenario. */
 const farOffMs = 12_000_000
-const clients = 24
-const workers = 3
+const fullLoad = { clients: 24, thinkMs: 50, schedules: 4, workers: 3, watchEveryMs: 500 }
+const lightLoad = { clients: 6, thinkMs: 450, schedules: 2, workers: 2, watchEveryMs: 2_000 }
 
 export async function runScenario(options: RunOptions): Promise<RunResult> {
   const { scenario, seed, directory, network } = options
@@ -70,11 +73,10 @@ export async function runScenario(options: RunOptions): Promise<RunResult> {
   const recorder = new Recorder(join(directory, 'history.jsonl'))
   recorder.onSay = options.onSay ?? (() => {})
   const prng = createPrng(seed)
-  const steps = scenario.steps(prng).filter(({ fault }) => {
-    const isPossible = network !== undefined || !needsNetwork.has(fault.type)
-    if (!isPossible) recorder.say('run', `left out without a network: ${describeFault(fault)}`)
-    return isPossible
-  })
+  const steps = scenario.steps(prng)
+  if (network === undefined && steps.some(({ fault }) => needsNetwork.has(fault.type))) {
+    throw new MissingTool('namespaces', 'links can be cut only in a network of their own')
+  }
   const machineLibrary = join(directory, 'machine.so')
   await build(join(import.meta.dirname, 'machine.c'), machineLibrary, ['-shared', '-fPIC'])
   const mayLosePower = steps.some(({ fault }) => fault.type === 'power')
@@ -141,10 +143,11 @@ class Run {
       tasksMax: options.batchMax * 2_000,
       batchMax: options.batchMax,
     }
-    const plan = { seed: options.seed, clients, thinkMs: 50, schedules: 4, work }
+    const { workers, watchEveryMs, ...pace } = options.scenario.isLight ? lightLoad : fullLoad
+    const plan = { ...pace, seed: options.seed, work }
     const targetUrl = this.target.url
     this.clients = new Clients({ rig, history, recorder, plan, targetUrl, violated })
-    this.watch = new Watch(rig, violated)
+    this.watch = new Watch(rig, watchEveryMs, violated)
     const recordOf = (key: string) =>
       this.stored
         .flatMap(({ shards }) => [...shards.values()])
@@ -168,7 +171,7 @@ class Run {
   }
 
   async execute(): Promise<RunResult> {
-    const { recorder, rig, target, watch, steps } = this
+    const { recorder, rig, target, watch, steps, history, violations } = this
     const { scenario, seed } = this.options
     recorder.beganMs = recorder.nowMs()
     const watching = watch.run()
@@ -179,6 +182,10 @@ class Run {
     const working = this.workers.run(isOver, () => isAllDone)
     const isInTurn = scenario.isInTurn === true
     await Promise.all([play(rig, { steps, isInTurn }), delay(scenario.seconds * 1_000)])
+    await waitUntil(() => {
+      const stateHashesCompared = watch.replicas.compared
+      return listMissingActivity({ recorder, history, stateHashesCompared }).length === 0
+    })
     isHealed = true
     const healedMs = recorder.nowMs()
     recorder.say('run', 'everything is healed; what is under way comes to its end')
@@ -193,7 +200,6 @@ class Run {
     await watching
     await this.settle(healedMs + settleMsMax)
     this.workers.judge(deriveExecutorFaults(recorder.faults, rig.ids))
-    const { history, violations } = this
     const settledMs = recorder.nowMs() - healedMs
     const stateHashesCompared = watch.replicas.compared
     return {

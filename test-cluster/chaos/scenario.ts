@@ -59,8 +59,8 @@ export type Fault =
       readonly syncError?: DiskError
       readonly writeError?: DiskError
     }
-  /** Kills the node and discards its unsynced writes. */
-  | { readonly type: 'power'; readonly who: Who }
+  /** Kills the node and discards its unsynced writes. `isRepeated` does so again in recovery. */
+  | { readonly type: 'power'; readonly who: Who; readonly isRepeated?: boolean }
   /** Kills the node, corrupts one of its files and restarts it. */
   | { readonly type: 'damage'; readonly who: Who; readonly what: Damage }
   /** Kills all nodes, and corrupts a different shard in the log of each. */
@@ -95,6 +95,8 @@ export interface Scenario {
   readonly steps: (prng: Prng) => readonly Step[]
   /** If true, a step waits for the previous step to end, plus the planned pause between them. */
   readonly isInTurn?: boolean
+  /** If true, the clients make about ten calls a second instead of some hundreds. */
+  readonly isLight?: boolean
   /** The version on which the nodes start. The default is the current code. */
   readonly begins?: Version
   /** The receiver's possible responses. By default, every attempt succeeds. */

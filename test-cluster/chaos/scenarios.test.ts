@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { drawScenario } from './draw.ts'
-import { decodeLinkMask, scenarios } from './scenarios.ts'
+import { chains, decodeLinkMask, scenarios } from './scenarios.ts'
 
-test('every kind of fault that can be drawn has a scenario', () => {
-  const faults = scenarios.flatMap(({ steps }) => steps(createPrng(1)).map(({ fault }) => fault))
+test('every kind of fault that can be drawn is in a chain that the tests run', () => {
+  const faults = chains.flatMap(({ steps }) => steps(createPrng(1)).map(({ fault }) => fault))
   const known = new Set(faults.map(({ type }) => type))
   for (let seed = 0; seed < 200; seed += 1) {
     const drawn = drawScenario(seed, { minutes: 2, hasNetwork: true })
@@ -21,7 +21,7 @@ test('every kind of fault that can be drawn has a scenario', () => {
   }
 })
 
-test('steps end before the work does', () => {
+test('the faults of a scenario end before its workload does', () => {
   for (const { name, seconds, steps } of scenarios) {
     for (const { atMs, lastsMs } of steps(createPrng(1))) {
       assert.ok(atMs + lastsMs <= seconds * 1_000, name)
@@ -29,7 +29,7 @@ test('steps end before the work does', () => {
   }
 })
 
-test('63 masks are 63 ways to cut', () => {
+test('each of the 63 masks cuts a different set of links', () => {
   const ways = Array.from({ length: 63 }, (_, i) => JSON.stringify(decodeLinkMask(i + 1)))
   assert.equal(new Set(ways).size, 63)
 })

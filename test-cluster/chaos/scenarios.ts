@@ -8,6 +8,14 @@ const threeZones = ['a', 'b', 'c']
 /** The zones of a cluster with five nodes. Every shard has a replica in each zone. */
 const fiveNodes = ['a', 'b', 'c', 'a', 'b']
 const firstMs = 2_000
+const badManners = [
+  'answers',
+  'answers',
+  'asksForRetry',
+  'refuses',
+  'hangs',
+  'losesAnswer',
+] as const
 
 interface Turns {
   readonly faults: readonly Fault[]
@@ -36,11 +44,13 @@ function turns(name: string, about: string, what: Turns & Partial<Scenario>): Sc
   }
 }
 
+type TimedFault = readonly [Fault, seconds: number]
+
 /** Like `turns`, but each fault has its own duration in seconds. */
 function timedTurns(
   name: string,
   about: string,
-  faults: readonly (readonly [Fault, seconds: number])[],
+  faults: readonly TimedFault[],
   pauseMs = 6_000,
 ): Scenario {
   const steps: Step[] = []
@@ -284,6 +294,77 @@ const stalls: readonly Scenario[] = [
   ),
 ]
 
+function chain(name: string, about: string, faults: readonly TimedFault[]): Scenario {
+  return { ...timedTurns(name, about, faults, 1_000), isLight: true }
+}
+
+/**
+ * The tests run these scenarios, which go through the kinds of fault briefly and under a light load.
+ * A fault of six seconds outlasts an election and a session.
+ */
+export const chains: readonly Scenario[] = [
+  {
+    ...chain('crashes', 'processes die, power fails and receivers misbehave', [
+      [{ type: 'churn', everyMs: 200 }, 3],
+      [{ type: 'kill', who: 'leader' }, 2],
+      [{ type: 'restart', who: 'leader' }, 0],
+      [{ type: 'power', who: 'all', isRepeated: true }, 0],
+    ]),
+    manners: badManners,
+  },
+  chain('stalls', 'processes and disks stall, and the majority is lost', [
+    [{ type: 'stop', who: 'leader' }, 7],
+    [{ type: 'stop', who: 'all' }, 6],
+    [{ type: 'stalledDisk', who: 'leader' }, 6],
+    [{ type: 'stalledDisk', who: 'all' }, 6],
+    [{ type: 'kill', who: 'majority' }, 6],
+    [{ type: 'starve', who: 'leader', share: 0.1 }, 3],
+  ]),
+  chain('links', 'links are cut, flap and lose frames', [
+    [{ type: 'isolate', who: 'leader' }, 6],
+    [{ type: 'isolate', who: 'leader', isDeaf: true }, 3],
+    [{ type: 'cut', directions: bothWays(1, 2) }, 4],
+    [{ type: 'flap', who: 'leader', everyMs: 1_000 }, 4],
+    [
+      {
+        type: 'badLinks',
+        who: 'all',
+        way: { delayMs: 10, jitterMs: 20, doublePpm: 50_000, lossPpm: 50_000 },
+      },
+      4,
+    ],
+  ]),
+  // Any other kind of fault in this chain would make the checkers allow a much larger clock error.
+  chain('clocks', 'clocks jump and drift, and disks are slow', [
+    [{ type: 'clock', who: 'leader', aheadMs: 10_800_000 }, 2],
+    [{ type: 'slowDisk', who: 'all', syncMs: 20 }, 2],
+    [{ type: 'clock', who: 'leader', aheadMs: -5_000 }, 2],
+    [{ type: 'clock', who: 'leader', ratePpm: 100_000 }, 6],
+    [{ type: 'clock', who: 'all', aheadMs: -2_000 }, 3],
+    [{ type: 'slowDisk', who: 'leader', syncMs: 300 }, 3],
+  ]),
+  chain('disks', 'disks fail, and files are damaged or lost', [
+    [{ type: 'brokenDisk', who: 'leader', syncError: 'EIO' }, 0],
+    [{ type: 'brokenDisk', who: 'leader', writeError: 'EIO' }, 0],
+    [{ type: 'damageApart', who: 'all' }, 0],
+    [{ type: 'damage', who: 'leader', what: 'state block' }, 0],
+    [{ type: 'lostDisk', who: 'leader' }, 0],
+  ]),
+  {
+    name: 'five-nodes',
+    about: 'replicas move, a machine loses power and a zone is cut off',
+    zones: fiveNodes,
+    machines: ['one', 'two', 'three', 'one', 'four'],
+    seconds: 20,
+    isLight: true,
+    steps: () => [
+      { atMs: firstMs, lastsMs: 16_000, fault: { type: 'moves' } },
+      { atMs: 4_000, lastsMs: 3_000, fault: { type: 'power', who: 'host one' } },
+      { atMs: 14_000, lastsMs: 6_000, fault: { type: 'isolate', who: 'zone a' } },
+    ],
+  },
+]
+
 export const scenarios: readonly Scenario[] = [
   {
     name: 'calm',
@@ -292,24 +373,7 @@ export const scenarios: readonly Scenario[] = [
     seconds: 15,
     steps: () => [],
   },
-  turns('short', 'a bit of what happens to processes and links: in every run of CI', {
-    faults: [
-      { type: 'kill', who: 'leader' },
-      { type: 'isolate', who: 'leader' },
-      { type: 'stop', who: 'leader' },
-      { type: 'restart', who: 'other' },
-    ],
-    lastsMs: 3_000,
-    pauseMs: 4_000,
-  }),
-  turns('short-disks', 'a bit of what disks do to nodes: in every run of CI', {
-    faults: [
-      { type: 'power', who: 'all' },
-      { type: 'damage', who: 'other', what: 'log bits' },
-    ],
-    lastsMs: 3_000,
-    pauseMs: 4_000,
-  }),
+  ...chains,
   ...processes,
   ...links,
   ...placements,
@@ -318,7 +382,7 @@ export const scenarios: readonly Scenario[] = [
     faults: (['leader', 'other', 'leader'] as const).map((who) => ({ type: 'kill', who })),
     lastsMs: 2_000,
     pauseMs: 8_000,
-    manners: ['answers', 'answers', 'asksForRetry', 'refuses', 'hangs', 'losesAnswer'],
+    manners: badManners,
   }),
   ...stalls,
 ]

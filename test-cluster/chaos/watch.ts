@@ -9,16 +9,16 @@ import { ReplicaChecker } from '../sim/checkers/replicas.ts'
 import type { Recorder } from './recorder.ts'
 import { type Rig, shardCount } from './rig.ts'
 
-const lookEveryMs = 500
-
 export class Watch {
   readonly times = new EntryTimes()
   readonly replicas: ReplicaChecker
   private readonly client: SchedulerClient
   private readonly recorder: Recorder
+  private readonly everyMs: number
   private isOver = false
 
-  constructor(rig: Rig, violated: (what: string) => void) {
+  constructor(rig: Rig, everyMs: number, violated: (what: string) => void) {
+    this.everyMs = everyMs
     this.recorder = rig.recorder
     this.replicas = new ReplicaChecker(violated)
     this.client = new SchedulerClient({ endpoints: rig.cluster.endpoints, deadlineMs: 2_000 })
@@ -28,7 +28,7 @@ export class Watch {
     while (!this.isOver) {
       const shards = Array.from({ length: shardCount }, (_, i) => (i + 1) as RaftGroupId)
       await Promise.all(shards.map((shard) => this.look(shard)))
-      await delay(lookEveryMs)
+      await delay(this.everyMs)
     }
   }
 

@@ -24,12 +24,15 @@ export async function churn(
     }
   }
   const handing = hand()
+  const countElected = (): number =>
+    recorder.leaders.slice(before).filter(({ leads }) => leads).length
   return {
+    isMet: () => countElected() > 0,
     heal: async () => {
       isOver = true
       await handing
       client.close()
-      const elected = recorder.leaders.slice(before).filter(({ leads }) => leads).length
+      const elected = countElected()
       return elected > 0 ? `${elected} new leaders, ${asked} times asked for` : undefined
     },
   }

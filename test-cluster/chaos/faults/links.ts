@@ -38,6 +38,7 @@ export async function cutDirections(
   const network = networkOf(rig)
   const count = await change(network, directions, { cut: true })
   return {
+    isMet: async () => sum(await count('lost')) > 0,
     heal: async () => {
       for (const direction of directions) network.set(direction, {})
       const lost = await count('lost')
@@ -66,6 +67,7 @@ export async function isolate(
   const directions = isDeaf === true ? around.in : [...around.in, ...around.out]
   const active = await cutDirections(rig, { directions })
   return {
+    ...active,
     heal: async () => {
       const proof = await active.heal()
       return proof === undefined ? undefined : `${proof}; ${led} shards were led there`
@@ -91,6 +93,7 @@ export async function flap(
     }
   })()
   return {
+    isMet: async () => sum(await count('lost')) > 0,
     heal: async () => {
       isOver = true
       await flapping
@@ -113,6 +116,7 @@ export async function badLinks(
   )
   const count = await change(network, directions, way)
   return {
+    isMet: async () => sum(await count(way.lossPpm ? 'lost' : 'passed')) > 0,
     heal: async () => {
       const [passed, lost] = [sum(await count('passed')), sum(await count('lost'))]
       for (const direction of directions) network.set(direction, {})

@@ -5,17 +5,24 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { ActiveFault } from '../faults.ts'
 import type { DiskError, Machine } from '../machine.ts'
 import type { Rig } from '../rig.ts'
+import { waitUntil } from '../wait-until.ts'
 
-/** A leader with a wrong clock must hand over its shards within this time, even under load. */
-const handOverMsMax = 4_000
-const lookEveryMs = 50
-/** The delay of syncs just before a power failure. */
-const lastSyncMs = 400
+/** Syncs hang for this long before a power failure, so that a wrong acknowledgement can get out. */
+const lastSyncMs = 200
 /** A clock with a smaller offset than this is not expected to cause a handover. */
 const wrongMsMin = 500
 
 const machinesOf = (rig: Rig, nodes: readonly number[]): Machine[] =>
   nodes.map((id) => rig.machineOf(id))
+
+/** Returns a function that counts, for each machine, how often it has met a fault since now. */
+function startCounting(
+  machines: readonly Machine[],
+  field: 'clockLies' | 'syncsDelayed',
+): () => number[] {
+  const before = machines.map((machine) => machine.count(field))
+  return () => machines.map((machine, i) => machine.count(field) - (before[i] ?? 0))
+}
 
 const correctClock = { aheadMs: 0, ratePpm: 0 }
 
@@ -29,17 +36,17 @@ export async function clock(
 ): Promise<ActiveFault> {
   const { nodes, aheadMs = 0, ratePpm = 0 } = fault
   const machines = machinesOf(rig, nodes)
-  const before = machines.map((machine) => machine.count('clockLies'))
+  const countLies = startCounting(machines, 'clockLies')
+  const isMet = (): boolean => !countLies().includes(0)
   for (const machine of machines) machine.setClock({ aheadMs, ratePpm })
   const isAlone = nodes.length < rig.ids.length / 2
   const handedOver =
     isAlone && Math.abs(aheadMs) > wrongMsMin ? await awaitHandover(rig, nodes) : ''
   return {
+    isMet,
     heal: async () => {
       for (const machine of machines) machine.setClock(correctClock)
-      const lies = machines.map((machine, i) => machine.count('clockLies') - (before[i] ?? 0))
-      const isSeen = lies.length > 0 && lies.every((count) => count > 0)
-      return isSeen ? `read ${lies.join(', ')} times${handedOver}` : undefined
+      return isMet() ? `read ${countLies().join(', ')} times${handedOver}` : undefined
     },
   }
 }
@@ -53,15 +60,11 @@ async function awaitHandover(rig: Rig, nodes: readonly number[]): Promise<string
   const ledNow = (): number => nodes.flatMap((id) => rig.shardsLedBy(id)).length
   const ledBefore = ledNow()
   const sinceMs = recorder.nowMs()
-  let someoneIsFit = rig.isAnotherFit(nodes)
-  while (ledNow() > 0 && recorder.nowMs() - sinceMs < handOverMsMax) {
-    await delay(lookEveryMs)
-    someoneIsFit &&= rig.isAnotherFit(nodes)
-  }
+  const isInTime = await waitUntil(() => ledNow() === 0 || !rig.isAnotherFit(nodes))
   const tookMs = Math.round(recorder.nowMs() - sinceMs)
   if (ledNow() === 0) return `; it handed ${ledBefore} shards over within ${tookMs} ms`
-  if (someoneIsFit) rig.reportViolation(`a wrong clock was no reason to hand over in ${tookMs} ms`)
-  return `; it went on leading ${ledNow()} shards${someoneIsFit ? '' : ', all others being slow'}`
+  if (!isInTime) rig.reportViolation(`a wrong clock was no reason to hand over in ${tookMs} ms`)
+  return `; it went on leading ${ledNow()} shards${isInTime ? ', all others being slow' : ''}`
 }
 
 /** Each sync takes `syncMs` longer. If that is absent, syncs hang until the fault is healed. */
@@ -70,16 +73,16 @@ export async function slowDisk(
   { nodes, syncMs }: { readonly nodes: readonly number[]; readonly syncMs?: number },
 ): Promise<ActiveFault> {
   const machines = machinesOf(rig, nodes)
-  const before = machines.map((machine) => machine.count('syncsDelayed'))
+  const countSyncs = startCounting(machines, 'syncsDelayed')
+  const isMet = (): boolean => !countSyncs().includes(0)
   const disk = syncMs === undefined ? { isStalled: true } : { syncDelayMs: syncMs }
   for (const machine of machines) machine.setDisk(disk)
   return {
+    isMet,
     heal: async () => {
       for (const machine of machines) machine.setDisk({})
-      const slow = machines.map((machine, i) => machine.count('syncsDelayed') - (before[i] ?? 0))
-      const isMet = slow.length > 0 && slow.every((count) => count > 0)
       const effect = syncMs === undefined ? 'hung' : `took ${syncMs} ms longer`
-      return isMet ? `${slow.join(', ')} syncs ${effect}` : undefined
+      return isMet() ? `${countSyncs().join(', ')} syncs ${effect}` : undefined
     },
   }
 }
@@ -113,19 +116,30 @@ export async function brokenDisk(
 /** Kills the nodes and discards their unsynced writes. */
 export async function power(
   rig: Rig,
-  { nodes }: { readonly nodes: readonly number[] },
+  { nodes, isRepeated }: { readonly nodes: readonly number[]; readonly isRepeated?: boolean },
 ): Promise<ActiveFault> {
   const processes = nodes.map((id) => rig.cluster.process(id))
-  // Slow the syncs first, because a fast disk would have almost no unsynced writes to lose.
-  for (const machine of machinesOf(rig, nodes)) machine.setDisk({ syncDelayMs: lastSyncMs })
-  await delay(lastSyncMs / 2)
-  await Promise.all(processes.map((process) => process.kill()))
-  for (const machine of machinesOf(rig, nodes)) machine.setDisk({})
-  const undone = processes.map(({ id, directory }) =>
-    rig.machineOf(id).losePower(join(directory, 'data')),
-  )
+  const machines = machinesOf(rig, nodes)
+  const cutPower = async (): Promise<number[]> => {
+    await Promise.all(processes.map((process) => process.kill()))
+    for (const machine of machines) machine.setDisk({})
+    return processes.map(({ id, directory }) =>
+      rig.machineOf(id).losePower(join(directory, 'data')),
+    )
+  }
+  // The syncs hang first, because a fast disk would have almost no unsynced writes to lose.
+  const countSyncs = startCounting(machines, 'syncsDelayed')
+  for (const machine of machines) machine.setDisk({ isStalled: true })
+  await waitUntil(() => !countSyncs().includes(0))
+  await delay(lastSyncMs)
+  const undone = await cutPower()
   return {
     heal: async () => {
+      if (isRepeated) {
+        for (const process of processes) process.start()
+        await Promise.any(processes.map((process) => process.event('recovered')))
+        await cutPower()
+      }
       await rig.bringBack(nodes)
       const sum = undone.reduce((total, count) => total + count, 0)
       return sum > 0 ? `${undone.join(', ')} writes of nodes ${nodes.join(', ')} undone` : undefined

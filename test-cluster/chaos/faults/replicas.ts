@@ -23,6 +23,7 @@ export async function moves(rig: Rig): Promise<ActiveFault> {
     }
   })()
   return {
+    isMet: () => done.length > 0,
     heal: async () => {
       isOver = true
       const timer = setTimeout(() => {

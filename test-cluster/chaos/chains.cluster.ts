@@ -1,5 +1,6 @@
-// Makes a test of a run of `npm run chaos`. If it fails, the lines say what was violated, or why
-// the run proved nothing; SCHEDD_TEST_KEEP=1 keeps its history and its timeline.
+// Runs `npm run chaos` for each chain of faults. If one fails, its output says what was violated,
+// or why the run proved nothing. SCHEDD_TEST_KEEP=1 keeps its history and its timeline.
+// Run: 6 parts
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -9,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
-import type { Scenario } from './scenario.ts'
+import { chains } from './scenarios.ts'
 
 const main = join(import.meta.dirname, 'main.ts')
 /** The exit code when a tool is missing. The last line is then the reason. */
@@ -17,10 +18,13 @@ const impossible = 4
 /** The time allowed for startup, for all tasks to finish after the faults, and for the checkers. */
 const beyondFaultsMs = 420_000
 
-export function testScenario({ name, seconds }: Scenario, seed: string): void {
+const seed = process.env['FIRST_SEED'] ?? '1'
+const [part = 1, partCount = 1] = (process.env['PART'] ?? '1/1').split('/').map(Number)
+
+for (const { name, about, seconds } of chains.filter((_, at) => at % partCount === part - 1)) {
   const args = ['--scenario', name, '--seed', seed]
   const timeout = seconds * 1_000 + beyondFaultsMs
-  test(`npm run chaos -- ${args.join(' ')}`, { timeout }, async (t) => {
+  test(`no guarantee breaks while ${about} (${args.join(' ')})`, { timeout }, async (t) => {
     const out = mkdtempSync(join(tmpdir(), 'schedd-chaos-'))
     t.after(() => {
       if (process.env['SCHEDD_TEST_KEEP'] !== '1') rmSync(out, { recursive: true, force: true })
@@ -34,5 +38,3 @@ export function testScenario({ name, seconds }: Scenario, seed: string): void {
     else assert.equal(code, 0, lines)
   })
 }
-
-export const isShort = ({ name }: Scenario): boolean => name.startsWith('short')
