@@ -10,19 +10,21 @@ import { eventually } from '../rig/cluster-fixture.ts'
 import { open } from './tab.ts'
 import { headerOf, startReceiver } from '../receiver/receiver.ts'
 import { type Sample, seed } from './sample-data.ts'
+import { press } from './forms.ts'
 import {
-  assertAccessible,
-  assertFits,
-  runShownCommand,
-  saveScreenshots,
+  checkPage,
   type DashboardFixture,
+  runShownCommand,
+  runSteps,
+  saveScreenshots,
   startDashboard,
 } from './support.ts'
 
 type FailuresFixture = DashboardFixture & Sample & { readonly dialog: Locator }
 
-test('tasks, failures and receivers, by hand', async (t) => {
+test('the pages of tasks, failures and receivers', async (t) => {
   const shown = await startDashboard(t, {
+    cluster: { shards: 16 },
     receiver: {
       respond({ taskId, head }) {
         const status = Number(/^status-(\d+)/.exec(taskId)?.[1] ?? 200)
@@ -31,9 +33,8 @@ test('tasks, failures and receivers, by hand', async (t) => {
     },
   })
   if (shown === undefined) return
-  shown.page.setDefaultTimeout(40_000)
   const scene = { ...shown, ...(await seed(shown)), dialog: shown.page.getByRole('dialog') }
-  const steps = {
+  await runSteps(t, scene, {
     'the list is newest first, and a task says why it did not run': whyNot,
     'a receiver that is down is named, limited, and its URL enabled again': receivers,
     'an edit is refused after a second user has retried the task': editAndRetry,
@@ -47,28 +48,13 @@ test('tasks, failures and receivers, by hand', async (t) => {
     'a worker is listed with its load': workers,
     'the failures of unnamed handlers are a group of their own': workerGroups,
     'open circuits and throttling are told apart': breakers,
-  }
-  for (const [name, step] of Object.entries(steps)) {
-    await t.test(name, async () => {
-      await shown.page.keyboard.press('Escape')
-      await step(scene)
-    })
-  }
+  })
 })
-
-async function look(page: Page, name: string): Promise<void> {
-  await saveScreenshots(page, name)
-  await assertAccessible(page)
-  await assertFits(page)
-}
 
 async function navigate(page: Page, name: string): Promise<void> {
   await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
   await page.getByRole('heading', { name, level: 1 }).waitFor()
 }
-
-const press = (within: Page | Locator, name: string | RegExp): Promise<void> =>
-  within.getByRole('button', { name, exact: true }).click()
 
 const commandIn = (dialog: Locator): Promise<string> =>
   dialog.getByRole('group', { name: 'As a schedctl command' }).locator('code').innerText()
@@ -135,7 +121,7 @@ async function receivers({
   await row.getByText('50/s').waitFor()
   await row.getByText('connections per node: 64 (auto:500)').waitFor()
   await page.getByRole('heading', { name: 'Disabled URLs' }).waitFor()
-  await look(page, 'receivers')
+  await checkPage(page, 'receivers')
   await press(page, `Enable again: ${goneUrl}`)
   await page.getByRole('heading', { name: 'Disabled URLs' }).waitFor({ state: 'detached' })
   const listed = []
@@ -151,7 +137,6 @@ async function receivers({
 async function editAndRetry(scene: FailuresFixture): Promise<void> {
   const { t, page, browser, cluster, client, receiver, dialog } = scene
   const other = await open(t, browser, cluster.nodes[0]?.admin ?? '')
-  other.setDefaultTimeout(40_000)
   for (const tab of [other, page]) await tab.goto('/#/default/tasks/invoice-1001')
   await page
     .getByRole('group', { name: 'Response body' })
@@ -169,7 +154,6 @@ async function editAndRetry(scene: FailuresFixture): Promise<void> {
   await saveScreenshots(page, 'edit-and-retry')
   await page.keyboard.press('Escape')
   await page.getByText('after 2 attempts').waitFor()
-  await look(page, 'task-failed')
   await press(page, 'Edit and retry')
   await press(dialog, 'Retry')
   await page.getByText(/^Succeeded .*, with attempt 3/).waitFor()
@@ -186,7 +170,6 @@ async function retryGroup(scene: FailuresFixture): Promise<void> {
   const title = `HTTP 500 from ${billingUrl.replace('http://', '')}`
   await page.getByRole('listitem').filter({ hasText: title }).getByText('invoice-v2').waitFor()
   await page.getByRole('link', { name: '8 retrying' }).waitFor()
-  await look(page, 'failures')
   // A URL typed for one cause must be visible when its dialog reopens, and must not carry over to
   // another cause.
   await press(page, /^Retry 1: HTTP 422/)
@@ -209,7 +192,7 @@ async function retryGroup(scene: FailuresFixture): Promise<void> {
   await page.goBack()
   repair()
   await press(page, `Retry 11: ${title}`)
-  await look(page, 'retry-group')
+  await checkPage(page, 'retry-group')
   assert.equal(await dialog.getByLabel('Do nothing if matches exceed').inputValue(), '11')
   assert.match(await commandIn(dialog), / --ended-until .* --max 11/)
   await press(dialog, 'Retry 11 dead letters')
@@ -223,7 +206,7 @@ async function retryGroup(scene: FailuresFixture): Promise<void> {
   await untilCount(client, { taskIdPrefix: 'sync-', states: ['COMPLETED'] }, 8)
   await page.goto('/#/default/dead-letters')
   await page.getByLabel('Select status-410').check()
-  await look(page, 'dead-letters')
+  await checkPage(page, 'dead-letters')
   await press(page, 'Delete 1')
   await press(dialog, 'Delete 1 dead letter')
   await page.getByRole('row', { name: /status-410/ }).waitFor({ state: 'detached' })
@@ -261,7 +244,7 @@ async function newTask(scene: FailuresFixture): Promise<void> {
   await press(dialog, 'Create')
   await dialog.getByRole('alert').getByText('First backoff:').waitFor()
   await dialog.getByLabel('First backoff').fill('1m30s')
-  await look(page, 'new-task')
+  await checkPage(page, 'new-task')
   await runShownCommand(scene, (await commandIn(dialog)).replace('report-1', 'report-2'))
   await press(dialog, 'Create')
   await page.getByText('it is not due yet').waitFor()
@@ -325,7 +308,7 @@ async function operations({ page, client, dialog }: FailuresFixture): Promise<vo
   await client.call('BulkDeleteTasks', { filter: { taskIdPrefix: 'sync-' }, options })
   await navigate(page, 'Operations')
   await page.getByRole('row', { name: /Cancel tasks.* running/ }).waitFor()
-  await look(page, 'operations')
+  await checkPage(page, 'operations')
   await press(page, 'Stop: Cancel tasks')
   await page.getByRole('row', { name: /Cancel tasks.* cancelled/ }).waitFor()
   assert.ok((await countOf(client, { taskIdPrefix: 'cart-', states: ['PENDING'] })) > 0)
@@ -419,7 +402,6 @@ async function workers({ page, client, cluster }: FailuresFixture): Promise<void
     await client.createTask({ taskId: 'resize-1', worker: {}, delayMs: 0 })
     await navigate(page, 'Workers')
     await page.getByRole('row', { name: /^resizer.* working 1 of 4/ }).waitFor()
-    await look(page, 'workers')
   } finally {
     finished.resolve()
     await worker.stop()

@@ -7,10 +7,11 @@ import type { Locator, Page } from 'playwright-core'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { expectOutage } from './tab.ts'
 import { type Sample, seed } from './sample-data.ts'
+import { press } from './forms.ts'
 import {
   assertAccessible,
-  saveScreenshots,
   type DashboardFixture,
+  saveScreenshots,
   startDashboard,
 } from './support.ts'
 
@@ -29,18 +30,17 @@ test('five questions, each in two clicks, while nodes die', async (t) => {
     webhook: receiver.url,
     delayMs: 0,
   })
-  // Elections and failure detection can be slow on a busy machine.
-  page.setDefaultTimeout(60_000)
   await page.goto('/')
   const steps = {
     'is everything fine?': isAllFine,
     'which receiver is down?': whichReceiver,
-    'a node that dies is one line, and the past stays as it was': otherNodeDies,
+    'a dead node is shown as one problem, and the charts keep their past': otherNodeDies,
     'why did it not run?': whyNot,
     'when the serving node dies, the page says so and leads to another': servingNodeDies,
     'what runs tonight?': tonight,
     'what failed in the last hour, and why?': whatFailed,
-    'retry it': retry,
+    'the failed tasks are retried from the overview': retry,
+    'a bulk action ends although its node dies, and an open form is still saved': leaderDies,
   }
   for (const [name, step] of Object.entries(steps)) {
     await t.test(name, async () => {
@@ -166,4 +166,35 @@ async function retry({ page, client, repair }: QuestionsFixture): Promise<void> 
   await page.getByRole('link', { name: /^dead letters 0/i }).waitFor()
   await problem.waitFor({ state: 'detached' })
   assert.equal((await client.waitTask('invoice-1012', { timeoutMs: 90_000 })).state, 'COMPLETED')
+}
+
+async function leaderDies({ page, client, cluster, receiver }: QuestionsFixture): Promise<void> {
+  await cluster.restart(1)
+  await page.getByRole('link', { name: 'Cluster ok' }).waitFor()
+  const task = { queue: 'old', webhook: receiver.url, delayMs: 3_600_000 }
+  await client.queues.create({ queueId: 'old' })
+  await client.batchCreateTasks(Array.from({ length: 100 }, () => task))
+  // The metadata leader runs the operation, and another node serves the page.
+  const leader = (await client.call('GetClusterStatus', {})).directory?.leaderNodeId ?? 0
+  const visit = (place: string) =>
+    page.goto(`http://${cluster.nodes[leader % 3]?.admin}/#/default/${place}`)
+  await visit('tasks?queue=old')
+  await page.getByText('Change all').click()
+  await press(page, 'Cancel all matching')
+  await page.getByLabel('Per second').fill('10')
+  await press(page, 'Cancel 100 tasks')
+  await page.getByText(/of 100 done/).waitFor()
+  await visit('schedules/nightly-backup')
+  await press(page, 'Edit')
+  await page.getByLabel('When').fill('0 0 1 7 *')
+
+  await cluster.process(leader).kill()
+  await press(page, 'Save')
+  await page.getByText('Schedule nightly-backup saved.').waitFor()
+  assert.deepEqual((await client.getSchedule('nightly-backup')).cron, ['0 0 1 7 *'])
+  await visit('operations')
+  await page.getByRole('row', { name: /Cancel tasks.* succeeded/ }).waitFor()
+  assert.equal((await client.countTasks({ states: ['CANCELLED'] })).count, 100)
+  await visit('forecast?queue=mail')
+  await page.getByText(/^0 schedule runs and 30 tasks$/).waitFor()
 }

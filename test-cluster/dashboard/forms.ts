@@ -5,8 +5,11 @@ import type { Locator, Page } from 'playwright-core'
 /** Maps labels to values. A checkbox takes a boolean, and a select takes an option's value. */
 export type Entries = Readonly<Record<string, string | boolean>>
 
-export const button = (within: Page | Locator, name: string): Locator =>
+export const button = (within: Page | Locator, name: string | RegExp): Locator =>
   within.getByRole('button', { name, exact: true })
+
+export const press = (within: Page | Locator, name: string | RegExp): Promise<void> =>
+  button(within, name).click()
 
 /** Presses a button, and fills the dialog that it opens. */
 export async function openForm(page: Page, name: string, entries: Entries = {}): Promise<Locator> {

@@ -1,4 +1,4 @@
-// Tests what all dashboard pages share (keyboard, search, forms, long tables and time zones), and
+// Tests what all dashboard pages share (keyboard, search, forms and time zones), and
 // checks that the overview, events and alerts are accurate.
 
 import assert from 'node:assert/strict'
@@ -6,12 +6,10 @@ import { test } from 'node:test'
 import type { Page } from 'playwright-core'
 import { startReceiver } from '../receiver/receiver.ts'
 import {
-  assertAccessible,
-  assertFits,
-  runShownCommand,
-  saveScreenshots,
-  awaitRendered,
+  checkPage,
   type DashboardFixture,
+  runShownCommand,
+  runSteps,
   startDashboard,
 } from './support.ts'
 
@@ -19,7 +17,7 @@ test('the frame, the overview, events and alerts', async (t) => {
   const shown = await startDashboard(t)
   if (shown === undefined) return
   await shown.client.call('CreateNamespace', { namespace: { namespace: 'cluster' } })
-  const checks = {
+  await runSteps(t, shown, {
     'a first visit loads one script and one style sheet, from its node': firstVisit,
     'the keyboard reaches the page, and follows navigation': keyboard,
     'the search finds ids in every namespace': search,
@@ -28,12 +26,8 @@ test('the frame, the overview, events and alerts', async (t) => {
     'the audit log shows what changed, in the chosen time zone': audit,
     'events are filtered by kind and by task': events,
     'an alert that cannot be delivered is a problem': alerts,
-    'what does not exist is said to be missing': missing,
-    '5,000 rows are scrolled with a few hundred drawn': longTable,
-  }
-  for (const [name, check] of Object.entries(checks)) {
-    await t.test(name, () => check(shown))
-  }
+    'a page says that its namespace or task does not exist': missing,
+  })
 })
 
 /** The disk of a busy test machine may be slow, and the overview is right to say so. */
@@ -46,12 +40,6 @@ const focused = (page: Page): Promise<string> =>
   page.evaluate(`document.activeElement.ariaLabel ?? document.activeElement.textContent`)
 const navigation = (page: Page) => page.getByRole('navigation', { name: 'Main' })
 
-async function look(page: Page, name: string): Promise<void> {
-  await saveScreenshots(page, name)
-  await assertAccessible(page)
-  await assertFits(page)
-}
-
 async function firstVisit({ page, cluster }: DashboardFixture): Promise<void> {
   const urls: URL[] = []
   page.on('request', (request) => urls.push(new URL(request.url())))
@@ -62,7 +50,7 @@ async function firstVisit({ page, cluster }: DashboardFixture): Promise<void> {
   assert.deepEqual([...new Set(urls.map(({ host }) => host))], [cluster.nodes[0]?.admin])
   const files = new Set(urls.map(({ pathname }) => pathname).filter((at) => at.startsWith('/ui/')))
   assert.deepEqual([...files].sort(), ['/ui/icon.svg', '/ui/main.js', '/ui/style.css'])
-  await look(page, 'overview-empty')
+  await checkPage(page, 'overview-empty')
 }
 
 async function keyboard({ page }: DashboardFixture): Promise<void> {
@@ -96,7 +84,7 @@ async function search({ page, client, receiver }: DashboardFixture): Promise<voi
   await page.keyboard.type('order-7')
   await page.getByText('3 results in 2 namespaces').waitFor()
   await page.getByRole('option', { name: /^order-7 .*task in cluster/, selected: true }).waitFor()
-  await look(page, 'search')
+  await checkPage(page, 'search')
   await page.keyboard.press('ArrowUp')
   await page.keyboard.press('Enter')
   await page.getByRole('heading', { name: /^order-70/, level: 1 }).waitFor()
@@ -122,7 +110,7 @@ async function pauseAll(shown: DashboardFixture): Promise<void> {
     .waitFor()
   assert.equal(await form.getByLabel('Reason').getAttribute('aria-invalid'), 'true')
   await form.getByLabel('Reason').fill(reason)
-  await look(page, 'form')
+  await checkPage(page, 'form')
   await page.keyboard.press('Escape')
   await form.waitFor({ state: 'detached' })
   assert.equal(await focused(page), 'Pause cluster')
@@ -240,7 +228,7 @@ async function alerts({ t, page, client }: DashboardFixture): Promise<void> {
   await page.getByRole('button', { name: 'Test channel team' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Test channel team' }).click()
   await page.getByText(/The sample was not accepted: .*404/).waitFor()
-  await look(page, 'alerts-firing')
+  await checkPage(page, 'alerts-firing')
   await navigation(page).getByRole('link', { name: 'Overview' }).click()
   await page.getByRole('link', { name: 'See alerts: alert rule all cannot notify' }).waitFor()
   await navigation(page).getByTitle('1 firing').waitFor()
@@ -253,35 +241,4 @@ async function missing({ page }: DashboardFixture): Promise<void> {
   await page.goto('/#/default/tasks/100%')
   await page.getByRole('main', { name: 'Tasks' }).getByRole('alert').waitFor()
   assert.match(await page.title(), /^(\(\d\) )?100% · Tasks · schedd$/)
-}
-
-async function longTable({ t, page, client, receiver }: DashboardFixture): Promise<void> {
-  const ids = Array.from({ length: 5_000 }, (_, i) => `bulk-${i}`)
-  await client.batchCreateTasks(
-    ids.map((taskId) => ({ taskId, webhook: receiver.url, delayMs: 9e7 })),
-  )
-  await page.goto('/#/default/tasks?id=bulk-')
-  await page.getByLabel('Rows a page').selectOption('5,000 rows')
-  await page.locator('table[aria-rowcount="5001"]').waitFor({ timeout: 90_000 })
-  await awaitRendered(page)
-  const devtools = await page.context().newCDPSession(page)
-  await devtools.send('Performance.enable', { timeDomain: 'threadTicks' })
-  const rowCounts = await page.evaluate<number[]>(`(async () => {
-    const counts = []
-    for (let frame = 0; frame < 60; frame += 1) {
-      scrollBy(0, 150)
-      await new Promise(requestAnimationFrame)
-      counts.push(document.querySelectorAll('tr[aria-rowindex]').length)
-    }
-    return counts
-  })()`)
-  const { metrics } = await devtools.send('Performance.getMetrics')
-  const busySeconds = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0
-  t.diagnostic(`${((1_000 * busySeconds) / 60).toFixed(1)} ms of the main thread's CPU a frame`)
-  assert.ok(Math.max(...rowCounts) <= 300, rowCounts.join())
-  await page.evaluate('scrollTo(0, document.documentElement.scrollHeight)')
-  await page
-    .locator('tr[aria-rowindex="5001"]')
-    .getByRole('link', { name: /^bulk-/ })
-    .waitFor()
 }

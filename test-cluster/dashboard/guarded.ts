@@ -6,9 +6,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { BrowserContext, Page } from 'playwright-core'
-import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { createScratchFolder } from '../clients/programs.ts'
 import { startFixture } from '../rig/cluster-fixture.ts'
-import { browserFor } from './tab.ts'
+import { browserFor, browserSettings, closeAfterTest } from './tab.ts'
 import { startBalancer } from '../servers/balancer.ts'
 
 export const rootKey = 'root'.repeat(10)
@@ -17,33 +17,28 @@ export type Guarded = NonNullable<Awaited<ReturnType<typeof startGuarded>>>
 
 export interface GuardedOptions {
   readonly nodes: number
+  readonly shards?: number
   /** Returns additional `access` settings for the nodes, given the dashboard's URL. */
   readonly access?: (url: string) => Promise<object>
 }
 
 /** Skips the test and returns undefined if no browser is available. */
-export async function startGuarded(t: TestContext, { nodes, access }: GuardedOptions) {
+export async function startGuarded(t: TestContext, { nodes, shards = 2, access }: GuardedOptions) {
   const browser = await browserFor(t)
   if (browser === undefined) return undefined
   const behind: string[] = []
   const url = `http://${await startBalancer(t, behind)}/`
-  const rootKeyFile = join(temporaryDirectory(t), 'root.key')
+  const rootKeyFile = join(createScratchFolder(), 'root.key')
   writeFileSync(rootKeyFile, rootKey, { mode: 0o600 })
   const fixture = await startFixture(t, {
-    cluster: { nodes, shards: 2, access: { rootKeyFile, ...(await access?.(url)) } },
-    client: { apiKey: rootKey },
+    cluster: { nodes, shards, access: { rootKeyFile, ...(await access?.(url)) } },
+    client: { apiKey: rootKey, deadlineMs: 60_000 },
   })
   behind.push(...fixture.cluster.nodes.map(({ admin }) => admin))
   /** Opens a browser session for another user. It is closed when the given test ends. */
   const newBrowser = async (of: TestContext): Promise<Page> => {
-    const context = await browser.newContext({ baseURL: url, timezoneId: 'Europe/Zurich' })
-    of.after(async () => {
-      const hasFailed = (of as { readonly passed?: boolean }).passed !== true
-      for (const tab of hasFailed ? context.pages() : []) {
-        of.diagnostic(`${tab.url()} shows: ${(await tab.innerText('body')).replace(/\s+/g, ' ')}`)
-      }
-      await context.close()
-    })
+    const context = await browser.newContext({ baseURL: url, ...browserSettings })
+    closeAfterTest(of, context)
     return await newTab(of, context)
   }
   const keyFor = async (role: 'VIEWER' | 'EDITOR' | 'ADMIN' | 'WORKER', namespace = 'default') => {

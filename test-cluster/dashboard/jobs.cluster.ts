@@ -6,16 +6,17 @@ import { test } from 'node:test'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { seedJobs } from './sample-data.ts'
 import {
-  assertAccessible,
-  assertFits,
+  checkPage,
   type DashboardFixture,
   runShownCommand,
   saveScreenshots,
-  startDashboard,
+  shareDashboard,
 } from './support.ts'
 
+const joinDashboard = shareDashboard()
+
 test('jobs in the dashboard', async (t) => {
-  const shown = await startDashboard(t)
+  const shown = await joinDashboard(t, { client: { namespace: 'default' } })
   if (shown === undefined) return
   await seedJobs(shown)
   await t.test('one list shows how each job is doing', () => list(shown))
@@ -24,12 +25,6 @@ test('jobs in the dashboard', async (t) => {
   await t.test('a stalled group says why', () => stalledGroups(shown))
   await t.test('a page that cannot be loaded offers a reload', () => missingScript(shown))
 })
-
-async function look({ page }: DashboardFixture, name: string): Promise<void> {
-  await saveScreenshots(page, name)
-  await assertAccessible(page)
-  await assertFits(page)
-}
 
 async function list(shown: DashboardFixture): Promise<void> {
   const { page } = shown
@@ -40,7 +35,6 @@ async function list(shown: DashboardFixture): Promise<void> {
   await row(/^thumbnail photos, queue media 1 worker 0 0 2 25% [\d.]+ m?s –$/).waitFor()
   await row(/^export-album .* no worker 3 0 0 – – –$/).waitFor()
   await row(/^scan-library .* 1 worker 0 0 0 – – in \d/).waitFor()
-  await look(shown, 'jobs')
 
   await row(/^thumbnail/)
     .getByRole('link', { name: '2' })
@@ -63,14 +57,13 @@ async function run(shown: DashboardFixture): Promise<void> {
   await page.goto('/#/default/jobs/thumbnail')
   await page.getByRole('row', { name: 'unsupported format in /photos/party.heic' }).waitFor()
   assert.match(await page.getByRole('main').innerText(), /Attempts\s+2\s+Timeout\s+10 min/)
-  await look(shown, 'job')
 
   await page.getByRole('button', { name: 'Run' }).click()
   const form = page.getByRole('dialog')
   assert.equal(await form.getByLabel('Input').inputValue(), '{\n  "file": <string>\n}')
   await form.getByRole('button', { name: 'Run' }).click()
   await form.getByText('This is not JSON').waitFor()
-  await look(shown, 'job-run')
+  await checkPage(page, 'job-run')
   await form.getByLabel('Input').fill('{"file": 7}')
   await form.getByRole('button', { name: 'Run' }).click()
   await form.getByText('This does not fit the job: file: expected string').waitFor()
@@ -80,7 +73,7 @@ async function run(shown: DashboardFixture): Promise<void> {
   await page.getByRole('heading', { level: 1, name: /^thumbnail \S+ failed$/ }).waitFor()
   await page.getByRole('group', { name: 'Stack trace' }).getByText('by-hand.heic').waitFor()
   assert.match(await page.getByRole('main').innerText(), /Attempts\s+1 of 2/)
-  await look(shown, 'job-task')
+  await checkPage(page, 'job-task')
   await eventually('the task of the command', async () => {
     const { count } = await client.countTasks({ errorContains: 'by-hand.heic' })
     return Number(count) === 2 || `${count} of 2`
@@ -112,7 +105,7 @@ async function failedGroup(shown: DashboardFixture): Promise<void> {
     .locator('.verdict')
     .getByText(/2 of 5 .* unsupported format/)
     .waitFor()
-  await look(shown, 'group-failed')
+  await checkPage(page, 'group-failed')
   assert.match(await page.title(), /^(\(\d\) )?scan-library import · Tasks/)
   await page.getByRole('link', { name: 'scan-library album' }).waitFor()
   await page.keyboard.press('Control+k')
@@ -139,7 +132,7 @@ async function failedGroup(shown: DashboardFixture): Promise<void> {
   assert.doesNotMatch(await page.title(), /import/)
   await page.getByRole('button', { name: /^Retry members/ }).click()
   await page.getByText('The failed members of 1 group will be retried').waitFor()
-  await look(shown, 'retry-members')
+  await checkPage(page, 'retry-members')
   await confirm()
   await awaitRetries(1)
   await page.goto('/#/default/dead-letters?target=scan-library')
@@ -185,3 +178,85 @@ async function missingScript({ page }: DashboardFixture): Promise<void> {
   await page.getByRole('button', { name: 'Reload' }).click()
   await page.getByRole('heading', { level: 1, name: 'Settings' }).waitFor()
 }
+
+test('a group shows its failed children first, and goes on when they are retried', async (t) => {
+  const shown = await joinDashboard(t)
+  if (shown === undefined) return
+  const { client, page, namespace } = shown
+  const sees = (text: string | RegExp) => page.getByText(text).first().waitFor()
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).last().click()
+  const follow = (name: string | RegExp) =>
+    page.getByRole('link', { name, exact: true }).last().click()
+  const lease = async (handler: string) => {
+    const poll = {
+      namespace,
+      workerId: 'w',
+      queues: ['default'],
+      handlers: [handler],
+      wait: { seconds: 9 },
+    }
+    const [one] = (await client.call('LeaseTasks', poll)).assignments
+    return {
+      namespace,
+      taskId: one?.task?.taskId ?? '',
+      leaseToken: one?.attempt?.leaseToken ?? '',
+    }
+  }
+  await client.call('CreateGroup', {
+    task: { ...work('report'), namespace, taskId: 'billing' },
+    children: [
+      ...Array.from({ length: 105 }, (_, at) => ({ name: `charge-${at}`, task: work('charge') })),
+      { name: '<b>rates</b>', task: work('rates') },
+      { name: 'convert', task: work('convert'), after: ['<b>rates</b>'] },
+    ],
+  })
+  const failed = { message: 'the bank is closed', permanent: true }
+  await client.call('FailTask', { report: await lease('rates'), failed })
+
+  await page.goto(`/#/${namespace}/failures`)
+  await sees('Awaited tasks failed or late, for handler convert')
+  // The cause of this failure is a sibling, so the retry has to start at the parent.
+  await page.getByRole('button', { name: /^Retry members/ }).click()
+  await sees('--parent billing')
+  await press('Go back')
+  await page.goto(`/#/${namespace}/tasks?states=PENDING`)
+  await follow('include them')
+  await page.getByRole('row', { name: /waits for 105 of 107 children.*–/ }).waitFor()
+  await follow('report billing')
+  await sees('It waits for 105 of 107 children')
+  await page.getByRole('row', { name: /^rates <b>rates.*the bank is closed/ }).waitFor()
+  assert.doesNotMatch(await page.locator('.verdict').innerText(), /\bdue\b/)
+  await checkPage(page, 'group')
+
+  await follow('convert convert')
+  await sees('tasks that it waited for did not succeed')
+  assert.match(await page.getByRole('main').innerText(), /Runs after\s+<b>rates<\/b>/)
+  await follow('billing')
+  await press('Retry 2 failed')
+  await sees('--parent billing')
+  await press('Retry 2 dead letters')
+  await sees('It waits for 107 of 107 children')
+  await follow('Next page')
+  await sees('101 to 107')
+  await page.getByRole('row', { name: /convert.*waits for 1 of 1 predecessor/ }).waitFor()
+
+  await press('Run now')
+  await sees('Of the 107 tasks that it waited for, 0 succeeded')
+  await press('Run now')
+  await sees('The task is due now.')
+  const report = await lease('report')
+  await client.call('AddChildren', { ...report, children: [{ name: 'mail', task: work('mail') }] })
+  await client.call('CompleteTask', { report })
+  await sees('Its own attempt succeeded. It waits for 1 of 1 child')
+  await page.getByRole('button', { name: 'Complete now' }).waitFor()
+  await saveScreenshots(page, 'group-started')
+  await page.getByText('More', { exact: true }).click()
+  await press('Cancel task')
+  await sees('also cancels its 108 unfinished children')
+  await press('Cancel task')
+  await follow(/^Cancelled or expired\s*108/)
+  await follow('Search')
+  await page.getByRole('link', { name: 'Remove the filter: Children of billing' }).waitFor()
+  await page.getByRole('row', { name: 'mail mail in billing' }).getByRole('link').click()
+  await sees('Its parent, or a task above that, was cancelled.')
+})

@@ -9,11 +9,10 @@ import { eventually } from '../rig/cluster-fixture.ts'
 import { assertParsed } from './commands.ts'
 import { seed } from './sample-data.ts'
 import {
-  assertAccessible,
-  assertFits,
-  runShownCommand,
-  saveScreenshots,
+  checkPage,
   type DashboardFixture,
+  runShownCommand,
+  runSteps,
   startDashboard,
 } from './support.ts'
 
@@ -21,13 +20,11 @@ test('one list of problems, in the dashboard and in schedctl', async (t) => {
   const shown = await startDashboard(t)
   if (shown === undefined) return
   await seed(shown)
-  shown.page.setDefaultTimeout(60_000)
-  const steps = {
-    'a quiet namespace tells of the one in trouble, and the last one is remembered': elsewhere,
+  await runSteps(t, shown, {
+    'a quiet namespace points to one with problems, and the browser returns to it': elsewhere,
     'what expired, waits or will wait is on the overview, with a command that parses': everyKind,
     'a problem is acknowledged in the dashboard, and reopened by schedctl': acknowledging,
-  }
-  for (const [name, step] of Object.entries(steps)) await t.test(name, () => step(shown))
+  })
 })
 
 const attention = (page: Page): Locator =>
@@ -50,8 +47,7 @@ async function elsewhere(shown: DashboardFixture): Promise<void> {
     .getByRole('link', { name: /^\d problems$/ })
     .waitFor()
   assert.match(await page.title(), /^\(\d\) Overview · schedd$/)
-  await saveScreenshots(page, 'problems-elsewhere')
-  await assertFits(page)
+  await checkPage(page, 'problems-elsewhere')
   await page.goto('/')
   await page.waitForURL('**/#/staging/overview')
   const said = await runShownCommand(shown, 'schedctl -n staging problems --fail-on error 2>&1')
@@ -107,9 +103,7 @@ async function acknowledging(shown: DashboardFixture): Promise<void> {
   await assertParsed([await form.locator('.command code').innerText()])
   await form.getByRole('button', { name: 'Acknowledge', exact: true }).click()
   await line(page, /Queue night is paused.*planned until Monday\. It returns in [67] d/).waitFor()
-  await saveScreenshots(page, 'problems')
-  await assertAccessible(page)
-  await assertFits(page)
+  await checkPage(page, 'problems')
   const said = await runShownCommand(shown, 'schedctl problems; echo "exit $?"')
   assert.match(said, /^ERROR +39 tasks of queue default expired {2}\[expired\/default, from /)
   assert.match(said, /^KNOWN +queue night is paused/m)

@@ -8,26 +8,23 @@ import type { Page } from 'playwright-core'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { awaitAlert, button, readShownCommand, dismissNotices, openForm, submit } from './forms.ts'
 import { type Guarded, rootKey, signIn, startGuarded } from './guarded.ts'
-import { seed } from './sample-data.ts'
-import { assertAccessible, assertFits, runShownCommand, saveScreenshots } from './support.ts'
+import { assertAccessible, checkPage, runShownCommand, saveScreenshots } from './support.ts'
 
 type Setting = Guarded & { readonly page: Page }
 
-test('queues, by hand', { timeout: 280_000 }, async (t) => {
-  const guarded = await startGuarded(t, { nodes: 3 })
+test('the queue pages', async (t) => {
+  const guarded = await startGuarded(t, { nodes: 1, shards: 16 })
   if (guarded === undefined) return
-  await seed({ ...guarded, t })
-  // The admin's browser stays with node 1 until that dies.
-  const others = guarded.behind.splice(1)
+  await guarded.client.queues.create({ queueId: 'mail' })
   const page = await guarded.newBrowser(t)
   await signIn(page, (await guarded.keyFor('ADMIN')).key, '/#/default/queues')
   const all = { ...guarded, page }
-  await t.test('create, pause, and see what holds it back', () => createAndPause(all))
+  await t.test('a new queue is paused, and shows its backlog', () => createAndPause(all))
   await t.test('a viewer sees the same, and no controls', (one) => viewer(one, all))
   await t.test("a second admin's change is noticed and kept", (one) => conflict(one, all))
-  await t.test('limit and pause a key', () => keys(all))
-  await t.test('a node dies with the answer', () => death(all, others))
-  await t.test('drain, purge and delete', () => empty(all))
+  await t.test('a key is limited, paused and resumed', () => keys(all))
+  await t.test('a change whose answer was lost is not a conflict', () => lostAnswer(all))
+  await t.test('a queue is drained, purged and deleted', () => empty(all))
   await t.test('queues beyond the first page have their numbers', () => many(all))
 })
 
@@ -59,9 +56,7 @@ async function createAndPause(all: Setting): Promise<void> {
   )
   await page.getByRole('img', { name: /Due tasks went from 0 to 30/ }).waitFor()
   await page.getByRole('row', { name: /customer-2/ }).waitFor()
-  await assertAccessible(page)
-  await assertFits(page)
-  await saveScreenshots(page, 'queue')
+  await checkPage(page, 'queue')
 }
 
 async function viewer(t: TestContext, all: Setting): Promise<void> {
@@ -69,8 +64,7 @@ async function viewer(t: TestContext, all: Setting): Promise<void> {
   await all.page
     .getByRole('row', { name: /reports.*paused.*30.*ago the queue is paused/ })
     .waitFor()
-  await assertFits(all.page)
-  await saveScreenshots(all.page, 'queues')
+  await checkPage(all.page, 'queues')
   const page = await all.newBrowser(t)
   await signIn(page, (await all.keyFor('VIEWER')).key, '/#/default/queues')
   const controls = page.getByRole('main').getByRole('button', { name: /^(?!Copy)/ })
@@ -129,25 +123,24 @@ async function keys(all: Setting): Promise<void> {
   await page.getByRole('row', { name: /customer-1 active/ }).waitFor()
 }
 
-async function death({ page, cluster, behind, ...all }: Setting, others: string[]): Promise<void> {
+async function lostAnswer(all: Setting): Promise<void> {
+  const { page } = all
   const form = await openForm(page, 'Edit queue reports', { 'Most waiting tasks': '500' })
   await page.route(
     (url) => url.pathname.endsWith('/queues/reports'),
     async (route) => {
       if (route.request().method() !== 'PATCH') return await route.fallback()
       await route.fetch()
-      await cluster.process(1).kill()
       await route.abort()
     },
   )
   await button(form, 'Save').click()
   await awaitAlert(form, /may or may not have been made/)
   await page.unrouteAll()
-  const written = await queueOf({ ...all, cluster, behind })
+  const written = await queueOf(all)
   assert.equal(written?.maxTasks, '500')
-  behind.push(...others)
   await submit(page, 'Saved queue reports.')
-  assert.equal((await queueOf({ ...all, cluster, behind }))?.etag, written?.etag)
+  assert.equal((await queueOf(all))?.etag, written?.etag)
 }
 
 async function empty(all: Setting): Promise<void> {

@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import type { Page } from 'playwright-core'
-import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { createScratchFolder } from '../clients/programs.ts'
 import { clientFor } from '../rig/cluster-fixture.ts'
 import { startRedis } from '../servers/redis.ts'
 import { serverFor } from '../servers/server-for.ts'
@@ -28,37 +28,35 @@ import {
 } from './forms.ts'
 import { fullResources } from './full-resources.ts'
 import { type Guarded, rootKey, signIn, startGuarded } from './guarded.ts'
-import { assertAccessible, assertFits, runShownCommand, saveScreenshots } from './support.ts'
+import { checkPage, runShownCommand, saveScreenshots } from './support.ts'
 
 type Setting = Guarded & { readonly page: Page }
 
-test('whatever changes something names a command of schedctl', assertCallersHaveCommands)
+test('every page that makes a change shows its schedctl command', assertCallersHaveCommands)
 
-test('settings, by hand', { timeout: 280_000 }, async (t) => {
+test('the settings pages', async (t) => {
   const guarded = await startGuarded(t, { nodes: 1 })
   if (guarded === undefined) return
   const page = await guarded.newBrowser(t)
   await signIn(page, rootKey, '/#/default/settings')
   const all = { ...guarded, page }
   const steps = {
-    namespaces,
-    secrets,
-    connections,
-    calendars,
-    notifications,
-    keys,
-    backups,
-    apply,
-    edits,
-    prune,
-    audit,
+    'namespaces are created, limited and deleted': namespaces,
+    'a secret is rotated, and an edit keeps a password': secrets,
+    'a connection is created and tested': connections,
+    'a calendar is created, and imports a file': calendars,
+    'channels and rules are created, and protect what they use': notifications,
+    'a key is created, edited and revoked': keys,
+    'a backup is taken and verified': backups,
+    'a file is exported, compared and applied': apply,
+    'every field of a form has a command with the same effect': edits,
+    'pruning deletes no more than its preview showed': prune,
+    'the audit log shows changes, but no secrets': audit,
   }
   for (const [name, step] of Object.entries(steps)) {
     await t.test(name, async (one) => {
       await step(all, one)
-      await assertAccessible(page)
-      await assertFits(page)
-      await saveScreenshots(page, `settings-${name}`)
+      await checkPage(page, `settings-${step.name}`)
     })
   }
   await t.test('each role sees what it can use', (one) => roles(all, one))
@@ -222,7 +220,7 @@ async function calendars(all: Setting): Promise<void> {
   await form.getByLabel('Import an .ics file').setInputFiles([])
   await form.getByText('--ics calendar.ics').waitFor({ state: 'detached' })
   await upload(holidays)
-  await form.getByLabel('Not its events with').fill('observance')
+  await form.getByLabel('Skip events containing').fill('observance')
   await submit(page, 'Saved calendar closed.')
   const warning = page.locator('.notice.warn', { hasText: 'has no event with "observance"' })
   await warning.getByRole('button', { name: 'Dismiss' }).click()
@@ -304,13 +302,13 @@ async function keys(all: Setting, t: TestContext): Promise<void> {
   await row(page, /alice@example.com viewer in default, viewer in shop/)
 }
 
-async function backups({ page }: Setting, t: TestContext): Promise<void> {
+async function backups({ page }: Setting): Promise<void> {
   await openTab(page, 'Backups')
   await page.getByText('No location for backups').waitFor()
   const form = await openForm(page, 'Back up now', { Location: 'somewhere' })
   await button(form, 'Back up').click()
   await awaitAlert(form, /^Location: must be an absolute path/)
-  await form.getByLabel('Location').fill(temporaryDirectory(t))
+  await form.getByLabel('Location').fill(createScratchFolder())
   await submit(page, /The backup (is complete|has begun)/)
   await page.getByRole('button', { name: /^Verify/ }).click()
   await row(page, /complete .* by hand, not encrypted (now|.* ago)/)

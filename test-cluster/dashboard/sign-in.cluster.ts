@@ -1,25 +1,27 @@
 // Tests signing in to the dashboard. A failure means that people are signed out for no reason, stay
-// signed in when they must not, or another page can act in their name.
+// signed in when they must not, or another page can act in their name; or that a role sees the
+// wrong controls, a viewer sees a payload, or a tenant's charts count the tasks of others.
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import type { Page } from 'playwright-core'
-import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { createScratchFolder } from '../clients/programs.ts'
+import { startReceiver } from '../receiver/receiver.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { type IdentityProvider, providerClient } from '../servers/identity-provider.ts'
 import { startIdentityProvider } from '../servers/identity-provider.ts'
 import { type Guarded, newTab, rootKey, signIn, startGuarded } from './guarded.ts'
-import { assertAccessible, assertFits, runShownCommand, saveScreenshots } from './support.ts'
+import { checkPage, runShownCommand, saveScreenshots } from './support.ts'
 
 type Setting = Guarded & { readonly provider: IdentityProvider }
 
-test('signing in', { timeout: 280_000 }, async (t) => {
+test('signing in', async (t) => {
   let provider: IdentityProvider | undefined
   const access = async (url: string): Promise<object> => {
     provider = await startIdentityProvider(t, url)
-    const clientSecretFile = join(temporaryDirectory(t), 'client.secret')
+    const clientSecretFile = join(createScratchFolder(), 'client.secret')
     writeFileSync(clientSecretFile, `${providerClient.secret}\n`, { mode: 0o600 })
     const client = { clientId: providerClient.id, clientSecretFile }
     const subject = { subjectClaim: 'email', requireVerifiedEmail: true }
@@ -29,12 +31,14 @@ test('signing in', { timeout: 280_000 }, async (t) => {
   if (guarded === undefined || provider === undefined) return
   const all = { ...guarded, provider }
   await all.client.call('CreateNamespace', { namespace: { namespace: 'crm' } })
-  await t.test('with a key, over tabs, until it is revoked', (one) => withKey(one, all))
+  await t.test('each role gets only the controls that it may use', (one) => roles(one, all))
+  await t.test('a tenant sees its own activity, and no other', (one) => activity(one, all))
+  await t.test('a key signs in all tabs until it is revoked', (one) => withKey(one, all))
   await t.test('the next user sees what their own role allows', (one) => nextUser(one, all))
-  await t.test('ACCESS-7: half of a session opens nothing', (one) => halves(one, all))
+  await t.test('ACCESS-7: a session needs its cookie and its header', (one) => halves(one, all))
   await t.test('what the provider does not confirm is refused', (one) => refusals(one, all))
   await t.test('tokens are renewed until the provider says no', (one) => renewals(one, all))
-  await t.test('at the provider, and through the death of a node', (one) => withProvider(one, all))
+  await t.test('a session outlives the node that began it', (one) => withProvider(one, all))
 })
 
 const heading = (page: Page, name: string) =>
@@ -50,9 +54,7 @@ async function withKey(t: TestContext, { newBrowser, keyFor, client }: Setting):
   await page.getByLabel('API key').fill('wrong')
   await page.keyboard.press('Enter')
   await alert(page, /not known/)
-  await assertAccessible(page)
-  await assertFits(page)
-  await saveScreenshots(page, 'sign-in')
+  await checkPage(page, 'sign-in')
   await signIn(page, key)
   await page.waitForURL('**/#/crm/overview')
   await page
@@ -210,4 +212,91 @@ async function withProvider(t: TestContext, all: Setting): Promise<void> {
   await page.reload()
   await page.getByText('user/alice@example.com').waitFor()
   await page.getByRole('link', { name: 'default', exact: true }).waitFor()
+}
+
+/** The buttons that change something, once the page shows `text`. */
+async function buttonsAt(page: Page, place: string, text: string): Promise<string[]> {
+  await page.goto(`/#/default/${place}`)
+  const main = page.getByRole('main')
+  await main.getByText(text).first().waitFor()
+  const labels = await main.locator('button:not(.symbol, .chip):visible').allInnerTexts()
+  assert.equal(await main.getByRole('alert').count(), 0, place)
+  return labels.filter((label) => label !== 'JSON' && label !== 'Download')
+}
+
+async function roles(t: TestContext, guarded: Guarded): Promise<void> {
+  const { client, receiver } = guarded
+  const broken = await startReceiver({ respond: () => ({ status: 400, body: 'private answer' }) })
+  t.after(() => broken.close())
+  await client.createTask({ taskId: 'lost', webhook: broken.url, payload: 'private', delayMs: 0 })
+  await client.waitTask('lost')
+  const ofEditor = { task: ['Retry', 'Duplicate'], groups: [], list: ['Retry'], receivers: [] }
+  const expected = {
+    VIEWER: { task: [], groups: [], list: [], receivers: [] },
+    EDITOR: ofEditor,
+    ADMIN: {
+      task: ['Retry', 'Edit and retry', 'Duplicate'],
+      groups: ['Retry all', 'Retry 1'],
+      list: ['Retry all', 'Retry'],
+      receivers: ['Limit a host', 'Disable a URL', 'Limit'],
+    },
+  }
+  for (const role of ['VIEWER', 'EDITOR', 'ADMIN'] as const) {
+    await t.test(role, async (one) => {
+      const page = await guarded.newBrowser(one)
+      await signIn(page, (await guarded.keyFor(role)).key)
+      const task = await buttonsAt(page, 'tasks/lost', 'Timeline')
+      const showsContents = (await page.getByText('private').count()) > 0
+      assert.equal(showsContents, role !== 'VIEWER')
+      const receivers = await buttonsAt(page, 'receivers', 'fails most attempts')
+      const list = await buttonsAt(page, 'dead-letters', 'the receiver answered 400')
+      const groups = await buttonsAt(page, 'failures', 'HTTP 400 from')
+      assert.deepEqual({ task, groups, list, receivers }, expected[role])
+      const hints = await page.getByText('needs the role admin').count()
+      const responses = await page.getByText('private answer').count()
+      assert.deepEqual([hints, responses], [Number(role === 'EDITOR'), Number(role !== 'VIEWER')])
+      if (role !== 'ADMIN') return
+      await page.getByRole('button', { name: /^Retry 1: / }).click()
+      await page.getByText('Change them first').click()
+      // This task fails after the count was shown. It must neither be retried nor block the
+      // operation.
+      await client.createTask({ taskId: 'later', webhook: broken.url, delayMs: 0 })
+      await client.waitTask('later')
+      await page.getByLabel('New URL').fill(receiver.url)
+      await page.getByRole('button', { name: 'Retry 1 dead letter' }).click()
+      await page.getByRole('list', { name: 'Bulk operations' }).getByText('finished').waitFor()
+      assert.equal((await client.waitTask('lost')).state, 'COMPLETED')
+      assert.equal((await client.waitTask('later')).state, 'FAILED')
+      await client.deleteTask('later')
+      await page.getByText('No failures').waitFor()
+    })
+  }
+}
+
+async function activity(t: TestContext, guarded: Guarded): Promise<void> {
+  const { client, receiver, url } = guarded
+  const namespace = 'shop'
+  await client.call('CreateNamespace', { namespace: { namespace } })
+  for (const taskId of ['a', 'b']) {
+    const task = { namespace, taskId, target: { webhook: { url: receiver.url } } }
+    await client.call('CreateTask', { task })
+    await client.call('WaitTask', { namespace, taskId })
+  }
+  const { key } = await guarded.keyFor('VIEWER', namespace)
+  const page = await guarded.newBrowser(t)
+  const drawn = page.waitForResponse(/\/activity/)
+  await signIn(page, key)
+  await page.getByRole('img', { name: 'Attempts per second in shop' }).waitFor()
+  await page.getByRole('img', { name: 'Dispatch delay in shop' }).waitFor()
+  await page.getByText('2 of 2 tasks in the last hour').waitFor()
+  const { steps } = (await (await drawn).json()) as { steps: Record<string, string>[] }
+  const total = (name: string): number => steps.reduce((sum, one) => sum + +(one[name] ?? 0), 0)
+  const counts = ['createdCount', 'startedCount', 'completedCount', 'failedCount'].map(total)
+  assert.deepEqual(counts, [2, 2, 2, 0])
+  const headers = { authorization: `Bearer ${key}` }
+  for (const other of ['cluster', 'namespaces/default', 'namespaces/-', 'namespaces/none']) {
+    assert.equal((await fetch(`${url}v1/${other}/activity`, { headers })).status, 403, other)
+  }
+  const unknown = client.call('GetNamespaceActivity', { namespace: 'none' })
+  await assert.rejects(unknown, /there is no namespace "none"/)
 }

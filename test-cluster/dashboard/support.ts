@@ -4,13 +4,16 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
-import type { TestContext } from 'node:test'
+import { after, type TestContext } from 'node:test'
 import { promisify } from 'node:util'
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { type Fixture, type FixtureOptions, startFixture } from '../rig/cluster-fixture.ts'
-import { browserFor, open } from './tab.ts'
+import { type SharedFixture, shareCluster } from '../rig/shared-cluster.ts'
+import { startBrowser } from '../servers/browser.ts'
+import { orSkip } from '../servers/missing-tool.ts'
+import { browserFor, open, showTabsIfFailed } from './tab.ts'
 
 export interface DashboardFixture extends Fixture {
   readonly t: TestContext
@@ -29,9 +32,48 @@ export async function startDashboard(
   const browser = await browserFor(t)
   if (browser === undefined) return undefined
   const cluster = { nodes: 1, shards: 2, ...options.cluster }
-  const fixture = await startFixture(t, { ...options, cluster })
+  const client = { deadlineMs: 60_000, ...options.client }
+  const fixture = await startFixture(t, { ...options, cluster, client })
   const page = await open(t, browser, fixture.cluster.nodes[0]?.admin ?? '')
   return { ...fixture, t, browser, page }
+}
+
+export type SharedDashboard = DashboardFixture & SharedFixture
+
+/**
+ * Lets the tests of a file share a node and a browser. The result works like `startDashboard`, but
+ * gives each test a namespace of its own.
+ */
+export function shareDashboard(
+  shards = 16,
+): (t: TestContext, options?: FixtureOptions) => Promise<SharedDashboard | undefined> {
+  const joinCluster = shareCluster({ nodes: 1, shards })
+  let browser: Browser | undefined
+  after(() => browser?.close())
+  return async (t, options = {}) => {
+    browser ??= await orSkip(t, startBrowser())
+    if (browser === undefined) return undefined
+    const client = { deadlineMs: 60_000, ...options.client }
+    const fixture = await joinCluster(t, { ...options, client })
+    const page = await open(t, browser, fixture.cluster.nodes[0]?.admin ?? '')
+    return { ...fixture, t, browser, page }
+  }
+}
+
+/** Runs each step as a subtest, on the page as the step before left it. */
+export async function runSteps<Scene extends { readonly page: Page }>(
+  t: TestContext,
+  scene: Scene,
+  steps: Readonly<Record<string, (scene: Scene) => Promise<void>>>,
+): Promise<void> {
+  for (const [name, step] of Object.entries(steps)) {
+    await t.test(name, async (one) => {
+      one.after(() => showTabsIfFailed(one, scene.page.context()))
+      // The step before may have left a dialog open.
+      await scene.page.keyboard.press('Escape')
+      await step(scene)
+    })
+  }
 }
 
 const widths = [390, 1_024, 1_920]
@@ -43,6 +85,13 @@ export async function awaitRendered(page: Page): Promise<void> {
   await page.evaluate(
     'new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))',
   )
+}
+
+/** Runs the checks that every page must pass. `name` is the name of its screenshots. */
+export async function checkPage(page: Page, name: string): Promise<void> {
+  await saveScreenshots(page, name)
+  await assertAccessible(page)
+  await assertFits(page)
 }
 
 /** Runs axe-core's default rules. The colour rules run in both themes. */
@@ -71,7 +120,7 @@ const overflowing = `[...document.querySelectorAll('html, .scroll, dialog')]
   .map((one) => one.scrollWidth + ' px: ' + one.localName + ' ' + one.innerText.slice(0, 80))`
 
 /** Asserts that nothing scrolls horizontally on a phone, a tablet or a large screen. */
-export async function assertFits(page: Page): Promise<void> {
+async function assertFits(page: Page): Promise<void> {
   await atEachWidth(page, [...widths, 1_440], async (width) => {
     assert.deepEqual(await page.evaluate(overflowing), [], `${page.url()} at ${width} px`)
   })

@@ -6,6 +6,9 @@ import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { startBrowser } from '../servers/browser.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 
+/** Animations are off, so that the browser draws only when a page changes. */
+export const browserSettings = { timezoneId: 'Europe/Zurich', reducedMotion: 'reduce' } as const
+
 /** Skips the test and returns undefined if no browser is installed or can be downloaded. */
 export async function browserFor(t: TestContext): Promise<Browser | undefined> {
   const browser = await orSkip(t, startBrowser())
@@ -17,17 +20,31 @@ export async function browserFor(t: TestContext): Promise<Browser | undefined> {
 export async function open(t: TestContext, browser: Browser, address: string): Promise<Page> {
   const context = await browser.newContext({
     baseURL: `http://${address}`,
-    timezoneId: 'Europe/Zurich',
+    ...browserSettings,
   })
+  closeAfterTest(t, context)
   return await openTab(t, context)
+}
+
+export function closeAfterTest(t: TestContext, context: BrowserContext): void {
+  t.after(async () => {
+    await showTabsIfFailed(t, context)
+    await context.close()
+  })
+}
+
+export async function showTabsIfFailed(t: TestContext, context: BrowserContext): Promise<void> {
+  if ((t as { readonly passed?: boolean }).passed === true) return
+  for (const tab of context.pages()) {
+    const text = (await tab.innerText('body')).replace(/\s+/g, ' ')
+    t.diagnostic(`note: ${tab.url()} shows: ${text.slice(0, 3_000)}`)
+  }
 }
 
 /** Opens another tab in an existing browser session. */
 export async function openTab(t: TestContext, context: BrowserContext): Promise<Page> {
   const page = await context.newPage()
-  page.setDefaultTimeout(30_000)
-  // A node that runs from source builds the bundle on the first request, which can be slow.
-  page.setDefaultNavigationTimeout(60_000)
+  page.setDefaultTimeout(60_000)
   const complaints: string[] = []
   page.on('pageerror', (error) => complaints.push(String(error)))
   page.on('console', (message) => {

@@ -12,8 +12,12 @@ export async function startBrowser(): Promise<Browser> {
   return await chromium.launch({
     executablePath: path,
     env: { ...process.env, ...env },
-    // Keep the browser from contacting other machines.
-    args: ['--disable-background-networking', '--disable-component-update', '--disable-sync'],
+    args: [
+      // Keep the browser from contacting other machines.
+      ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
+      // An emulated graphics card is slower than drawing without one.
+      ...['--disable-gpu', '--disable-software-rasterizer'],
+    ],
   })
 }
 

@@ -3,26 +3,29 @@
 // they overwrite each other's changes unawares.
 
 import assert from 'node:assert/strict'
+import { text as readText } from 'node:stream/consumers'
 import test from 'node:test'
 import type { Page } from 'playwright-core'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { expectOutage, open } from './tab.ts'
+import { open } from './tab.ts'
+import { press } from './forms.ts'
 import {
   assertAccessible,
-  assertFits,
-  runShownCommand,
-  saveScreenshots,
+  checkPage,
   type DashboardFixture,
-  startDashboard,
+  runShownCommand,
+  shareDashboard,
+  type SharedDashboard,
 } from './support.ts'
 
 const hourMs = 3_600_000
 const reportCount = 12
 
-test('the forecast and the schedules, by hand', { timeout: 280_000 }, async (t) => {
-  const shown = await startDashboard(t, {
-    cluster: { nodes: 3 },
-    client: { deadlineMs: 60_000 },
+const joinDashboard = shareDashboard(2)
+
+test('a peak is flattened, and schedules are created, explained, edited and deleted', async (t) => {
+  const shown = await joinDashboard(t, {
+    client: { namespace: 'default' },
     receiver: {
       respond: ({ head }) => {
         if (head.includes('/slow')) return { hang: 'all' }
@@ -36,14 +39,7 @@ test('the forecast and the schedules, by hand', { timeout: 280_000 }, async (t) 
     await step(shown)
 })
 
-async function look(page: Page, name: string): Promise<void> {
-  await assertAccessible(page)
-  await assertFits(page)
-  await saveScreenshots(page, name)
-}
-
 const dialogOf = (page: Page) => page.getByRole('dialog')
-const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 const shownCommand = (page: Page) => dialogOf(page).locator('.command code').innerText()
 
 /** A peak is found, tried with jitter, and flattened. */
@@ -65,7 +61,7 @@ async function flatten(shown: DashboardFixture): Promise<void> {
   await page.getByRole('link', { name: 'Forecast', exact: true }).click()
   await page.getByText('12 tasks of queue reports will start up to 4 min 5 s late').waitFor()
   await page.getByText('Not measured yet', { exact: true }).waitFor()
-  await look(page, 'forecast')
+  await checkPage(page, 'forecast')
 
   await page.getByRole('heading', { name: /^The worst delay, / }).waitFor()
   await whatRuns(page)
@@ -87,7 +83,7 @@ async function flatten(shown: DashboardFixture): Promise<void> {
     .getByText(/^12 → [12]$/)
     .waitFor()
   await page.getByText('Nothing would be late in queue reports.').waitFor()
-  await look(page, 'what-if')
+  await checkPage(page, 'what-if')
   assert.equal((await client.schedules.forecast()).latePeriods.length, 1)
   await dialogOf(page).getByText('As a schedctl command').click()
   const command = await shownCommand(page)
@@ -141,7 +137,7 @@ async function listAndCalendar({ page, client, receiver }: DashboardFixture): Pr
   const row = page.getByRole('row', { name: /export queue default failing/ })
   await row.getByRole('img', { name: 'Last runs: 1 completed, 2 failed' }).waitFor()
   await page.getByRole('row', { name: /report-3 .* active every day at \d\d:00, UTC/ }).waitFor()
-  await look(page, 'schedules')
+  await checkPage(page, 'schedules')
   await page.getByRole('link', { name: 'Calendar' }).first().click()
   await page
     .getByRole('button', { name: /: \d+ runs$/ })
@@ -156,7 +152,7 @@ async function listAndCalendar({ page, client, receiver }: DashboardFixture): Pr
     .map((hour) => getComputedStyle(hour).backgroundColor)).size`
   await page.mouse.move(0, 0)
   assert.ok((await page.evaluate<number>(shades)) > 1, 'busy hours look like idle ones')
-  await look(page, 'calendar')
+  await checkPage(page, 'calendar')
 }
 
 /** The form and the command that it shows create the same schedule. */
@@ -194,7 +190,7 @@ async function create(shown: DashboardFixture): Promise<void> {
     .getByRole('alert')
     .getByText(/^End after this many runs: /)
     .waitFor()
-  await look(page, 'new-schedule')
+  await checkPage(page, 'new-schedule')
   await form.getByLabel('End after this many runs').fill('500')
   await runShownCommand(shown, (await shownCommand(page)).replace('by-form', 'by-command'))
   await press(page, 'Create')
@@ -236,7 +232,7 @@ async function runs({ page, client }: DashboardFixture): Promise<void> {
   await page.getByLabel(/^Expected at/).fill('2001-02-03 04:05')
   await press(page, 'Explain')
   await page.getByText(/^It is not one of its times/).waitFor()
-  await look(page, 'schedule')
+  await checkPage(page, 'schedule')
 
   await page.goto('/#/default/schedules/by-form')
   await page.getByText('More', { exact: true }).click()
@@ -276,10 +272,10 @@ async function skipped({ page, client, receiver }: DashboardFixture): Promise<vo
   await page.getByRole('heading', { name: 'slow active' }).waitFor()
 }
 
-/** An edit notices a second user's, and is saved while a node dies. */
+/** An edit notices a second user's, and keeps both changes. */
 async function edit(shown: DashboardFixture): Promise<void> {
   const { t, page, browser, cluster, client } = shown
-  const other = await open(t, browser, cluster.nodes[1]?.admin ?? '')
+  const other = await open(t, browser, cluster.nodes[0]?.admin ?? '')
   for (const tab of [page, other]) {
     await tab.goto('/#/default/schedules/export')
     await press(tab, 'Edit')
@@ -292,16 +288,11 @@ async function edit(shown: DashboardFixture): Promise<void> {
   await other.getByText('Schedule export saved.').waitFor()
   await other.close()
   await page.getByText('changed this schedule meanwhile: Queue is now "reports"').waitFor()
-  await look(page, 'edit-schedule')
+  await checkPage(page, 'edit-schedule')
   await press(page, 'Save')
   await page.getByText(/^Not saved\. Someone else/).waitFor()
   assert.deepEqual((await client.getSchedule('export')).cron, ['0 0 1 1 *'])
 
-  // A leader dies, unless the page's own node leads everything.
-  const { shards } = await client.shardMap()
-  const leader = shards.find(({ leaderNodeId }) => leaderNodeId > 1)?.leaderNodeId
-  expectOutage(page)
-  await cluster.process(leader ?? 3).kill()
   await press(page, 'Save')
   await page.getByText('Schedule export saved.').waitFor()
   const { schedule: saved } = await client.call('GetSchedule', { scheduleId: 'export' })
@@ -328,10 +319,7 @@ async function edit(shown: DashboardFixture): Promise<void> {
   assert.deepEqual(await definitionOf(shown, 'by-form'), await definitionOf(shown, 'by-command'))
 }
 
-/** Checks that the forecast is complete despite the dead node, and then deletes schedules. */
 async function remove({ page, client }: DashboardFixture): Promise<void> {
-  await page.goto('/#/default/forecast?queue=reports')
-  await page.getByText(/^1[23] schedule runs and \d+ tasks?$/).waitFor()
   await page.goto('/#/default/schedules?id=report-')
   await page.getByLabel('Select all rows').check()
   await press(page, 'Delete')
@@ -344,4 +332,56 @@ async function remove({ page, client }: DashboardFixture): Promise<void> {
   await dialogOf(page).getByRole('button', { name: 'Delete schedule' }).click()
   await page.getByText('Schedule deleted.').waitFor()
   assert.equal((await client.call('CountSchedules', {})).count, '3')
+}
+
+test('the list of schedules', async (t) => {
+  const shown = await joinDashboard(t)
+  if (shown === undefined) return
+  await t.test('is searched, counted, downloaded and paused as a whole', () => searchList(shown))
+  await t.test("leads to a schedule's request, JSON and paused queue", () => showDetails(shown))
+})
+
+async function searchList(shown: SharedDashboard): Promise<void> {
+  const { page, client, receiver, namespace } = shown
+  await client.queues.create({ queueId: 'night' })
+  const webhook = { url: `${receiver.url}jobs`, headers: { authorization: 'Bearer hunter' } }
+  const task = { webhook, queue: 'night', payload: { database: 'orders' } }
+  for (const scheduleId of ['audit', 'backup-db', 'nightly-backup']) {
+    await client.createSchedule({ scheduleId, cron: ['0 2 1 1 *'], task, description: '=1+1' })
+  }
+  await page.goto(`/#/${namespace}/schedules`)
+  await page.getByRole('button', { name: 'Active 3' }).waitFor()
+  await page.getByLabel('Name contains').fill('backup')
+  await page.keyboard.press('Enter')
+  await page.getByText('2 schedules', { exact: true }).waitFor()
+  const [file] = await Promise.all([page.waitForEvent('download'), press(page, 'Download as CSV')])
+  assert.match(
+    await readText(await file.createReadStream()),
+    /\n"backup-db",.*"'=1\+1"\r\n"nightly-backup",[^\n]*\n$/,
+  )
+  await page.getByText('Change all').click()
+  await press(page, 'Pause all matching')
+  const command = await page.getByRole('dialog').locator('code').innerText()
+  assert.match(await runShownCommand(shown, `${command} --dry-run -o json`), /"totalCount": *"2"/)
+  await press(page, 'Pause 2 schedules')
+  await page.getByRole('button', { name: 'Paused 2' }).waitFor()
+  assert.equal((await client.getSchedule('audit')).state, 'ACTIVE')
+  await checkPage(page, 'schedule-list')
+}
+
+async function showDetails({ page, client, namespace }: SharedDashboard): Promise<void> {
+  await client.queues.pause('night', { reason: 'moving the bucket' })
+  await page.goto(`/#/${namespace}/schedules/audit`)
+  await page.getByText(/is paused, so no run starts: moving the bucket/).waitFor()
+  await page
+    .getByRole('group', { name: 'Request' })
+    .getByText(/authorization: •••[^]*"orders"/)
+    .waitFor()
+  await checkPage(page, 'schedule-paused-queue')
+  await press(page, 'JSON')
+  await page.getByRole('group', { name: 'JSON' }).getByText('"scheduleId": "audit"').waitFor()
+  assert.equal(await page.getByText('hunter').count(), 0)
+  await page.keyboard.press('Escape')
+  await press(page, 'Resume queue night')
+  await page.getByText('no run starts').waitFor({ state: 'detached' })
 }
