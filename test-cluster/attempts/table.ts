@@ -14,6 +14,9 @@ import { queueDefaults, Trial } from './trial.ts'
 
 export const rows: readonly Row[] = [...outcomeRows, ...stopRows, ...onceRows]
 
+/** Rows mostly wait. If all ran at once, their processes could keep a worker from its heartbeat. */
+const concurrency = 20
+
 /** The lease outlasts every wait in a row, so that its expiry cannot hide a missing report. */
 const defaultNeeds = {
   concurrency: 4,
@@ -34,23 +37,21 @@ interface OlderNode {
   readonly rows: readonly Row[]
 }
 
-/** The environment variable CASES selects the rows whose names contain it. */
+/** The environment variable CASES selects the tests whose titles contain it, such as `Go:`. */
 export async function runTable(
   t: TestContext,
   paths: readonly Path[],
   older?: OlderNode,
 ): Promise<void> {
   const of = () => (older === undefined ? {} : { program: () => older.program })
-  const cluster = await clusterFor(t, { nodes: 1, shards: 1, of })
+  const cluster = await clusterFor(t, { nodes: 1, of })
   await cluster.start()
   const admin = clientFor(t, cluster, { deadlineMs: waitMsMax, onWarning: () => {} })
   const [node] = cluster.nodes as [RowContext['node']]
-  const chosen = (older?.rows ?? rows).filter(({ name }) =>
-    name.includes(process.env['CASES'] ?? ''),
-  )
-  await t.test('the table', { concurrency: true }, async (table) => {
+  await t.test('the table', { concurrency }, async (table) => {
     const cells = paths.flatMap((path) =>
-      chosen
+      (older?.rows ?? rows)
+        .filter(({ name }) => `${path.name}: ${name}`.includes(process.env['CASES'] ?? ''))
         .filter(({ without }) => without?.[path.kind] === undefined)
         .map((row) =>
           table.test(`${path.name}: ${row.name}`, () => runRow(path, row, { node, admin })),

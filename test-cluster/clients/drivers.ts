@@ -2,17 +2,23 @@
 // test-cluster/conformance/README.md describes its protocol. A function returns undefined if the
 // language's tools are missing. It has then skipped the test, and the caller has to return.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { DriverOptions } from '../conformance/driver-process.ts'
 import { debianPackages } from '../servers/debian-packages.ts'
 import { goFor } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
-import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
+import { pythonClient, pythonFor } from '../servers/python.ts'
+import { withFolderLock } from '../servers/tool-cache.ts'
+import { buildCache, createScratchFolder } from './programs.ts'
+import { clientEnv } from './python-place.ts'
 
-const goModule = join(import.meta.dirname, '../../clients/go')
+export const goModule = join(import.meta.dirname, '../../clients/go')
+
+/** The variable LANGUAGES, such as `go,typescript`, limits a suite to those clients. */
+export const isChosen = (client: string): boolean =>
+  (process.env['LANGUAGES'] ?? '').split(',').some((language) => client.startsWith(language))
 
 export const typescriptDriver: DriverOptions = {
   command: process.execPath,
@@ -26,8 +32,8 @@ export async function findPythonDriver(
 ): Promise<DriverOptions | undefined> {
   const command = await pythonFor(t, version)
   if (command === undefined) return undefined
-  const PYTHONPATH = [pythonEnv.PYTHONPATH, join(pythonClient, 'tests')].join(delimiter)
-  const env = { ...pythonEnv, PYTHONPATH }
+  const PYTHONPATH = [clientEnv.PYTHONPATH, join(pythonClient, 'tests')].join(delimiter)
+  const env = { ...clientEnv, PYTHONPATH }
   return {
     command,
     args: ['-m', 'driver', client],
@@ -43,10 +49,17 @@ export async function buildGoDriver(
   const go = await goFor(t)
   const GOWORK = go && (withPostgres ? await writePostgresWorkspace(t) : 'off')
   if (go === undefined || GOWORK === undefined) return undefined
-  const command = join(createScratchFolder(), 'driver')
+  const command = join(buildCache, withPostgres ? 'go-driver-postgres' : 'go-driver')
   // A build of the package ignores link_postgres.go, and a build of the listed files includes it.
   const sources = withPostgres ? './internal/driver/*.go' : './internal/driver'
-  await go.run(`go build -o '${command}' ${sources}`, goModule, { GOWORK })
+  // Go leaves a program alone that is up to date. Without the lock, test files that start together
+  // on a new machine would each compile the standard library.
+  await withFolderLock(goModule, async () => {
+    await go.run(`go build -ldflags=-w -o '${command}' ${sources}`, goModule, {
+      GOWORK,
+      GOGC: '400',
+    })
+  })
   // A data race ends the driver, which fails the test.
   return { command, env: { ...go.env, GORACE: `${go.env['GORACE']} halt_on_error=1` } }
 }
@@ -60,11 +73,4 @@ export async function writePostgresWorkspace(t: TestContext): Promise<string | u
   const modules = `use ${goModule}\nuse ${join(goModule, 'internal/pgtest')}`
   writeFileSync(path, `go 1.24\n${modules}\nreplace github.com/lib/pq => ${sources}\n`)
   return path
-}
-
-/** The folder lasts until the process exits, as a driver may outlive the test that built it. */
-function createScratchFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'schedd-go-'))
-  process.once('exit', () => rmSync(folder, { recursive: true }))
-  return folder
 }

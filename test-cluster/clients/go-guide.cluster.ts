@@ -39,7 +39,7 @@ test('a Go project', async (t) => {
   if (offline === undefined) return
   const scratch = mkdtempSync(join(tmpdir(), 'schedd-go-guide-'))
   t.after(() => rmSync(scratch, { recursive: true }))
-  const { cluster, client } = await startFixture(t, { cluster: { nodes: 3, shards: 3 } })
+  const { cluster, client } = await startFixture(t, { cluster: { nodes: 3 } })
   await client.call('CreateWebhookSecret', { secret })
   Object.assign(toolchain.env, {
     GOMODCACHE: join(scratch, 'modules'),
@@ -106,8 +106,8 @@ async function runGuide(t: TestContext, project: Project): Promise<void> {
     writeFileSync(join(folder, 'rest', name), code.replace('func main()', 'func work()'))
   }
   writeFileSync(join(folder, 'rest/main.go'), buildProgram(snippets))
-  const tested = await go.run('go build -o bin/ ./shop ./rest; go test -v ./shop', folder)
-  assert.match(tested, /--- PASS/)
+  await go.run('go build -ldflags=-w -o bin/ ./shop ./rest', folder)
+  assert.match(await go.run('go test -vet=off -ldflags=-w -v ./shop', folder), /--- PASS/)
   const shop = start(t, project, 'shop')
   const schedctl = `schedctl() { '${process.execPath}' '${join(root, 'cli/main.ts')}' "$@"; }`
   for (const [at, { isRun, trigger, output }] of snippets.entries()) {
@@ -123,7 +123,10 @@ async function runGuide(t: TestContext, project: Project): Promise<void> {
 
 async function runExamples(t: TestContext, project: Project): Promise<void> {
   const { go, folder, cluster, client } = project
-  await go.run('go build -o bin/ schedd.invalid/schedd.git/clients/go/examples/...', folder)
+  await go.run(
+    'go build -ldflags=-w -o bin/ schedd.invalid/schedd.git/clients/go/examples/...',
+    folder,
+  )
   const worker = start(t, project, 'worker')
   const receiver = start(t, project, 'receiver', '127.0.0.1:0')
   await receiver.prints('http://…')

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
-import { makeCa, makeNodeCertificate } from '#engine'
+import { makeCa, makeNodeCertificate } from '#engine/cluster/tls/make-certificates'
 import { clusterFor } from '../rig/cluster-fixture.ts'
 
 /** Writes the node's keys to `scratch`, and returns the variables by which the tests find it. */
@@ -17,7 +17,7 @@ export async function startGuardedNode(
   const [key, rootKeyFile] = ['root'.repeat(10), join(scratch, 'root.key')]
   writeFileSync(rootKeyFile, key, { mode: 0o600 })
   const tls = () => ({ ...own, authorityFile, clients: 'required' })
-  const cluster = await clusterFor(t, { nodes: 1, shards: 2, tls, access: { rootKeyFile } })
+  const cluster = await clusterFor(t, { nodes: 1, tls, access: { rootKeyFile } })
   await cluster.start()
   return { ENDPOINT: cluster.nodes[0]?.admin, API_KEY: key, AUTHORITY: authorityFile }
 }

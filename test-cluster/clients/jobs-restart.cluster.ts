@@ -1,22 +1,20 @@
 // Tests jobs on a real node. A failure means that a restart of the node loses a job's result or
-// log, ends a wait for it, or keeps an application from starting; or `once` commits the writes of a
-// job that has failed.
+// log, ends a wait for it, or keeps an application from starting.
 
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { test } from 'node:test'
-import pg from 'pg'
-import { z } from 'zod'
 import { application, job } from '#sdk'
-import { postgresStore, postgresStoreSchema } from '#sdk/receiver'
-import { testCluster } from '../../testkit/index.ts'
-import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
-import { startPostgres } from '../servers/postgresql.ts'
-import { serverFor } from '../servers/server-for.ts'
+import { DriverProcess, workCommand } from '../conformance/driver-process.ts'
+import { eventually, within } from '../rig/cluster-fixture.ts'
+import { shareCluster } from '../rig/shared-cluster.ts'
+import { buildGoDriver } from './drivers.ts'
+
+const joinCluster = shareCluster({ nodes: 1 })
 
 test('a job, its log, its watchers and a start all outlast a restart of the node', async (t) => {
-  const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
-  await cluster.start()
-  const client = clientFor(t, cluster, { deadlineMs: 4_000 })
+  const { cluster, client } = await joinCluster(t, { client: { deadlineMs: 4_000 } })
   const gate = Promise.withResolvers<void>()
   const slow = job('slow', {
     timeout: '5m',
@@ -49,33 +47,47 @@ test('a job, its log, its watchers and a start all outlast a restart of the node
   assert.equal((await client.schedules.get('late:tick')).state, 'ACTIVE')
 })
 
-test('with once, only the writes of the attempt that succeeds are committed', async (t) => {
-  const server = await serverFor(t, startPostgres)
-  if (server === undefined) return
-  const pool = new pg.Pool({ host: '127.0.0.1', port: server.port, user: 'postgres' })
-  try {
-    await pool.query(`create table paid (cents float, attempt int); ${postgresStoreSchema()}`)
-    const pay = job('pay', {
-      input: z.number(),
-      output: z.int(),
-      once: postgresStore({ connect: () => pool.connect() }),
-      async run(cents, { transaction, attemptNumber }) {
-        await transaction.query('insert into paid values ($1, $2)', [cents, attemptNumber])
-        if (attemptNumber === 1) throw new Error('the bank is down')
-        return cents
-      },
-    })
-    await using schedd = await testCluster({ attemptWait: '1h' })
-    await schedd.work(application({ name: 'shop', jobs: [pay] }), { onHandlerError() {} })
-    const [good, unfit] = [await pay.enqueue(900), await pay.enqueue(0.5)]
-    await schedd.clock.advance('1m')
-    assert.equal(await good.result(), 900)
-    await assert.rejects(unfit.result(), { code: 'INVALID_RESULT' })
-    assert.deepEqual((await pool.query('select * from paid order by cents')).rows, [
-      { cents: 0.5, attempt: 2 },
-      { cents: 900, attempt: 2 },
-    ])
-  } finally {
-    await pool.end()
+test('a Go worker and a watcher outlast their node, and a second signal ends the worker', async (t) => {
+  const driver = await buildGoDriver(t)
+  if (driver === undefined) return
+  const { cluster, client, namespace } = await joinCluster(t)
+  const env = {
+    ...driver.env,
+    SCHEDD_ENDPOINTS: `http://${cluster.nodes[0]?.admin}`,
+    SCHEDD_NAMESPACE: namespace,
   }
+  const producer = new DriverProcess({ ...driver, env })
+  t.after(() => producer.kill())
+  type Watched = { state?: string; lines?: { message: string }[] }
+  const ask = (op: string, fields: object) =>
+    producer.ask<Watched>(op, { job: 'report', ...fields }, 120_000)
+
+  await cluster.process(1).kill()
+  const worker = spawn(driver.command, { env })
+  worker.stdin.end(workCommand)
+  const exited = once(worker, 'close')
+  t.after(() => worker.kill('SIGKILL'))
+  let log = ''
+  worker.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()))
+  const complains = async () => log.includes('could not declare yet') || log
+  await eventually('the worker waits for its node', complains, { timeoutMs: 60_000 })
+  await cluster.restart(1)
+
+  await ask('enqueue', { taskId: 'short', input: { millis: 3_000 } })
+  await ask('watch', { taskId: 'short', lines: 2 })
+  const watched = ask('watch', { taskId: 'short', lines: Number.MAX_SAFE_INTEGER })
+  const result = ask('result', { taskId: 'short' })
+  await cluster.process(1).kill()
+  cluster.process(1).start()
+  const [{ state, lines = [] }] = await Promise.all([watched, result])
+  assert.deepEqual([state, lines.at(-1)?.message], ['COMPLETED', 'done'])
+  const { attemptCount } = await client.getTask('short')
+  assert.equal(lines.filter(({ message }) => message === 'odd').length, attemptCount)
+
+  await ask('enqueue', { taskId: 'long', input: { millis: 3_600_000 } })
+  await ask('watch', { taskId: 'long', lines: 2 })
+  // Signals that come together count as one, so they are repeated.
+  const signals = setInterval(() => worker.kill('SIGTERM'), 200)
+  t.after(() => clearInterval(signals))
+  assert.deepEqual(await within(20_000, 'the exit', exited), [null, 'SIGTERM'])
 })

@@ -6,6 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 
+export const buildCache = join(import.meta.dirname, '../../node_modules/.cache/clients')
+
 export interface Place {
   readonly cwd: string
   readonly env: NodeJS.ProcessEnv

@@ -1,203 +1,51 @@
-// Tests the Python client's jobs. A failure means that Python's jobs have wrong types, do not run
-// on the test clock, or need glue in a Django project that has installed the wheel.
+// Runs those of the Python client's own tests that need the test kit. A failure means that a job or
+// a worker misbehaves, that an argument changes on its way, or that a user's test reports something
+// other than what happened.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { cpSync, globSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import { after, test, type TestContext } from 'node:test'
-import { Pool } from 'pg'
-import { freePorts } from '#engine/kernel/free-ports'
-import { createOutboxRelay } from '#sdk'
-import { lastBeforeLevel11, unpackReleased } from '../released/released-program.ts'
-import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
-import { orSkip } from '../servers/missing-tool.ts'
-import { startPostgres } from '../servers/postgresql.ts'
-import { pythonClient, pythonEnv, pythonFor, writeTestServer } from '../servers/python.ts'
-import { serverFor } from '../servers/server-for.ts'
+import { globSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { firstSeed } from '#seeds'
+import { pythonClient, pythonFor } from '../servers/python.ts'
+import { run } from './programs.ts'
+import { clientEnv, createPythonPlace, pytest } from './python-place.ts'
 
-const timeoutMs = 90_000
-const scratch = mkdtempSync(join(tmpdir(), 'schedd-python-jobs-'))
-after(() => rmSync(scratch, { recursive: true, force: true }))
+const tests = join(pythonClient, 'tests')
+const scratch = createPythonPlace()
+const env = { ...scratch.env, ...clientEnv }
 
-const testServer = writeTestServer(scratch)
-
-interface Place {
-  readonly cwd: string
-  readonly env: NodeJS.ProcessEnv
-}
-
-const plainEnv = { PATH: process.env['PATH'], HOME: scratch, SCHEDD_TESTING_BIN: testServer }
-
-/** Resolves with all that the program printed, which is also in the error if it fails. */
-function run([file = '', ...args]: readonly string[], place: Place): Promise<string> {
-  return new Promise((resolve, reject) => {
-    execFile(file, args, place, (error, output, errors) => {
-      if (error === null) resolve(output + errors)
-      else reject(new Error(`${error.message}\n${output}`))
-    })
-  })
-}
-
-function start(t: TestContext, [file = '', ...args]: string[], place: Place): ChildProcess {
-  const program = spawn(file, args, { ...place, stdio: ['ignore', 'ignore', 'pipe'] })
-  let said = ''
-  program.stderr.on('data', (text: Buffer) => (said += text.toString()))
-  program.on('exit', (code) => code && t.diagnostic(`${args.join(' ')}: ${said}`))
-  t.after(() => program.kill('SIGKILL'))
-  return program
-}
-
-/** The programs of a virtual environment that has the wheel, and sees Django and pytest. */
-async function installWheel(recent: string): Promise<string> {
-  const place = { cwd: scratch, env: plainEnv }
-  const offline = ['--isolated', '--no-index', '--no-cache-dir', '--disable-pip-version-check']
-  await run([recent, '-m', 'pip', 'wheel', ...offline, '--no-build-isolation', pythonClient], place)
-  await run([recent, '-m', 'venv', '--without-pip', '--system-site-packages', 'venv'], place)
-  const programs = join(scratch, 'venv/bin')
-  const wheels = globSync(join(scratch, '*.whl'))
-  await run([join(programs, 'python'), '-m', 'pip', 'install', ...offline, ...wheels], place)
-  return programs
-}
-
-test('pyright refuses wrong arguments and results, as mypy does', async (t) => {
-  const python = await pythonFor(t, 'pyright')
-  if (python === undefined) return
-  const [pyright = ''] = globSync(join(python, '../../lib/*/site-packages/pyright/dist/index.js'))
-  const env = { ...plainEnv, ...pythonEnv, PATH: dirname(python) }
-  const command = [process.execPath, pyright, 'tests/job_types.py']
-  assert.match(await run(command, { cwd: pythonClient, env }), /^0 errors/m)
-})
-
-test('jobs run on the test clock, with the oldest Python', async (t) => {
-  const python = await pythonFor(t, 'oldest')
-  if (python === undefined) return
-  const place = { cwd: join(pythonClient, 'tests'), env: { ...plainEnv, ...pythonEnv } }
-  assert.match(await run([python, '-m', 'unittest', 'clock_jobs'], place), /\nOK\n/)
-})
-
-const workerTests = [
-  ['middleware, pools, chains and declared jobs work', 'clock_workers', 'oldest'],
-  ['a job that crashes or hangs in its process harms no other', 'clock_processes', 'oldest'],
-  ['a job that crashes or hangs in its process harms no other', 'clock_processes', 'recent'],
-] as const
-
-for (const [title, module, version] of workerTests) {
-  test(`${title}, with the ${version} Python`, async (t) => {
-    const python = await pythonFor(t, version)
+for (const file of globSync('clock_*.py', { cwd: tests })) {
+  test(`${file} passes with the oldest Python`, async (t) => {
+    const python = await pythonFor(t, 'oldest')
     if (python === undefined) return
-    const place = { cwd: join(pythonClient, 'tests'), env: { ...plainEnv, ...pythonEnv } }
-    assert.match(await run([python, '-m', 'unittest', module], place), /\nOK\b/)
+    const ending = file === 'clock_processes.py' ? /\nOK \(skipped=1\)\n/ : /\nOK\n/
+    assert.match(await run([python, '-m', 'unittest', file], { cwd: tests, env }), ending)
   })
 }
 
-test('jobs and chains work on a node that does not store jobs', async (t) => {
-  const python = await pythonFor(t, 'oldest')
-  const released =
-    python === undefined ? undefined : await orSkip(t, unpackReleased(lastBeforeLevel11))
-  if (python === undefined || released === undefined) return
-  const of = () => ({ program: () => released })
-  const cluster = await clusterFor(t, { nodes: 1, shards: 2, of })
-  await cluster.start()
-  const env = { ...plainEnv, ...pythonEnv, SCHEDD_ENDPOINTS: cluster.nodes[0]?.admin }
-  const said = await run([python, 'tests/older_node.py'], { cwd: pythonClient, env })
-  assert.match(said, /^8\nInvalidPayload PERMANENT_ERROR\n/)
+test('job processes also work with a recent Python, and with Django', async (t) => {
+  const python = await pythonFor(t, 'recent')
+  if (python === undefined) return
+  const command = [python, '-m', 'unittest', 'clock_processes', '-k', 'crash', '-k', 'django']
+  assert.match(await run(command, { cwd: tests, env }), /\nRan 2 tests.*\s+OK\n/)
 })
 
-test('a Django project with PostgreSQL', async (t) => {
-  const recent = await pythonFor(t, 'recent')
-  const postgres = recent === undefined ? undefined : await serverFor(t, startPostgres)
-  if (recent === undefined || postgres === undefined) return
-  const cluster = await clusterFor(t, { nodes: 1, shards: 2 })
-  const [programs] = await Promise.all([installWheel(recent), cluster.start()])
-  const client = clientFor(t, cluster, { deadlineMs: timeoutMs })
-  const cwd = join(scratch, 'shop')
-  cpSync(join(pythonClient, 'examples/django_shop'), cwd, { recursive: true })
-  const database = { PGHOST: '127.0.0.1', PGPORT: `${postgres.port}`, PGUSER: 'postgres' }
-  const env = { ...plainEnv, ...database, SCHEDD_ENDPOINTS: cluster.nodes[0]?.admin }
-  const python = join(programs, 'python')
-  await run([python, 'manage.py', 'migrate'], { cwd, env })
-  const worker = start(t, [python, 'manage.py', 'schedd_worker'], { cwd, env })
-  const pool = new Pool({ host: '127.0.0.1', port: postgres.port, user: 'postgres' })
-  // PostgreSQL may stop before the pool does.
-  pool.on('error', () => {})
-  t.after(() => pool.end())
-  const count = async (from: string) => (await pool.query(`select * from ${from}`)).rowCount
-  const taskCount = async () => (await client.countTasks({})).count
-
-  const serve = async (more: NodeJS.ProcessEnv) => {
-    const [port = 0] = await freePorts(1)
-    const command = [python, 'manage.py', 'runserver', '--noreload', `127.0.0.1:${port}`]
-    start(t, command, { cwd, env: { ...env, ...more } })
-    const url = `http://127.0.0.1:${port}`
-    await eventually('Django', () => fetch(url).catch(String), { timeoutMs, everyMs: 200 })
-    return async (total: number) => {
-      const answer = await fetch(`${url}/orders?total=${total}`, { method: 'POST' })
-      assert.equal(answer.status, total < 0 ? 400 : 200)
-      return (answer.ok ? await answer.json() : {}) as Record<
-        'charge' | 'review' | 'receipt',
-        string
-      >
-    }
-  }
-  const resultOf = async (taskId: string): Promise<string> => {
-    const { state, result, lastError } = await client.waitTask(taskId, { timeoutMs })
-    assert.equal(state, 'COMPLETED', lastError?.message)
-    return Buffer.from(result?.data ?? []).toString()
-  }
-  const [order, orderByOutbox] = await Promise.all([serve({}), serve({ OUTBOX: '1' })])
-
-  await t.test('the worker declares its schedule', async () => {
-    const get = () => client.schedules.get('shop:remove_empty_orders').catch(String)
-    const { cron, timeZone } = await eventually('the schedule', get, { timeoutMs, everyMs: 200 })
-    assert.deepEqual([cron, timeZone], [['0 3 * * *'], 'Europe/Berlin'])
+test(`arguments arrive equal or are refused, and no result fails its job (seed ${firstSeed})`, async (t) => {
+  const python = await pythonFor(t, 'recent')
+  if (python === undefined) return
+  // The interpreter looks for time zones where it was unpacked, before it moved into the cache.
+  const own = { SEED: String(firstSeed), PYTHONTZPATH: join(python, '../../share/zoneinfo') }
+  await run([python, ...pytest, join(tests, 'properties.py')], {
+    ...scratch,
+    env: { ...env, ...own },
   })
+})
 
-  await t.test('a rollback enqueues nothing, with the outbox or without', async () => {
-    const before = await taskCount()
-    await Promise.all([order(-1), orderByOutbox(-1)])
-    assert.deepEqual([await taskCount(), await count('schedd_outbox')], [before, 0])
-  })
-
-  await t.test('blocking and async jobs share a pool of two connections', async () => {
-    const orders = await Promise.all(Array.from({ length: 12 }, () => order(5)))
-    await Promise.all(orders.map(({ review }) => client.call('RunTask', { taskId: review })))
-    for (const { charge, review, receipt } of orders) {
-      const results = await Promise.all([charge, review, receipt].map(resultOf))
-      assert.deepEqual(results, ['"5"', '', '"5.00 (attempt 1)"'])
-      const { lines } = await client.call('GetTaskLog', { taskId: charge })
-      assert.deepEqual(
-        lines.map(({ message }) => message),
-        ['charged 5'],
-      )
-    }
-    assert.equal(await count('shop_note'), 24)
-  })
-
-  await t.test('the outbox holds the jobs of a commit until the relay runs', async () => {
-    const { charge } = await orderByOutbox(7)
-    assert.equal(await count('schedd_outbox'), 3)
-    await assert.rejects(client.getTask(charge), { code: 'TASK_NOT_FOUND' })
-    await createOutboxRelay({ client, connect: () => pool.connect() }).forward()
-    assert.equal(await resultOf(charge), '"7"')
-  })
-
-  await t.test('the worker ends at SIGTERM', async () => {
-    const exit = once(worker, 'exit')
-    worker.kill('SIGTERM')
-    assert.deepEqual(await within(timeoutMs, 'its end', exit), [0, null])
-  })
-
-  await t.test('its own tests pass, on the test clock', async () => {
-    const before = await taskCount()
-    assert.match(await run([python, '-m', 'pytest', '-q'], { cwd, env }), /^6 passed in/m)
-    assert.equal(await taskCount(), before)
-  })
-
-  await t.test('the wheel has the worker command', async () => {
-    const command = [join(programs, 'schedd-worker'), 'nowhere:app']
-    await assert.rejects(run(command, { cwd, env }), /there is no module nowhere/)
-  })
+test('the fixture shares a server, fails with its jobs, and works under freezegun', async (t) => {
+  const python = await pythonFor(t, 'recent')
+  if (python === undefined) return
+  // These cases start pytest five times, and need none of the installed plugins.
+  const place = { ...scratch, env: { ...env, PYTEST_DISABLE_PLUGIN_AUTOLOAD: '1' } }
+  await run([python, ...pytest, join(tests, 'fixture_cases.py')], place)
 })

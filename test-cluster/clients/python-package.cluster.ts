@@ -1,38 +1,28 @@
 // Tests the packaging of the Python client. A failure means that the Python package cannot be
-// installed, has wrong types, or fails its own tests (clients/python/tests) as it is installed.
+// installed, or fails its own tests (clients/python/tests) as it is installed.
 
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
 import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs'
-import { rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
-import { after, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import { packClientWheel } from '../../scripts/package-wheels.ts'
 import { startPostgres } from '../servers/postgresql.ts'
-import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
+import { pythonClient, pythonFor } from '../servers/python.ts'
 import { serverFor } from '../servers/server-for.ts'
 import { startGuardedNode } from './guarded-node.ts'
+import { type Place, run as runAt } from './programs.ts'
+import { clientEnv, createPythonPlace } from './python-place.ts'
 
-const scratch = mkdtempSync(join(tmpdir(), 'schedd-python-'))
-after(() => rmSync(scratch, { recursive: true, force: true }))
+const place = createPythonPlace()
+const scratch = place.cwd
 
 const manifest = readFileSync(join(pythonClient, '../../package.json'), 'utf8')
 const { version } = JSON.parse(manifest) as { readonly version: string }
 
-/** Resolves with all that the program printed, which is also in the error if it fails. */
-function run(
-  [file = '', ...args]: readonly string[],
-  { cwd = scratch, env = {} }: { cwd?: string; env?: NodeJS.ProcessEnv } = {},
-): Promise<string> {
-  const own = { PATH: process.env['PATH'], HOME: scratch, PYTHONDONTWRITEBYTECODE: '1', ...env }
-  return new Promise((resolve, reject) => {
-    execFile(file, args, { cwd, env: own }, (error, output, errors) => {
-      if (error === null) resolve(output + errors)
-      else reject(new Error(`${error.message}\n${output}`))
-    })
-  })
-}
+const run = (
+  command: readonly string[],
+  { cwd = scratch, env }: Partial<Place> = {},
+): Promise<string> => runAt(command, { cwd, env: { ...place.env, ...env } })
 
 /** pip gets no index, so it can fetch nothing and the package can depend on nothing. */
 const offline = ['--isolated', '--no-index', '--no-cache-dir', '--disable-pip-version-check']
@@ -78,18 +68,7 @@ async function runTests(python: string, env: NodeJS.ProcessEnv): Promise<string>
   })
 }
 
-describe('the Python package', { concurrency: 2 }, () => {
-  test('is typed, linted, formatted and generated', async (t) => {
-    const python = await pythonFor(t, 'recent')
-    if (python === undefined) return
-    const ruff = join(dirname(python), 'ruff')
-    const cwd = pythonClient
-    await run([python, 'generate.py', '--check'], { cwd })
-    await run([ruff, 'check', '--no-cache'], { cwd })
-    await run([ruff, 'format', '--diff', '--no-cache'], { cwd })
-    await run([python, '-m', 'mypy', '--cache-dir', '/dev/null'], { cwd })
-  })
-
+describe('the Python package', () => {
   test('is the same wheel from `npm run package` as from flit', async (t) => {
     const python = await pythonFor(t, 'recent')
     if (python === undefined) return
@@ -119,23 +98,16 @@ describe('the Python package', { concurrency: 2 }, () => {
     const postgres = await serverFor(t, startPostgres)
     if (postgres === undefined) return
     const backend = ['--find-links', await backendFolder(recent)]
-    await run([recent, '-m', 'pip', 'wheel', ...offline, ...backend, pythonClient])
+    packClientWheel(scratch)
     const wheel = join(scratch, `schedd_client-${version}-py3-none-any.whl`)
     assert.ok(existsSync(wheel), `set ${version} in clients/python/src/schedd/_version.py`)
-    const fromGit = [...backend, await gitUrl()]
     const installed = await install(oldest, [wheel])
-    await Promise.all([
-      install(oldest, fromGit),
-      install(recent, fromGit),
-      install(recent, [wheel]),
-    ])
+    await install(recent, [...backend, await gitUrl()])
 
     const node = await startGuardedNode(t, scratch)
     const DATABASE_URL = `postgresql://postgres@127.0.0.1:${postgres.port}`
-    const [alone, withAll] = await Promise.all([
-      runTests(installed, node),
-      runTests(recent, { ...node, ...pythonEnv, DATABASE_URL }),
-    ])
+    const alone = await runTests(installed, node)
+    const withAll = await runTests(recent, { ...node, ...clientEnv, DATABASE_URL })
     assert.match(alone, /SqliteTest[^]*\nOK \(skipped=7\)\n/)
     assert.match(withAll, /DjangoTest[^]*PostgresTest[^]*\nOK\n/)
   })

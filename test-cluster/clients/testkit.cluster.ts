@@ -25,7 +25,7 @@ test('a scenario leaves the same records on a real node and in a test cluster', 
   t.after(() => receiver.close())
   await once(receiver.listen(0, '127.0.0.1'), 'listening')
   const origin = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`
-  const cluster = await clusterFor(t, { nodes: 1, shards: 1, replicationFactor: 1 })
+  const cluster = await clusterFor(t, { nodes: 1 })
   await cluster.start()
   const client = clientFor(t, cluster)
   await using schedd = await testCluster({ attemptWait: '1h' })

@@ -15,7 +15,7 @@ export interface DriverOptions {
   /** These variables are added to the test's own environment. */
   readonly env?: Readonly<Record<string, string | undefined>>
   readonly cwd?: string
-  /** The capabilities that the library lacks. Cases that need them are skipped. */
+  /** The capabilities that the library lacks. Cases that need them are left out. */
   readonly lacks?: readonly 'abort'[]
 }
 

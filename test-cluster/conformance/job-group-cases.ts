@@ -66,7 +66,10 @@ export const groupPairCases: Cases<CaseContext> = {
 }
 
 export const groupWorkerCases: Cases<WorkerCaseContext> = {
-  async 'a retried handler starts its groups once, and lasts as long'({ producer, admin }) {
+  async 'a retried handler starts its groups once, and its job ends after them'({
+    producer,
+    admin,
+  }) {
     const parentId = await producer.enqueue('fan', { n: 0 })
     await producer.result('fan', parentId)
     const results: Record<string, unknown> = {}
@@ -78,7 +81,9 @@ export const groupWorkerCases: Cases<WorkerCaseContext> = {
     assert.deepEqual(results, expected)
   },
 
-  async 'a group that differs in a retry fails its job, which has ignored that'({ producer }) {
+  async 'a group that differs in a retry fails its job, even if the handler ignores the error'({
+    producer,
+  }) {
     const taskId = await producer.enqueue('fan', { n: 1 })
     const { errorType, endReason, message } = await producer.expectFailure('result', 'fan', {
       taskId,

@@ -7,7 +7,7 @@ import { SchedulerClient } from '#sdk'
 import { eventually, within } from '../rig/cluster-fixture.ts'
 import { DriverProcess } from './driver-process.ts'
 import { waitMsMax } from './event-log.ts'
-import { RealNode, rootKey } from './real-node.ts'
+import { type RealNode, rootKey } from './real-node.ts'
 import { groupPairCases, groupProducerCases, groupWorkerCases } from './job-group-cases.ts'
 import { producerCases } from './job-producer-cases.ts'
 import { type Cases, Producer, type Program, type CaseContext } from './job-program.ts'
@@ -25,9 +25,9 @@ interface Stage {
 
 export async function runJobConformance(
   t: TestContext,
+  { cluster, admin: root }: RealNode,
   programs: readonly Program[],
 ): Promise<void> {
-  const { cluster, admin: root } = await RealNode.start(t)
   await root.namespaces.create({ namespace })
   const { endpoints } = cluster
   const admin = new SchedulerClient({ endpoints, namespace, apiKey: rootKey, deadlineMs: 60_000 })

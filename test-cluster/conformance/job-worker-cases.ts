@@ -65,7 +65,7 @@ const contentType = 'application/json'
 
 /** These cases run once for each worker, with the producer of the same language. */
 export const workerCases: Cases<WorkerCaseContext> = {
-  async 'a result is JSON, also a string, and nothing is empty'(scene) {
+  async 'a string result is stored as JSON, and a job without a result stores none'(scene) {
     const { result } = await runTaskToEnd(scene, 'repeat', { payload: { count: 1, unknown: true } })
     assert.deepEqual([result?.contentType, result && parseJson(result.data)], [contentType, 'x'])
     for (const payload of ['', 'null', '{}']) {
@@ -107,7 +107,7 @@ export const workerCases: Cases<WorkerCaseContext> = {
     assert.deepEqual([attempt?.done, attempt?.total, attempt?.progress], [1, 2, 'half'])
   },
 
-  async 'each task of a batch has its own outcome, and a part does not wait for ever'(scene) {
+  async 'each task of a batch has its own outcome, and an incomplete batch still runs'(scene) {
     const { producer } = scene
     const inputs = [{ n: 1 }, { n: -1 }, { n: 3 }]
     const { taskIds } = await producer.ask('enqueueMany', 'double', { inputs })

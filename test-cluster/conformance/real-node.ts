@@ -44,7 +44,7 @@ export class RealNode {
     t.after(() => rmSync(directory, { recursive: true }))
     const rootKeyFile = join(directory, 'root.key')
     writeFileSync(rootKeyFile, rootKey, { mode: 0o600 })
-    const cluster = await clusterFor(t, { nodes: 1, shards: 1, access: { rootKeyFile } })
+    const cluster = await clusterFor(t, { nodes: 1, access: { rootKeyFile } })
     await cluster.start()
     const admin = clientFor(t, cluster, { apiKey: rootKey, deadlineMs: 60_000 })
     const node = new RealNode(cluster, admin)

@@ -1,26 +1,35 @@
-// Cases that kill the real node, and therefore run alone.
+// The case that kills the real node. It runs after the others, for all clients at once.
 
 import assert from 'node:assert/strict'
-import type { Case } from './session.ts'
+import type { DriverProcess } from './driver-process.ts'
+import type { RealNode } from './real-node.ts'
+import { Session } from './session.ts'
 import { assertDoneOnce, startRunningTask } from './worker-cases.ts'
 
 /** On a busy machine, a restart can take longer than the deadline that the other cases use. */
 const deadlineMs = 120_000
 
-export const restartCases: readonly Case[] = [
-  {
-    name: 'restart: a write and a result that are made during an outage arrive after it',
-    async run(s) {
-      const run = await startRunningTask(s)
-      await s.real.cluster.killAll()
-      const task = { payload: 'hi', dueMs: 2_000_000_000_000, deadlineMs }
-      const created = s.ok('createTask', task, deadlineMs)
-      await s.finish(run, { type: 'return', text: 'done' })
-      await Promise.race([created, s.script.waitForCalls('create')])
-      await s.real.cluster.restart(1)
-      const { taskId } = await created
-      await assertDoneOnce(s)
-      assert.deepEqual(await s.taskIds(), [taskId, 'a'].sort())
-    },
-  },
-]
+export async function checkRestart(
+  real: RealNode,
+  drivers: readonly DriverProcess[],
+): Promise<void> {
+  await using stack = new AsyncDisposableStack()
+  const sessions = drivers.map((driver) => stack.use(new Session(real, driver)))
+  for (const s of sessions) {
+    await s.open()
+    await startRunningTask(s)
+  }
+  await real.cluster.killAll()
+  const task = { payload: 'hi', dueMs: 2_000_000_000_000, deadlineMs }
+  const created = Promise.all(sessions.map((s) => s.ok('createTask', task, deadlineMs)))
+  for (const s of sessions) {
+    await s.finish(await s.started(), { type: 'return', text: 'done' })
+    await Promise.race([created, s.script.waitForCalls('create')])
+  }
+  await real.cluster.restart(1)
+  for (const [at, s] of sessions.entries()) {
+    const taskId = (await created)[at]?.taskId ?? ''
+    await assertDoneOnce(s)
+    assert.deepEqual(await s.taskIds(), [taskId, 'a'].sort())
+  }
+}

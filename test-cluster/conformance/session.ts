@@ -31,7 +31,7 @@ export class Session {
   readonly admin: SchedulerClient
   private readonly driver: DriverProcess
 
-  private constructor(real: RealNode, driver: DriverProcess) {
+  constructor(real: RealNode, driver: DriverProcess) {
     sessionCount += 1
     this.namespace = `case-${sessionCount}`
     const { endpoints } = real.cluster
@@ -47,16 +47,12 @@ export class Session {
 
   /** Runs a case in a new session. Rejects if the client fails the case. */
   static async run(one: Case, real: RealNode, driver: DriverProcess): Promise<void> {
-    const session = new Session(real, driver)
-    try {
-      await session.open(one.client)
-      await one.run(session)
-    } finally {
-      await session.close()
-    }
+    await using session = new Session(real, driver)
+    await session.open(one.client)
+    await one.run(session)
   }
 
-  private async open(settings: Case['client']): Promise<void> {
+  async open(settings?: Case['client']): Promise<void> {
     const { namespace, script, real, nodes } = this
     await real.admin.namespaces.create(namespace)
     const ports = await freePorts(2 * nodeCount)
@@ -77,7 +73,7 @@ export class Session {
     })
   }
 
-  private async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     // The nodes are closed first, so that a stopping worker need not wait for its long poll.
     for (const node of this.nodes) node.close()
     this.admin.close()

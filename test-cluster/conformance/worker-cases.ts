@@ -105,7 +105,7 @@ export const workerCases: readonly Case[] = [
     },
   },
   {
-    name: 'leases: heartbeats keep one beyond its time, also if one of them is lost',
+    name: 'leases: heartbeats extend a lease, even if one of them is lost',
     async run(s) {
       s.script.next('renew', cut)
       const run = await startRunningTask(s, shortLeaseMs)
@@ -135,7 +135,7 @@ export const workerCases: readonly Case[] = [
     },
   },
   {
-    name: 'cancellation: so is one that exceeds the attempt timeout',
+    name: 'cancellation: a handler that exceeds the attempt timeout is stopped',
     async run(s) {
       await addTask(s, 'a', { attemptTimeoutMs: 4_000, retry: { maxAttempts: 1 } })
       await s.ok('startWorker', { concurrency: 1, leaseTtlMs: longLeaseMs })
@@ -189,7 +189,7 @@ export const workerCases: readonly Case[] = [
     }),
   ),
   {
-    name: 'reports: one is repeated until a node has taken it',
+    name: 'reports: a report is repeated until a node has taken it',
     async run(s) {
       s.script.next('report', cut, refuse(overloaded('test', 'full')), applyThen(cut))
       await s.finish(await startRunningTask(s), done)
@@ -221,7 +221,7 @@ export const workerCases: readonly Case[] = [
     },
   },
   {
-    name: 'reports: one reaches another node when the first has died',
+    name: 'reports: a report reaches another node when the first has died',
     async run(s) {
       const run = await startRunningTask(s)
       s.nodes.find(({ id }) => id === s.script.calls('assignment')[0]?.node)?.kill()

@@ -33,7 +33,7 @@ interface Stored extends Sample {
 test('every field arrives, stays and comes back', async (t) => {
   // Ignore the server's warnings about settings that have no effect in combination.
   const onWarning = (): void => {}
-  const options = { cluster: { nodes: 1, shards: 1 }, client: { namespace, onWarning } }
+  const options = { cluster: { nodes: 1 }, client: { namespace, onWarning } }
   const { cluster, client, receiver } = await startFixture(t, options)
   const admin = cluster.nodes[0]?.admin ?? ''
   const { host } = new URL(receiver.url)
@@ -57,7 +57,7 @@ test('every field arrives, stays and comes back', async (t) => {
   const originals = await send(rest, created, 'rest')
   const stored = [...originals, ...(await send(rest, updated, 'rest-update'))]
 
-  await t.test('export and apply', async () => {
+  await t.test('export and apply keep the fields', async () => {
     await createNamespace(ask, { namespace: 'copy', host })
     const file = join(cluster.directory, 'resources.yaml')
     writeFileSync(file, await schedctl(['-n', namespace, 'export']))
@@ -108,12 +108,12 @@ test('every field arrives, stays and comes back', async (t) => {
     await cluster.killAll()
     await cluster.start()
   }
-  await t.test('a restart from the log', async () => {
+  await t.test('the fields survive a restart from the log', async () => {
     await restart()
     await assertStored(rest, stored)
   })
-  await t.test('a flush, and a restart from the files', async () => {
-    for (const shard of [0, 1]) {
+  await t.test('the fields survive a flush and a restart from the files', async () => {
+    for (let shard = 0; shard <= 16; shard += 1) {
       const { compactedIndex } = await ask('POST', `cluster/shards/${shard}:compact`, {})
       assert.ok(Number(compactedIndex) > 0)
     }

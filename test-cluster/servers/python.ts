@@ -11,8 +11,6 @@ export const pythonClient = join(import.meta.dirname, '../../clients/python')
 
 const packages = {
   oldest: ['python=3.9', 'pip', 'cryptography'],
-  // conda-forge has no build of pyright for the recent version of Python.
-  pyright: ['python=3.13', 'pyright=1.1'],
   recent: [
     ...['python=3.14', 'pip', 'flit-core=4', 'mypy=1.20', 'ruff=0.16'],
     ...['fastapi-core=0.135', 'uvicorn', 'django=6.0', 'psycopg=3.3', 'cryptography'],

@@ -59,7 +59,10 @@ def by_libical(case):
     """Expands only rules in UTC, because this libical function does not support time zones."""
     if case["zone"] != "UTC":
         return None
-    second = lambda text: datetime.datetime.fromisoformat(text + "+00:00").timestamp()
+
+    def second(text):
+        return datetime.datetime.fromisoformat(text + "+00:00").timestamp()
+
     times = (ctypes.c_long * case["count"])()
     rule = case["rule"].encode()
     if not libical.icalrecur_expand_recurrence(rule, int(second(case["start"])), len(times), times):

@@ -1,8 +1,8 @@
 # Generated from _async/once.py by `npm run generate`; do not edit.
 """Runs a worker's handler through a store, so that it succeeds at most once for each task.
 
-The keys and stored values match those of sdk/worker/worker-dedupe.ts, so workers in different languages
-can share a store.
+The keys and stored values match those of sdk/worker/worker-dedupe.ts, so workers in different
+languages can share a store.
 """
 
 import base64

@@ -1,13 +1,16 @@
-// Checks a language's outbox writer and its worker's deduplication against PostgreSQL and a real
+// Checks the outbox writers and the deduplication of Python and Go against PostgreSQL and a real
 // node, together with the TypeScript SDK's relay and deduplication. It uses the driver commands
 // `writeOutbox` and `startOnceWorker`, which test-cluster/conformance/README.md describes.
 
 import assert from 'node:assert/strict'
-import type { TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { Pool, type PoolClient } from 'pg'
+import { z } from 'zod'
 import {
+  application,
   createOutboxRelay,
   dedupe,
+  job,
   RetryAfter,
   type SchedulerClient,
   type TaskInput,
@@ -18,6 +21,7 @@ import { postgresStore, postgresStoreSchema } from '../../sdk/receiver/index.ts'
 import { clientFor, clusterFor, within } from '../rig/cluster-fixture.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { serverFor } from '../servers/server-for.ts'
+import { buildGoDriver, findPythonDriver } from './drivers.ts'
 
 interface Setting {
   /** Starts a driver that is connected to the node. */
@@ -71,27 +75,78 @@ const expected: readonly TaskInput[] = [
   { worker: { handler: 'a' }, payload: '42' },
 ]
 
-export async function checkOnce(t: TestContext, options: DriverOptions): Promise<void> {
+test('outboxes and deduplication with PostgreSQL', { concurrency: true }, async (t) => {
+  const blocking = await findPythonDriver(t, 'recent', 'blocking')
+  const asyncio = await findPythonDriver(t, 'recent', 'asyncio')
+  const go = await buildGoDriver(t, { withPostgres: true })
   const postgres = await serverFor(t, startPostgres)
-  if (postgres === undefined) return
-  const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
+  if (!blocking || !asyncio || !go || !postgres) return
+  const cluster = await clusterFor(t, { nodes: 1 })
   await cluster.start()
-  const databaseUrl = `postgresql://postgres@127.0.0.1:${postgres.port}/?sslmode=disable`
-  const startDriver = async (): Promise<DriverProcess> => {
-    const driver = new DriverProcess(options)
-    t.after(() => driver.kill())
-    await driver.connect(cluster.nodes[0]?.admin ?? '', 'default')
-    return driver
+  await using pools = new AsyncDisposableStack()
+  const connect = (database: string, namespace: string): Omit<Setting, 'startDriver'> => {
+    const databaseUrl = `postgres://postgres@127.0.0.1:${postgres.port}/${database}?sslmode=disable`
+    const pool = pools.adopt(new Pool({ connectionString: databaseUrl }), (one) => one.end())
+    return {
+      databaseUrl,
+      pool,
+      client: clientFor(t, cluster, { namespace, deadlineMs: timeoutMs }),
+    }
   }
-  const pool = new Pool({ connectionString: databaseUrl })
-  const setting = { startDriver, databaseUrl, pool, client: clientFor(t, cluster) }
-  try {
-    await pool.query(`${postgresStoreSchema()} create table effects (name text)`)
-    await t.test('committed rows become tasks, and no others', () => checkOutbox(setting))
-    await t.test('a killed worker leaves one row for each task', (t) => checkDedupe(t, setting))
-  } finally {
-    await pool.end()
+  const admin = connect('postgres', 'default')
+  const buildSetting = (options: DriverOptions, database: string, namespace: string): Setting => ({
+    ...connect(database, namespace),
+    async startDriver() {
+      const driver = new DriverProcess(options)
+      t.after(() => driver.kill())
+      await driver.connect(cluster.nodes[0]?.admin ?? '', namespace)
+      return driver
+    },
+  })
+  const drivers = Object.entries({ blocking, asyncio, go })
+  // All drivers write their outbox for the default namespace, so they take turns.
+  for (const [name, options] of drivers) {
+    await admin.pool.query(`create database ${name}`)
+    await admin.client.namespaces.create(name)
+    await t.test(`${name}: only committed rows become tasks`, () =>
+      checkOutbox(buildSetting(options, name, 'default')),
+    )
   }
+  await Promise.all(
+    drivers.map(([name, options]) =>
+      t.test(`${name}: a killed worker leaves one row for each task`, (sub) =>
+        checkDedupe(sub, buildSetting(options, name, name)),
+      ),
+    ),
+  )
+  await t.test('a TypeScript job commits no writes of an attempt that throws', () =>
+    checkJob(admin),
+  )
+})
+
+async function checkJob({ client, pool }: Pick<Setting, 'client' | 'pool'>): Promise<void> {
+  await pool.query(`create table paid (cents float, attempt int); ${postgresStoreSchema()}`)
+  const pay = job('pay', {
+    input: z.number(),
+    output: z.int(),
+    retry: { after: ['100ms'] },
+    once: postgresStore({ connect: () => pool.connect() }),
+    async run(cents, { transaction, attemptNumber }) {
+      await transaction.query('insert into paid values ($1, $2)', [cents, attemptNumber])
+      if (attemptNumber === 1) throw new Error('the bank is down')
+      return cents
+    },
+  })
+  await using _worker = await application({ name: 'shop', jobs: [pay], client }).start({
+    onHandlerError() {},
+  })
+  const [good, unfit] = [await pay.enqueue(900), await pay.enqueue(0.5)]
+  assert.equal(await good.result(), 900)
+  await assert.rejects(unfit.result(), { code: 'INVALID_RESULT' })
+  assert.deepEqual((await pool.query('select * from paid order by cents')).rows, [
+    { cents: 0.5, attempt: 2 },
+    { cents: 900, attempt: 2 },
+  ])
 }
 
 async function checkOutbox({ startDriver, databaseUrl, client, pool }: Setting): Promise<void> {
@@ -119,12 +174,15 @@ async function checkOutbox({ startDriver, databaseUrl, client, pool }: Setting):
     const forwarded = await definitionOf(taskId)
     // Deleting the task frees its dedupe key for the copy below.
     await client.deleteTask(taskId, { force: true })
-    assert.deepEqual(forwarded, await definitionOf((await client.createTask(input)).taskId))
+    const copy = await client.createTask(input)
+    assert.deepEqual(forwarded, await definitionOf(copy.taskId))
+    await client.deleteTask(copy.taskId, { force: true })
   }
 }
 
 async function checkDedupe(t: TestContext, setting: Setting): Promise<void> {
   const { startDriver, databaseUrl, client, pool } = setting
+  await pool.query(`${postgresStoreSchema()} create table effects (name text)`)
   const start = async (role: string): Promise<DriverProcess> => {
     const driver = await startDriver()
     t.after(() => driver.kill())

@@ -1,10 +1,13 @@
-// Checks that webhook and broker attempts end as docs/reference/attempts.md specifies.
+// Checks that attempts on every kind of target end as docs/reference/attempts.md specifies.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { startRedis } from '../servers/redis.ts'
 import { serverFor } from '../servers/server-for.ts'
+import { execPath } from './exec-path.ts'
+import { goPath, nodePath, pythonPaths } from './library-path.ts'
+import { rawPaths } from './raw-paths.ts'
 import { redisPath } from './redis-path.ts'
 import { rows, runTable } from './table.ts'
 import { webhookPath } from './webhook-path.ts'
@@ -19,7 +22,11 @@ test('the manual has the rows of the table, and no others', () => {
   )
 })
 
-test('webhooks and Redis', async (t) => {
+test('attempts end alike on every path', async (t) => {
+  const [python, go] = [await pythonPaths(t), await goPath(t)]
   const redis = await serverFor(t, startRedis)
-  if (redis !== undefined) await runTable(t, [webhookPath, redisPath(redis.port)])
+  if (python === undefined || go === undefined || redis === undefined) return
+  // The rows of `schedctl worker exec` wait longest, so they start first.
+  const workers = [execPath(t), ...rawPaths, nodePath(t), ...python, go]
+  await runTable(t, [...workers, webhookPath, redisPath(redis.port)])
 })

@@ -1,0 +1,51 @@
+// Runs the linters and format checks on all Python and Go files of the repository, and the type
+// checkers on the Python client.
+
+import assert from 'node:assert/strict'
+import { globSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { test } from 'node:test'
+import { condaPackages } from '../servers/conda-packages.ts'
+import { goFor } from '../servers/go.ts'
+import { orSkip } from '../servers/missing-tool.ts'
+import { pythonClient, pythonFor } from '../servers/python.ts'
+import { goModule, writePostgresWorkspace } from './drivers.ts'
+import { run } from './programs.ts'
+import { clientEnv } from './python-place.ts'
+
+const place = { cwd: pythonClient, env: clientEnv }
+
+test('ruff finds nothing, and the generated Python files are current', async (t) => {
+  const python = await pythonFor(t, 'recent')
+  if (python === undefined) return
+  await run([python, 'generate.py', '--check'], place)
+  const ruff = join(dirname(python), 'ruff')
+  const everywhere = ['--no-cache', '--config=pyproject.toml', '../..']
+  await run([ruff, 'check', ...everywhere], place)
+  await run([ruff, 'format', '--diff', ...everywhere], place)
+})
+
+test('mypy accepts the client, and refuses wrong arguments and results of jobs', async (t) => {
+  const python = await pythonFor(t, 'recent')
+  if (python !== undefined) await run([python, '-m', 'mypy', '--cache-dir', '/dev/null'], place)
+})
+
+test('pyright refuses wrong arguments and results of jobs', async (t) => {
+  const python = await pythonFor(t, 'recent')
+  // The package's dependencies would be another Python and another Node.js.
+  const programs = await orSkip(t, condaPackages('pyright', ['--no-deps', 'pyright=1.1']))
+  if (python === undefined || programs === undefined) return
+  const [pyright = ''] = globSync(join(programs, '../**/pyright/dist/index.js'))
+  const command = [process.execPath, pyright, '--pythonpath', python, 'tests/job_types.py']
+  assert.match(await run(command, place), /^0 errors/m)
+})
+
+test('gofmt and go vet find nothing, and the client uses only the standard library', async (t) => {
+  const go = await goFor(t)
+  const GOWORK = go && (await writePostgresWorkspace(t))
+  if (go === undefined || GOWORK === undefined) return
+  assert.equal(await go.run('git ls-files ":/*.go" | xargs gofmt -s -l', goModule), '')
+  assert.equal(await go.run('go list -m all', goModule), 'schedd.invalid/schedd.git/clients/go\n')
+  const vet = 'go vet ./... ./internal/pgtest; go vet ../../test-cluster/soak/worker.go'
+  await go.run(vet, goModule, { GOWORK, GOGC: '400' })
+})
