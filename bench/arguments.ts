@@ -34,6 +34,7 @@ export interface BenchArguments {
    */
   readonly peers: readonly string[]
   readonly cold: boolean
+  readonly smoke: boolean
   readonly kill: boolean
   /** Another version of schedd to run at the same time, for comparison. */
   readonly against: Release | Checkout | undefined
@@ -75,6 +76,7 @@ export const usage = `npm run bench -- [name…] [options]
   --in-turn          with --against: the versions take turns, so each has the machine to itself
   --cold             midnight: the nodes have delivered nothing since they started
   --kill             midnight: kills a node for good when half of the tasks have arrived
+  --smoke            skips warm-ups and most waits, to check that a scenario works
   --no-batch         single: every createTask travels alone
   --archive          with continuous, encrypted backup to a local S3 server
   --paired           with --archive: alternates with runs without it, and prints the ratios
@@ -119,6 +121,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     peers,
     inTurn: values['in-turn'],
     cold: values.cold,
+    smoke: values.smoke,
     kill: values.kill,
     against: values.against === undefined ? undefined : findVersion(values.against, names),
     names,
@@ -152,6 +155,7 @@ function parseOptions(args: readonly string[]) {
         against: { type: 'string' },
         'in-turn': { type: 'boolean', default: false },
         cold: { type: 'boolean', default: false },
+        smoke: { type: 'boolean', default: false },
         kill: { type: 'boolean', default: false },
         batch: { type: 'boolean', default: true },
         archive: { type: 'boolean', default: false },

@@ -1,41 +1,72 @@
 // Runs each benchmark once at a tiny size, without checking its figures. A failure means that the
 // manual's figures can no longer be reproduced.
-// Run: 8 parts
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test, type TestContext } from 'node:test'
+import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { parseArguments } from './arguments.ts'
+import { Barrier } from './barrier.ts'
 import { microBenches, scenarios } from './catalog.ts'
+import { Lab } from './lab.ts'
+import { failover } from './scenarios/failover.ts'
+import { queries } from './scenarios/queries.ts'
+import { schedules } from './scenarios/schedules.ts'
+import { singleSchedules } from './scenarios/single-schedules.ts'
 
-const [part = 1, partCount = 1] = (process.env['PART'] ?? '1/1').split('/').map(Number)
-const names = [...scenarios, ...microBenches].map(({ name }) => name)
+/** These count all tasks or all schedules, so they run before the others have created any. */
+const first = [queries, singleSchedules]
+const onSharedNode = [...new Set([...first, ...scenarios])].filter(
+  (scenario) => scenario !== failover && scenario !== schedules,
+)
 
-for (const name of names.filter((_, at) => at % partCount === part - 1)) {
-  test(`the benchmark ${name} runs, and loses nothing`, { timeout: 240_000 }, async (t) => {
-    const [measured] = await measure(t, commandOf(name))
-    assert.ok(measured !== undefined && measured.rows.length > 0, 'it has figures')
+describe('the benchmarks', { concurrency: true }, () => {
+  test('the scenarios run on one node of sixteen shards', { timeout: 280_000 }, async (t) => {
+    const lab = await Lab.open({ nodes: 1, directory: tmpdir(), smoke: true })
+    t.after(() => lab.close())
+    assert.equal((await lab.terms()).length, 16)
+    for (const scenario of onSharedNode) {
+      await t.test(`${scenario.name} has figures, and loses nothing`, async () => {
+        // The answers that `queries` expects are right for whole thousands.
+        const options = parseArguments(['--smoke', `--tasks=${scenario === queries ? 1_000 : 48}`])
+        await lab.sink.clear()
+        const result = await scenario.run(lab, { ...options, barrier: new Barrier(1), run: '0' })
+        assert.deepEqual(result.faults, [])
+        assert.ok(result.figures.some(({ value }) => value > 0))
+      })
+    }
   })
-}
 
-function commandOf(name: string): string[] {
-  // The answers that `queries` expects are right for whole thousands.
-  const tasks = name === 'queries' ? 1_000 : 250
-  return ['main.ts', name, `--tasks=${tasks}`, `--nodes=${name === 'failover' ? 3 : 1}`]
-}
-
-/** Rejects if the program fails, as it does when a task is lost. */
-async function measure(t: TestContext, command: string[]): Promise<{ rows: unknown[] }[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'schedd-benchmarks-'))
-  t.after(() => rmSync(folder, { recursive: true, force: true }))
-  const file = join(folder, 'result.json')
-  const args = [...command, '--repeat=1', `--json=${file}`]
-  const options = { cwd: import.meta.dirname, signal: t.signal }
-  await promisify(execFile)(process.execPath, args, options).catch((error: { stdout: string }) => {
-    throw new Error(`${command.join(' ')} failed:\n${error.stdout}`, { cause: error })
+  test('the command reports on the other benchmarks', { timeout: 280_000 }, async (t) => {
+    const file = join(temporaryDirectory(t), 'result.json')
+    for (const [nodes, benchmarks] of [
+      [1, [...microBenches, schedules]],
+      [3, [failover]],
+    ] as const) {
+      const names = benchmarks.map(({ name }) => name)
+      const args = [
+        'main.ts',
+        ...names,
+        '--smoke',
+        '--tasks=100',
+        `--nodes=${nodes}`,
+        `--json=${file}`,
+      ]
+      const options = { cwd: import.meta.dirname, signal: t.signal }
+      await promisify(execFile)(process.execPath, args, options).catch((error) =>
+        assert.fail(`${error}\n${error.stdout}`),
+      )
+      const { measured } = JSON.parse(readFileSync(file, 'utf8')) as {
+        measured: { name: string; rows: unknown[] }[]
+      }
+      assert.deepEqual(
+        measured.filter(({ rows }) => rows.length > 0).map(({ name }) => name),
+        names,
+      )
+    }
   })
-  return (JSON.parse(readFileSync(file, 'utf8')) as { measured: { rows: unknown[] }[] }).measured
-}
+})

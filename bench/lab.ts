@@ -33,6 +33,8 @@ export interface LabOptions {
   readonly archive?: boolean
   /** The folder of the schedd version that the nodes run. Defaults to this source tree. */
   readonly program?: string
+  /** A smoke run waits neither for balanced leaders nor for flushes. */
+  readonly smoke?: boolean
 }
 
 /** The deadline is long, so that a slow call under overload is measured instead of failing. */
@@ -51,6 +53,7 @@ export class Lab implements Subject {
   /** How long the nodes took to become ready when they first started. */
   startMs = 0
   private isProfiled = false
+  private isSmokeRun = false
   private readonly directory: string
   /** Maps the scenario's name for each task from `add` to the id that the client generated. */
   private readonly ownIds = new Map<string, string>()
@@ -101,13 +104,14 @@ export class Lab implements Subject {
     try {
       if (options.archive) lab.s3 = await archiveToS3(cluster)
       lab.isProfiled = profiling.length > 0 || nodeArguments.length > 0
+      lab.isSmokeRun = options.smoke === true
       const beganMs = performance.now()
       await cluster.start()
       lab.startMs = performance.now() - beganMs
       // Wait for the first backup, so that it and its encryption threads are not measured.
       if (options.archive)
         await Promise.any(cluster.processes.map((one) => one.event('backupCompleted')))
-      await pause(settleMs)
+      if (!lab.isSmokeRun) await pause(settleMs)
       await lab.client.connect()
     } catch (error) {
       await lab.close()
@@ -231,7 +235,7 @@ export class Lab implements Subject {
     let before: NodeMetrics[] | undefined
     while (performance.now() < untilMs) {
       const now = await this.metrics()
-      const names = ['leases', 'tasks_ready', 'records_unflushed']
+      const names = ['leases', 'tasks_ready', ...(this.isSmokeRun ? [] : ['records_unflushed'])]
       const hasWork = names.some((name) => sumMetric(now, name) > 0)
       if (!hasWork && hasAppliedCommits(now, before ?? now)) return
       before = now

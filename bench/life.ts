@@ -55,7 +55,11 @@ export const scatteredBench: MicroBench = {
   name: 'scattered',
   summary: 'the same life up to the removal of the record, with due times in no order',
   run: async (parent, tasks = tasksDefault) => {
-    await measureLifecycle(parent, { count: 10_000, leads: true, isScattered: true }) // Warm-up.
+    await measureLifecycle(parent, {
+      count: Math.min(tasks, 10_000),
+      leads: true,
+      isScattered: true,
+    }) // Warm-up.
     return await measureLifecycle(parent, { count: tasks, leads: true, isScattered: true })
   },
 }
@@ -127,7 +131,8 @@ async function open(store: StateStore, leads: boolean): Promise<DrivenReplica> {
 
 async function run(parent: string, tasks = tasksDefault): Promise<Figure[]> {
   // The first two runs only warm up the code.
-  for (const leads of [true, false]) await measureLifecycle(parent, { count: 10_000, leads })
+  for (const leads of [true, false])
+    await measureLifecycle(parent, { count: Math.min(tasks, 10_000), leads })
   const led = await measureLifecycle(parent, { count: tasks, leads: true })
   return [...led, ...(await measureLifecycle(parent, { count: tasks, leads: false }))]
 }

@@ -195,16 +195,16 @@ async function runRepetition(
 async function runTogether(
   scenario: Scenario,
   sides: readonly LabOptions[],
-  { tasks, rate, batch, cold, kill }: BenchArguments,
+  { tasks, rate, batch, cold, kill, smoke }: BenchArguments,
   position: number,
 ): Promise<Outcome[]> {
-  const opening = sides.map((side) => Lab.open(side))
+  const opening = sides.map((side) => Lab.open({ ...side, smoke }))
   try {
     const labs = await Promise.all(opening)
     const earlier = scenario.drivesBothVersions === true ? labs[1] : undefined
     const subjects = labs.filter((lab) => lab !== earlier)
     const barrier = new Barrier(subjects.length)
-    const given = { tasks, rate, batch, cold, kill, barrier, earlier, run: String(position) }
+    const given = { tasks, rate, batch, cold, kill, smoke, barrier, earlier, run: String(position) }
     const runs = subjects.map(async (lab) => ({
       result: await scenario.run(lab, given),
       pss: lab.pss(),
@@ -282,6 +282,7 @@ function formatTitle({ name, summary }: Scenario, options: BenchArguments): stri
   const parts = [summary]
   if (name === 'single' && !options.batch) parts.push('without batching')
   if (options.inTurn) parts.push('the versions in turn')
+  if (options.smoke) parts.push('as a smoke run')
   if (options.cold) parts.push('on cold nodes')
   if (options.kill) parts.push('one node killed')
   const durability = describeDurability(options.nodes)

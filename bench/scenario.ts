@@ -19,6 +19,8 @@ export interface ScenarioOptions {
   readonly run: string
   /** Skips the warm-up after the restart. */
   readonly cold: boolean
+  /** Skips warm-ups and most waits. The run checks its tasks, but its figures mean nothing. */
+  readonly smoke: boolean
   /** Kills a node in the middle of the peak. */
   readonly kill: boolean
   /**

@@ -33,12 +33,12 @@ export const burst: ComparedScenario = {
 
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
   const count = options.tasks ?? tasksDefault
-  let perMs = 0
+  let perMs = 1
   // Warm up single calls too, because they use different code than batches in both client and
   // server.
   const warmProbe = new Probe(subject, `warm-probe-${options.run}-`, probePace)
   const warming = warmProbe.run()
-  await warmUp(async (turn) => {
+  await warmUp(options, async (turn) => {
     perMs = await smallBurst(subject, `warm-${options.run}-${turn}-`)
   }).finally(() => warmProbe.stop())
   await warming
@@ -126,7 +126,7 @@ async function registerAhead(
       dueMs: () => dueMs,
     })
     const readyMs = await options.barrier.agreeOnMax(Date.now())
-    if (dueMs - readyMs >= spareMs) return { prefix, dueMs, errors }
+    if (options.smoke || dueMs - readyMs >= spareMs) return { prefix, dueMs, errors }
     await subject.sink.waitForArrivals(plan.count, drainMsFor(plan.count))
   }
   throw new Error(`the burst could not be registered before it was due, in ${triesMax} tries`)

@@ -4,6 +4,7 @@ import { checkDeliveries } from '../delivered.ts'
 import { latencyFigures } from '../distribution.ts'
 import { type Lab, pause } from '../lab.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
+import { runSuffix } from '../subject.ts'
 import { createSchedules } from './single-schedules.ts'
 
 const schedulesDefault = 10_000
@@ -31,20 +32,22 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const count = options.tasks ?? schedulesDefault
   const prefix = `cron-${options.run}-`
   // The schedules of the warm-up and the sample never fire.
-  const sampleCount = Math.max(sampleSchedulesMin, Math.ceil(count * samplePart))
+  const sampleCount = options.smoke
+    ? count
+    : Math.max(sampleSchedulesMin, Math.ceil(count * samplePart))
   await createSchedules(lab, { prefix: 'warm-', count: sampleCount })
   await options.barrier.wait()
   const sample = await createSchedules(lab, { prefix: 'sample-', count: sampleCount })
   const neededMs = (slack * sample.elapsedMs * count) / sampleCount + quietBeforeMs
   const readyMs = await options.barrier.agreeOnMax(Date.now() + neededMs)
-  const fromMs = Math.ceil(readyMs / minuteMs) * minuteMs
-  const made = await createSchedules(lab, { prefix, count, fromMs })
+  const periodMs = options.smoke ? 1_000 : minuteMs
+  const fromMs = Math.ceil(readyMs / periodMs) * periodMs
+  const made = await createSchedules(lab, { prefix, count, fromMs, periodMs })
   await lab.quiet()
-  if (Date.now() > fromMs - 1_000) {
+  if (!options.smoke && Date.now() > fromMs - 1_000) {
     throw new Error('the schedules were made too late: the machine is busy, or --tasks is too much')
   }
   await pause(fromMs - 1_000 - Date.now())
-  await lab.sink.clear()
   const meter = await lab.startMeter()
   await lab.sink.waitForArrivals(count, drainTimeoutMs)
   const first = await lab.sink.stats()
@@ -54,7 +57,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const costsAtRest = await meter.lap()
   meter.stop()
   await options.barrier.wait()
-  const ids = { prefix, count, suffixes: [fromMs, fromMs + minuteMs].map(runSuffix) }
+  const ids = { prefix, count, suffixes: [fromMs, fromMs + periodMs].map(runSuffix) }
   const { stats, exactness, faults } = await checkDeliveries(lab.sink, ids)
   const { p50, p99, max } = stats.dispatchDelayMs
   return {
@@ -73,9 +76,4 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     exactness,
     faults,
   }
-}
-
-/** Returns the time suffix of a run's task id, as in `cron-0-7@20271224T180000.000Z`. */
-export function runSuffix(atMs: number): string {
-  return `@${new Date(atMs).toISOString().replaceAll(/[-:]/g, '')}`
 }

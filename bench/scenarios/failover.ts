@@ -30,8 +30,10 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const deaths = Math.max(1, Math.round((options.tasks ?? perDeath * deathsDefault) / perDeath))
   // Measure costs only before the first kill, because a dead process's usage cannot be read.
   const meter = await lab.startMeter()
-  await openLoop(lab, { prefix: 'warm-', count: 2_000, perSecond })
-  await sink.waitForArrivals(2_000, drainTimeoutMs)
+  if (!options.smoke) {
+    await openLoop(lab, { prefix: 'warm-', count: 2_000, perSecond })
+    await sink.waitForArrivals(2_000, drainTimeoutMs)
+  }
   const costs = await meter.lap()
   meter.stop()
 
@@ -39,7 +41,8 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   for (let death = 0; death < deaths; death += 1) {
     await sink.clear()
     const id = (death % cluster.nodes.length) + 1
-    rounds.push(await runKillRound(lab, { id, prefix: `failover-${options.run}-${death}-` }))
+    const count = Math.min(perDeath, options.tasks ?? perDeath)
+    rounds.push(await runKillRound(lab, { id, count, prefix: `failover-${options.run}-${death}-` }))
   }
   return {
     figures: summarizeRounds(rounds),
@@ -70,19 +73,19 @@ interface Round {
 
 async function runKillRound(
   lab: Lab,
-  { id, prefix }: { readonly id: number; readonly prefix: string },
+  { id, count, prefix }: { readonly id: number; readonly count: number; readonly prefix: string },
 ): Promise<Round> {
   const { cluster, sink } = lab
-  const load = openLoop(lab, { prefix, count: perDeath, perSecond })
+  const load = openLoop(lab, { prefix, count, perSecond: (count * 1_000) / roundMs })
   await pause(killAfterMs)
   const killedMs = Date.now()
   await cluster.process(id).kill()
   await pause(deadMs)
   await cluster.restart(id)
   const { refused, ackMs } = await load
-  await sink.waitForArrivals(perDeath, drainTimeoutMs)
+  await sink.waitForArrivals(count, drainTimeoutMs)
   await waitForOpenTasks(lab)
-  const found = await checkDeliveries(sink, { prefix, count: perDeath, refused })
+  const found = await checkDeliveries(sink, { prefix, count, refused })
   const { stats, exactness, faults } = found
   const gapMs = await sink.fetchMaxDelay(killedMs)
   const inHandMs = stats.dispatchDelayMs.max

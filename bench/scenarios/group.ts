@@ -43,14 +43,15 @@ interface Drained extends Turn {
 
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
   const count = options.tasks ?? tasksDefault
-  const small = { count: Math.min(count, warmUpTasksMax), leadMs: spareMs }
+  const marginMs = options.smoke ? 0 : spareMs
+  const small = { count: Math.min(count, warmUpTasksMax), leadMs: marginMs }
   await drain(subject, { ...small, isGroup: false, prefix: `warm-${options.run}-` })
   const warm = await drain(subject, {
     ...small,
     isGroup: true,
     prefix: `warm-group-${options.run}-`,
   })
-  const leadMs = Math.ceil((1.5 * warm.registerMs * count) / warm.count) + spareMs
+  const leadMs = Math.ceil((1.5 * warm.registerMs * count) / warm.count) + marginMs
   const meter = await subject.startMeter()
   const turns: Drained[] = []
   for (const [at, isGroup] of [false, true, true, false].entries()) {
@@ -74,7 +75,8 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   }
   const faults = describeFaults(exactness)
   if (turns.some((one) => one.early > 0)) faults.push('deliveries were early')
-  if (turns.some((one) => one.registerMs > leadMs)) faults.push('the registration ended too late')
+  if (!options.smoke && turns.some((one) => one.registerMs > leadMs))
+    faults.push('the registration ended too late')
   const figures = [
     { name: 'members', value: members, unit: 'deliveries/s' },
     { name: 'plain tasks', value: plain, unit: 'deliveries/s' },

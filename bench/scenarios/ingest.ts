@@ -29,7 +29,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   const dueMs = (position: number): number => fromMs + ((position * 7_919) % hourMs)
   const addMany: typeof subject.addMany = (tasks) => subject.addMany(tasks)
   const common = { addMany, dueMs }
-  await warmUp(async (turn) => {
+  await warmUp(options, async (turn) => {
     await register({ ...common, prefix: `warm-${options.run}-${turn}-`, count: warmUpTasks })
   })
   await subject.quiet()

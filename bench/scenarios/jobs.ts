@@ -67,7 +67,7 @@ export const jobs: Scenario = {
 
 async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> {
   const perTurn = Math.ceil((options.tasks ?? tasksDefault) / (2 * pairCount))
-  await warmUp(async (turn) => {
+  await warmUp(options, async (turn) => {
     const ids = generateIds(`warm-${options.run}-${turn}-`, 0, warmUpTasks)
     await takeTurn(lab, turn % 2 === 0 ? layered : plain, ids, () => {})
   })

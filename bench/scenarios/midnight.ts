@@ -36,6 +36,7 @@ const sampleCountMin = 5_000
  * it to read ahead, as they do before a real midnight.
  */
 const spareMsFor = (count: number): number => 12_000 + count / 25
+const smokeLeadMs = 8_000
 const peerRestartMs = 2_000
 const retryForMs = 60_000
 const quietBeforeMs = 3_000
@@ -155,6 +156,12 @@ async function prepare(subject: Subject, options: ScenarioOptions): Promise<Midn
   const planScene = async (inMs: number, prefix: string, share: number): Promise<MidnightSetup> => {
     const dueMs = await barrier.agreeOnMax(Math.ceil((Date.now() + inMs) / 1_000) * 1_000)
     return { prefix, count: Math.ceil(count * share), dueMs, urls }
+  }
+  if (options.smoke) {
+    const small = await planScene(smokeLeadMs, 'midnight-', 1)
+    await registerScene(subject, small)
+    await subject.restart()
+    return small
   }
   const restartMs = subject instanceof Lab ? subject.startMs : peerRestartMs
   const coldMs = await registerScene(subject, await planScene(hourMs, 'cold-', sampleShare))

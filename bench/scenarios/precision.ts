@@ -24,7 +24,7 @@ export const precision: ComparedScenario = {
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
   const perSecond = options.rate ?? rateDefault
   const count = options.tasks ?? secondsDefault * perSecond
-  await warmUp(async (turn) => {
+  await warmUp(options, async (turn) => {
     await deliver(subject, {
       prefix: `warm-${options.run}-${turn}-`,
       count: warmUpSeconds * perSecond,

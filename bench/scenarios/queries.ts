@@ -18,8 +18,8 @@ const tasksDefault = 200_000
 const perCustomer = 100
 /** Every nth task is in the queue `rare`, and another nth goes to a second host. */
 const rareEvery = 1_000
-const endedTasks = 2_000
-const asks = 60
+const endedTasksMax = 2_000
+const asksDefault = 60
 const hourMs = 3_600_000
 const spreadMs = 30 * 24 * hourMs
 const restMs = 600_000
@@ -60,6 +60,8 @@ interface Simulation extends Hosts {
   readonly lab: Lab
   readonly count: number
   readonly customers: number
+  /** This many tasks complete, and as many fail. */
+  readonly endedCount: number
   readonly prefix: string
   readonly fromMs: number
 }
@@ -102,6 +104,7 @@ async function fillAndAsk(
     ...hosts,
     lab,
     count,
+    endedCount: options.smoke ? 200 : endedTasksMax,
     customers: Math.ceil(count / perCustomer),
     prefix: `query-${options.run}-`,
     fromMs: Date.now() + hourMs,
@@ -117,7 +120,9 @@ async function fillAndAsk(
   const figures: Figure[] = []
   const [own = [], others] = sides.map(buildQueries)
   for (const [at, question] of own.entries()) {
-    figures.push(...(await measure(question, others?.[at], faults)))
+    figures.push(
+      ...(await measure(question, others?.[at], faults, options.smoke ? 2 : asksDefault)),
+    )
   }
   figures.push(...memories.flatMap((memory, at) => memory.stop(at === 0 ? '' : ', earlier')))
   const costs = await meter.lap()
@@ -143,6 +148,7 @@ async function measure(
   own: BenchQuery,
   earlier: BenchQuery | undefined,
   faults: string[],
+  asks: number,
 ): Promise<Figure[]> {
   const [ownMs, earlierMs] = [[], []] as [number[], number[]]
   for (let turn = 0; turn < asks; turn += 1) {
@@ -191,7 +197,7 @@ async function fill(sim: Simulation, memory: MemoryWatch): Promise<string[]> {
     dueMs: (i) => fromMs + ((i * 7_919) % spreadMs),
   })
   const nowMs = Date.now()
-  const ended = { count: endedTasks, dueMs: () => nowMs }
+  const ended = { count: sim.endedCount, dueMs: () => nowMs }
   const done = await register({
     ...ended,
     prefix: `${prefix}done-`,
@@ -251,12 +257,12 @@ function buildQueries(sim: Simulation): BenchQuery[] {
     { name: 'list COMPLETED', ask: () => list({ states: ['COMPLETED'] }, 100) },
     { name: 'list by id prefix', ask: () => list({ taskIdPrefix: `${prefix}done-1` }, 100) },
     { name: 'list all, one page', ask: () => list({}, 100) },
-    { name: 'count all', ask: () => tally({}, count + 2 * endedTasks) },
+    { name: 'count all', ask: () => tally({}, count + 2 * sim.endedCount) },
     { name: 'count a queue', ask: () => tally({ queues: ['rare'] }, rare) },
     { name: 'count a label', ask: (turn) => tally({ labelSelector: customer(turn) }, 100) },
     {
       name: 'count by error kind',
-      ask: () => tally({ failureKinds: ['HTTP_STATUS'] }, endedTasks),
+      ask: () => tally({ failureKinds: ['HTTP_STATUS'] }, sim.endedCount),
     },
   ]
 }

@@ -51,7 +51,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     }
     await Promise.all(Array.from({ length: callers }, caller))
   }
-  await read(warmUpReads, new IdBitmap(prefix, count))
+  if (!options.smoke) await read(warmUpReads, new IdBitmap(prefix, count))
   readMs.length = 0
   const seen = new IdBitmap(prefix, count)
   const total = count * readsPerTask

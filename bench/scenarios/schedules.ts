@@ -9,7 +9,7 @@ import { checkDeliveries } from '../delivered.ts'
 import type { Lab } from '../lab.ts'
 import { payload, register } from '../registration.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
-import { runSuffix } from './cron.ts'
+import { runSuffix } from '../subject.ts'
 
 const schedulesDefault = 1_000_000
 /** The schedules' times are spread over twelve hours, starting six hours from now. */

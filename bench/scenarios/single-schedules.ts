@@ -21,7 +21,7 @@ export const singleSchedules: Scenario = {
 async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> {
   const count = options.tasks ?? schedulesDefault
   let warmUpCount = 0
-  await warmUp(async (turn) => {
+  await warmUp(options, async (turn) => {
     await createSchedules(lab, { prefix: `warm-${turn}-`, count: warmUpSchedules })
     warmUpCount += warmUpSchedules
   })
@@ -55,14 +55,16 @@ interface Schedules {
   readonly count: number
   /** The time of the first of two runs. Without it, no schedule fires during a benchmark. */
   readonly fromMs?: number
+  /** The time between the two runs, which is a minute or a second. */
+  readonly periodMs?: number
 }
 
 /** Creates schedules one by one, and returns how long each call and all of them took. */
 export async function createSchedules(
   lab: Lab,
-  { prefix, count, fromMs = Date.now() + 1_000 * minuteMs }: Schedules,
+  { prefix, count, fromMs = Date.now() + 1_000 * minuteMs, periodMs = minuteMs }: Schedules,
 ): Promise<{ readonly ackMs: number[]; readonly elapsedMs: number }> {
-  const window = { startTime: fromMs, endTime: fromMs + minuteMs }
+  const window = { startTime: fromMs, endTime: fromMs + periodMs }
   const ackMs: number[] = []
   let next = 0
   const startedMs = performance.now()
@@ -73,7 +75,7 @@ export async function createSchedules(
       const task = { webhook: lab.hookUrl, payload }
       await lab.client.createSchedule({
         scheduleId,
-        cron: '* * * * *',
+        cron: periodMs === minuteMs ? '* * * * *' : '* * * * * *',
         overlap: 'ALLOW_ALL',
         task,
         ...window,

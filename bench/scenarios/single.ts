@@ -47,7 +47,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
     }
     await Promise.all(Array.from({ length: callers }, caller))
   }
-  await warmUp((turn) => create(`warm-${options.run}-${turn}-`, warmUpTasks))
+  await warmUp(options, (turn) => create(`warm-${options.run}-${turn}-`, warmUpTasks))
   await subject.quiet()
   ackMs.length = 0
 

@@ -30,10 +30,12 @@ interface Step {
 
 /** `--tasks` limits the number of tasks in each step. */
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
-  await openLoop(subject, { prefix: 'warm-', count: warmUpTasks, perSecond: 1_000 })
-  await subject.sink.waitForArrivals(warmUpTasks, drainTimeoutMs)
+  if (!options.smoke) {
+    await openLoop(subject, { prefix: 'warm-', count: warmUpTasks, perSecond: 1_000 })
+    await subject.sink.waitForArrivals(warmUpTasks, drainTimeoutMs)
+  }
   let kept: Step | undefined
-  for (const perSecond of ladder) {
+  for (const perSecond of options.smoke ? ladder.slice(0, 2) : ladder) {
     const count = Math.min(perSecond * stepSeconds, options.tasks ?? Number.POSITIVE_INFINITY)
     const step = await measureRate(subject, {
       prefix: `steady-${options.run}-${perSecond}-`,

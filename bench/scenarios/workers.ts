@@ -26,7 +26,10 @@ export const workers: Scenario = {
 
 async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> {
   const count = options.tasks ?? tasksDefault
-  await warmUp(async (turn) => void (await drain(lab, `warm-${options.run}-${turn}-`, warmUpTasks)))
+  await warmUp(
+    options,
+    async (turn) => void (await drain(lab, `warm-${options.run}-${turn}-`, warmUpTasks)),
+  )
 
   const prefix = `work-${options.run}-`
   const { seen, elapsedMs, costs, costsAtRest, errors } = await drain(lab, prefix, count)
