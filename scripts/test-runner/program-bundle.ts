@@ -15,6 +15,7 @@ const keepMs = 2 * 3_600_000
 /** These packages have native code or find their own files, or few tests load them. */
 const external = [
   'level',
+  'classic-level',
   'msgpackr',
   'esbuild',
   'pg',
@@ -49,7 +50,7 @@ function removeOldBundles(): void {
   }
 }
 
-async function writeBundle(folder: string, entryPoints: string[]): Promise<void> {
+export async function writeBundle(folder: string, entryPoints: string[]): Promise<void> {
   const draft = `${folder}.${process.pid}`
   await build({
     absWorkingDir: root,
@@ -84,7 +85,7 @@ const keepOwnPaths: Plugin = {
       const url = pathToFileURL(path).href
       const meta = JSON.stringify({ url, filename: path, dirname: dirname(path), main: false })
       const contents = readFileSync(path, 'utf8').replaceAll(
-        /-thread-main\$\{.*\}`, import\.meta\.url|import\.meta/g,
+        /-thread-main\$\{.*\}`, import\.meta\.url|import\.meta(?!\.resolve)/g,
         (found) => (found === 'import.meta' ? `(${meta})` : '-thread-main.mjs`, import.meta.url'),
       )
       return { contents, loader: 'ts' }

@@ -2,13 +2,16 @@
 // them.
 
 import { execFile } from 'node:child_process'
-import { existsSync, rmSync, symlinkSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { existsSync, globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { promisify } from 'node:util'
 import { isOlder } from '#engine/kernel/version'
+import { writeBundle } from '../../scripts/test-runner/program-bundle.ts'
 import { findInstalled } from '../servers/installed.ts'
 import { createFolderOnce } from '../servers/made-once.ts'
 import { MissingTool } from '../servers/missing-tool.ts'
+import { withFolderLock } from '../servers/tool-cache.ts'
 
 const run = promisify(execFile)
 const root = dirname(dirname(import.meta.dirname))
@@ -62,18 +65,43 @@ export function hasLevel11({ version }: Release): boolean {
  * is cached and shared, so callers must not write to it. Rejects with {@link MissingTool} if the
  * commit is unavailable.
  */
-export function unpackReleased({ commit }: Release): Promise<string> {
-  return createFolderOnce(join(cache, commit), async (folder) => {
-    await assertInHistory(commit)
-    const archive = join(folder, 'released.tar')
-    await run('git', ['archive', '--output', archive, commit], { cwd: root })
-    await run('tar', ['-xf', archive, '-C', folder])
-    rmSync(archive)
-    symlinkSync(relative(folder, join(root, 'node_modules')), join(folder, 'node_modules'))
-    // Since 0.2.0 the generated code is not in git.
-    if (!existsSync(join(folder, 'proto/gen'))) {
-      await run(process.execPath, ['proto/generate.ts'], { cwd: folder })
-    }
+export async function unpackReleased({ commit }: Release): Promise<string> {
+  // The bundle contains absolute paths, so a checkout that has moved needs a new folder.
+  const folder = join(cache, `${commit}-${hash('sha256', root).slice(0, 6)}`)
+  await createFolderOnce(folder, (partial) => extractSources(commit, partial))
+  if (process.env['SCHEDD_TEST_BUNDLE']) await bundleOnce(folder)
+  return folder
+}
+
+async function extractSources(commit: string, folder: string): Promise<void> {
+  await assertInHistory(commit)
+  const archive = join(folder, 'released.tar')
+  await run('git', ['archive', '--output', archive, commit], { cwd: root })
+  await run('tar', ['-xf', archive, '-C', folder])
+  rmSync(archive)
+  symlinkSync(relative(folder, join(root, 'node_modules')), join(folder, 'node_modules'))
+  // Since 0.2.0 the generated code is not in git.
+  if (!existsSync(join(folder, 'proto/gen'))) {
+    await run(process.execPath, ['proto/generate.ts'], { cwd: folder })
+  }
+  // Under the test runner, a release starts from a bundle as the current version does. It saves
+  // its compile cache while it runs, because a process that is killed would never do so.
+  const main = join(folder, 'cli/main.ts')
+  const load = `process.env.SCHEDD_TEST_BUNDLE ? importBundle() : import('./program.ts')`
+  const importBundle = `function importBundle() {
+    setInterval(process.getBuiltinModule('node:module').flushCompileCache, 2000).unref()
+    return import('../bundle/program.mjs')
+  }`
+  const source = readFileSync(main, 'utf8').replace("import('./program.ts')", `(${load})`)
+  writeFileSync(main, source + importBundle)
+}
+
+async function bundleOnce(folder: string): Promise<void> {
+  const bundle = join(folder, 'bundle')
+  if (existsSync(bundle)) return
+  const threads = globSync(join(folder, 'engine/**/*-thread-main.ts'))
+  await withFolderLock(bundle, async () => {
+    if (!existsSync(bundle)) await writeBundle(bundle, [join(folder, 'cli/program.ts'), ...threads])
   })
 }
 
