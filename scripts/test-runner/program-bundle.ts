@@ -12,21 +12,8 @@ import { root } from '../steps.ts'
 const cache = join(root, 'node_modules', '.cache', 'program')
 /** Another test run may still be using an earlier bundle, so it is kept for this long. */
 const keepMs = 2 * 3_600_000
-/** These packages have native code or find their own files, or few tests load them. */
-const external = [
-  'level',
-  'classic-level',
-  'msgpackr',
-  'esbuild',
-  'pg',
-  'ioredis',
-  'nodemailer',
-  'rabbitmq-client',
-  '@aws-sdk/*',
-  '@nats-io/*',
-  '@opentelemetry/*',
-  '@platformatic/*',
-]
+/** These packages have native code, or a test checks whether they are loaded. */
+const external = ['level', 'msgpackr', 'pg', '@opentelemetry/*']
 
 /** Returns the path of a bundle of the current sources, and builds it if there is none. */
 export async function bundleProgram(): Promise<string> {
@@ -70,7 +57,7 @@ export async function writeBundle(folder: string, entryPoints: string[]): Promis
     banner: {
       js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);",
     },
-    plugins: [keepOwnPaths],
+    plugins: [keepOwnPaths, leaveOutLazyPackages],
     logLevel: 'error',
   })
   if (existsSync(folder)) rmSync(draft, { recursive: true })
@@ -93,5 +80,15 @@ const keepOwnPaths: Plugin = {
     builder.onLoad({ filter: /node_modules\/(@grpc|grpc-health-check)\/.*\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8').replaceAll('__dirname', JSON.stringify(dirname(path))),
     }))
+  },
+}
+
+/** Few processes need these, and a CommonJS package would lose its named exports in the bundle. */
+const leaveOutLazyPackages: Plugin = {
+  name: 'leave out packages that are imported on demand',
+  setup(builder) {
+    builder.onResolve({ filter: /^[@a-z]/ }, ({ kind }) =>
+      kind === 'dynamic-import' ? { external: true } : undefined,
+    )
   },
 }
