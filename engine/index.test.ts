@@ -1,6 +1,6 @@
 // Checks that a failed start closes everything that it opened. Otherwise a process that retries, as
 // it does every ten seconds on a full disk, would leak resources.
-// Run: own process
+// Run: slow, own process
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

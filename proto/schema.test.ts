@@ -1,5 +1,6 @@
 // Checks the conventions of the whole API: a REST route for every call, idempotent writes, paging,
 // optimistic locking, comments and backward compatibility.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

@@ -1,4 +1,5 @@
 // Checks that the dump of a write-ahead log shows all readable data, and tolerates any damage.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'

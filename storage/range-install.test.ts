@@ -1,5 +1,6 @@
 // Tests staging and installing a snapshot. A failure means that the store ends up with a mix of old
 // and new rows.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

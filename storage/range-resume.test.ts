@@ -1,5 +1,6 @@
 // Tests resuming an interrupted snapshot transfer. A failure means that it restarts from zero each
 // time, or mixes two streams into a state that no leader ever had.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
 // Checks that the state store returns exactly the rows that were written, and detects damage.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -1,5 +1,6 @@
 // Tests the resources that applications declare. A failure means that a deploy removes or reverts a
 // schedule that running code still needs, or an application overwrites what an operator has made.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'

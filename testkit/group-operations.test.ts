@@ -1,6 +1,7 @@
 // Tests operations on task groups. A failure means that a call of the API or of the client breaks a
 // rule of groups that the state machine cannot keep alone, such as the order of a bulk call
 // (GROUP-10).
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

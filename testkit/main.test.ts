@@ -1,5 +1,6 @@
 // Tests the test kit's standalone program. A failure means that tests in other languages cannot
 // start `schedd-testing`, move its clock or stop it.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'

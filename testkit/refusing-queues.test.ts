@@ -1,6 +1,7 @@
 // Tests batches that contain tasks for several queues. A failure means that a queue that is
 // draining or full fails tasks of other queues, only because the client sent them in one request
 // (CLIENT-19). The node is real, since its error names the queue.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,7 @@
 // Checks that each feature acts at the same times whether the test clock advances in one step or in
 // many (TESTKIT-1). A failure means that the node waits for a time without announcing it, so that a
 // long advance skips it.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests what `schedctl key`, `subject` and `whoami` send and print, and how commands authenticate.
 // A failure means that a key gets more rights than requested, or that a command sends no key.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

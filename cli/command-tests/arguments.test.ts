@@ -1,5 +1,6 @@
 // Every command that takes arguments, run once. If this breaks, a command loses an argument or
 // takes it apart: `key delete abc` would revoke the keys a, b and c, and leave abc.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

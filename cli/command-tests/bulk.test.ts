@@ -1,5 +1,6 @@
 // Tests bulk commands as a script calls them: without a terminal, and with variables that may be
 // empty. A failure means that something is cancelled or deleted unintentionally.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Checks that an update changes only what it names. Otherwise, changing a task's URL could drop its
 // headers, or adding a label could remove the other labels.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests the commands for nodes and shards. A failure means that they print wrong information or
 // send the wrong request.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

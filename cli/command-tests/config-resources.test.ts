@@ -1,5 +1,6 @@
 // Tests what `schedctl export`, `apply` and `diff` send and print. A failure means that a failed
 // deployment looks successful, or that a file is misread.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

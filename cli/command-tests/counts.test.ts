@@ -1,4 +1,5 @@
 // Checks that a command that changes many items first reports how many it will change.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

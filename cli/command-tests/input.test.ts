@@ -1,5 +1,6 @@
 // Tests awkward input, such as fractions, lists and files saved by other programs. A failure means
 // that schedctl silently does something other than what was typed.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

@@ -1,5 +1,6 @@
 // Tests the commands for broker messages and connections. A failure means that a message goes to
 // the wrong destination, or that an update clears a field that it did not name.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests the commands for notification rules and channels. A failure means that an option changes
 // more than requested, or that an operator cannot see why notifications do not arrive.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

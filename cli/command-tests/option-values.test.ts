@@ -1,6 +1,7 @@
 // Tests every option with the mistakes that scripts make: an empty value, a repeated option, and
 // the next option in place of a value. A failure means that `task cancel --queue "$Q"` could cancel
 // all tasks when Q is unset.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

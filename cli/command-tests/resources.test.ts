@@ -1,5 +1,6 @@
 // Tests what `schedctl queue`, `ns` and `op` send and print. A failure means that an update clears
 // a field that it did not name, or that a failed operation looks successful to a script.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests the `schedctl schedule` commands. A failure means that they send the wrong request or print
 // the wrong answer.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests what `schedctl secret` and `credential` send and print. A failure means that a secret is
 // visible in the process list, or is printed without being requested.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

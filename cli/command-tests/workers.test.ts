@@ -1,5 +1,6 @@
 // Tests the commands for workers and their tasks. A failure means that a task gets the wrong
 // target, or that operators cannot see which worker takes it.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests the candidates for tab completion. A failure means that invalid words are offered, valid
 // ones are missing, or the shell receives text that was not meant to be typed.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'

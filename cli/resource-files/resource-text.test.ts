@@ -1,5 +1,6 @@
 // Checks that resources are unchanged after being written to a file and read back. Otherwise,
 // applying an export would create different resources.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

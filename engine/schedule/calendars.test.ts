@@ -1,6 +1,7 @@
 // Compares calendars with a naive model, which lists a cron rule's times and moves them one by one.
 // A failure means that a schedule runs on a holiday or misses the day after, or that intervals from
 // the end of a run are wrong.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
 // Checks that a queue under several limits reaches the tightest one and exceeds none.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,6 +1,7 @@
 // Tests the index of dead letters. A failure means that after a mass failure, dead letters are
 // missing from their list or come in the wrong order, or a node that is rolled back meets pages
 // that it cannot read.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,6 +1,7 @@
 // Tests postponing flushes during a peak of late tasks. A failure means that flushes delay those
 // tasks, that they are postponed until memory or the log grows too large, or that a crash loses
 // unflushed changes.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

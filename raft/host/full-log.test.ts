@@ -1,5 +1,6 @@
 // Tests the limit on the log's size. A failure means that a hanging state store exhausts the node's
 // memory, or that its Raft group stays blocked.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests idle Raft groups, which sleep instead of ticking. A failure means that a sleeping Raft
 // group misses its leader's death, or serves a stale answer.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests the examples in schedctl's reference. A failure means that a reader copies an example from
 // the reference, and schedctl refuses it.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests how the client batches task creation. A failure means that tasks get each other's results,
 // are created twice or not at all, or delay each other.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test } from 'node:test'

@@ -1,6 +1,7 @@
 // Simulates the permanent loss of nodes. A failure means that a lost node is never replaced, a
 // cluster cannot recover from losing its majority, or the lost nodes form a second cluster when
 // they return.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests listing events, with a real router, state machine and LevelDB. A failure means that events
 // are missing, duplicated or out of order (EVENTLIST-1).
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

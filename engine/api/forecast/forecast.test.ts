@@ -1,5 +1,6 @@
 // Tests the load forecast. A failure means that it predicts the wrong runs or delays, shows one
 // tenant another's work, or simulates a change differently from its real effect.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import test, { type TestContext } from 'node:test'

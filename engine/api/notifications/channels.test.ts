@@ -1,6 +1,7 @@
 // Tests the notification channels. A failure means that a destination rejects a message, a user's
 // text becomes markup or a header, a secret leaks, or a channel reaches a server that is forbidden
 // to webhooks.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'

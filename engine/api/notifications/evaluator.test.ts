@@ -1,5 +1,6 @@
 // Tests when alerts fire and resolve. A failure means that a problem is not reported, is reported
 // too often, or is wrongly reported as resolved.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

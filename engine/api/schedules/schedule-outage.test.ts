@@ -2,6 +2,7 @@
 // missed occurrences are neither run nor recorded. The tests use the real services, state machine,
 // LevelDB and leader's scheduler with a manual clock. They print their duration but do not assert
 // on it.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests forced recovery after the loss of a majority. A failure means that the surviving replica
 // loses entries that are only in its log, reuses fencing tokens, or does not start.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

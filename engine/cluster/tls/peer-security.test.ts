@@ -1,5 +1,6 @@
 // Tests TLS between nodes. A failure means that nodes cannot communicate, or that a peer is
 // accepted with no certificate or with another node's.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

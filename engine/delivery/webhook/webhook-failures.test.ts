@@ -1,5 +1,6 @@
 // Tests webhooks that fail or time out, on real connections. A failure means that a failed request
 // is recorded as sent when it was not, or the reverse.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

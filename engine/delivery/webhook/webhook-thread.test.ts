@@ -1,5 +1,6 @@
 // Tests the thread that sends webhooks. A failure means that webhooks are lost or duplicated
 // between threads, sent under an expired lease, or signed with an outdated secret.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import type { IncomingMessage } from 'node:http'

@@ -1,5 +1,6 @@
 // Tests ordering keys. A failure means that two payments of one account could be sent concurrently
 // or out of order.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

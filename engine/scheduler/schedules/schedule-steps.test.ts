@@ -1,6 +1,7 @@
 // Tests the steps in which the leader advances a schedule. A failure means that catching up after
 // an outage changes its bounds midway or never ends, or that one expensive schedule blocks the
 // others.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,5 @@
 // Checks that tasks and other records are read from disk exactly as they were written.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
