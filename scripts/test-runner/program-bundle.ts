@@ -13,7 +13,7 @@ const cache = join(root, 'node_modules', '.cache', 'program')
 /** Another test run may still be using an earlier bundle, so it is kept for this long. */
 const keepMs = 2 * 3_600_000
 /** These packages have native code, or a test checks whether they are loaded. */
-const external = ['level', 'msgpackr', 'pg', '@opentelemetry/*']
+const external = ['level', 'classic-level', 'msgpackr', 'pg', '@opentelemetry/*']
 
 /** Returns the path of a bundle of the current sources, and builds it if there is none. */
 export async function bundleProgram(): Promise<string> {
