@@ -58,7 +58,7 @@ test("today's workers on a 0.5.0 node", async (t) => {
   if (program === undefined) return
   const [python, go] = await Promise.all([pythonPaths(t), goPath(t)])
   if (python === undefined || go === undefined) return
-  await runTable(t, [nodePath(t), ...python, go], { program, rows })
+  await runTable(t, [nodePath(t), ...python, go], rows, { of: () => ({ program: () => program }) })
 })
 
 test("Python's jobs and chains work on a node that does not store jobs", async (t) => {

@@ -3,6 +3,7 @@
 // concurrently on one real node. docs/reference/attempts.md documents the same table.
 
 import type { TestContext } from 'node:test'
+import type { ClusterOptions } from '#cli/local-cluster'
 import { waitMsMax } from '../conformance/event-log.ts'
 import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
 import { onceRows } from './once-rows.ts'
@@ -31,26 +32,20 @@ export const buildQueueName = (path: Pick<Path, 'name'>, row: Row): string =>
     .match(/[a-z]+/g)
     ?.join('-') ?? ''
 
-/** The folder of an earlier release, and the rows to run against it instead of the usual ones. */
-interface OlderNode {
-  readonly program: string
-  readonly rows: readonly Row[]
-}
-
 /** The environment variable CASES selects the tests whose titles contain it, such as `Go:`. */
 export async function runTable(
   t: TestContext,
   paths: readonly Path[],
-  older?: OlderNode,
+  chosen: readonly Row[],
+  options: ClusterOptions = {},
 ): Promise<void> {
-  const of = () => (older === undefined ? {} : { program: () => older.program })
-  const cluster = await clusterFor(t, { nodes: 1, of })
+  const cluster = await clusterFor(t, { nodes: 1, ...options })
   await cluster.start()
   const admin = clientFor(t, cluster, { deadlineMs: waitMsMax, onWarning: () => {} })
   const [node] = cluster.nodes as [RowContext['node']]
   await t.test('the table', { concurrency }, async (table) => {
     const cells = paths.flatMap((path) =>
-      (older?.rows ?? rows)
+      chosen
         .filter(({ name }) => `${path.name}: ${name}`.includes(process.env['CASES'] ?? ''))
         .filter(({ without }) => without?.[path.kind] === undefined)
         .map((row) =>

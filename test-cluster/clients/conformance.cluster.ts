@@ -38,14 +38,16 @@ test('the conformance suite', async (t) => {
     for (const driver of drivers) assert.equal(await driver.close(), 0)
   })
   if (!isChosen('typescript') || process.env['CASES'] !== undefined) return
-  for (const [name, { foundBy }] of Object.entries(faults)) {
-    await t.test(`it rejects a client that ${name}`, async (sub) => {
+  const hook = join(import.meta.dirname, '../conformance/wrong-clients.ts')
+  const args = ['--import', hook, ...(typescriptDriver.args ?? [])]
+  const wrongDrivers: DriverProcess[] = []
+  t.after(() => Promise.all(wrongDrivers.map((driver) => driver.kill())))
+  for (const [name, { foundBy, driver: at }] of Object.entries(faults)) {
+    await t.test(`it rejects a client that ${name}`, async () => {
       const one = cases.find((each) => each.name.startsWith(foundBy))
       assert.ok(one !== undefined, `no case begins with "${foundBy}"`)
-      const hook = join(import.meta.dirname, '../conformance/wrong-clients.ts')
-      const args = ['--import', hook, ...(typescriptDriver.args ?? [])]
-      const driver = new DriverProcess({ ...typescriptDriver, args, env: { WRONG_CLIENT: name } })
-      sub.after(() => driver.kill())
+      const env = { WRONG_CLIENT: String(at) }
+      const driver = (wrongDrivers[at] ??= new DriverProcess({ ...typescriptDriver, args, env }))
       // A driver that merely crashed would fail with another error.
       await assert.rejects(Session.run(one, real, driver), assert.AssertionError)
     })

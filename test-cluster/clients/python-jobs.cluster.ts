@@ -35,7 +35,11 @@ test(`arguments arrive equal or are refused, and no result fails its job (seed $
   const python = await pythonFor(t, 'recent')
   if (python === undefined) return
   // The interpreter looks for time zones where it was unpacked, before it moved into the cache.
-  const own = { SEED: String(firstSeed), PYTHONTZPATH: join(python, '../../share/zoneinfo') }
+  const own = {
+    SEED: String(firstSeed),
+    EXAMPLES: process.env['EXAMPLES'] ?? '120',
+    PYTHONTZPATH: join(python, '../../share/zoneinfo'),
+  }
   await run([python, ...pytest, join(tests, 'properties.py')], {
     ...scratch,
     env: { ...env, ...own },
