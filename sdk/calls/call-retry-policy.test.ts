@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as fc from '#fast-check'
+import * as fc from '../../scripts/testing/fast-check.ts'
 import {
   attemptMsMin,
   decideRetry,

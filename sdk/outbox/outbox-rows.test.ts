@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import * as fc from '#fast-check'
+import * as fc from '../../scripts/testing/fast-check.ts'
 import { payloadOf } from '../base/field-codecs.ts'
 import type { TaskInput } from '../generated/types.ts'
 import { serializeOutboxTask, parseOutboxTask } from './outbox-rows.ts'
