@@ -29,7 +29,7 @@ test('every message decodes to what proto-loader gives, and back (PROTO-2)', () 
     const codec = apiCodecByFullName(`sched.v1.${type.name}`)
     const fromPart = createLoaderCodec(type)
     fc.assert(
-      fc.property(messageArbitrary(fc, type), (message) => {
+      fc.property(messageArbitrary(type), (message) => {
         const bytes = reference.serialize(message)
         const expected = reference.deserialize(bytes)
         assert.deepStrictEqual(codec.decode(bytes), expected, `decode ${type.name}`)
@@ -195,7 +195,7 @@ describe('internal messages', () => {
     for (const type of messagesOf('sched.internal.v1')) {
       const codec = internalCodec(type.name)
       fc.assert(
-        fc.property(messageArbitrary(fc, type), (message) => {
+        fc.property(messageArbitrary(type), (message) => {
           const reference = type.encode(type.fromObject(message)).finish()
           const expected = type.toObject(type.decode(reference), asNumbers)
           if (!longsAreSafe(expected)) {

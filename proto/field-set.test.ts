@@ -24,7 +24,7 @@ test('a field counts as set exactly if it is not what an empty message decodes t
         const message = decode(encode(given))
         assert.equal(isAnySet(message), !isDeepStrictEqual(pick(message), unset), field)
       }
-      fc.assert(fc.property(messageArbitrary(fc, type), agrees), { numRuns: 8 })
+      fc.assert(fc.property(messageArbitrary(type), agrees), { numRuns: 8 })
     }
   }
   assert.equal(fieldsExcept('TaskOverrides', []).isAnySet({ priority: 0 }), true)

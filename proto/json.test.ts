@@ -56,7 +56,7 @@ test('every message has the JSON that protobufjs gives it, and comes back from i
     const name = type.name as MessageName
     const codec = apiCodec(name)
     fc.assert(
-      fc.property(messageArbitrary(fc, type), (message) => {
+      fc.property(messageArbitrary(type), (message) => {
         const text = JSON.stringify(toJson(name, message))
         assert.equal(text, protojson.toJsonString(type, type.decode(codec.encode(message))), name)
         const json = JSON.parse(text) as JsonValue

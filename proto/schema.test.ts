@@ -199,7 +199,7 @@ describe('tasks', () => {
     const codec = apiCodec('Task')
     const ofServer = { state: 'TASK_STATE_READY' as const, version: '3', attemptCount: 1 }
     fc.assert(
-      fc.property(messageArbitrary(fc, spec), (message) => {
+      fc.property(messageArbitrary(spec), (message) => {
         const stored = spec.encode(spec.fromObject(message)).finish()
         const whole = codec.decode(Buffer.concat([stored, codec.encode(ofServer)]))
         assert.deepStrictEqual(whole, { ...codec.decode(stored), ...ofServer })

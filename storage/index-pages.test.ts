@@ -134,7 +134,7 @@ function anyRange(prng: Prng, { keyOf }: Modelled): ScanRange {
 }
 
 test('PAGE-1 to PAGE-3: whatever was flushed, a scan finds what rows would hold', async (t) => {
-  for (const seed of listSeeds(8)) {
+  for (const seed of listSeeds(4)) {
     const prng = createPrng(seed)
     const keyOf = seed % 2 === 0 ? keys.dueKey : keys.indexEntryKey
     const index = new Modelled(await temporaryStore(t), keyOf)

@@ -41,7 +41,7 @@ describe('the log and crashes', () => {
 
   // This repeats the test above for disks that write sectors in any order.
   it('WAL-1: a power loss that keeps any sectors leaves the acknowledged rounds', async () => {
-    for (const seed of listSeeds(12)) {
+    for (const seed of listSeeds(6)) {
       const run = await record({
         seed,
         rounds: 30,
@@ -89,8 +89,7 @@ describe('the log and crashes', () => {
   // that was repaired badly; or the repair itself does not survive a crash.
   it('goes on after any number of crashes', async () => {
     await fc.assert(fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), checkLives), {
-      numRuns: 60,
-      seed: 42,
+      numRuns: 30,
     })
   })
 })

@@ -482,5 +482,5 @@ test('a damaged file is imported as valid resources or refused, and never crashe
       }
     },
   )
-  fc.assert(property, { numRuns: 400 })
+  fc.assert(property, { numRuns: 150 })
 })

@@ -29,7 +29,7 @@ async function readAgain(resources: readonly Resource[], format: 'yaml' | 'json'
 }
 
 test('any resource is the same once it was written and read', async () => {
-  const random = messageArbitrary(fc, internalRoot().lookupType('sched.v1.Resource'))
+  const random = messageArbitrary(internalRoot().lookupType('sched.v1.Resource'))
   const kinds = ['queue', 'schedule', 'calendar', 'connection', 'namespace']
   const resource = random.filter((each) => kinds.some((kind) => kind in each)).map(whole)
   const property = fc.asyncProperty(

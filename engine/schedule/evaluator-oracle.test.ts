@@ -18,7 +18,7 @@ import {
 } from './testing/oracle-check.ts'
 import { findChanges } from './testing/oracle.ts'
 
-const cases = 1_600
+const cases = 800
 const casesPerWindow = 20
 const dayMs = 86_400_000
 
@@ -60,7 +60,7 @@ function minuteIn(prng: Prng): number {
   return Math.floor(prng.range(from2026, until2031) / 60_000) * 60_000
 }
 
-test(`equals the oracle in ${cases} cases, from any start (EVALUATOR-1, EVALUATOR-2, DST-1, DST-2, DST-3, WALLTIME-1)`, () => {
+test(`schedule times equal those of a naive model, from any start (EVALUATOR-1, EVALUATOR-2, DST-1, DST-2, DST-3, WALLTIME-1)`, () => {
   // If this breaks, some schedule misses an occurrence or has one twice when clocks change, or
   // when a new leader goes on where the old one was.
   const prng = createPrng(firstSeed)

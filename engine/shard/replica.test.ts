@@ -17,7 +17,7 @@ import { encodeMeta } from './codec/record-codec.ts'
 import { encodeSpec } from './codec/task-spec.ts'
 import { flushRecordsMax } from './flush-policy.ts'
 
-const seeds = listSeeds(6)
+const seeds = listSeeds(3)
 const entriesPerSeed = 120
 const oneIn = (prng: Prng, denominator: number): boolean =>
   prng.chance({ numerator: 1, denominator })

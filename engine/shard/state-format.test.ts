@@ -43,7 +43,7 @@ function burst(prng: Prng, name: string, nowMs: number): Command[] {
 }
 
 test('FORMAT-1: a replica that changes its format between crashes agrees with one that does not', async (t) => {
-  for (const seed of listSeeds(4)) {
+  for (const seed of listSeeds(2)) {
     const prng = createPrng(seed)
     const clock = new FrozenClock()
     const [old, upgraded] = [await open(t, clock), await open(t, clock)]

@@ -1,68 +1,64 @@
-// Generates random messages of any protobuf type, for tests of the codecs and of JSON. The caller
-// passes fast-check in, because it is not a run-time dependency of the package.
+// Generates random messages of any protobuf type, for tests of the codecs and of JSON.
 
-import type * as FastCheck from 'fast-check'
 import type { Arbitrary } from 'fast-check'
 import protobuf from 'protobufjs'
+import * as fc from '#fast-check'
 import { apiCodecByFullName } from '../schema.ts'
 
-type Fc = typeof FastCheck
 type Message = Record<string, unknown>
 
 /** Messages nested deeper than this are empty. */
 const depthMax = 4
 /** The maximum number of entries in a list or map. */
 const countMax = 3
+/** All fields share this generator, because creating one is slow. */
+const text = fc.string({ unit: 'binary', maxLength: 8 })
 
 /** Generates valid encoder input: any field may be absent, and a oneof has at most one member. */
-export function messageArbitrary(fc: Fc, type: protobuf.Type, depth = 0): Arbitrary<Message> {
-  const known = wellKnown(fc, type.fullName)
+export function messageArbitrary(type: protobuf.Type, depth = 0): Arbitrary<Message> {
+  const known = wellKnown(type.fullName)
   if (known !== undefined) return known
   const groups = type.oneofsArray.map((oneof) =>
     fc.oneof(
       fc.constant({}),
       ...oneof.fieldsArray.map((field) =>
-        fc.record({ [field.name]: fieldArbitrary(fc, field, depth) }),
+        fc.record({ [field.name]: fieldArbitrary(field, depth) }),
       ),
     ),
   )
   const plain: Record<string, Arbitrary<unknown>> = {}
   for (const field of type.fieldsArray) {
-    if (field.partOf === null) plain[field.name] = fieldArbitrary(fc, field, depth)
+    if (field.partOf === null) plain[field.name] = fieldArbitrary(field, depth)
   }
   return fc
     .tuple(fc.record(plain, { requiredKeys: [] }), ...groups)
     .map((parts) => Object.assign({}, ...parts) as Message)
 }
 
-function fieldArbitrary(fc: Fc, field: protobuf.Field, depth: number): Arbitrary<unknown> {
+function fieldArbitrary(field: protobuf.Field, depth: number): Arbitrary<unknown> {
   if (field.map) {
-    const entries = fc.array(fc.tuple(text(fc), text(fc)), { maxLength: countMax })
+    const entries = fc.array(fc.tuple(text, text), { maxLength: countMax })
     return entries.map((pairs) => Object.fromEntries(pairs))
   }
-  const one = value(fc, field, depth)
+  const one = value(field, depth)
   return field.repeated ? fc.array(one, { maxLength: countMax }) : one
 }
 
-function value(fc: Fc, field: protobuf.Field, depth: number): Arbitrary<unknown> {
+function value(field: protobuf.Field, depth: number): Arbitrary<unknown> {
   const { resolvedType } = field
   if (resolvedType instanceof protobuf.Type) {
-    return depth >= depthMax ? fc.constant({}) : messageArbitrary(fc, resolvedType, depth + 1)
+    return depth >= depthMax ? fc.constant({}) : messageArbitrary(resolvedType, depth + 1)
   }
   if (resolvedType instanceof protobuf.Enum) {
     return fc.constantFrom(...Object.keys(resolvedType.values))
   }
-  return scalar(fc, field.type)
+  return scalar(field.type)
 }
 
-function text(fc: Fc): Arbitrary<string> {
-  return fc.string({ unit: 'binary', maxLength: 8 })
-}
-
-function scalar(fc: Fc, type: string): Arbitrary<unknown> {
+function scalar(type: string): Arbitrary<unknown> {
   switch (type) {
     case 'string':
-      return text(fc)
+      return text
     case 'bytes':
       return fc.uint8Array({ maxLength: 8 }).map((bytes) => Buffer.from(bytes))
     case 'bool':
@@ -92,7 +88,7 @@ function limitWholeDouble(value: number): number {
 }
 
 /** Generates valid values of the well-known types, which have a JSON notation of their own. */
-function wellKnown(fc: Fc, fullName: string): Arbitrary<Message> | undefined {
+function wellKnown(fullName: string): Arbitrary<Message> | undefined {
   const nanos = fc.integer({ min: 0, max: 999_999_999 })
   switch (fullName) {
     case '.google.protobuf.Timestamp':
@@ -105,7 +101,7 @@ function wellKnown(fc: Fc, fullName: string): Arbitrary<Message> | undefined {
     case '.google.protobuf.FieldMask':
       return fc.record({ paths: fc.subarray(['queue', 'schedule_time', 'retry_policy.rules']) })
     case '.google.protobuf.Any':
-      return text(fc).map((reason) => ({
+      return text.map((reason) => ({
         type_url: 'type.googleapis.com/google.rpc.ErrorInfo',
         value: apiCodecByFullName('google.rpc.ErrorInfo').encode({ reason }),
       }))

@@ -119,7 +119,7 @@ test('whatever the gateway can write matches the schema of its answer', () => {
   const lenient = new OpenApiChecker(text.replaceAll('"writeOnly":true', '"writeOnly":false'))
   for (const { verb, path, operationId } of lenient.operations) {
     const { response } = routeAt(verb, path)
-    const arbitrary = messageArbitrary(fc, internalRoot().lookupType(`sched.v1.${response}`))
+    const arbitrary = messageArbitrary(internalRoot().lookupType(`sched.v1.${response}`))
     const matches = fc.property(arbitrary, (message) => {
       const written = JSON.stringify(toJson(response, message as never, { emptyLists: true }))
       // Nor does a node return doubles that are not finite.

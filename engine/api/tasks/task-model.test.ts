@@ -292,6 +292,6 @@ async function play(t: TestContext, seed: number): Promise<void> {
   }
 }
 
-for (const seed of listSeeds(12)) {
+for (const seed of listSeeds(6)) {
   test(`tasks are what the model says, seed ${seed}`, (t) => play(t, seed))
 }

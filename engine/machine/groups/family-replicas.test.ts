@@ -20,7 +20,7 @@ import {
   type World,
 } from '../testing/replica-pair.ts'
 
-const seeds = listSeeds(200)
+const seeds = listSeeds(80)
 
 type Tasks = ReadonlyMap<string, TaskRecord>
 

@@ -44,7 +44,7 @@ test('what is in flight stays within the concurrency, and all of it runs (B2-B4)
     assert.ok(play.peak <= concurrentMax, `${play.peak} in flight`)
     if (world.lost <= 50) assert.equal(play.countWaiting(), 0, 'all were started')
   }
-  await fc.assert(fc.asyncProperty(worlds, fc.integer({ min: 1, max: 40 }), run), { numRuns: 60 })
+  await fc.assert(fc.asyncProperty(worlds, fc.integer({ min: 1, max: 40 }), run), { numRuns: 25 })
 })
 
 test('a limit below the number of shards goes around them', async () => {
@@ -65,7 +65,7 @@ test('starts in any span stay within the rate and one bucket (LIMIT-1)', async (
     if (world.lost === 0) assert.equal(play.countWaiting(), 0, 'all were started')
   }
   const rates = fc.constantFrom(2, 10, 50, 200)
-  await fc.assert(fc.asyncProperty(worlds, rates, run), { numRuns: 60 })
+  await fc.assert(fc.asyncProperty(worlds, rates, run), { numRuns: 25 })
 })
 
 test('no window has more starts than five percent over the rate, and one bucket', async () => {

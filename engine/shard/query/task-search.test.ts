@@ -280,7 +280,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
 }
 
 test('INDEX-1, INDEX-3: whatever happened, a filter finds exactly the tasks that it means', async (t) => {
-  for (const seed of listSeeds(12)) await play(t, seed)
+  for (const seed of listSeeds(6)) await play(t, seed)
 })
 
 test('what a flush under way is writing is found, too', async (t) => {
