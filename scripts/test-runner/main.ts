@@ -11,7 +11,7 @@ import { groupIntoJobs, createSeparateJobs } from './jobs.ts'
 import { type Job, sortForPacking, runJobs } from './pool.ts'
 import { bundleProgram } from './program-bundle.ts'
 import { formatSummary } from './summary.ts'
-import { count, stopAll } from './test-process.ts'
+import { count, stopTestsOnSignal } from './test-process.ts'
 import { TestRun } from './test-run.ts'
 
 /**
@@ -114,17 +114,4 @@ function readReplayedVariables(): Record<string, string> {
 function refuse(message: string): never {
   console.error(message)
   process.exit(2)
-}
-
-/**
- * Kills the running tests when this process is signalled. They have their own process groups, so
- * the terminal's Ctrl-C does not reach them.
- */
-function stopTestsOnSignal(): void {
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    process.once(signal, () => {
-      stopAll()
-      process.kill(process.pid, signal)
-    })
-  }
 }

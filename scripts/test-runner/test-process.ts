@@ -86,9 +86,17 @@ export function count(facts: readonly ReportLine[], kind: ReportLine['kind']): n
   return facts.filter((fact) => fact.kind === kind).length
 }
 
-/** Kills all running test processes and their descendants. */
-export function stopAll(): void {
-  for (const child of running) killGroup(child)
+/**
+ * Kills the running tests when this process is signalled. They have their own process groups, so
+ * the terminal's Ctrl-C does not reach them.
+ */
+export function stopTestsOnSignal(): void {
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    process.once(signal, () => {
+      for (const child of running) killGroup(child)
+      process.kill(process.pid, signal)
+    })
+  }
 }
 
 function nodeArguments(

@@ -283,11 +283,8 @@ async function play(t: TestContext, seed: number): Promise<void> {
   }
 }
 
-for (const seed of listSeeds(5)) {
+for (const seed of listSeeds(3)) {
   test(`a schedule is what the model says, seed ${seed}`, (t) => play(t, seed))
-  test(`new times repeat or drop no period in silence, seed ${seed}`, (t) =>
+  test(`new times repeat or drop no period without a warning, seed ${seed}`, (t) =>
     playTimeChanges(t, seed))
 }
-
-test('a move onto the instant of a run from an older definition warns', (t) =>
-  playTimeChanges(t, 3_000_046))

@@ -1,0 +1,48 @@
+// Repeats randomized tests with the seeds that once made them fail. `npm run test:seeds` prints the
+// entry for each failure. Add it here together with the fix, and say what the seed found.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { describeFailures, runWithSeed, type SeededRun } from './seeded-run.ts'
+import { count } from './test-process.ts'
+
+const pins: readonly SeededRun[] = [
+  // A schedule was moved onto the instant of a run from an older definition, and did not warn.
+  {
+    file: 'engine/api/schedules/schedule-model.test.ts',
+    seed: 3_000_046,
+    test: 'new times repeat or drop no period without a warning, seed 3000046',
+  },
+]
+
+async function assertPasses(pin: SeededRun): Promise<void> {
+  const result = await runWithSeed(pin)
+  const failures = describeFailures(pin, result)
+  assert.ok(failures.length === 0, failures.join('\n'))
+  const facts = result.files.flatMap((file) => file.facts)
+  assert.ok(count(facts, 'pass') > 0, `${pin.file} did not run the pinned test`)
+}
+
+for (const pin of pins) test(`${pin.file} passes with seed ${pin.seed}`, () => assertPasses(pin))
+
+test('the pin that a failure prints repeats it, and a pin of a renamed test fails', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'schedd-pin-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  const file = join(folder, 'unlucky.mjs')
+  writeFileSync(
+    file,
+    `import { test } from 'node:test'
+    import { listSeeds } from '${import.meta.resolve('#seeds')}'
+    test('a (b)', () => { if (listSeeds(1).includes(13)) throw new Error('bad luck') })`,
+  )
+  const run = { file, seed: 12, seeds: 2 }
+  const [report = ''] = describeFailures(run, await runWithSeed(run))
+  assert.match(report, /SEED=12 SEEDS=2 npm test/)
+  const pin = JSON.parse(report.slice(report.lastIndexOf('{'))) as SeededRun
+  await assert.rejects(assertPasses(pin), /bad luck/)
+  await assert.rejects(assertPasses({ ...pin, test: 'a' }), /did not run the pinned test/)
+})
