@@ -5,12 +5,22 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { examples } from './examples.ts'
+import type { Case } from './options.ts'
+import { queuePromises } from './promises/queues.ts'
 import { play } from './story.ts'
 import { findBrokenPromises, completeCase, formatTimeline, promises } from './verdicts.ts'
 
+/** Sixteen shards cost three times as much, so only the examples of queues and workers get them. */
+function chooseShardCount(title: string, { limit, target, event }: Partial<Case>): number {
+  // One shard, because a queue does not yet behave as one across shards.
+  if (limit !== undefined) return 1
+  const isOfQueue = title === 'order' || queuePromises.some(({ name }) => name === title)
+  return isOfQueue || event === 'queue pause' || target === 'worker' ? 16 : 1
+}
+
 for (const [title, chosen] of Object.entries(examples)) {
-  test(title, async () => {
-    const history = await play(completeCase(chosen))
+  test(`the manual's promise holds: ${title}`, async () => {
+    const history = await play(completeCase(chosen), chooseShardCount(title, chosen))
     const broken = findBrokenPromises(history)
     assert.ok(broken.length === 0, [...broken, ...formatTimeline(history)].join('\n'))
     const own = promises.find(({ name }) => title.startsWith(name))

@@ -71,6 +71,17 @@ export const examples: Readonly<Record<string, Partial<Case>>> = {
     failures: 'pause',
     deleteAfter: 5,
   },
+  'the end of a schedule: its last run pauses it': {
+    subject,
+    event: 'deploy',
+    target: 'worker',
+    behaviour: 'hangs once',
+    maxAttempts: 1,
+    attemptTimeout: 4,
+    times: 'COMPLETION',
+    failures: 'pause',
+    deleteAfter: 5,
+  },
   'failures in a row': { subject, behaviour: 'refuses', callbacks: true },
   warnings: { guarantee: 'AT_MOST_ONCE', maxAttempts: 3 },
 }

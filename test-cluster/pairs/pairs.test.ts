@@ -10,7 +10,7 @@ import { play } from './story.ts'
 import { findBrokenPromises, formatTimeline, formatCase } from './verdicts.ts'
 
 for (const [at, c] of generateCases(firstSeed).entries()) {
-  test(`case ${at} of seed ${firstSeed}`, async () => {
+  test(`case ${at} of seed ${firstSeed} breaks no promise of the manual`, async () => {
     const replay = `npm run pairs -- '${formatCase(c)}'`
     const history = await play(c).catch((cause: unknown) =>
       assert.fail(`${replay}\n${String(cause)}`),

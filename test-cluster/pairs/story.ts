@@ -20,8 +20,8 @@ const pollEvery = 10
 const retentionWait = 85
 
 /** Runs a case. Rejects if a node fails, or if a call that must succeed is refused. */
-export async function play(c: Case): Promise<History> {
-  const scenario = new Scenario(c)
+export async function play(c: Case, shards = 1): Promise<History> {
+  const scenario = new Scenario(c, shards)
   await scenario.cluster.runScript(() => scenario.run())
   const [violation] = scenario.cluster.violations
   if (violation !== undefined) throw new Error(violation)
@@ -44,14 +44,18 @@ class Scenario {
   private queueState = ''
   private scheduleState = ''
 
-  constructor(c: Case) {
+  constructor(c: Case, shards: number) {
     this.c = c
     this.application = new Application(c, () => this.cluster.now)
-    this.cluster = new VirtualCluster(c.event === 'failover' ? 3 : 1, (clock) => {
-      const receiver = new Receiver(this.application, clock)
-      this.receivers.push(receiver)
-      return receiver
-    })
+    this.cluster = new VirtualCluster(
+      c.event === 'failover' ? 3 : 1,
+      (clock) => {
+        const receiver = new Receiver(this.application, clock)
+        this.receivers.push(receiver)
+        return receiver
+      },
+      shards,
+    )
   }
 
   async run(): Promise<void> {
@@ -153,18 +157,23 @@ class Scenario {
   private async awaitEnd(): Promise<void> {
     const { c, cluster } = this
     const isOpen = (): boolean => this.kept.some(({ endTime }) => !endTime)
+    // A paused schedule ends only when it is resumed, which may be long after its last run.
+    let resumedAt = 0
     for (let isAtRest = false; !isAtRest && cluster.now < timetable.latest; ) {
       const read = await cluster.callWithRetries('ScheduleService/GetSchedule', { scheduleId })
       const { state, stats } = (read instanceof SchedulerError ? null : read.schedule) ?? {}
       const hasMore = stripEnumPrefix(state) === 'PAUSED' || (stats?.bufferedCount ?? 0) > 0
-      if (hasMore) await cluster.call('ScheduleService/ResumeSchedule', { scheduleId })
+      if (hasMore) {
+        await cluster.call('ScheduleService/ResumeSchedule', { scheduleId })
+        resumedAt = cluster.now
+      }
       // A run that ends during this wait may pause the schedule, so its state is read once more.
       const wasOpen = isOpen()
       await this.pollUntil(cluster.now + (wasOpen ? pollEvery : 1))
       isAtRest = !wasOpen && !isOpen() && !hasMore
     }
     const ends = [...this.records.values()].map(({ endTime }) => toCaseSeconds(endTime))
-    const lastEnd = Math.min(Math.max(0, ...ends), cluster.now)
+    const lastEnd = Math.min(Math.max(resumedAt, ...ends), cluster.now)
     const isBounded = c.retention !== 'default' || c.deadLetters !== 'default'
     await this.pollUntil(lastEnd + (isBounded ? retentionWait : pollEvery))
     const read = await cluster.callWithRetries('ScheduleService/GetSchedule', { scheduleId })
