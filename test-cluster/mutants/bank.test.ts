@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { mutants, mutantsOfPart } from './bank.ts'
+import { mutants } from './bank.ts'
 import { detectorsFor, isKnown, root } from './detectors.ts'
 import { plant } from './plant.ts'
 import { readRecord } from './record.ts'
@@ -14,31 +14,23 @@ import { readRecord } from './record.ts'
 // breaks still needs a test.
 
 for (const mutant of mutants) {
-  test(`mutant ${mutant.id} fits its place`, () => {
+  test(`mutant ${mutant.id} matches its source file exactly once`, () => {
     const text = readFileSync(join(root, mutant.file), 'utf8')
     assert.notEqual(plant(mutant, text), text)
   })
 }
 
-test('mutants have names of their own, and places outside of tests', () => {
+test('mutants have unique ids, and change only product code', () => {
   assert.equal(new Set(mutants.map(({ id }) => id)).size, mutants.length)
   for (const { file } of mutants) assert.doesNotMatch(file, /\.test\.ts$|^test-cluster|simulation/)
 })
 
-test('the files that are said to notice a mutant are there', () => {
+test('every test file in noticed-by.json exists', () => {
   const gone = [...readRecord()].filter(([, detector]) => !isKnown(detector))
   assert.deepEqual(gone, [], 'give their new paths in test-cluster/mutants/noticed-by.json')
 })
 
-test('each mutant is in one part, and the parts are of one size', () => {
-  const parts = Array.from({ length: 16 }, (_, at) => mutantsOfPart(`${at + 1}/16`))
-  assert.equal(parts.flat().length, mutants.length)
-  assert.equal(new Set(parts.flat()).size, mutants.length)
-  for (const { length } of parts) assert.ok(Math.abs(length - mutants.length / 16) < 1)
-  for (const part of ['0/16', '17/16', '3', '']) assert.throws(() => mutantsOfPart(part), /k\/n/)
-})
-
-test('a search goes from the record to its whole, then the folder, and real processes last', () => {
+test('a search tries the recorded test, then its file, then the folder, and real processes last', () => {
   const file = 'engine/machine/apply.ts'
   const [seed, seeds, ...folder] = detectorsFor(file, 'folder', 'simulation: seed 7')
   assert.deepEqual(seed, { whole: 'simulation', part: 'seed 7' })

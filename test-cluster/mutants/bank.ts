@@ -1,6 +1,5 @@
 // Lists all mutants. A mutant is a deliberate bug that some test must detect.
 
-import { hash } from 'node:crypto'
 import { apiMutants } from './api-mutants.ts'
 import { archiveMutants } from './archive-mutants.ts'
 import { backgroundMutants } from './background-mutants.ts'
@@ -70,18 +69,4 @@ export function findMutant(id: string): Mutant {
   const found = mutants.find((mutant) => mutant.id === id)
   if (found === undefined) throw new Error(`no mutant is called ${id}`)
   return found
-}
-
-/**
- * Returns every nth mutant, starting at the kth, for a `part` of the form `k/n`. Sorting by a hash
- * of the id spreads the slow mutants over the parts.
- */
-export function mutantsOfPart(part: string): readonly Mutant[] {
-  const [k = 0, n = 0] = /^(\d+)\/(\d+)$/.exec(part)?.slice(1).map(Number) ?? []
-  if (k < 1 || k > n) throw new Error(`PART is "${part}": give k/n with k from 1 to n, as in 3/16`)
-  return mutants
-    .map((mutant) => ({ mutant, key: hash('sha256', mutant.id) }))
-    .sort((a, b) => (a.key < b.key ? -1 : 1))
-    .filter((_, at) => at % n === k - 1)
-    .map(({ mutant }) => mutant)
 }

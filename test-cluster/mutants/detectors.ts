@@ -120,8 +120,8 @@ export function buildNodeArguments(
 ): readonly string[] {
   if (whole === 'exploration') return ['test-cluster/explore/main.ts', part ?? '--share']
   if (whole === 'simulation') {
-    const seeds = part === undefined ? ['1', String(seedCount)] : [part.replace('seed ', ''), '1']
-    return ['test-cluster/sim/main.ts', '--fail-fast', '--seeds', ...seeds]
+    const all = Array.from({ length: seedCount }, (_, at) => String(at + 1))
+    return ['test-cluster/sim/main.ts', ...(part === undefined ? all : [part.replace('seed ', '')])]
   }
   const pattern = part?.replaceAll(/[$()*+./?[\\\]^{|}]/g, '\\$&')
   return [

@@ -15,13 +15,15 @@ import { restoreBackup } from '#engine/node/backup/restore-backup'
 import { scratchConfig } from '#engine/node/backup/verify-backup'
 import { decodeMeta } from '#engine/shard/codec/record-codec'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { firstSeed } from '#seeds'
 import { keys, openStateStore } from '#storage'
 import { ArchiveChecker } from './checkers/archive.ts'
 import { runEvents, runSeed } from './run.ts'
 import type { Simulation } from './simulation.ts'
 import { VirtualLocation } from './virtual-location.ts'
 
-const seeds = process.env['ARCHIVE_SEEDS']?.split(' ').map(Number) ?? [1, 5, 6, 7]
+/** A seed's remainder by three chooses the location's fault, and these cover all three. */
+const seeds = [0, 4, 5, 6].map((offset) => firstSeed + offset)
 const faultMs = 9_000
 const promisedMs = 10_000
 /** Failed backups are repeated at doubling intervals. */
@@ -29,7 +31,7 @@ const recoveryMsMax = 600_000
 const seen = { overlaps: 0, boundsReached: 0, newChains: 0, replayed: 0 }
 
 for (const seed of seeds) {
-  test(`the archive under the faults of seed ${seed}`, async (t) => {
+  test(`the archive restores the live state after the faults of seed ${seed}`, async (t) => {
     const hasBound = seed % 3 === 0
     const location = new VirtualLocation(createPrng(seed), hasBound ? 20_000 : Infinity)
     let begun: { sim: Simulation; checker: ArchiveChecker } | undefined

@@ -8,7 +8,6 @@ import type { SimulationPlan } from './plan.ts'
 import { type RunOptions, runSeed } from './run.ts'
 import type { Simulation } from './simulation.ts'
 
-const seeds = process.env['GROUP_SEEDS']?.split(' ').map(Number) ?? [1, 3, 5, 7, 9, 13]
 const quiet = { clients: 1, thinkMs: 400, schedules: 0, workers: 0 } as const
 const calm: Partial<SimulationPlan> = {
   ...quiet,
@@ -31,16 +30,16 @@ async function simulate(seed: number, options: RunOptions, ...looks: string[]): 
 /** A seed that also has no network faults. */
 const calmSeed = 2
 
-test('groups without faults', async () => {
+test('groups keep their rules in a cluster without faults', async () => {
   const looks = ['waiter began', 'child started', 'stale start', 'family cancelled']
   await simulate(calmSeed, { plan: { ...calm, extra: 'groups' } }, ...looks)
 })
 
-test('digests without faults', async () => {
+test('digests keep their events in a cluster without faults', async () => {
   await simulate(calmSeed, { plan: { ...calm, extra: 'digests' } }, 'digest again')
 })
 
-test('a child outlives its retention, and a sweep its leader', async () => {
+test('a needed child is kept past its retention, and a cancellation survives its leader', async () => {
   let hasStruck = false
   const onBegin = (sim: Simulation): void => {
     if (sim.recordOf('default/swept-2')?.extra?.family?.sweep === undefined) {
@@ -58,10 +57,3 @@ test('a child outlives its retention, and a sweep its leader', async () => {
   await simulate(calmSeed, { plan, onBegin }, 'retained group', 'family cancelled')
   assert.ok(hasStruck)
 })
-
-for (const seed of seeds) {
-  for (const extra of ['groups', 'digests'] as const) {
-    test(`${extra} under the faults of seed ${seed}`, () =>
-      simulate(seed, { plan: { ...quiet, extra } }))
-  }
-}

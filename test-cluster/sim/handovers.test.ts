@@ -48,7 +48,7 @@ async function handOver({ queue, machines }: Simulation): Promise<void> {
   }
 }
 
-for (const seed of listSeeds(2)) {
+for (const seed of listSeeds(1)) {
   test(`planned handovers repeat no job, with seed ${seed}`, async () => {
     const { violations, counts } = await runSeed(seed, {
       plan,

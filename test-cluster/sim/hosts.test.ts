@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nodeOf } from '#base/brand'
+import { listSeeds } from '#seeds'
 import { placeOf, type SimulationPlan } from './plan.ts'
 import { runSeed } from './run.ts'
 import type { Simulation } from './simulation.ts'
@@ -28,7 +29,7 @@ function watchVotes(sim: Simulation): void {
   sim.queue.after(lookEveryMs, () => watchVotes(sim))
 }
 
-for (const seed of [1, 5, 6, 8]) {
+for (const seed of listSeeds(2)) {
   // With three machines none is spare, so replacement has to wait. With four, one is spare.
   const machines = 3 + (seed % 2)
   const title = `${machines} machines of two nodes, seed ${seed}`

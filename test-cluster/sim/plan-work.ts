@@ -73,60 +73,17 @@ export function pickWork(prng: Prng, { weights }: WorkPlan): WorkKind {
   return 'read'
 }
 
-const operations = ['cancel', 'delete', 'run', 'relabel', 'redrive'] as const
+export const bulkOperations = ['cancel', 'delete', 'run', 'relabel', 'redrive'] as const
 
 /** Every call of the workload, by the name under which its answers are counted. */
 export const workCalls: readonly string[] = [
   ...workKinds.filter((kind) => !['queue', 'key', 'bulk', 'schedule'].includes(kind)),
   ...['create', 'pause', 'resume', 'purge', 'delete'].map((verb) => `${verb}Queue`),
   ...['pause', 'resume'].map((verb) => `${verb}Key`),
-  ...operations.map((kind) => `bulk ${kind}`),
+  ...bulkOperations.map((kind) => `bulk ${kind}`),
   ...['create', 'update', 'pause', 'resume', 'trigger', 'backfill', 'read', 'delete'].map(
     (verb) => `${verb}Schedule`,
   ),
-]
-
-/** The situations that the checkers must have examined for the coverage test to pass. */
-export const requiredSituations: readonly string[] = [
-  'one definition',
-  'register yes',
-  'same version',
-  'same end',
-  'redriven',
-  'old etag',
-  'deleted is gone',
-  'cancelled while it waited',
-  'cancelled while it ran',
-  'listed',
-  'counted',
-  ...['REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE'].map((answer) => `dedupe ${answer}`),
-  'hold of a queue',
-  'hold of a key',
-  ...operations.map((kind) => `after bulk ${kind}`),
-  'occurrence',
-  'occurrence arrived',
-  'overlap',
-  ...['PAUSED', 'OVERLAP', 'BUFFER_FULL', 'CATCHUP_POLICY', 'SCHEDULE_ENDED'].map(
-    (reason) => `skipped ${reason}`,
-  ),
-  ...['given', 'given again', 'renewed', 'CompleteTask', 'SnoozeTask', 'ReleaseTask'].map(
-    (what) => `work ${what}`,
-  ),
-  'work in a batch',
-  'late report refused',
-  'in order',
-  'reported later',
-  'fair share',
-  'limited rate',
-  'limited concurrency',
-  ...['redriven', 'abandoned', 'reused'].map((script) => `${script} group`),
-  'family cancelled',
-  'waiter began',
-  'child started',
-  'stale start',
-  'digest again',
-  'triggered run',
-  'backfilled run',
 ]
 
 export function describeWork({ weights, callbacksOneIn }: WorkPlan): string {

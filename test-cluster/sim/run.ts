@@ -1,7 +1,6 @@
 // Runs the simulation of one seed in two phases. In the safety phase, clients work while faults are
 // injected. Then all faults are healed, and all acknowledged work must finish within a time limit.
 
-import { isMainThread } from 'node:worker_threads'
 import { startWatchdog } from '#engine/node/process/watchdog'
 import type { TaskRecord } from '#machine'
 import { checkEndings, checkRecord, endStates } from './checkers/endings.ts'
@@ -58,7 +57,7 @@ const realSoon = setImmediate
 const realNow = performance.now.bind(performance)
 
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<RunResult> {
-  if (isMainThread && !isWatched) startWatchdog({ stuckAfterMs: 60_000 }, console.error)
+  if (!isWatched) startWatchdog({ stuckAfterMs: 60_000 }, console.error)
   isWatched = true
   const sim = new Simulation({ ...drawPlan(seed), ...options.plan }, options.location)
   options.onBegin?.(sim)
@@ -88,17 +87,6 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<R
     events: sim.queue.count,
     counts: collectCounts(sim),
   }
-}
-
-/** Sums the counters of several runs. */
-export function sumCounts(results: readonly Pick<RunResult, 'counts'>[]): Map<string, number> {
-  const sums = new Map<string, number>()
-  for (const { counts } of results) {
-    for (const [name, count] of Object.entries(counts)) {
-      sums.set(name, (sums.get(name) ?? 0) + count)
-    }
-  }
-  return sums
 }
 
 async function runPhases(sim: Simulation): Promise<void> {

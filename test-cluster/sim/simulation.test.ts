@@ -1,10 +1,13 @@
-// Simulates whole clusters under random calls and faults. A failure means that a task is lost,
-// fires early, or has a wrong record. `npm run sim -- SEED` replays the failing seed.
+// Simulates a whole cluster under random calls and faults. A failure means that a task is lost,
+// fires early, or has a wrong record.
 // Run: own process
 
-import { testSeeds } from './seed-tests.ts'
+import { test } from 'node:test'
+import { listSeeds } from '#seeds'
+import { runChecked } from './checked-run.ts'
 
-testSeeds({
-  from: Number(process.env['FIRST_SEED'] ?? 1),
-  count: Number(process.env['SEEDS'] ?? 4),
-})
+for (const seed of listSeeds(1)) {
+  test(`a cluster keeps its guarantees under the faults of seed ${seed}`, async () => {
+    await runChecked(seed)
+  })
+}

@@ -1,5 +1,5 @@
 // Tests that a spinning loop fails a simulation, instead of hanging it or going unnoticed.
-// Run: slow
+// Run: slow, own process
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
