@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { firstSeed } from '#seeds'
 import { chains } from './scenarios.ts'
 
 const main = join(import.meta.dirname, 'main.ts')
@@ -18,11 +19,10 @@ const impossible = 4
 /** The time allowed for startup, for all tasks to finish after the faults, and for the checkers. */
 const beyondFaultsMs = 420_000
 
-const seed = process.env['FIRST_SEED'] ?? '1'
 const [part = 1, partCount = 1] = (process.env['PART'] ?? '1/1').split('/').map(Number)
 
 for (const { name, about, seconds } of chains.filter((_, at) => at % partCount === part - 1)) {
-  const args = ['--scenario', name, '--seed', seed]
+  const args = ['--scenario', name, '--seed', String(firstSeed)]
   const timeout = seconds * 1_000 + beyondFaultsMs
   test(`no guarantee breaks while ${about} (${args.join(' ')})`, { timeout }, async (t) => {
     const out = mkdtempSync(join(tmpdir(), 'schedd-chaos-'))

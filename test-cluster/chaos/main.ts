@@ -11,10 +11,7 @@ import { lastRelease, unpackReleased } from '../released/released-program.ts'
 import { MissingTool } from '../servers/missing-tool.ts'
 import { drawScenario } from './draw.ts'
 import type { NetworkParts } from './network.ts'
-import { renderPage } from './page.ts'
 import { build, ipProgram, ownNamespaces } from './programs.ts'
-import { formatReport, decideOutcome } from './report.ts'
-import { runScenario } from './run.ts'
 import type { Scenario } from './scenario.ts'
 import { scenarios } from './scenarios.ts'
 
@@ -118,6 +115,10 @@ function selectScenario(hasNetwork: boolean): {
 async function runHere(network: NetworkParts | undefined): Promise<number> {
   // The first process of a namespace ignores signals for which it has no handler.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
+  // These take seconds to load, which the process that only enters the namespaces can save.
+  const { runScenario } = await import('./run.ts')
+  const { formatReport, decideOutcome } = await import('./report.ts')
+  const { renderPage } = await import('./page.ts')
   const { scenario, seed } = selectScenario(network !== undefined)
   const directory = join(outFolder(), `${scenario.name}-${seed}`)
   rmSync(directory, { recursive: true, force: true })

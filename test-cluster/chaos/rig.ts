@@ -12,7 +12,7 @@ import type { Recorder } from './recorder.ts'
 import type { Scenario, Version, Who } from './scenario.ts'
 
 export const sessionTtlMs = 4_000
-export const shardCount = 6
+export const shardCount = 4
 /** This timeout allows for a busy machine. */
 const readyMsMax = 120_000
 const ownFolder = dirname(dirname(import.meta.dirname))
@@ -102,7 +102,8 @@ export class Rig {
       shards: shardCount,
       directory: options.directory,
       name: 'chaos',
-      timing: { sessionTtlMs },
+      // Light runs share their machine with other tests, whose load should cause no elections.
+      timing: { sessionTtlMs, ...(scenario.isLight && { tickMs: 100 }) },
       ...(network === undefined ? {} : { hosts }),
       webhook: { allowNetworks: ['127.0.0.0/8', '10.77.0.0/24'] },
       of: (id) => ({

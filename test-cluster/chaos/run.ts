@@ -65,7 +65,7 @@ const startMsMax = 150_000
 /** This exceeds the clock offset of every scenario. */
 const farOffMs = 12_000_000
 const fullLoad = { clients: 24, thinkMs: 50, schedules: 4, workers: 3, watchEveryMs: 500 }
-const lightLoad = { clients: 6, thinkMs: 450, schedules: 2, workers: 2, watchEveryMs: 2_000 }
+const lightLoad = { clients: 5, thinkMs: 500, schedules: 1, workers: 2, watchEveryMs: 2_000 }
 
 export async function runScenario(options: RunOptions): Promise<RunResult> {
   const { scenario, seed, directory, network } = options
@@ -309,11 +309,13 @@ async function readTaskStates(
 ): Promise<{ readonly states: ReadonlyMap<string, TaskState>; readonly open: number }> {
   const states = new Map<string, TaskState>()
   let open = 0
-  for await (const { taskId, state, scheduleTime } of client.tasks({ pageSize: 1_000 })) {
+  // Use a stricter limit than the final check, so that buffered runs catch up before the stop.
+  const freshSince = new Date(Date.now() - freshMs / 2).toISOString().replaceAll(/[-:]/g, '')
+  for await (const { taskId, state } of client.tasks({ pageSize: 1_000 })) {
     states.set(`default/${taskId}`, state)
-    // Use a stricter limit than the final check, so that buffered runs catch up before the stop.
-    const isFresh = Date.now() - (scheduleTime?.getTime() ?? 0) < freshMs / 2
-    if (openStates.includes(state) && !(taskId.includes('@') && isFresh)) open += 1
+    // A run's id has the time of its occurrence, which for a buffered run is long before it is due.
+    const isFresh = (/@(\d{8}T[\d.]+Z)/.exec(taskId)?.[1] ?? '') > freshSince
+    if (openStates.includes(state) && !isFresh) open += 1
   }
   return { states, open }
 }

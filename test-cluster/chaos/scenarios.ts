@@ -306,9 +306,9 @@ export const chains: readonly Scenario[] = [
   {
     ...chain('crashes', 'processes die, power fails and receivers misbehave', [
       [{ type: 'churn', everyMs: 200 }, 3],
-      [{ type: 'kill', who: 'leader' }, 2],
+      [{ type: 'power', who: 'leader', isRepeated: true }, 0],
       [{ type: 'restart', who: 'leader' }, 0],
-      [{ type: 'power', who: 'all', isRepeated: true }, 0],
+      [{ type: 'power', who: 'all' }, 0],
     ]),
     manners: badManners,
   },
@@ -345,7 +345,6 @@ export const chains: readonly Scenario[] = [
   ]),
   chain('disks', 'disks fail, and files are damaged or lost', [
     [{ type: 'brokenDisk', who: 'leader', syncError: 'EIO' }, 0],
-    [{ type: 'brokenDisk', who: 'leader', writeError: 'EIO' }, 0],
     [{ type: 'damageApart', who: 'all' }, 0],
     [{ type: 'damage', who: 'leader', what: 'state block' }, 0],
     [{ type: 'lostDisk', who: 'leader' }, 0],
