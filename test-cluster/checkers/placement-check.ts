@@ -29,3 +29,14 @@ export async function listReplicaNodes(client: SchedulerClient): Promise<readonl
   const { shards } = await client.call('ListShards', {})
   return shards.map(({ replicas }) => replicas.map(({ nodeId }) => nodeId).join(' '))
 }
+
+/** Waits until the three replicas of every shard have the same state hash. */
+export async function awaitEqualReplicas(client: SchedulerClient): Promise<void> {
+  for (const { shardId } of (await client.shardMap()).shards) {
+    await eventually(`the replicas of shard ${shardId} agree`, async () => {
+      const { equal, replicas } = await client.call('CompareShardDigests', { shardId })
+      const hashes = replicas.map(({ digest }) => digest).filter((digest) => digest !== '')
+      return (equal && hashes.length === 3) || `their hashes are ${hashes.join(', ')}`
+    })
+  }
+}

@@ -11,6 +11,12 @@ import { Load, type LoadOptions } from '../rig/load.ts'
 /** Options of `eventually` that allow for a busy machine, and add little to its load. */
 export const patiently = { timeoutMs: 90_000, everyMs: 250 }
 
+/**
+ * With longer ticks, a busy machine neither causes elections nor makes disks look slow. Use this
+ * `timing` in tests that check where the leaders are.
+ */
+export const steadyLeaders = { tickMs: 125 }
+
 export interface BackgroundLoad {
   /** Waits until the cluster has acknowledged `count` more tasks. */
   awaitMore(count?: number): Promise<void>

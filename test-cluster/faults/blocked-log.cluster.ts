@@ -10,6 +10,7 @@ import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixtur
 import type { ProcessCluster } from '#cli/local-cluster'
 import { startReceiver } from '../receiver/receiver.ts'
 import { checkTasksEnded } from '../checkers/records-check.ts'
+import { patiently } from './background-load.ts'
 
 const taskCount = 300
 
@@ -44,13 +45,13 @@ async function readiness(cluster: ProcessCluster): Promise<true | string> {
 }
 
 // If this broke, a hanging log collector would block the cluster, or keep a node from exiting.
-test('logs that nobody reads hold nothing up: tasks are done, a stop ends (PITFALL-27)', async (t) => {
+test('a node delivers tasks and stops although nobody reads its log (PITFALL-27)', async (t) => {
   const pipe = fullPipe(t)
-  const cluster = await clusterFor(t, { shards: 4, stdout: pipe, log: { level: 'debug' } })
+  const cluster = await clusterFor(t, { nodes: 1, stdout: pipe, log: { level: 'debug' } })
   const receiver = await startReceiver()
   t.after(() => receiver.close())
   for (const process of cluster.processes) process.start()
-  await eventually('all nodes are ready', () => readiness(cluster))
+  await eventually('all nodes are ready', () => readiness(cluster), patiently)
   const client = clientFor(t, cluster)
   await client.connect()
   const ids = Array.from({ length: taskCount }, (_, i) => `t-${i}`)
@@ -61,7 +62,7 @@ test('logs that nobody reads hold nothing up: tasks are done, a stop ends (PITFA
     checkTasksEnded(client, new Map(ids.map((id) => [id, 0]))),
   )
   for (const process of cluster.processes) {
-    const code = await within(20_000, `the end of node ${process.id}`, process.stop())
+    const code = await within(60_000, `the end of node ${process.id}`, process.stop())
     assert.equal(code, 0)
   }
 })

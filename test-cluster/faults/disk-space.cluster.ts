@@ -3,20 +3,22 @@
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, rmSync, statSync, truncateSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import test from 'node:test'
+import test, { type TestContext } from 'node:test'
 import { measureDisk } from '#engine/cluster/metadata/node-status'
 import type { SchedulerClient } from '#sdk'
 import {
-  clientFor,
-  clusterFor,
   eventually,
+  type Fixture,
   retryWhileRefused,
+  startFixture,
   within,
 } from '../rig/cluster-fixture.ts'
 import { fillDisk, mountDisk } from '../rig/small-disk.ts'
+import { awaitEqualReplicas } from '../checkers/placement-check.ts'
+import { startLoad } from './background-load.ts'
 
 const mebibyte = 2 ** 20
 const refusal = /the disk of node 3 is nearly full/
@@ -50,15 +52,22 @@ function finish(
   return eventually('the operation ends', ask, patience)
 }
 
-test('a filling disk refuses work, and deleting tasks frees it', {
-  timeout: 400_000,
-}, async (t) => {
+test('a cluster survives the full disk of one node', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-disk-'))
-  const dataOf = (id: number): string => join(directory, `node-${id}`, 'data')
-  if (mountDisk(t, dataOf(3), 200) === undefined) return t.skip('mounting is not permitted here')
-  const cluster = await clusterFor(t, { shards: 16, directory })
-  await cluster.start()
-  const client = clientFor(t, cluster)
+  if (!mountDisk(t, join(directory, 'node-3', 'data'), 128)) {
+    return t.skip('needs mount: mounting a tmpfs is not permitted here')
+  }
+  const fixture = await startFixture(t, { cluster: { shards: 4, directory } })
+  await t.test('a filling disk refuses work, and deleting tasks frees it', (t) =>
+    fillWithTasks(t, fixture),
+  )
+  await t.test('a node whose disk is full stops, says why, and later catches up', (t) =>
+    fillUnderLoad(t, fixture),
+  )
+})
+
+async function fillWithTasks(t: TestContext, { cluster, client }: Fixture): Promise<void> {
+  const dataOf = (id: number): string => join(cluster.process(id).directory, 'data')
   const node = cluster.process(3)
   await finish(client, await client.call('DrainNode', { nodeId: 3 }))
   const channel = { channelId: 'hook', webhook: { url: `http://${cluster.nodes[0]?.admin}/none` } }
@@ -92,6 +101,13 @@ test('a filling disk refuses work, and deleting tasks frees it', {
   fillDisk(filler)
   node.start()
   const waits = await node.event('warning', ({ msg }) => msg === 'waits for disk space')
+  const refused = await node.event('refused')
+  assert.match(String(refused['error']), /disk is full: free space .*data, node\.dataDirectory/)
+  assert.deepEqual(
+    readdirSync(dataOf(3)).filter((name) => name.endsWith('.tmp')),
+    [],
+  )
+  assert.equal((await fetch(`http://${cluster.nodes[2]?.admin}/livez`)).status, 200)
   const askedBytes = Number(/with (\d+) MiB free/.exec(String(waits['error']))?.[1]) * mebibyte
   truncateSync(filler, Math.max(0, statSync(filler).size - askedBytes))
   await within(60_000, 'node 3 starts by itself', node.event('ready'))
@@ -113,4 +129,26 @@ test('a filling disk refuses work, and deleting tasks frees it', {
     node.count('fatal', () => true),
     0,
   )
-})
+}
+
+async function fillUnderLoad(t: TestContext, fixture: Fixture): Promise<void> {
+  const { cluster, client, receiver } = fixture
+  const node = cluster.process(3)
+  const task = () => ({ webhook: receiver.url, payload: randomBytes(4_000) })
+  const load = startLoad(t, fixture, { task })
+  await load.awaitMore()
+  // Another program takes all the space, including whatever the node frees.
+  const filler = join(node.directory, 'data', 'filler')
+  const filling = setInterval(() => fillDisk(filler), 10)
+  const fatal = await within(60_000, 'the failure of node 3', node.event('fatal')).finally(() =>
+    clearInterval(filling),
+  )
+  assert.match(String(fatal['error']), /no space left|disk is full/)
+  assert.match(String(fatal['error']), /free .*start the node/)
+  assert.equal(await node.ended(), 1)
+  await load.awaitMore()
+  await load.finish()
+  rmSync(filler)
+  await cluster.restart(3)
+  await awaitEqualReplicas(client)
+}

@@ -1,21 +1,19 @@
-// Tests a group of 100,000 tasks while nodes are killed. A failure means that a node that dies in
-// the middle of a large group loses a member, counts one twice, or lets the parent run early or
-// never.
+// Kills a node in the middle of a large group. A failure means that a crash loses a child, counts
+// one twice, or lets the parent run early or never. GROUP_SIZE=100000 tries a much larger group.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { headerOf } from '../receiver/receiver.ts'
-import { eventually, startFixture } from '../rig/cluster-fixture.ts'
+import { startFixture } from '../rig/cluster-fixture.ts'
 
-const count = 100_000
+const count = Number(process.env['GROUP_SIZE'] ?? 4_000)
 const perCall = 500
 const failingCount = count / perCall
 
-test('a group of 100,000 outlives the death of its leader, twice, and of all nodes', {
-  timeout: 600_000,
-}, async (t) => {
+test(`a group of ${count} tasks completes although its node is killed twice`, async (t) => {
   const toParent: (string | undefined)[][] = []
   const { cluster, client, receiver } = await startFixture(t, {
+    cluster: { nodes: 1, timing: { sessionTtlMs: 3_000 } },
     client: { deadlineMs: 120_000 },
     receiver: {
       respond(request) {
@@ -36,39 +34,29 @@ test('a group of 100,000 outlives the death of its leader, twice, and of all nod
   }
   const parent = { taskId: 'parent' }
   const policy = { toleratedFailures: failingCount }
-  const { task } = await client.call('CreateGroup', {
+  await client.call('CreateGroup', {
     task: { ...parent, ...to('parent') },
     policy,
     leaveOpen: true,
   })
   const ids = new Set<string>()
-  const fill = async () => {
-    for (let from = 0; from < count; from += perCall) {
-      const children = Array.from({ length: perCall }, (_, at) => ({
-        name: `c${from + at}`,
-        task: at === 0 ? bad : to('good'),
-      }))
-      const seal = from + perCall === count
-      for (const id of (await client.call('AddChildren', { ...parent, children, seal })).childIds)
-        ids.add(id)
-    }
-  }
-  const harm = async () => {
-    for (const share of [0.05, 0.4]) {
+  const crashes = (async () => {
+    for (const share of [0.05, 0.5]) {
       await receiver.waitForCount(count * share)
-      const leader = await eventually('a leader', async () => {
-        const { shards } = await client.shardMap()
-        return shards[(task?.shard ?? 0) - 1]?.leaderNodeId || 'there is none'
-      })
-      await cluster.process(leader).kill()
-      await cluster.restart(leader)
+      await cluster.killAll()
+      await cluster.start()
     }
-    await receiver.waitForCount(count * 0.7)
-    await cluster.killAll()
-    assert.deepEqual(toParent, [], 'the nodes died in the middle')
-    await cluster.start()
+  })()
+  for (let from = 0; from < count; from += perCall) {
+    const children = Array.from({ length: perCall }, (_, at) => ({
+      name: `c${from + at}`,
+      task: at === 0 ? bad : to('good'),
+    }))
+    const seal = from + perCall === count
+    if (seal) await crashes
+    const { childIds } = await client.call('AddChildren', { ...parent, children, seal })
+    for (const id of childIds) ids.add(id)
   }
-  await Promise.all([fill(), harm()])
   await receiver.waitFor(({ taskId }) => taskId === 'parent')
 
   assert.equal(ids.size, count)

@@ -10,7 +10,7 @@ import { ProcessCluster } from '#cli/local-cluster'
 import { version } from '#engine'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
 
-test('a cluster tells of its troubles and of their ends', { timeout: 240_000 }, async (t) => {
+test('logs and health checks show when an outage begins and ends', async (t) => {
   const cluster = await clusterFor(t, { shards: 2 })
   await t.test('a node that waits for its peers is alive', () => waitAlone(cluster))
   await cluster.start()
@@ -72,7 +72,7 @@ async function loseMajority(cluster: ProcessCluster): Promise<void> {
 }
 
 async function moveAll(t: TestContext, cluster: ProcessCluster): Promise<void> {
-  const before = clientFor(t, cluster)
+  const before = clientFor(t, cluster, { deadlineMs: 60_000 })
   await before.createTask({ taskId: 'kept', worker: {} })
   before.close()
   await Promise.all(cluster.processes.map((node) => node.stop()))
@@ -82,24 +82,24 @@ async function moveAll(t: TestContext, cluster: ProcessCluster): Promise<void> {
     const peer = peers[(at + 1) % 3] ?? ''
     cluster.nodes[at] = { ...node, ...(await ProcessCluster.freeAddresses()), peer }
   }
-  const restartWith = async (addressesFrom: string): Promise<void> => {
+  const restartWith = async (addressesFrom: string, ids: readonly number[]): Promise<void> => {
     await cluster.killAll()
     for (const node of cluster.processes) {
       const config = JSON.parse(readFileSync(node.configPath, 'utf8')) as { cluster: object }
       config.cluster = { ...config.cluster, nodes: cluster.nodes, addressesFrom }
       writeFileSync(node.configPath, JSON.stringify(config))
-      node.start()
+      if (ids.includes(node.id)) node.start()
     }
   }
   const first = cluster.process(1)
-  await restartWith('cluster')
+  await restartWith('cluster', [1, 2])
   const { differences } = await first.event('addressesDiffer')
   assert.ok(String(differences).includes(`node 2 peer: ${peers[2]} here, ${peers[1]} stored`))
   await first.event('peerLost', ({ peer }) => peer === 3)
 
-  await restartWith('file')
+  await restartWith('file', [1, 2, 3])
   await Promise.all(cluster.processes.map((node) => node.event('addressesStored')))
-  const client = clientFor(t, cluster)
+  const client = clientFor(t, cluster, { deadlineMs: 60_000 })
   await eventually('the stored addresses', async () => {
     const { nodes } = await client.call('ListNodes', {})
     const stored = nodes.map((one) => [one.clientAddress, one.peerAddress, one.adminAddress]).join()
@@ -107,7 +107,7 @@ async function moveAll(t: TestContext, cluster: ProcessCluster): Promise<void> {
   })
   // Stop gracefully, so that each node stores what it has applied.
   await Promise.all(cluster.processes.map((node) => node.stop()))
-  await restartWith('cluster')
-  await cluster.ready()
+  await restartWith('cluster', [1, 2])
+  await first.event('ready')
   assert.equal((await client.getTask('kept')).taskId, 'kept')
 }

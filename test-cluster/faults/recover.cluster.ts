@@ -16,9 +16,7 @@ const count = 200
 const unusableExit = 78
 
 // If this broke, the loss of a majority would lose everything, or leave two clusters.
-test('a minority goes on alone, and the old majority is refused', {
-  timeout: 170_000,
-}, async (t) => {
+test('after a forced recovery, one node continues alone and the old majority is refused', async (t) => {
   const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
   const task = (taskId: string, delayMs: number) => ({ taskId, webhook: receiver.url, delayMs })
   const inputs = Array.from({ length: count }, (_, i) => task(`kept-${i}`, 3_600_000))

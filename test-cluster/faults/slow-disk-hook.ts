@@ -4,8 +4,8 @@
 import fs, { existsSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 
-/** The delay is longer than half an election timeout. */
-const slowMs = 400
+/** The delay must be longer than half an election timeout. */
+const slowMs = Number(process.env['SLOW_DISK_MS'] ?? 400)
 
 type Act = (...args: readonly unknown[]) => void
 

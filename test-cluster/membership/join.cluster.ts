@@ -17,7 +17,7 @@ const filesOf = (machine: Machine) =>
 async function founds(a: Machine): Promise<string[]> {
   // A dedicated disk has a lost+found folder.
   fs.mkdirSync(join(a.data, 'lost+found'), { recursive: true })
-  const printed = await a.setUp('init --address 127.0.0.1 --shards 4 --allow-network 10.1.0.0/16')
+  const printed = await a.setUp('init --address 127.0.0.1 --shards 2 --allow-network 10.1.0.0/16')
   for (const file of [...keyFiles, 'schedd.yaml'].filter((name) => name !== 'authority.pem')) {
     assert.equal(fs.statSync(join(a.etc, file)).mode & 0o037, 0, file)
   }
@@ -26,7 +26,7 @@ async function founds(a: Machine): Promise<string[]> {
   const keys = filesOf(a)
   // Simulate an interruption before the last step.
   fs.rmSync(join(a.etc, 'schedd.yaml'))
-  await a.setUp('init --address 127.0.0.1 --shards 4 --allow-network 10.1.0.0/16')
+  await a.setUp('init --address 127.0.0.1 --shards 2 --allow-network 10.1.0.0/16')
   await a.start().event('ready')
   await a.run('task create --id kept --url https://example.com/ --in 100d')
   await a.run('secret create signing')
@@ -59,7 +59,7 @@ async function restores(t: TestContext, old: Machine): Promise<void> {
   await old.run(`backup create -d ${location} --wait`)
   const [backupId] = /\d{8}T\d{6}Z-\w+/.exec(await old.run(`backup list -d ${location}`)) ?? []
   const fresh = await machineFor(t, 'e')
-  const init = 'init --address 127.0.0.1 --name prod2 --shards 4 --for-restore'
+  const init = 'init --address 127.0.0.1 --name prod2 --shards 2 --for-restore'
   await assert.rejects(fresh.setUp(init), /needs the keys of the lost cluster/)
   for (const file of keyFiles) fs.copyFileSync(join(old.etc, file), join(fresh.etc, file))
   await fresh.setUp(init)
@@ -69,7 +69,7 @@ async function restores(t: TestContext, old: Machine): Promise<void> {
   assert.match(await fresh.run('task get kept'), /PENDING/)
 }
 
-test('a cluster is set up with one command a machine', { timeout: 600_000 }, async (t) => {
+test('a cluster is set up with one command on each machine', { timeout: 600_000 }, async (t) => {
   const [a, b] = [await machineFor(t, 'a'), await machineFor(t, 'b')]
   const [c, d] = [await machineFor(t, 'c'), await machineFor(t, 'd')]
   const [first = '', second = ''] = await founds(a)
@@ -84,11 +84,11 @@ test('a cluster is set up with one command a machine', { timeout: 600_000 }, asy
     await b.start().event('ready')
   })
 
-  await t.test('a token that is not right gets nothing (TLS-4, SETUP-2)', () =>
+  await t.test('a used, truncated, expired or foreign token is refused (TLS-4, SETUP-2)', () =>
     refusesTokens(a, c, first),
   )
 
-  await t.test('a join that stopped after it had used its token goes on (SETUP-1)', async () => {
+  await t.test('a join that failed after using its token can be repeated (SETUP-1)', async () => {
     fs.writeFileSync(join(c.etc, 'secrets.key'), 'of another cluster')
     await assert.rejects(c.setUp(`join ${second}`), /secrets\.key is in the way/)
     fs.rmSync(join(c.etc, 'secrets.key'))
@@ -98,7 +98,7 @@ test('a cluster is set up with one command a machine', { timeout: 600_000 }, asy
   })
 
   await t.test('the cluster grows to three replicas by itself', async () => {
-    await untilPlaced(c, /^4,4,4$/)
+    await untilPlaced(c, /^2,2,2$/)
     assert.doesNotMatch(await c.run('cluster health --wait 1m'), /not safe/)
   })
 
@@ -106,7 +106,7 @@ test('a cluster is set up with one command a machine', { timeout: 600_000 }, asy
     await a.processes[0]?.kill()
     for (const part of ['state', 'wal']) fs.rmSync(join(a.data, part), { recursive: true })
     await a.start().event('ready')
-    await untilPlaced(c, /^4,4,4$/)
+    await untilPlaced(c, /^2,2,2$/)
   })
 
   await a.kill()
@@ -119,7 +119,7 @@ test('a cluster is set up with one command a machine', { timeout: 600_000 }, asy
     // This node's configuration lists only the node that is gone.
     await b.processes[0]?.kill()
     await b.start().event('ready')
-    await untilPlaced(d, /^4,4,2,2$/)
+    await untilPlaced(d, /^2,2,1,1$/)
     assert.match(await d.run('task get kept'), /PENDING/)
   })
 

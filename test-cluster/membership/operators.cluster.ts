@@ -1,106 +1,76 @@
-// Tests an operator's calls on a running cluster: reading its status, moving leaders, draining a
-// node, and diagnosing problems.
+// Tests what an operator does to a running cluster: reading its status, moving leaders, draining and
+// restarting nodes, and compacting and scrubbing a shard.
 
 import assert from 'node:assert/strict'
+import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs'
+import { join } from 'node:path'
 import test from 'node:test'
+import type { NodeProcess } from '#cli/local-cluster'
+import type { Operation__Output } from '#proto'
 import type { SchedulerClient } from '#sdk'
-import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
-import { Load } from '../rig/load.ts'
-import { checkTasksEnded } from '../checkers/records-check.ts'
+import { openWal } from '#storage'
+import { awaitEqualReplicas, awaitOperationSuccess } from '../checkers/placement-check.ts'
+import { listAll } from '../checkers/records-check.ts'
+import { patiently, startLoad, steadyLeaders } from '../faults/background-load.ts'
+import { eventually } from '../rig/cluster-fixture.ts'
+import { shareCluster } from '../rig/shared-cluster.ts'
+import { readStoredShards } from '../rig/stored-state.ts'
 
-const shards = 6
+const shards = 3
+const options = { client: { deadlineMs: 60_000 } }
+const joinCluster = shareCluster({ shards, timing: steadyLeaders })
 
 async function leadersOf(client: SchedulerClient): Promise<number[]> {
   const answer = await client.call('ListShards', {})
   return answer.shards.map(({ leaderNodeId }) => leaderNodeId)
 }
 
-async function healthOf(client: SchedulerClient): Promise<string> {
-  return (await client.call('GetClusterStatus', { omitShards: true })).health
+function awaitLeaders(
+  client: SchedulerClient,
+  what: string,
+  fits: (leaders: number[]) => boolean,
+): Promise<true> {
+  const ask = async (): Promise<true | string> => {
+    const leaders = await leadersOf(client)
+    return fits(leaders) || `the leaders are ${leaders.join(' ')}`
+  }
+  return eventually(what, ask, patiently)
 }
 
-// If this broke, a leadership that an operator moved would be back two seconds later, or a node
-// under repair would be given leaderships while it is down every other minute.
-test('leaderships go where operators want them, and stay', { timeout: 170_000 }, async (t) => {
-  const { client, receiver, cluster } = await startFixture(t, { cluster: { shards } })
-  await eventually('all is well', async () => {
-    const leaders = await leadersOf(client)
-    const isSpread = [1, 2, 3].every((id) => leaders.slice(1).filter((l) => l === id).length === 2)
-    const health = await healthOf(client)
-    return (isSpread && health === 'CLUSTER_HEALTH_OK') || `${leaders.join(' ')}, ${health}`
-  })
-  const load = new Load({
-    client,
-    prefix: 'o',
-    count: 20_000,
-    perSecond: 100,
-    task: (taskId) => ({ webhook: receiver.url, payload: taskId }),
-    dueInMs: () => 200,
-  })
-  const running = load.run()
-  await within(30_000, 'some tasks are there', load.awaitAcknowledged(100))
+function awaitHealth(client: SchedulerClient, wanted: RegExp): Promise<true> {
+  const ask = async (): Promise<true | string> => {
+    const { health, warnings } = await client.call('GetClusterStatus', {})
+    const status = [health, ...warnings].join('\n')
+    return wanted.test(status) || status
+  }
+  return eventually(`the status matches ${wanted}`, ask, patiently)
+}
 
-  const first = (await client.call('GetShard', { shardId: 1 })).shard
-  const target = first?.leaderNodeId === 2 ? 3 : 2
-  const moved = await client.call('TransferLeader', { shardId: 1, targetNodeId: target })
-  assert.equal(moved.shard?.leaderNodeId, target)
-  const before = load.acknowledged.size
-  // Leaderships are balanced every two seconds.
-  await within(60_000, 'the load goes on', load.awaitAcknowledged(before + 500))
-  // An election may move the leadership away, but it must be handed back.
-  await eventually('it stays there', async () => {
-    const leader = (await leadersOf(client))[1]
-    return leader === target || `node ${leader}`
-  })
+async function createTasks(client: SchedulerClient, prefix: string): Promise<void> {
+  const inputs = Array.from({ length: 30 }, (_, i) => ({ taskId: `${prefix}-${i}`, worker: {} }))
+  for (const { error } of await client.batchCreateTasks(inputs)) assert.equal(error, undefined)
+}
 
-  const begun = await client.call('DrainNode', { nodeId: 1, reason: 'a new disk' })
-  const id = begun.operation?.operationId ?? ''
-  await eventually('it is drained', async () => {
-    const { operation } = await client.call('WaitOperation', { operationId: id })
-    return operation?.state === 'OPERATION_STATE_SUCCEEDED' || String(operation?.state)
-  })
-  assert.ok(!(await leadersOf(client)).includes(1), 'it leads nothing')
-  const shown = (await client.call('GetNode', { nodeId: 1 })).node
-  assert.equal(shown?.state, 'NODE_STATE_DRAINED')
-  assert.match(shown?.warnings.join() ?? '', /a new disk/)
-  await assert.rejects(
-    client.call('TransferLeader', { shardId: 2, targetNodeId: 1 }),
-    /node 1 can not lead shard 2: it is drained/,
-  )
-  // A drained node must not become a leader after a restart either.
-  await within(30_000, 'it stops', cluster.process(1).stop())
-  await eventually('its absence is seen', async () => {
-    const health = await healthOf(client)
-    return health === 'CLUSTER_HEALTH_DEGRADED' || health
-  })
-  cluster.process(1).start()
-  await within(30_000, 'it is back', cluster.process(1).event('ready'))
-  const then = load.acknowledged.size
-  await within(60_000, 'the load goes on', load.awaitAcknowledged(then + 500))
-  assert.ok(!(await leadersOf(client)).includes(1), 'it still leads nothing')
-
-  await client.call('UndrainNode', { nodeId: 1 })
-  await eventually('it leads again', async () => {
-    const leaders = await leadersOf(client)
-    return leaders.includes(1) || leaders.join(' ')
-  })
-  await areEqual(client)
-  load.stop()
-  await within(60_000, 'all is registered', running)
-  assert.equal(load.errors.length, 0, String(load.errors[0]?.message))
-  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
-})
-
-async function areEqual(client: SchedulerClient): Promise<void> {
-  for (let shardId = 1; shardId <= shards; shardId += 1) {
-    const compared = await client.call('CompareShardDigests', { shardId })
-    assert.ok(compared.equal, `shard ${shardId}`)
-    assert.equal(compared.replicas.filter(({ digest }) => digest !== '').length, 3)
+/** Where the log of shard 1 begins and ends on the disk of a node that does not run. */
+async function logOf(process: NodeProcess): Promise<{ start: number; end: number }> {
+  const log = await openWal({ directory: join(process.directory, 'data', 'wal') })
+  try {
+    const found = log.recovered().find(({ group }) => group === 1)
+    assert.ok(found)
+    return { start: found.snapshot.index, end: found.entries.at(-1)?.index ?? found.snapshot.index }
+  } finally {
+    await log.close()
   }
 }
 
-/** Checks that one node reports the measurements of all nodes. */
-async function areMeasured(client: SchedulerClient): Promise<void> {
+test('one node reports the measurements of all, and lists the shards in pages', async (t) => {
+  const { client } = await joinCluster(t, options)
+  await awaitLeaders(
+    client,
+    'each node leads a shard',
+    (all) => all.slice(1).sort().join() === '1,2,3',
+  )
+  await awaitHealth(client, /HEALTH_OK/)
   const { nodes } = await client.call('ListNodes', {})
   assert.ok(nodes.every(({ fsyncP99 }) => fsyncP99 !== null))
   assert.equal(nodes.filter(({ roundTrip }) => roundTrip !== null).length, 2)
@@ -111,24 +81,6 @@ async function areMeasured(client: SchedulerClient): Promise<void> {
       assert.equal(lastContactTime === null, isLeader, `node ${nodeId} of shard ${shardId}`)
     }
   }
-}
-
-// If this broke, an operator would be told that all is well while a node is dead.
-test('what is wrong is said by name', async (t) => {
-  const { client, cluster } = await startFixture(t, { cluster: { shards: 3 } })
-  await eventually('all is well', async () => {
-    const health = await healthOf(client)
-    return health === 'CLUSTER_HEALTH_OK' || health
-  })
-  await areMeasured(client)
-  await cluster.process(3).kill()
-  await eventually('the dead node is named', async () => {
-    const { health, warnings } = await client.call('GetClusterStatus', {})
-    const isSaid = warnings.some((warning) => /^node 3 .*does not answer/.test(warning))
-    return (isSaid && health === 'CLUSTER_HEALTH_DEGRADED') || `${health}: ${warnings.join('; ')}`
-  })
-  const unhealthy = await client.call('ListShards', { onlyUnhealthy: true })
-  assert.equal(unhealthy.shards.length, 4)
   await assert.rejects(client.call('GetNode', { nodeId: 9 }), /there is no node 9/)
   await assert.rejects(client.call('GetShard', { shardId: 9 }), /shard_id: must be 0 .* to 3/)
   const page = await client.call('ListShards', { pageSize: 3 })
@@ -137,4 +89,137 @@ test('what is wrong is said by name', async (t) => {
     [...page.shards, ...rest.shards].map(({ shardId }) => shardId),
     [0, 1, 2, 3],
   )
+})
+
+// If this broke, every upgrade would repeat deliveries, or end tasks that may be tried only once.
+test('moving leaders, draining and restarting nodes lose and repeat no attempt', async (t) => {
+  const fixture = await joinCluster(t, {
+    ...options,
+    receiver: { respond: ({ taskId }) => ({ delayMs: taskId === 'long' ? 9_000 : 500 }) },
+  })
+  const { cluster, client, receiver } = fixture
+  // With a single attempt, a task fails if a stopping node uses that attempt up without sending it.
+  const task = { webhook: receiver.url, retry: { maxAttempts: 1 } }
+  const load = startLoad(t, fixture, {
+    task: (_, at) => ({ ...task, deliveryGuarantee: at % 2 ? 'AT_LEAST_ONCE' : 'AT_MOST_ONCE' }),
+  })
+  // Leaderships are balanced every two seconds, and this many tasks take longer.
+  const awaitBalancing = (): Promise<void> => load.awaitMore(15)
+
+  await t.test('a leadership stays where an operator has moved it', async () => {
+    const first = (await client.call('GetShard', { shardId: 1 })).shard
+    const target = first?.leaderNodeId === 2 ? 3 : 2
+    const moved = await client.call('TransferLeader', { shardId: 1, targetNodeId: target })
+    assert.equal(moved.shard?.leaderNodeId, target)
+    await awaitBalancing()
+    // An election may move the leadership away, but it must be handed back.
+    await awaitLeaders(client, 'the target leads', (leaders) => leaders[1] === target)
+  })
+
+  await t.test(
+    'a drained node leads nothing, even after a restart, until it is undrained',
+    async () => {
+      const { operation } = await client.call('DrainNode', { nodeId: 3, reason: 'a new disk' })
+      await awaitOperationSuccess(client, operation?.operationId)
+      assert.ok(!(await leadersOf(client)).includes(3), 'it leads nothing')
+      const shown = (await client.call('GetNode', { nodeId: 3 })).node
+      assert.equal(shown?.state, 'NODE_STATE_DRAINED')
+      assert.match(shown?.warnings.join() ?? '', /a new disk/)
+      await assert.rejects(
+        client.call('TransferLeader', { shardId: 2, targetNodeId: 3 }),
+        /node 3 can not lead shard 2: it is drained/,
+      )
+      assert.equal(await cluster.process(3).stop(), 0)
+      await awaitHealth(client, /HEALTH_DEGRADED/)
+      await cluster.restart(3)
+      await awaitBalancing()
+      assert.ok(!(await leadersOf(client)).includes(3), 'it still leads nothing')
+      await client.call('UndrainNode', { nodeId: 3 })
+      await awaitLeaders(client, 'node 3 leads again', (leaders) => leaders.includes(3))
+    },
+  )
+
+  await t.test('a stopping leader finishes an attempt that outlasts its session', async () => {
+    await client.createTask({ ...task, taskId: 'long' })
+    await receiver.waitFor(({ taskId }) => taskId === 'long')
+    const { inFlightAttempt } = await client.getTask('long')
+    const node = cluster.process(Number(inFlightAttempt?.executor.replace('node/', '')))
+    assert.equal(await node.stop(), 0)
+    const attempts = await client.listAttempts('long')
+    assert.deepEqual(
+      attempts.map((one) => [one.outcome, one.lateSuccessTime]),
+      [['SUCCEEDED', undefined]],
+    )
+  })
+
+  assert.deepEqual([...(await load.finish()).repeated.keys()], [])
+})
+
+test('a dead node is reported, and catches up by a snapshot after a compaction', async (t) => {
+  const { cluster, client } = await joinCluster(t, options)
+  await cluster.process(3).kill()
+  await awaitHealth(client, /HEALTH_DEGRADED.*^node 3 [^\n]*does not answer/ms)
+  const unhealthy = await client.call('ListShards', { onlyUnhealthy: true })
+  assert.equal(unhealthy.shards.length, shards + 1)
+  await createTasks(client, 'missed')
+  for (const nodeId of [1, 2]) await client.call('CompactShard', { shardId: 1, nodeId })
+  await cluster.restart(3)
+  await createTasks(client, 'before')
+  await awaitEqualReplicas(client)
+
+  await t.test('the compacted logs and the snapshot survive a crash of all nodes', async () => {
+    const { compactedIndex } = await client.call('CompactShard', { shardId: 1, nodeId: 0 })
+    assert.ok(Number(compactedIndex) > 0)
+    await createTasks(client, 'behind')
+    await cluster.killAll()
+    let holders = 0
+    for (const process of cluster.processes) {
+      const { start, end } = await logOf(process)
+      assert.ok(start >= Number(compactedIndex), `node ${process.id}: ${start} < ${compactedIndex}`)
+      if (end > start || start > Number(compactedIndex)) holders += 1
+    }
+    assert.ok(holders >= 2, 'a majority has the entries after the compaction')
+    const stored = await readStoredShards(
+      join(cluster.process(3).directory, 'data', 'state'),
+      shards,
+    )
+    assert.ok((stored.get(1)?.installedIndex ?? 0) > 0, 'node 3 has installed a snapshot')
+    await cluster.start()
+    await createTasks(client, 'after')
+    assert.equal((await listAll(client)).size, 120)
+    await awaitEqualReplicas(client)
+  })
+})
+
+// If this broke, corruption could go unnoticed until the other replicas are gone.
+test('a scrub finds a flipped bit on a follower, and names the node and the file', async (t) => {
+  const { cluster, client } = await joinCluster(t, options)
+  await createTasks(client, 'some')
+  const scrub = async (): Promise<Operation__Output> => {
+    const { operation } = await client.call('ScrubShard', { shardId: 1, nodeId: 0 })
+    const operationId = operation?.operationId ?? ''
+    return await eventually('it ends', async () => {
+      const now = (await client.call('WaitOperation', { operationId })).operation
+      return now?.state === 'OPERATION_STATE_SUCCEEDED' ? now : String(now?.state)
+    })
+  }
+  // The torn tails that the previous test's crash has left must not count as damage.
+  const sound = await scrub()
+  assert.deepEqual([sound.unchangedCount, sound.failures], ['3', []])
+  const { shard } = await client.call('GetShard', { shardId: 1 })
+  const follower = shard?.leaderNodeId === 2 ? 3 : 2
+  const folder = join(cluster.process(follower).directory, 'data', 'wal')
+  const segment = readdirSync(folder).find((name) => name.startsWith('wal-')) as string
+  const bytes = readFileSync(join(folder, segment))
+  // Flip a bit inside the frames. The zeros after them are preallocated space, not data.
+  const offset = Math.floor(bytes.findLastIndex((byte) => byte !== 0) / 2)
+  const file = openSync(join(folder, segment), 'r+')
+  writeSync(file, Buffer.from([bytes.readUInt8(offset) ^ 4]), 0, 1, offset)
+  closeSync(file)
+  const damaged = await scrub()
+  assert.deepEqual(
+    damaged.failures.map(({ resourceId }) => resourceId),
+    [`node ${follower}: wal/${segment}`],
+  )
+  await createTasks(client, 'more')
 })

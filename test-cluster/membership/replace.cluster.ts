@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { test, type TestContext } from 'node:test'
-import { type Machine, machineFor, untilPlaced } from '../rig/machine.ts'
+import { findJoinTokens, type Machine, machineFor, untilPlaced } from '../rig/machine.ts'
 
-async function add(t: TestContext, name: string, through: Machine): Promise<Machine> {
+async function add(t: TestContext, name: string, token = ''): Promise<Machine> {
   const machine = await machineFor(t, name)
-  await machine.setUp(`join ${await through.token()}`)
+  await machine.setUp(`join ${token}`)
   await machine.start().event('ready')
   return machine
 }
@@ -19,12 +19,12 @@ async function emptyDisk(machine: Machine): Promise<void> {
   rmSync(machine.data, { recursive: true })
 }
 
-test('every machine is replaced in turn', { timeout: 600_000 }, async (t) => {
+test('every machine of a cluster can be replaced', { timeout: 600_000 }, async (t) => {
   const a = await machineFor(t, 'a')
-  await a.setUp('init --address 127.0.0.1 --shards 1')
+  const tokens = findJoinTokens(await a.setUp('init --address 127.0.0.1 --shards 1'))
   await a.start().event('ready')
   await a.run('task create --id kept --url https://example.com/ --in 100d')
-  const [b, c] = [await add(t, 'b', a), await add(t, 'c', a)]
+  const [b, c] = [await add(t, 'b', tokens[0]), await add(t, 'c', tokens[1])]
   const settle = (machine: Machine) => untilPlaced(machine, /^1,1,1$/)
   await settle(c)
 
@@ -51,48 +51,31 @@ test('every machine is replaced in turn', { timeout: 600_000 }, async (t) => {
     },
   )
 
-  const replace = async (nodeId: number, name: string, through: Machine): Promise<Machine> => {
-    const machine = await add(t, name, through)
-    await machine.run(`node remove ${nodeId} --wait`)
-    await settle(machine)
-    // The first machine's context is used now and then, as on an operator's laptop.
-    await a.run('node list')
-    return machine
-  }
-  const d = await replace(1, 'd', b)
-  await replace(3, 'e', d)
+  await c.kill()
+  const d = await add(t, 'd', await b.token())
+  for (const name of ['e', 'f']) await add(t, name, await b.token())
+  // The first machine's context is used now and then, as on an operator's laptop.
+  await a.run('node list')
+
+  await t.test('a node catches up with members that joined while it was down', async () => {
+    for (const nodeId of [1, 2]) await d.run(`node remove ${nodeId} --wait`)
+    await d.run('task create --id later --url https://example.com/ --in 100d')
+    await c.start().event('ready')
+    await d.run('cluster health --wait 1m')
+    assert.match(await c.run('task get later'), /PENDING/)
+  })
 
   await t.test('a node is rebuilt although its file lists only removed nodes', async () => {
-    await emptyDisk(b)
-    const node = b.start()
+    await d.run('node remove 3 --wait')
+    await settle(d)
+    await emptyDisk(d)
+    const node = d.start()
     await node.event('ready')
     await settle(d)
     assert.ok(node.count('warning', (line) => /Raft frame/.test(JSON.stringify(line))) <= 2)
   })
 
-  await t.test('when no first machine is left, a disk is rebuilt and a context works', async () => {
-    const f = await replace(2, 'f', d)
-    await emptyDisk(d)
-    await d.start().event('ready')
-    await settle(f)
+  await t.test('the first context works when none of the first machines is left', async () => {
     assert.match(await a.run('task get kept'), /PENDING/)
   })
-})
-
-test('a node catches up with members that joined while it was down', {
-  timeout: 600_000,
-}, async (t) => {
-  const a = await machineFor(t, 'a')
-  await a.setUp('init --address 127.0.0.1 --shards 1')
-  await a.start().event('ready')
-  const [, c] = [await add(t, 'b', a), await add(t, 'c', a)]
-  await untilPlaced(c, /^1,1,1$/)
-  await c.kill()
-  const d = await add(t, 'd', a)
-  for (const name of ['e', 'f']) await add(t, name, a)
-  for (const nodeId of [1, 2]) await d.run(`node remove ${nodeId} --wait`)
-  await d.run('task create --id later --url https://example.com/ --in 100d')
-  await c.start().event('ready')
-  await d.run('cluster health --wait 1m')
-  assert.match(await c.run('task get later'), /PENDING/)
 })

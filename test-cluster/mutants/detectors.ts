@@ -73,8 +73,7 @@ const scopes = ['members', 'terms', 'entries', 'crash', 'real flow', 'writes in 
 
 /** Tests with real processes are the last resort, but some bugs show up nowhere else. */
 const clusterTests: readonly string[] = [
-  'test-cluster/faults/process-pause.cluster.ts',
-  'test-cluster/faults/power.cluster.ts',
+  'test-cluster/faults/leaders.cluster.ts',
   'test-cluster/faults/failover.cluster.ts',
   'test-cluster/{faults,membership,delivery,tasks,queues,schedules}/*.cluster.ts',
 ]

@@ -6,23 +6,14 @@ import { appendFileSync, mkdirSync } from 'node:fs'
 import type { TestContext } from 'node:test'
 
 /**
- * Mounts a disk at `path`, and returns a function that resizes it, or undefined if mounting is not
- * permitted. Call it before creating the cluster, so that the disk is unmounted before its
- * directory is removed.
+ * Mounts a disk at `path`, and returns false if that is not permitted. Call it before creating the
+ * cluster, so that the disk is unmounted before its directory is removed.
  */
-export function mountDisk(
-  t: TestContext,
-  path: string,
-  mebibytes: number,
-): ((mebibytes: number) => void) | undefined {
+export function mountDisk(t: TestContext, path: string, mebibytes: number): boolean {
   mkdirSync(path, { recursive: true })
-  const mount = (options: string): boolean =>
-    spawnSync('mount', ['-t', 'tmpfs', '-o', options, 'none', path]).status === 0
-  if (!mount(`size=${mebibytes}m`)) return undefined
-  t.after(() => {
-    spawnSync('umount', ['-l', path])
-  })
-  return (size) => assert.ok(mount(`remount,size=${size}m`), 'the disk is resized')
+  const { status } = spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${mebibytes}m`, 'none', path])
+  if (status === 0) t.after(() => void spawnSync('umount', ['-l', path]))
+  return status === 0
 }
 
 /** Appends to `file` until its disk is full. */

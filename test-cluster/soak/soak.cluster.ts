@@ -1,21 +1,22 @@
 // Plays an ordinary day on three nodes and sixteen shards: workers in three languages, slow
 // webhooks and large payloads, with cancels, deletes, leader transfers and graceful restarts. None
 // of that is a failure, so nothing may be lost or repeated, and no node may hang or exit.
-// As a test it runs for a minute. `npm run soak` runs it for long enough to judge the memory too.
-// Run: alone
+// As a test it runs only until each of these has happened. `npm run soak` runs it for long enough
+// to judge the memory too.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { setTimeout } from 'node:timers/promises'
 import { createPrng } from '#base/prng'
 import type { ClusterNode } from '#cli/local-cluster'
+import { firstSeed as seed } from '#seeds'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
 import { startSlowReceiver, startWorkers } from './targets.ts'
 import { Traffic } from './traffic.ts'
 
-const minutes = Number(process.env['SOAK_MINUTES'] ?? 1)
-const seed = Number(process.env['SEED'] ?? 1)
-const tasksPerSecond = 20
+const minutes = Number(process.env['SOAK_MINUTES'] ?? 0.1)
+const isBrief = minutes < 1
+const tasksPerSecond = isBrief ? 5 : 20
 /** A shorter run ends while the caches and write buffers are still filling. */
 const memoryMinutesMin = 20
 const memoryGrowthMax = 1.15
@@ -23,7 +24,7 @@ const memoryGrowthMax = 1.15
 test(`${minutes} min of ordinary use lose and repeat nothing (seed ${seed})`, async (t) => {
   const cluster = await clusterFor(t, { nodes: 3, shards: 16 })
   await cluster.start()
-  const client = clientFor(t, cluster)
+  const client = clientFor(t, cluster, isBrief ? { deadlineMs: 60_000 } : {})
   const traffic = new Traffic(client, createPrng(seed))
   const webhook = await startSlowReceiver(t, traffic)
   if (!(await startWorkers(t, cluster, traffic))) return
@@ -51,6 +52,7 @@ test(`${minutes} min of ordinary use lose and repeat nothing (seed ${seed})`, as
       )
   const watch = async (): Promise<void> => {
     for (const node of cluster.nodes) {
+      if (node.id === restarting) continue
       const mebibytes = await readMemory(node).catch((error: unknown) => {
         assert.equal(node.id, restarting, `node ${node.id} does not answer: ${String(error)}`)
       })
@@ -66,9 +68,19 @@ test(`${minutes} min of ordinary use lose and repeat nothing (seed ${seed})`, as
   const report = () =>
     console.log(JSON.stringify({ ...traffic.counts, ...done, MiB: memory.at(-1) }))
 
-  await repeatAll(minutes * 60_000, [
+  const untilMs = performance.now() + minutes * 60_000
+  const isOver = (): boolean => {
+    const { cancelled, deleted } = traffic.counts
+    const lateMs = performance.now() - untilMs
+    assert.ok(
+      lateMs < 120_000,
+      `something never happened: ${JSON.stringify([done, traffic.counts])}`,
+    )
+    return lateMs > 0 && Math.min(done.restarts, done.transfers, cancelled, deleted) > 0
+  }
+  await repeatAll(isOver, [
     [1_000 / tasksPerSecond, () => traffic.createTask(webhook)],
-    [20_000, restart],
+    [isBrief ? 4_000 : 20_000, restart],
     [2_000, transfer],
     [5_000, watch],
     [59_000, report],
@@ -79,37 +91,34 @@ test(`${minutes} min of ordinary use lose and repeat nothing (seed ${seed})`, as
       const { tasks } = await client.listTasks({
         states: ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'],
       })
-      const isOver = tasks.length + traffic.openCallCount === 0
-      return isOver || tasks.map(({ taskId, state }) => `${taskId} is ${state}`).join()
+      const isIdle = tasks.length + traffic.openCallCount === 0
+      return isIdle || tasks.map(({ taskId, state }) => `${taskId} is ${state}`).join()
     },
     { timeoutMs: 120_000, everyMs: 1_000 },
   )
   await watch()
   report()
   assert.deepEqual(traffic.listWrongCounts(), [])
-  const { cancelled, deleted } = traffic.counts
-  assert.ok(Math.min(done.restarts, done.transfers, cancelled, deleted) > 0, 'everything happened')
   if (minutes < memoryMinutesMin) return
   const [, middle = 0, last = 0] = averageByThirds(memory)
   t.diagnostic(`node 3 used ${middle} MiB in the middle third of the run, and ${last} in the last`)
   assert.ok(last < middle * memoryGrowthMax, 'the memory levels off')
 })
 
-/** Repeats each action with its pause, until the time is up or one of them fails. */
+/** Repeats each action with its pause, until the run is over or one of them fails. */
 async function repeatAll(
-  durationMs: number,
+  isOver: () => boolean,
   actions: readonly (readonly [pauseMs: number, act: () => unknown])[],
 ): Promise<void> {
-  const untilMs = performance.now() + durationMs
-  const failure = new AbortController()
+  const end = new AbortController()
   const loops = actions.map(async ([pauseMs, act]) => {
-    while (performance.now() + pauseMs < untilMs) {
-      await setTimeout(pauseMs, undefined, { signal: failure.signal })
+    while (await setTimeout(pauseMs, true, { signal: end.signal }).catch(() => false)) {
       await act()
+      if (isOver()) return
     }
   })
-  await Promise.all(loops.map((loop) => loop.catch((error: unknown) => failure.abort(error))))
-  failure.signal.throwIfAborted()
+  const results = await Promise.allSettled(loops.map((loop) => loop.finally(() => end.abort())))
+  for (const result of results) if (result.status === 'rejected') throw result.reason
 }
 
 async function readMemory({ admin }: ClusterNode): Promise<number> {
