@@ -51,8 +51,8 @@ export async function makeDebianPackage(target: Target): Promise<string> {
   }
   await runTool('chmod', ['-R', 'u=rwX,go=rX', machine])
   const file = join(packages, `schedd_${debianVersion}_${architecture}.deb`)
-  const compression = target.isQuick ? ['-Zgzip', '-z1'] : ['-Zxz']
-  const args = ['--root-owner-group', ...compression, '--build', machine, file]
+  const compression = target.isQuick ? '-Znone' : '-Zxz'
+  const args = ['--root-owner-group', compression, '--build', machine, file]
   await runTool('dpkg-deb', args, 'dpkg')
   return nameAndSize(file)
 }

@@ -3,6 +3,7 @@
 
 import { cpSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { root, runCommand } from './steps.ts'
 
 /** The supported CPU architectures, keyed by their names in Node.js. */
@@ -20,7 +21,7 @@ export interface Target {
   readonly home: string
   /** A folder for intermediate files, which is deleted at the end. */
   readonly scratch: string
-  /** Whether to use fast, light compression, as tests do. */
+  /** Whether to leave the large archives uncompressed, as tests do. */
   readonly isQuick: boolean
 }
 
@@ -63,6 +64,15 @@ export async function tar(args: readonly string[], owner = 0): Promise<void> {
     ...owners,
     ...args,
   ])
+}
+
+/** Packs the folder `name` of the target's scratch folder into a gzip file. */
+export async function tarGzip(file: string, name: string, target: Target): Promise<void> {
+  const contents = ['-C', target.scratch, name]
+  if (!target.isQuick) return await tar(['-I', 'gzip -6', '-cf', file, ...contents])
+  // The program gzip has no level 0.
+  await tar(['-cf', file, ...contents])
+  writeFileSync(file, gzipSync(readFileSync(file), { level: 0 }))
 }
 
 export function copy(from: string, to: string, filter = (_file: string): boolean => true): void {

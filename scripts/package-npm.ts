@@ -12,6 +12,7 @@ import {
   packages,
   readJson,
   tar,
+  tarGzip,
   version,
   write,
 } from './package-files.ts'
@@ -32,9 +33,10 @@ export async function packServer(isQuick: boolean): Promise<string> {
     }
     for (const name of ['README.md', 'LICENSE']) copy(join(root, name), join(home, name))
     write(join(home, 'package.json'), `${JSON.stringify(serverManifest(), null, 2)}\n`)
-    await gatherNode({ architecture: 'x64', home, scratch, isQuick })
+    const target = { architecture: 'x64', home, scratch, isQuick } as const
+    await gatherNode(target)
     const file = join(packages, `schedd-${version}.tgz`)
-    await tar(['-I', isQuick ? 'gzip -1' : 'gzip -6', '-cf', file, '-C', scratch, 'package'])
+    await tarGzip(file, 'package', target)
     return nameAndSize(file)
   } finally {
     rmSync(scratch, { recursive: true, force: true })

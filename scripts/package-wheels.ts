@@ -136,12 +136,12 @@ function writeWheel(wheel: Wheel, folder: string, isQuick: boolean): string {
   })
   entries.push(info('RECORD', [...record, `${stem}.dist-info/RECORD,,`]))
   const file = join(folder, `${stem}-${tag}.whl`)
-  write(file, zip(entries, isQuick ? 1 : 6))
+  write(file, zip(entries, isQuick ? 0 : 6))
   return nameAndSize(file)
 }
 
 /** Builds a zip archive with Unix permissions. The same entries always give the same bytes. */
-function zip(entries: readonly ZipEntry[], level: 1 | 6): Uint8Array {
+function zip(entries: readonly ZipEntry[], level: 0 | 6): Uint8Array {
   if (entries.length > 0xffff) throw new PackageFailure('a wheel can hold at most 65,535 files')
   const unix = 3
   const files: Zippable = {}

@@ -12,7 +12,7 @@ import {
   readFileSync,
   rmSync,
 } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildSteps } from './build.ts'
 import { libraries, readLibraryManifest } from './build-libraries.ts'
@@ -28,7 +28,7 @@ import {
   PackageFailure,
   packages,
   runTool,
-  tar,
+  tarGzip,
   type Target,
   version,
   write,
@@ -45,7 +45,7 @@ const usage = `usage: npm run package -- [--arch x64] [--arch arm64] [--image] [
   --arch      for this architecture; default: x64
   --image     an OCI image too; needs umoci and apt-get
   --npm       only the npm packages
-  --quick     compress little
+  --quick     do not compress the large archives
   --no-build  pack dist/ as "npm run build" left it`
 
 interface Options {
@@ -145,10 +145,10 @@ function gatherProgram({ architecture, home }: Target): string {
   return ''
 }
 
-async function makeTarball({ home, scratch, isQuick }: Target): Promise<string> {
-  const name = home.slice(scratch.length + 1)
+async function makeTarball(target: Target): Promise<string> {
+  const name = basename(target.home)
   const file = join(packages, `${name}.tar.gz`)
-  await tar(['-I', isQuick ? 'gzip -1' : 'gzip -6', '-cf', file, '-C', scratch, name])
+  await tarGzip(file, name, target)
   return nameAndSize(file)
 }
 
