@@ -15,7 +15,8 @@ import { offlineNamespaces } from '../chaos/programs.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import { findMissingLine, root } from '../manual/page.ts'
-import { type Go, goFor, writeTestServerScript } from '../servers/go.ts'
+import { type Go, goFor } from '../servers/go.ts'
+import { writeTestServer } from '../servers/test-server.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { parseBlocks, buildProgram } from './go-blocks.ts'
 
@@ -47,7 +48,7 @@ test('a Go project', async (t) => {
     SCHEDD_REPOSITORY: `file://${scratch}/repository`,
     SCHEDD_ENDPOINTS: cluster.nodes.map(({ admin }) => `http://${admin}`).join(),
     SCHEDD_API_KEY: '',
-    SCHEDD_TESTING_BIN: writeTestServerScript(scratch),
+    SCHEDD_TESTING_BIN: writeTestServer(scratch),
     WEBHOOK_SECRET: secret,
     SCHEDD_WEBHOOK_SECRET: secret,
     SCHEDCTL_ENDPOINTS: cluster.endpoints.join(),

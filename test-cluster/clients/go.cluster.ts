@@ -11,14 +11,15 @@ import {
 } from '#engine/cluster/tls/make-certificates'
 import { firstSeed } from '#seeds'
 import { clusterFor } from '../rig/cluster-fixture.ts'
-import { goFor, writeTestServerScript } from '../servers/go.ts'
+import { goFor } from '../servers/go.ts'
+import { writeTestServer } from '../servers/test-server.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { serverFor } from '../servers/server-for.ts'
 import { goModule, writePostgresWorkspace } from './drivers.ts'
 import { createScratchFolder } from './programs.ts'
 
 const scratch = createScratchFolder()
-const SCHEDD_TESTING_BIN = writeTestServerScript(scratch)
+const SCHEDD_TESTING_BIN = writeTestServer(scratch)
 /** static-checks.cluster.ts runs `go vet`. */
 const goTest = 'go test -vet=off -ldflags=-w -p=1 -count=1 -v ./...'
 

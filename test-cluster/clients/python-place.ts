@@ -2,11 +2,9 @@
 
 import { join } from 'node:path'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
-import { pythonClient, writeTestServer } from '../servers/python.ts'
-import { buildCache, createScratchFolder, type Place } from './programs.ts'
-
-/** Without cached bytecode, compiling the client would be most of each process's work. */
-const bytecodeEnv = { PYTHONPYCACHEPREFIX: join(buildCache, 'python'), PYTHONDONTWRITEBYTECODE: '' }
+import { bytecodeEnv, pythonClient } from '../servers/python.ts'
+import { writeTestServer } from '../servers/test-server.ts'
+import { createScratchFolder, type Place } from './programs.ts'
 
 /** Makes Python import the client from its sources. */
 export const clientEnv = { ...bytecodeEnv, PYTHONPATH: join(pythonClient, 'src') }

@@ -5,8 +5,9 @@ import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { firstRelease, releases } from '../released/released-program.ts'
-import { clusterFor } from '../rig/cluster-fixture.ts'
-import { goFor, writeTestServerScript } from '../servers/go.ts'
+import { shareCluster } from '../rig/shared-cluster.ts'
+import { goFor } from '../servers/go.ts'
+import { writeTestServer } from '../servers/test-server.ts'
 import { assertGreets, checkout, run, projectFor, withEnv } from './project.ts'
 import { checkSuite, type Suite } from './suite.ts'
 
@@ -18,33 +19,29 @@ const suite: Suite = {
   name: 'go',
   buildCommand(choice, names) {
     const filter = `${choice === 'only' ? '-run' : '-skip'}=${names.join('|')}`
-    return ['go', 'test', '-count=1', '-v', filter, './scheddtest', './webhook']
+    return ['go', 'test', '-count=1', '-vet=off', '-v', filter, './scheddtest', './webhook']
   },
   passed: /^ *--- PASS: (\S+)/gm,
 }
 
+const joinCluster = shareCluster({ nodes: 1 })
+
 // The first release had no Go client.
 for (const release of releases.filter((one) => one !== firstRelease)) {
-  test(`the Go programs of ${release.version}`, { timeout: 900_000 }, async (t) => {
+  test(`the Go programs of ${release.version} still work`, async (t) => {
     const go = await goFor(t)
-    const copy =
-      go &&
-      (await projectFor(
-        t,
-        release,
-        copied.map((path) => `clients/go/${path}`),
-      ))
+    const paths = copied.map((path) => `clients/go/${path}`)
+    const copy = go && (await projectFor(t, release, paths))
     if (go === undefined || copy === undefined) return
     const cwd = join(copy.cwd, 'clients/go')
     const filter = (path: string): boolean => !isNotOfClient.test(path)
     cpSync(join(checkout, 'clients/go'), cwd, { recursive: true, filter })
-    const env = { ...go.env, SCHEDD_TESTING_BIN: writeTestServerScript(cwd) }
+    const env = { ...go.env, SCHEDD_TESTING_BIN: writeTestServer(cwd) }
     const project = { ...copy, cwd, env }
 
     await t.test('its examples compile and run', async (t) => {
       await run(project, ['go', 'build', '-o', 'bin/', './examples/...'])
-      const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
-      await cluster.start()
+      const { cluster } = await joinCluster(t)
       const connected = withEnv(project, { SCHEDD_ENDPOINTS: `http://${cluster.nodes[0]?.admin}` })
       await assertGreets(connected, ['bin/worker'], ['bash', '-c', 'exec bin/enqueue <<< Ada'])
     })

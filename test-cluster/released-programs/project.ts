@@ -3,10 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
-import { cpSync, globSync } from 'node:fs'
+import { cpSync, globSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
-import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { type Release, unpackReleased } from '../released/released-program.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 
@@ -27,12 +28,12 @@ export async function projectFor(
 ): Promise<Project | undefined> {
   const released = await orSkip(t, unpackReleased(release))
   if (released === undefined) return undefined
-  const cwd = temporaryDirectory(t)
+  const cwd = mkdtempSync(join(tmpdir(), `schedd-${release.version}-`))
+  t.after(() => rmSync(cwd, { recursive: true, force: true }))
   for (const path of globSync(patterns, { cwd: released })) {
     cpSync(join(released, path), join(cwd, path), { recursive: true })
   }
-  const { PATH, NODE_COMPILE_CACHE } = process.env
-  return { cwd, env: { PATH, NODE_COMPILE_CACHE, HOME: cwd }, signal: t.signal }
+  return { cwd, env: { ...compileCache, PATH: process.env['PATH'], HOME: cwd }, signal: t.signal }
 }
 
 export function withEnv(project: Project, env: NodeJS.ProcessEnv): Project {

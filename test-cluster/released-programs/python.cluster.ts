@@ -6,9 +6,10 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { startGuardedNode } from '../clients/guarded-node.ts'
 import { firstRelease, releases } from '../released/released-program.ts'
-import { clusterFor } from '../rig/cluster-fixture.ts'
+import { shareCluster } from '../rig/shared-cluster.ts'
 import { startPostgres } from '../servers/postgresql.ts'
-import { pythonEnv, pythonFor, writeTestServer } from '../servers/python.ts'
+import { pythonEnv, pythonFor } from '../servers/python.ts'
+import { writeTestServer } from '../servers/test-server.ts'
 import { serverFor } from '../servers/server-for.ts'
 import { assertGreets, projectFor, withEnv } from './project.ts'
 import { checkSuite, type Suite } from './suite.ts'
@@ -16,6 +17,10 @@ import { checkSuite, type Suite } from './suite.ts'
 const [examples, tests] = ['clients/python/examples', 'clients/python/tests']
 /** Most other files test private modules. */
 const publicTests = `${tests}/{clock_jobs,clock_workers,fixture_cases,live_calls,test_inputs}.py`
+const sources = {
+  files: [publicTests],
+  test: /^( *)(?:async )?def (?<name>test_\w+)(?<body>.*\n(?:\1[ )].*\n|\n)*)/gm,
+}
 
 function buildSuite(name: string, python: string, args: readonly string[]): Suite {
   const pytest = [python, '-m', 'pytest', '-q', '-rfEp', '--tb=short', '--show-capture=no']
@@ -29,9 +34,11 @@ function buildSuite(name: string, python: string, args: readonly string[]): Suit
   }
 }
 
+const joinCluster = shareCluster({ nodes: 1 })
+
 // The first release had no Python client.
 for (const release of releases.filter((one) => one !== firstRelease)) {
-  test(`the Python programs of ${release.version}`, { timeout: 900_000 }, async (t) => {
+  test(`the Python programs of ${release.version} still work`, async (t) => {
     const python = await pythonFor(t, 'recent')
     const copy = python && (await projectFor(t, release, [examples, tests]))
     if (!python || !copy) return
@@ -39,8 +46,7 @@ for (const release of releases.filter((one) => one !== firstRelease)) {
     const project = withEnv(copy, { ...pythonEnv, SCHEDD_TESTING_BIN: writeTestServer(cwd) })
 
     await t.test('its workers greet', async (t) => {
-      const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
-      await cluster.start()
+      const { cluster } = await joinCluster(t)
       const endpoint = cluster.nodes[0]?.admin ?? ''
       const greet = [python, `${examples}/greet.py`, 'Ada', endpoint]
       for (const worker of ['worker.py', 'async_worker.py']) {
@@ -49,7 +55,7 @@ for (const release of releases.filter((one) => one !== firstRelease)) {
     })
 
     await t.test('its tests pass', async (t) => {
-      const suite = buildSuite('python', python, globSync(publicTests, { cwd }))
+      const suite = { ...buildSuite('python', python, globSync(publicTests, { cwd })), sources }
       await checkSuite(t, release, withEnv(project, await startGuardedNode(t, cwd)), suite)
     })
 
@@ -59,12 +65,8 @@ for (const release of releases.filter((one) => one !== firstRelease)) {
       if (postgres === undefined) return
       const database = { PGHOST: '127.0.0.1', PGPORT: `${postgres.port}`, PGUSER: 'postgres' }
       const shop = { ...withEnv(project, database), cwd: join(cwd, examples, 'django_shop') }
-      await checkSuite(
-        t,
-        release,
-        shop,
-        buildSuite('django', python, ['-p', 'schedd.pytest_plugin']),
-      )
+      const suite = buildSuite('django', python, ['-p', 'schedd.pytest_plugin'])
+      await checkSuite(t, release, shop, suite)
     })
   })
 }

@@ -7,6 +7,7 @@ import type { TestContext } from 'node:test'
 import type { Release } from '../released/released-program.ts'
 import { exceptions } from './exceptions.ts'
 import { type Project, run, withEnv } from './project.ts'
+import { listRepeatedTests, type TestSources } from './repeats.ts'
 
 export interface Suite {
   readonly name: string
@@ -14,15 +15,17 @@ export interface Suite {
   readonly buildCommand: (choice: 'only' | 'except', names: readonly string[]) => readonly string[]
   /** Matches the line of a test that has passed. Its first group is the test's name. */
   readonly passed: RegExp
+  /** If this is set, the tests that a later version repeats are left out. */
+  readonly sources?: TestSources
 }
 
 export async function checkSuite(
   t: TestContext,
-  { version }: Release,
+  release: Release,
   project: Project,
   suite: Suite,
 ): Promise<void> {
-  const key = `${suite.name} ${version}`
+  const key = `${suite.name} ${release.version}`
   const { corrected = {}, needStrict = [], reworded = [] } = exceptions[key] ?? {}
   for (const [file, was, is] of reworded) {
     const path = join(project.cwd, file)
@@ -31,7 +34,10 @@ export async function checkSuite(
   const listPassed = (output: string): string[] =>
     [...output.matchAll(suite.passed)].map(([, name = '']) => name)
 
-  const skipped = [...needStrict, ...Object.keys(corrected)]
+  const repeated =
+    suite.sources === undefined ? [] : await listRepeatedTests(release, suite.sources)
+  // One of them runs anyway, so that there is always a test which shows that the suite works.
+  const skipped = [...repeated.slice(1), ...needStrict, ...Object.keys(corrected)]
   const output = await run(project, suite.buildCommand('except', skipped))
   assert.ok(listPassed(output).length > 0, `no test has run:\n${output}`)
   t.diagnostic(`${key}: ${listPassed(output).length} tests pass`)

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { existsSync, globSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { test } from 'node:test'
-import { releases } from '../released/released-program.ts'
+import { lastRelease, releases } from '../released/released-program.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
 import { assertGreets, checkout, run, type Project, projectFor, withEnv } from './project.ts'
 import { checkSuite, type Suite } from './suite.ts'
@@ -43,34 +43,53 @@ const suite: Suite = {
   name: 'typescript',
   buildCommand(choice, names) {
     const flag = choice === 'only' ? '--test-name-pattern' : '--test-skip-pattern'
-    const patterns = names.map((name) => `${flag}=${name}`)
+    const patterns = names.map((name) => `${flag}=${name.replaceAll(/[^\w ]/g, '\\$&')}`)
     // One process for all files loads the test kit only once.
     const flags = ['--test-isolation=none', '--test-force-exit', '--test-reporter=tap']
     return [node, '--test', ...flags, ...patterns, ...publicTests]
   },
   passed: /^ *ok \d+ - (.*)/gm,
+  sources: {
+    files: publicTests,
+    test: /^( *)(?:test|it)\((['"])(?<name>.*?)\2,(?<body>.*\{\n[^]*?)^\1\}/gm,
+  },
 }
 
-for (const release of releases) {
-  test(`the TypeScript examples of ${release.version} compile and run`, async (t) => {
+test('the TypeScript examples of all releases compile and run', async (t) => {
+  const projects = new Map<string, Project>()
+  for (const release of releases) {
     const project = await projectFor(t, release, copied)
     if (project === undefined) return
     upgradePackages(project)
-    const settings = { extends: './tsconfig.json', include: typedPrograms }
-    writeFileSync(join(project.cwd, 'programs.json'), JSON.stringify(settings))
-    await run(project, [node, 'node_modules/.bin/tsc', '-p', 'programs.json'])
+    projects.set(release.version, project)
+  }
+  // One compilation for all releases checks today's sources only once.
+  const last = projects.get(lastRelease.version) as Project
+  const include = [...projects.values()].flatMap(({ cwd }) =>
+    typedPrograms.map((path) => join(cwd, path)),
+  )
+  writeFileSync(
+    join(last.cwd, 'programs.json'),
+    JSON.stringify({ extends: './tsconfig.json', include }),
+  )
+  await run(last, [node, 'node_modules/.bin/tsc', '--singleThreaded', '-p', 'programs.json'])
 
-    const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
-    await cluster.start()
-    const [endpoint = ''] = cluster.endpoints
-    const worker = [node, 'sdk/examples/worker.ts', endpoint]
-    await assertGreets(project, worker, [node, 'sdk/examples/greet.ts', 'Ada', endpoint])
-    if (!existsSync(join(project.cwd, 'examples/hello.ts'))) return
-    const connected = withEnv(project, { SCHEDD_ENDPOINTS: endpoint })
-    assert.match(await run(connected, [node, 'examples/hello.ts']), /hello Ada/)
-  })
+  const cluster = await clusterFor(t, { nodes: 1 })
+  await cluster.start()
+  const [endpoint = ''] = cluster.endpoints
+  for (const [version, project] of projects) {
+    await t.test(`the worker of ${version} greets`, async () => {
+      const worker = [node, 'sdk/examples/worker.ts', endpoint]
+      await assertGreets(project, worker, [node, 'sdk/examples/greet.ts', 'Ada', endpoint])
+      if (!existsSync(join(project.cwd, 'examples/hello.ts'))) return
+      const connected = withEnv(project, { SCHEDD_ENDPOINTS: endpoint })
+      assert.match(await run(connected, [node, 'examples/hello.ts']), /hello Ada/)
+    })
+  }
+})
 
-  test(`the TypeScript tests of ${release.version} pass`, { timeout: 900_000 }, async (t) => {
+for (const release of releases) {
+  test(`the TypeScript tests of ${release.version} pass`, async (t) => {
     const project = await projectFor(t, release, copied)
     if (project === undefined) return
     upgradePackages(project)

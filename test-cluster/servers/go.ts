@@ -2,26 +2,25 @@
 // and enables the race detector if a C compiler is available.
 
 import { execFile, spawnSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { condaPackages } from './conda-packages.ts'
 import { MissingTool, orSkip } from './missing-tool.ts'
+import { withFolderLock } from './tool-cache.ts'
+
+/**
+ * All commands have the same flags, so that they share Go's build cache. With -trimpath, so do
+ * copies of the client in other folders. Inlining and debug information would only cost time.
+ */
+const buildFlags = [
+  ...['-buildvcs=false', '-modcacherw', '-trimpath'],
+  ...["'-gcflags=all=-l -dwarf=false'", '-ldflags=-w'],
+]
 
 export interface Go {
   readonly env: NodeJS.ProcessEnv
   /** Runs a shell script and returns its output. Rejects with the output if it fails. */
   run(script: string, cwd: string, env?: NodeJS.ProcessEnv): Promise<string>
-}
-
-/** Writes a program that runs this checkout's `schedd-testing`, for SCHEDD_TESTING_BIN. */
-export function writeTestServerScript(folder: string): string {
-  const [path, main] = [
-    join(folder, 'schedd-testing'),
-    join(import.meta.dirname, '../../testkit/main.ts'),
-  ]
-  writeFileSync(path, `#!/bin/sh\nexec '${process.execPath}' '${main}' "$@"\n`, { mode: 0o755 })
-  return path
 }
 
 /** Skips the test and returns undefined if Go is not available. */
@@ -44,8 +43,9 @@ export async function goFor(t: TestContext): Promise<Go | undefined> {
     GOPROXY: 'off',
     GOSUMDB: 'off',
     GOWORK: 'off',
-    // One set of flags for every command, so that the standard library is compiled once.
-    GOFLAGS: `-buildvcs=false -modcacherw${hasCompiler ? ' -race' : ''}`,
+    GOFLAGS: [...buildFlags, ...(hasCompiler ? ['-race'] : [])].join(' '),
+    // The compiler is faster if it collects garbage less often.
+    GOGC: '400',
     CGO_ENABLED: hasCompiler ? '1' : '0',
     CC: 'gcc',
     GORACE: 'atexit_sleep_ms=0',
@@ -59,5 +59,10 @@ export async function goFor(t: TestContext): Promise<Go | undefined> {
         else reject(new Error(`${error.message}\n${stdout}`))
       })
     })
+  // Jobs that begin together with an empty cache would each compile the same packages.
+  await withFolderLock(
+    programs,
+    async () => void (await run('go build net/http testing', programs)),
+  )
   return { env, run }
 }

@@ -1,9 +1,9 @@
 // Provides the Python environments for testing clients/python: the oldest supported version, and a
 // recent one with the tools and frameworks.
 
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
+import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { condaPackages } from './conda-packages.ts'
 import { orSkip } from './missing-tool.ts'
 
@@ -19,8 +19,14 @@ const packages = {
   ],
 }
 
-/** Makes Python import the client from its sources, without writing bytecode files there. */
-export const pythonEnv = { PYTHONPATH: join(pythonClient, 'src'), PYTHONDONTWRITEBYTECODE: '1' }
+/** Makes Python keep its bytecode beside Node's compile cache, and not beside the sources. */
+export const bytecodeEnv = {
+  PYTHONPYCACHEPREFIX: join(compileCache.NODE_COMPILE_CACHE, 'python'),
+  PYTHONDONTWRITEBYTECODE: '',
+}
+
+/** Makes Python import the client from its sources. */
+export const pythonEnv = { ...bytecodeEnv, PYTHONPATH: join(pythonClient, 'src') }
 
 /**
  * Returns the interpreter's path, or skips the test and returns undefined. Run tools with `-m
@@ -32,13 +38,4 @@ export async function pythonFor(
 ): Promise<string | undefined> {
   const programs = await orSkip(t, condaPackages('python', packages[which]))
   return programs === undefined ? undefined : join(programs, 'python3')
-}
-
-/** Writes a program `schedd-testing` that runs this checkout's test kit, and returns its path. */
-export function writeTestServer(folder: string): string {
-  const program = join(folder, 'schedd-testing')
-  const testkit = join(import.meta.dirname, '../../testkit/main.ts')
-  const script = `#!/bin/sh\nexec '${process.execPath}' '${testkit}' "$@"\n`
-  writeFileSync(program, script, { mode: 0o755 })
-  return program
 }
