@@ -1,6 +1,6 @@
 // Tests generating gRPC clients in other languages. A failure means that the commands of
 // docs/reference/grpc.md give a user code that does not compile or cannot call a node; or code that
-// was generated from the last release no longer can. Compilers and libraries come from Debian.
+// was generated from the last release no longer can. Plugins and libraries come from Debian.
 // Neither it nor conda-forge has protobuf for C#.
 
 import assert from 'node:assert/strict'
@@ -10,21 +10,25 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { promisify } from 'node:util'
-import { clusterFor } from '../rig/cluster-fixture.ts'
+import { shareCluster } from '../rig/shared-cluster.ts'
 import { condaPackages } from '../servers/conda-packages.ts'
 import { debianPackages } from '../servers/debian-packages.ts'
+import { goFor } from '../servers/go.ts'
+import { installed } from '../servers/installed.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 
 const proto = join(import.meta.dirname, '../../proto')
 const page = fs.readFileSync(join(import.meta.dirname, '../../docs/reference/grpc.md'), 'utf8')
-const protoc = ['protobuf-compiler', 'libprotobuf-dev']
-const python = ['python3-grpcio', 'python3-protobuf', 'protobuf-compiler-grpc', ...protoc]
-const goPackages = [
-  ...['protoc-gen-go', 'protoc-gen-go-grpc', 'golang-go'],
+const javaLibraries = ['grpc', 'protobuf', 'netty', 'guava', 'perfmark', 'google-common-protos']
+const packages = [
+  ...['protobuf-compiler', 'libprotobuf-dev'],
+  ...['python3-grpcio', 'python3-protobuf', 'protobuf-compiler-grpc'],
+  ...['protoc-gen-go', 'protoc-gen-go-grpc'],
   // Otherwise apt gives gRPC version 1.3, which cannot encode the messages of today's plugin.
   'golang-github-golang-protobuf-1-5-dev',
   ...['protobuf', 'genproto', 'grpc'].map((name) => `golang-google-${name}-dev`),
-  ...protoc,
+  ...['protobuf-compiler-grpc-java-plugin', 'libgeronimo-annotation-1.3-spec-java'],
+  ...javaLibraries.map((name) => `lib${name}-java`),
 ]
 const pythonPath = 'export PYTHONPATH="$PWD:$ROOT/usr/lib/python3/dist-packages"'
 const pending = 'TASK_STATE_PENDING\n'
@@ -44,7 +48,7 @@ interface Project {
 }
 
 /** An empty folder. Scripts find the packages under $ROOT, and this folder under $HERE. */
-async function projectWith(t: TestContext, packages: string[]): Promise<Project | undefined> {
+async function projectFor(t: TestContext): Promise<Project | undefined> {
   const unpacked = await orSkip(t, debianPackages(packages))
   if (unpacked === undefined) return undefined
   const folder = fs.mkdtempSync(join(tmpdir(), 'schedd-generated-'))
@@ -67,34 +71,34 @@ async function projectWith(t: TestContext, packages: string[]): Promise<Project 
   return { folder, run }
 }
 
-async function startNode(t: TestContext): Promise<string> {
-  const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
-  await cluster.start()
-  return cluster.endpoints[0] ?? ''
+const joinCluster = shareCluster({ nodes: 1 })
+
+async function endpointFor(t: TestContext): Promise<string> {
+  return (await joinCluster(t)).cluster.endpoints[0] ?? ''
 }
 
-test('Go: it compiles and calls a node', async (t) => {
-  const project = await projectWith(t, goPackages)
-  if (project === undefined) return
+test('Go: the generated code compiles and calls a node', async (t) => {
+  const project = await projectFor(t)
+  const go = project && (await goFor(t))
+  if (project === undefined || go === undefined) return
   await project.run(`mkdir -p src/example.com/app; cd src/example.com/app; ${commandsFor('Go')}`)
-  await project.run(`
-    export GOROOT="$ROOT/usr/lib/go" GOPATH="$PWD:$ROOT/usr/share/gocode"
-    export GO111MODULE=off CGO_ENABLED=0 GOCACHE="$PWD/cache"
-    "$GOROOT/bin/go" build -o call "$HERE/call.go"`)
-  assert.equal(await project.run(`./call ${await startNode(t)}`), pending)
+  const GOPATH = await project.run('printf %s "$PWD:$ROOT/usr/share/gocode"')
+  const build = `go build -o call '${import.meta.dirname}/call.go'`
+  await go.run(build, project.folder, { GOPATH, GO111MODULE: 'off' })
+  assert.equal(await project.run(`./call ${await endpointFor(t)}`), pending)
 })
 
-test("Python: it imports beside Python's own sched, and calls a node", async (t) => {
-  const project = await projectWith(t, python)
+test("Python: the generated code imports beside Python's own sched, and calls a node", async (t) => {
+  const project = await projectFor(t)
   if (project === undefined) return
   await project.run(commandsFor('Python'))
-  await project.run('for stub in schedd_api/v1/*.pyi; do python3 -m ast $stub > /dev/null; done')
-  const output = await project.run(`${pythonPath}; python3 "$HERE/call.py" ${await startNode(t)}`)
+  await project.run('cat schedd_api/v1/*.pyi | python3 -c "import ast; ast.parse(open(0).read())"')
+  const output = await project.run(`${pythonPath}; python3 "$HERE/call.py" ${await endpointFor(t)}`)
   assert.equal(output, pending)
 })
 
 test('Python: code from the last release calls a node', async (t) => {
-  const project = await projectWith(t, python)
+  const project = await projectFor(t)
   if (project === undefined) return
   const files = ['task_service', 'task', 'task_state', 'policy', 'target', 'group', 'warning']
   await project.run(`
@@ -104,43 +108,32 @@ test('Python: code from the last release calls a node', async (t) => {
       google/rpc/status.proto
     touch sched/__init__.py
     sed '/^assert sched/d; s/schedd_api/sched/' "$HERE/call.py" > call.py`)
-  assert.equal(await project.run(`${pythonPath}; python3 call.py ${await startNode(t)}`), pending)
+  assert.equal(await project.run(`${pythonPath}; python3 call.py ${await endpointFor(t)}`), pending)
 })
 
-test('Java: it compiles and calls a node', async (t) => {
-  const libraries = [
-    'grpc',
-    'protobuf',
-    'netty',
-    'guava',
-    'perfmark',
-    'google-common-protos',
-    'geronimo-annotation-1.3-spec',
-  ]
-  const project = await projectWith(t, [
-    'protobuf-compiler-grpc-java-plugin',
-    ...libraries.map((name) => `lib${name}-java`),
-    ...protoc,
-  ])
+test('Java: the generated task service compiles and calls a node', async (t) => {
+  const project = await projectFor(t)
   if (project === undefined) return
-  if ((await project.run('command -v javac || true')) === '') return t.skip('there is no javac')
+  if ((await orSkip(t, installed('javac'))) === undefined) return
   await project.run(commandsFor('Java'))
+  // By default javac compiles the task service and what it needs. The rest takes another minute.
+  const others = process.env['JAVA_ALL'] === '1' ? "$(find generated -name '*.java')" : ''
   const classPath = '-cp "classes:$ROOT/usr/share/java/*"'
   await project.run(`
-    javac -J-XX:TieredStopAtLevel=1 -proc:none -g:none -d classes ${classPath} \\
-      $(find generated -name '*.java') "$HERE/call-task.java"`)
-  assert.equal(await project.run(`java ${classPath} CallTask ${await startNode(t)}`), pending)
+    javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -J-Xmn512m -proc:none -g:none \\
+      -d classes ${classPath} -sourcepath generated ${others} "$HERE/call-task.java"`)
+  assert.equal(await project.run(`java ${classPath} CallTask ${await endpointFor(t)}`), pending)
 })
 
-test('Go: without a module, it is generated in the output folder', async (t) => {
-  const project = await projectWith(t, goPackages)
+test('Go: without a module, the code is generated in the output folder', async (t) => {
+  const project = await projectFor(t)
   if (project === undefined) return
   await project.run('schedctl proto export; protoc -I protos --go_out=. protos/schedd_api/v1/*')
   assert.match(await project.run('cat schedv1/task.pb.go'), /^package schedv1$/m)
 })
 
 test('C#: messages and stubs are generated in the namespace', async (t) => {
-  const project = await projectWith(t, python)
+  const project = await projectFor(t)
   if (project === undefined) return
   // Debian's gRPC has no plugin for C#.
   const tools = await orSkip(t, condaPackages('grpc_csharp_plugin', ['libgrpc']))
