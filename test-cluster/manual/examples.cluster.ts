@@ -1,27 +1,66 @@
-// Tests the examples of the manual, except those of the guides. A failure means that a reader who
-// copies an example from the manual gets an error, or other output than the page shows. README.md
-// in this folder explains the markers.
-// Run: alone
+// Runs the examples of the manual. A failure means that a reader who copies an example gets an
+// error, or other output than the page shows. README.md in this folder explains the markers.
+// Run: 4 parts
 
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { test } from 'node:test'
-import { isGuide, scratch, testPages } from './page-suite.ts'
-import { manualPages } from './page.ts'
-import { runPage } from './run-page.ts'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { after, test } from 'node:test'
+import { manualPages, parsePage, root } from './page.ts'
+import { runPages } from './run-page.ts'
 
-/** PAGE selects a single page, which may be a guide, and prints its transcript. */
+const inDocs = (folder: string, ...names: string[]): string[] =>
+  names.map((name) => `docs/${folder}/${name}.md`)
+const imported =
+  'crontab cloud-scheduler eventbridge github-actions kubernetes quartz vercel bullmq'
+
+/**
+ * The pages of each list run in this order on one cluster, because starting it costs more than
+ * their examples do. They must not use each other's names or ports, and only the first one may
+ * expect an empty cluster. Every other page gets a cluster of its own.
+ */
+const sharing = [
+  inDocs('guides', ...imported.split(' ').map((source) => `import-${source}`)),
+  inDocs('guides', 'resource-files', 'migrate', 'calendars', 'brokers', 'history', 'commands'),
+  inDocs('guides', 'job-workers', 'python-values', 'python-testing', 'testing'),
+  inDocs('operate', 'monitoring', 'troubleshooting', 'problems', 'sizing'),
+  inDocs('operate', 'notifications', 'backup', 'security', 'tracing'),
+  inDocs('operate', 'recovery', 'scale'),
+  [...inDocs('reference', 'methods'), ...inDocs('operate', 'access')],
+  ['sdk/README.md', ...inDocs('reference', 'openapi', 'groups')],
+]
+
+/** PAGE selects a single page, and prints its transcript. */
 const chosen = process.env['PAGE']
-const pages = chosen === undefined ? manualPages().filter((page) => !isGuide(page)) : [chosen]
+const [part = 1, partCount = 1] = (process.env['PART'] ?? '1/1').split('/').map(Number)
+const scratch = mkdtempSync(join(tmpdir(), 'schedd-manual-'))
+after(() => rmSync(scratch, { recursive: true, force: true }))
 
-testPages('the examples of the manual', pages, chosen !== undefined)
+function listRuns(): string[][] {
+  if (chosen !== undefined) return [[chosen]]
+  const others = manualPages()
+    .filter((page) => !sharing.flat().includes(page))
+    .filter((page) => parsePage(readFileSync(join(root, page), 'utf8')).steps.length > 0)
+  const runs = [...sharing, ...others.map((page) => [page])]
+  return runs.filter((_, at) => at % partCount === part - 1)
+}
 
-const skip = chosen !== undefined && 'PAGE chooses one page'
+for (const pages of listRuns()) {
+  test(`the examples work in ${pages.join(', ')}`, async (t) => {
+    const paths = pages.map((page) => resolve(root, page))
+    const result = await runPages(t, paths, scratch)
+    if (chosen !== undefined) console.log(result?.transcript)
+    assert.ok(!result?.failure, result?.failure)
+  })
+}
 
-test('a wrong example fails its page', { skip }, async (t) => {
-  const path = join(scratch, 'wrong.md')
-  writeFileSync(path, '```sh\ntrue\n```\n```sh\nschedctl task get missing\ntrue\n```\n')
-  const result = await runPage(t, path, scratch)
-  if (result !== undefined) assert.match(result.failure, /wrong\.md:4: it exits with 3, not 0/)
-})
+if (chosen === undefined && part === partCount) {
+  test('a wrong example fails its page, also after a page that passed', async (t) => {
+    const [right, wrong] = [join(scratch, 'right.md'), join(scratch, 'wrong.md')]
+    writeFileSync(right, '```sh\ntrue\n```\n')
+    writeFileSync(wrong, '```sh\ntrue\n```\n```sh\nschedctl task get missing\ntrue\n```\n')
+    const result = await runPages(t, [right, wrong], scratch)
+    if (result !== undefined) assert.match(result.failure, /wrong\.md:4: it exits with 3, not 0/)
+  })
+}

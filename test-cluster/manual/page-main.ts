@@ -1,10 +1,10 @@
-// Runs the examples of one page of the manual against a fresh cluster. run-page.ts starts this
+// Runs the examples of some pages of the manual against a fresh cluster. run-page.ts starts this
 // program as the first process in new Linux namespaces, so everything that the examples start ends
-// with it. The arguments are the page's path and an empty folder.
+// with it. The arguments are an empty folder and the paths of the pages.
 
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { ProcessCluster } from '#cli/local-cluster'
 import { redisProgram } from '../servers/redis.ts'
 import { serverFolder, ServerProcess } from '../servers/server-process.ts'
@@ -12,12 +12,15 @@ import { parsePage } from './page.ts'
 import { findHostNames, isolate, redirectToLoopback, startExampleHosts } from './sandbox.ts'
 import { Reader } from './steps.ts'
 
-const [path = '', folder = ''] = process.argv.slice(2)
-const text = redirectToLoopback(readFileSync(path, 'utf8'))
-const { steps, needs } = parsePage(text)
-const hosts = findHostNames(text)
+const [folder = '', ...paths] = process.argv.slice(2)
+const pages = paths.map((path) => {
+  const text = redirectToLoopback(readFileSync(path, 'utf8'))
+  return { path, text, ...parsePage(text) }
+})
+const needs = pages.flatMap((page) => page.needs)
+const hosts = findHostNames(pages.map(({ text }) => text).join('\n'))
 
-await isolate(dirname(folder), folder, hosts)
+await isolate(folder, hosts)
 const env = await startExampleHosts(folder, hosts)
 const rootKey = randomBytes(32).toString('hex')
 const rootKeyFile = join(folder, 'root.key')
@@ -28,7 +31,6 @@ if (needs.includes('redis')) await startRedisOnItsPort()
 // The addresses are those of `npm start`, which are also the default of schedctl.
 const cluster = await ProcessCluster.create({
   nodes: needs.includes('three nodes') ? 3 : 1,
-  shards: 2,
   basePort: 7400,
   directory: join(folder, 'cluster'),
   env,
@@ -36,19 +38,22 @@ const cluster = await ProcessCluster.create({
 })
 await cluster.start()
 
-const reader = new Reader(folder, { ...process.env, ...env, SCHEDCTL_TIMEOUT: '60s' })
-reader.install()
-for (const step of steps) {
-  try {
-    await reader.runStep(step)
+for (const [at, { path, steps }] of pages.entries()) {
+  const variables = { ...process.env, ...env, SCHEDCTL_TIMEOUT: '60s' }
+  const reader = new Reader(join(folder, `reader-${at}`), variables)
+  reader.install()
+  for (const step of steps) {
+    await reader.runStep(step).catch((error: Error) => {
+      console.error(`${path}:${step.line}: ${error.message}\n\n${step.code}\n`)
+      console.error(`It printed:\n${reader.output()}`)
+      process.exit(1)
+    })
     if (step.type !== 'output' && step.type !== 'file')
       console.log(`line ${step.line}:\n${reader.output()}`)
-  } catch (error) {
-    console.error(`${path}:${step.line}: ${(error as Error).message}\n\n${step.code}\n`)
-    console.error(`It printed:\n${reader.output()}`)
-    process.exit(1)
   }
 }
+// The nodes would end with this process anyway, but the runner would not see their CPU time.
+await cluster.killAll()
 process.exit(0)
 
 async function startRedisOnItsPort(): Promise<void> {

@@ -1,11 +1,12 @@
-// Runs the examples of one page of the manual in new Linux namespaces, without network access. This
-// file first fetches the tools and starts the servers that the page needs, and then starts
+// Runs the examples of some pages of the manual in new Linux namespaces, without network access.
+// This file first fetches the tools and starts the servers that the pages need, and then starts
 // page-main.ts inside the namespaces.
 
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
+import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { ipProgram, offlineNamespaces } from '../chaos/programs.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { startPostgres } from '../servers/postgresql.ts'
@@ -21,23 +22,19 @@ export interface PageResult {
   readonly transcript: string
 }
 
-/**
- * Skips the test and returns undefined if a tool is missing. Pages with the same `scratch` folder
- * share a compile cache.
- */
-export async function runPage(
+/** Runs the pages on one cluster. Skips the test and returns undefined if a tool is missing. */
+export async function runPages(
   t: TestContext,
-  path: string,
+  paths: readonly string[],
   scratch: string,
 ): Promise<PageResult | undefined> {
   const [unshare, ...options] = (await orSkip(t, offlineNamespaces())) ?? []
   if (unshare === undefined) return undefined
-  const { needs } = parsePage(readFileSync(path, 'utf8'))
+  const needs = paths.flatMap((path) => parsePage(readFileSync(path, 'utf8')).needs)
   const folder = mkdtempSync(join(scratch, 'page-'))
   // A developer's own endpoints, keys and proxies must not reach the examples.
   const { PATH, HOME } = process.env
-  const env: NodeJS.ProcessEnv = { PATH, HOME, TMPDIR: folder, ...pythonEnv }
-  env['NODE_COMPILE_CACHE'] = join(scratch, 'compiled')
+  const env: NodeJS.ProcessEnv = { PATH, HOME, TMPDIR: folder, ...pythonEnv, ...compileCache }
   // Inside the namespaces the user is root and offline, so point it to the tools fetched here.
   env['SCHEDD_TOOL_CACHE'] = cacheFolder()
   if ((await orSkip(t, ipProgram())) === undefined) return undefined
@@ -60,7 +57,7 @@ export async function runPage(
       PGUSER: 'postgres',
     })
   }
-  const main = [process.execPath, join(import.meta.dirname, 'page-main.ts'), path, folder]
+  const main = [process.execPath, join(import.meta.dirname, 'page-main.ts'), folder, ...paths]
   const how = { env, signal: t.signal, killSignal: 'SIGKILL' } as const
   return await new Promise((resolve) => {
     execFile(unshare, [...options, ...main], how, (error, transcript, errors) => {

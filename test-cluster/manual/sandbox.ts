@@ -10,6 +10,7 @@ import { createServer, type RequestListener } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
+import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { ipProgram } from '../chaos/programs.ts'
 
 /** The port of the receiver that `npm start` runs. */
@@ -25,10 +26,10 @@ export function findHostNames(text: string): string[] {
 }
 
 /**
- * Makes the root file system read-only except for `writable`, so that an example that installs or
- * deletes something fails harmlessly. Also resolves `hosts` to loopback.
+ * Makes the root file system read-only except for `folder` and the compile cache, so that an
+ * example that installs or deletes something fails harmlessly. Also resolves `hosts` to loopback.
  */
-export async function isolate(writable: string, folder: string, hosts: string[]): Promise<void> {
+export async function isolate(folder: string, hosts: string[]): Promise<void> {
   const isInside = process.pid === 1 && Object.keys(networkInterfaces()).length === 0
   assert.ok(isInside, 'examples run only in namespaces of their own')
   const ip = await ipProgram()
@@ -37,7 +38,7 @@ export async function isolate(writable: string, folder: string, hosts: string[])
   const mount = (...args: string[]): unknown => execFileSync('mount', ['-n', ...args])
   mount('--bind', join(folder, 'hosts'), '/etc/hosts')
   mount('--bind', '/dev/null', '/etc/resolv.conf')
-  mount('--bind', writable, writable)
+  for (const path of [folder, compileCache.NODE_COMPILE_CACHE]) mount('--bind', path, path)
   // Hide the sockets of system services, such as systemd, from the examples.
   mount('-t', 'tmpfs', 'tmpfs', '/run')
   mount('-o', 'remount,bind,ro', '/')

@@ -3,13 +3,10 @@
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { parse } from 'yaml'
-import { parseConfig } from '#engine'
-import { eventually, within } from '../rig/cluster-fixture.ts'
+import { setTimeout as delay } from 'node:timers/promises'
 import { findMissingLine, root, type Step } from './page.ts'
 
 type Program = Extract<Step, { readonly exitCode: number }>
@@ -34,6 +31,12 @@ writeFileSync(readyFile, '')
 const baseConfig: Readonly<Record<string, object>> = {
   node: { id: 1, dataDirectory: 'data' },
   cluster: { name: 'prod', nodes: [{ id: 1, client: 'a:1', peer: 'a:2', admin: 'a:3' }] },
+}
+
+/** Also returns when the time for a step is over. The rig's `eventually` would load the SDK. */
+async function waitUntil(isDone: () => boolean): Promise<void> {
+  const untilMs = performance.now() + stepMsMax
+  while (!isDone() && performance.now() < untilMs) await delay(50)
 }
 
 export class Reader {
@@ -88,13 +91,13 @@ export class Reader {
     const child = this.start(step, this.buildCommand(step, readyFile))
     this.isStillPrinting = step.isBackground
     if (!step.isBackground) {
-      const [code] = (await within(stepMsMax, 'its end', once(child, 'exit'))) as [number | null]
+      await waitUntil(() => (child.exitCode ?? child.signalCode) !== null)
+      const code = child.exitCode ?? child.signalCode
+      assert.ok(code !== null, `it still runs after ${stepMsMax} ms`)
       assert.ok(code === step.exitCode, `it exits with ${code}, not ${step.exitCode}`)
     } else if (step.type === 'ts') {
-      const isSettled = (): boolean => existsSync(readyFile) || child.exitCode !== null
-      const ask = (): Promise<true | string> => Promise.resolve(isSettled() || 'it is starting')
-      await eventually('its last line', ask, { timeoutMs: stepMsMax })
-      assert.ok(existsSync(readyFile), `it exits with ${child.exitCode}`)
+      await waitUntil(() => existsSync(readyFile) || child.exitCode !== null)
+      assert.ok(existsSync(readyFile), 'it does not reach its last line')
     }
   }
 
@@ -125,14 +128,16 @@ export class Reader {
   }
 
   private async expect(expected: string): Promise<void> {
-    const ask = (): Promise<true | string> => {
-      const missing = findMissingLine(expected, this.output())
-      return Promise.resolve(missing === undefined || `it lacks the line "${missing}"`)
-    }
-    await eventually('the output', ask, { timeoutMs: this.isStillPrinting ? stepMsMax : 0 })
+    const findMissing = (): string | undefined => findMissingLine(expected, this.output())
+    if (this.isStillPrinting) await waitUntil(() => findMissing() === undefined)
+    const missing = findMissing()
+    assert.ok(missing === undefined, `the output lacks the line "${missing}"`)
   }
 
   private async checkYaml({ line, code }: Step): Promise<void> {
+    // Few pages have YAML, and these modules take long to load.
+    const { parse } = await import('yaml')
+    const { parseConfig } = await import('#engine/kernel/config')
     const value = parse(code) as Record<string, object>
     if ('resources' in value) {
       const apply = `schedctl apply -f ${this.write(`${line}.yaml`, code)}`
