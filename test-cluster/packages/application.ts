@@ -16,6 +16,8 @@ import { root } from './built.ts'
 
 const exec = promisify(execFile)
 const startMsMax = 120_000
+/** With several threads, the compiler does much of its work once for each. */
+const ownTsc = [join(root, 'node_modules/.bin/tsc'), '--singleThreaded']
 
 /** Node 20.18 is the last version that cannot `require` an ES module. Node 24 runs the tests. */
 const nodeVersions = { 20: '20.18.3', 22: '22.24.0' } as const
@@ -101,15 +103,20 @@ export class Application {
     await this.run(['npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', ...packages])
   }
 
+  /** Compiles TypeScript files strictly, by default with our version of the compiler. */
+  async compile(files: readonly string[], options: object = {}, tsc = ownTsc): Promise<void> {
+    const usual = { strict: true, target: 'es2022', module: 'nodenext', types: ['node'] }
+    // Other declaration files than the compiler's own are checked, so that ours are.
+    const compilerOptions = { ...usual, skipDefaultLibCheck: true, ...options }
+    this.write('tsconfig.json', JSON.stringify({ compilerOptions, files }))
+    await this.run(tsc, { node: 24 })
+  }
+
   /** Runs a command and returns its standard output. On failure, the error includes all output. */
   async run([file = '', ...args]: readonly string[], options: RunOptions = {}): Promise<string> {
-    const settings = {
-      cwd: this.folder,
-      env: await buildEnvironment(options),
-      signal: this.#signal,
-    }
+    const env = await buildEnvironment(options)
     try {
-      return (await exec(file, args, settings)).stdout
+      return (await exec(file, args, { cwd: this.folder, env, signal: this.#signal })).stdout
     } catch (error) {
       const { message, stdout } = error as { readonly message: string; readonly stdout: string }
       throw new Error(`${message}\n${stdout}`, { cause: error })

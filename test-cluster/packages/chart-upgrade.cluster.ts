@@ -22,7 +22,9 @@ const setStatus = z.object({
 })
 const values = `${secure},cluster.shards=2,storage.size=1.5Gi,upgradeCheck.waitSeconds=5`
 
-test('an upgrade stops a node only while all others are well', { timeout: 280_000 }, async (t) => {
+test('an upgrade stops a node only while all others are healthy', {
+  timeout: 280_000,
+}, async (t) => {
   const tool = await toolFor(t, 'helm')
   const kubernetes = tool && (await orSkip(t, startKubernetes(t)))
   if (tool === undefined || kubernetes === undefined) return
@@ -53,10 +55,13 @@ test('an upgrade stops a node only while all others are well', { timeout: 280_00
   await kubelet.during(async () => {
     await helm('install')
     await settlesAt(3)
-    await t.test('what cannot change is refused, with the way out', async () => {
-      await assert.rejects(helm('upgrade', 'storage.size=2Gi'), /storage.size: .*cascade=orphan/)
-      await assert.rejects(helm('upgrade', 'cluster.name=other'), /set cluster.name=prod/)
-    })
+    await t.test(
+      'a change to a fixed value is refused, and the error says what to do',
+      async () => {
+        await assert.rejects(helm('upgrade', 'storage.size=2Gi'), /storage.size: .*cascade=orphan/)
+        await assert.rejects(helm('upgrade', 'cluster.name=other'), /set cluster.name=prod/)
+      },
+    )
     await t.test('nothing changes while a pod is down, or the cluster is not healthy', async () => {
       kubelet.broken.add(1)
       await settlesAt(2)
@@ -68,7 +73,7 @@ test('an upgrade stops a node only while all others are well', { timeout: 280_00
       await client.call('UndrainNode', { nodeId: 2 })
       assert.deepEqual([(await readSet()).metadata.generation, stopped], [1, []])
     })
-    await t.test('each pod goes when the one before is back and undrained', async () => {
+    await t.test('each pod stops only when the one before is back and undrained', async () => {
       await helm('upgrade', `${change},upgradeCheck.waitSeconds=60`)
       await settlesAt(3)
       assert.deepEqual(stopped, ['3', '2', '1'])

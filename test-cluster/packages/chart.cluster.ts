@@ -5,11 +5,12 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { loadConfig, version } from '#engine'
+import { loadConfig } from '#engine/kernel/config'
+import { version } from '#engine/kernel/version'
 import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 import { debianProgram } from '../servers/debian-packages.ts'
 import { orSkip } from '../servers/missing-tool.ts'
-import { chart, deploy, podsFor, secure, toolFor } from './chart.ts'
+import { chart, deploy, type LocalPods, podsFor, secure, toolFor } from './chart.ts'
 import { parseObjects, type Pod } from './pod.ts'
 
 const patient = { timeoutMs: 90_000, everyMs: 200 }
@@ -22,19 +23,7 @@ async function stateOf(pod: Pod, node: string): Promise<string> {
   return (JSON.parse(json) as { readonly state: string }).state.replace('NODE_STATE_', '')
 }
 
-test('pods form a cluster with TLS; one that stops is drained until it is back', async (t) => {
-  const helm = await toolFor(t, 'helm')
-  if (helm === undefined) return
-  const values = `${secure},cluster.shards=3,resources.limits.memory=4Gi`
-  const rendered = await helm('template', 'prod', chart, '--set', values)
-  const [first, second, third] = (await podsFor(t, rendered)).pods
-  for (const pod of [first, second, third]) pod.start()
-  for (const pod of [first, second, third]) await becomesReady(pod)
-  assert.ok(await first.passes('livenessProbe'))
-  const heapGib = Number(/"heapBytesMax":(\d+)/.exec(first.output)?.[1]) / 2 ** 30
-  assert.ok(heapGib >= 3 && heapGib < 3.5, `a heap of ${heapGib} GiB`)
-  await assert.rejects(first.exec('env', 'SCHEDCTL_API_KEY=wrong', 'schedctl', 'node', 'list'))
-
+async function assertDrainsWhileStopped([first, second, third]: LocalPods['pods']): Promise<void> {
   await second.preStop()
   assert.equal(await stateOf(second, '2'), 'DRAINED')
   assert.equal(await second.terminate(), 0)
@@ -47,9 +36,9 @@ test('pods form a cluster with TLS; one that stops is drained until it is back',
   await third.preStop()
   const marks = await third.exec('ls', '/var/lib/schedd')
   assert.equal(marks, 'data\n', "an operator's drain is not the pod's to undo")
-})
+}
 
-test('nothing waits for a first node to be ready, which needs the others', async (t) => {
+test('pods start together, and can find each other before they are ready', async (t) => {
   const helm = await toolFor(t, 'helm')
   if (helm === undefined) return
   await helm('lint', '--strict', chart, '--set', secure)
@@ -73,7 +62,7 @@ test('nothing waits for a first node to be ready, which needs the others', async
   })
 })
 
-test('the values for one node, for OpenShift and for the Prometheus Operator', async (t) => {
+test('the chart can be set up for one node, for OpenShift and for the Prometheus Operator', async (t) => {
   const helm = await toolFor(t, 'helm')
   if (helm === undefined) return
   const ids = ['runAsUser', 'runAsGroup', 'fsGroup'].map((id) => `podSecurityContext.${id}=null`)
@@ -102,20 +91,22 @@ test('the values for one node, for OpenShift and for the Prometheus Operator', a
 async function assertProbed(t: TestContext, security: string): Promise<void> {
   const helm = await toolFor(t, 'helm')
   if (helm === undefined) return
-  const values = `${security},replicas=1,cluster.shards=1`
+  const values = `${security},replicas=1,resources.limits.memory=4Gi`
   const [only] = (await podsFor(t, await helm('template', 'prod', chart, '--set', values))).pods
   assert.ok(!(await only.passes('readinessProbe')))
   only.start()
   await becomesReady(only)
   await assert.rejects(only.exec('sh', '/etc/schedd/config/ask.sh', '/nothing'))
   assert.doesNotMatch(only.output, /insecure: true/)
+  const heapGib = Number(/"heapBytesMax":(\d+)/.exec(only.output)?.[1]) / 2 ** 30
+  assert.ok(heapGib >= 3 && heapGib < 3.5, `a heap of ${heapGib} GiB`)
 }
 
 test('with mutual TLS, a pod is ready only when its node serves', async (t) => {
   await assertProbed(t, `${secure},config.tls.clients=certified`) // released name
 })
 
-test("without TLS too, by the image's BusyBox", async (t) => {
+test("without TLS, the image's BusyBox probes whether the node serves", async (t) => {
   const busybox = await orSkip(t, debianProgram('busybox'))
   if (busybox === undefined) return
   const PATH = `${process.env['PATH']}:${dirname(busybox.path)}`
@@ -123,10 +114,10 @@ test("without TLS too, by the image's BusyBox", async (t) => {
   await assertProbed(t, 'image.repository=schedd,insecure=true')
 })
 
-test('a new release restores a backup, once, and starts paused', async (t) => {
+test('new pods restore a backup once, and form a paused cluster with TLS', async (t) => {
   const helm = await toolFor(t, 'helm')
   if (helm === undefined) return
-  const old = await startFixture(t, { cluster: { nodes: 1 } })
+  const old = await startFixture(t, { cluster: { nodes: 1, shards: 3 } })
   // Avoid /tmp, because each pod has its own.
   const location = mkdtempSync('/var/tmp/schedd-backups-')
   t.after(() => rmSync(location, { recursive: true }))
@@ -135,7 +126,7 @@ test('a new release restores a backup, once, and starts paused', async (t) => {
   await old.cluster.process(1).event('backupCompleted')
   await old.cluster.killAll()
 
-  const values = `${secure},cluster.shards=1,restore.enabled=true,restore.location=${location}`
+  const values = `${secure},cluster.shards=3,restore.enabled=true,restore.location=${location}`
   const dry = await helm('template', 'prod', chart, '--set', `${values},restore.dryRun=true`)
   const [trial] = (await podsFor(t, dry)).pods
   trial.startInitializing()
@@ -153,7 +144,11 @@ test('a new release restores a backup, once, and starts paused', async (t) => {
   assert.equal((await client.getTask('kept')).taskId, 'kept')
   assert.ok((await client.call('GetClusterStatus', {})).paused)
 
-  const [, , third] = pods
+  const [first, , third] = pods
+  assert.ok(await first.passes('livenessProbe'))
+  await assert.rejects(first.exec('env', 'SCHEDCTL_API_KEY=wrong', 'schedctl', 'node', 'list'))
+  await t.test('a pod that stops is drained until it is back', () => assertDrainsWhileStopped(pods))
+
   await third.terminate()
   assert.match(await third.initialize(), /has data: nothing is restored/)
   await third.exec('rm', '-r', '/var/lib/schedd/data')

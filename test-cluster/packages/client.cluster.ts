@@ -1,11 +1,12 @@
-// Tests the client's npm package. A failure means that the installed client has grown, npm finds
-// fault with its bundled dependencies, it does not survive an application's bundler, or it refuses
-// the credentials that an application makes with its own copy of grpc-js.
+// Tests the client's npm package. A failure means that the installed client has grown, or does not
+// work in an application: on one of the supported Nodes, as one kind of module, with one of
+// TypeScript's resolutions, in a bundle, or with the application's own copy of grpc-js.
 
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
+import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { type handleUnaryCall, Server, ServerCredentials } from '@grpc/grpc-js'
 import { build } from 'esbuild'
@@ -20,17 +21,16 @@ import { installed } from '../servers/installed.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { Application, canInstall } from './application.ts'
 import { root, tarball, withBuild } from './built.ts'
+import { assertRunsTasks, assertTypeChecks, runtimes } from './installed.ts'
 
+const name = '@schedd/client'
 /** This is a third of the installed size of 0.5.0. */
 const bytesMax = 10_000_000
 /** A module adds up to four files: code and declarations, each as an ES module and as CommonJS. */
 const filesMax = 870
 const blockBytes = 4_096
 
-test('the client alone is small and whole', withBuild, async (t) => {
-  if (!(await canInstall(t))) return
-  const application = new Application(t)
-  await application.install('--offline', await tarball('schedd-client'))
+async function assertSmallAndComplete(application: Application): Promise<void> {
   const modules = join(application.folder, 'node_modules')
   const entries = readdirSync(modules, { recursive: true, encoding: 'utf8' }).map((path) =>
     statSync(join(modules, path)),
@@ -38,9 +38,11 @@ test('the client alone is small and whole', withBuild, async (t) => {
   const files = entries.filter((entry) => entry.isFile()).length
   const bytes =
     entries.reduce((sum, { size }) => sum + Math.ceil(size / blockBytes), 0) * blockBytes
-  t.diagnostic(`${files} files, ${bytes} bytes`)
   assert.ok(files <= filesMax, `${files} files`)
   assert.ok(bytes <= bytesMax, `${bytes} bytes`)
+
+  const readme = readFileSync(join(modules, name, 'README.md'), 'utf8')
+  assert.match(readme, /npm install \.\/schedd-client/)
 
   await application.run(['npm', 'ci', '--offline', '--no-audit'])
   // The tree that `npm audit` reads. The command fails if a dependency is missing.
@@ -49,7 +51,7 @@ test('the client alone is small and whole', withBuild, async (t) => {
   for (const folder of tree.trim().split('\n').slice(1)) {
     assert.ok(existsSync(join(folder, 'LICENSE')), `${folder} has no licence`)
   }
-})
+}
 
 const jobProgram = `
 const greet = job('greet', { run: (name) => 'hello ' + name })
@@ -60,10 +62,8 @@ async function main() {
 }
 main()`
 
-test('the client runs from a bundle, without its package', withBuild, async (t) => {
-  if (!(await canInstall(t))) return
-  const application = new Application(t)
-  await application.install('--offline', await tarball('schedd-client'))
+/** Deletes the application's packages, because a bundle must not need them. */
+async function assertBundlesRun(application: Application, endpoint: string): Promise<void> {
   const names = '{ application, job }'
   application.write('main.mjs', `import ${names} from '@schedd/client'${jobProgram}`)
   application.write('main.cjs', `const ${names} = require('@schedd/client')${jobProgram}`)
@@ -78,13 +78,11 @@ test('the client runs from a bundle, without its package', withBuild, async (t) 
     await build({ ...one, absWorkingDir: application.folder, bundle: true, platform: 'node' })
   }
   rmSync(join(application.folder, 'node_modules'), { recursive: true })
-  const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
-  await cluster.start()
-  const env = { SCHEDD_ENDPOINTS: cluster.endpoints.join() }
+  const env = { SCHEDD_ENDPOINTS: endpoint }
   for (const { outfile } of bundles) {
     assert.equal(await application.run(['node', outfile], { env }), 'hello Ada\n', outfile)
   }
-})
+}
 
 /** Demands a client certificate, and names the task that it returns after the call's `token`. */
 async function serveTls(t: TestContext, folder: string) {
@@ -130,32 +128,82 @@ async function main() {
 }
 main()`
 
-test("the client takes credentials of the application's grpc-js", withBuild, async (t) => {
-  if ((await orSkip(t, installed('openssl'))) === undefined || !(await canInstall(t))) return
-  const application = new Application(t)
-  await application.install(await tarball('schedd-client'), '@types/node@20.19.9')
-  const args = await serveTls(t, join(application.folder, 'tls'))
-  const files = ['main.mts', 'main.cts']
-  for (const file of files) application.write(file, program)
-  const compilerOptions = { strict: true, module: 'nodenext', types: ['node'] }
-  application.write('tsconfig.json', JSON.stringify({ compilerOptions, files }))
+/** The version of grpc-js that each copy of the program uses. */
+const grpcVersions = { 'newest.mts': '1.14.7', 'oldest.cts': '1.13.0', 'too-old.mjs': '1.12.6' }
 
-  for (const version of ['1.14.7', '1.13.0']) {
-    await t.test(`${version} compiles, and connects with mutual TLS`, async () => {
-      await application.install(`@grpc/grpc-js@${version}`)
-      await application.run(['node', join(root, 'node_modules/.bin/tsc'), '-p', '.'], { node: 24 })
-      for (const file of ['main.mjs', 'main.cjs']) {
-        const output = await application.run(['node', file, ...args])
-        assert.equal(output, 'none\nshown\nSchedulerError\n', file)
-      }
-    })
+async function assertTakesCredentials(t: TestContext, application: Application): Promise<void> {
+  if ((await orSkip(t, installed('openssl'))) === undefined) return
+  const aliases = Object.values(grpcVersions).map((one) => `grpc-${one}@npm:@grpc/grpc-js@${one}`)
+  await application.install(...aliases)
+  const args = await serveTls(t, join(application.folder, 'tls'))
+  for (const [file, version] of Object.entries(grpcVersions)) {
+    application.write(file, program.replace('@grpc/grpc-js', `grpc-${version}`))
+  }
+  await application.compile(['newest.mts', 'oldest.cts'], { skipLibCheck: true })
+  for (const file of ['newest.mjs', 'oldest.cjs']) {
+    const output = await application.run(['node', file, ...args])
+    assert.equal(output, 'none\nshown\nSchedulerError\n', file)
+  }
+  const refusal = /SchedulerError: .*1\.13 or later/
+  await assert.rejects(application.run(['node', 'too-old.mjs', ...args]), refusal)
+}
+
+test("an application installs the client's tarball", withBuild, async (t) => {
+  if (!(await canInstall(t))) return
+  const application = new Application(t)
+  await application.install('--offline', await tarball('schedd-client'))
+  await t.test('it is small, and has all its dependencies and their licences', () =>
+    assertSmallAndComplete(application),
+  )
+
+  const cluster = await clusterFor(t, { nodes: 1 })
+  await cluster.start()
+  const [endpoint = ''] = cluster.endpoints
+  for (const { node, kind } of runtimes) {
+    await t.test(`main.${kind} runs a task on Node ${node}`, () =>
+      assertRunsTasks(application, { name, node, kind, endpoint }),
+    )
   }
 
-  await t.test('an older one is refused', async () => {
-    await application.install('@grpc/grpc-js@1.12.6')
-    await assert.rejects(
-      application.run(['node', 'main.mjs', ...args]),
-      /SchedulerError: .*1\.13 or later/,
-    )
+  await t.test('a Node that can require an ES module loads the client once', async () => {
+    const script = `
+      const { Worker } = require('${name}')
+      import('${name}').then((imported) => console.log(imported.Worker === Worker))`
+    assert.equal(await application.run(['node', '-e', script], { node: 22 }), 'true\n')
   })
+
+  await t.test('it runs from a bundle, without its package', () =>
+    assertBundlesRun(application, endpoint),
+  )
+  await cluster.killAll()
+
+  await application.install('typescript@5.9.3', '@types/node@20.19.9')
+  // The other files of this folder compile with nodenext.
+  for (const moduleResolution of ['node16', 'bundler'] as const) {
+    await t.test(`TypeScript finds the types with ${moduleResolution}`, () =>
+      assertTypeChecks(application, { name, moduleResolution }),
+    )
+  }
+
+  await t.test('TypeScript 5 finds the types with node10', () => {
+    const tsc = ['node_modules/.bin/tsc']
+    return assertTypeChecks(application, { name, moduleResolution: 'node10', tsc })
+  })
+
+  await t.test("it takes TLS credentials from the application's grpc-js, from 1.13 on", (t) =>
+    assertTakesCredentials(t, application),
+  )
+})
+
+test('the client installs from a repository of its own, without scripts', withBuild, async (t) => {
+  if ((await orSkip(t, installed('git'))) === undefined || !(await canInstall(t))) return
+  const [repository, application] = [new Application(t), new Application(t)]
+  await repository.run(['tar', '-xzf', await tarball('schedd-client'), '--strip-components=1'])
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com']
+  for (const args of [['init'], ['add', '.'], [...author, 'commit', '-m', 'Add the client']]) {
+    await repository.run(['git', ...args])
+  }
+  await application.install('--ignore-scripts', `git+${pathToFileURL(repository.folder).href}`)
+  const script = `typeof require('${name}').SchedulerClient`
+  assert.equal(await application.run(['node', '-p', script]), 'function\n')
 })

@@ -1,30 +1,39 @@
-// Tests the framework examples. A failure means that the guide's Hono or NestJS application does
-// not compile against the real framework, or does not receive a node's webhooks.
+// Tests the framework examples. A failure means that the guide's Hono, NestJS or Next.js
+// application does not compile against the real framework, or does not receive a node's webhooks.
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'node:test'
-import { canInstall, kill } from './application.ts'
-import { root, withBuild } from './built.ts'
-import {
-  assertCreatesTasks,
-  guideApplication,
-  guideFile,
-  assertReceivesTasks,
-} from './guide-application.ts'
+import { test, type TestContext } from 'node:test'
+import { freePorts } from '#engine/kernel/free-ports'
+import type { SchedulerClient } from '#sdk'
+import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
+import { Application, canInstall, kill, type Started } from './application.ts'
+import { root, tarball, withBuild } from './built.ts'
+
+const page = readFileSync(join(root, 'docs/guides/frameworks.md'), 'utf8')
+const patient = { timeoutMs: 90_000, everyMs: 100 }
+
+function guideFile(name: string): string {
+  const block = page.split(`<!-- file: ${name} -->\n`)[1]
+  const code = /^```\w+\n(.*?)```/s.exec(block ?? '')?.[1]
+  assert.ok(code !== undefined, `the guide has no ${name}`)
+  return code
+}
+
+interface Server extends Started {
+  readonly url: string
+}
 
 const nest = ['common', 'core', 'platform-express', 'platform-fastify']
 const packages = [
   ...['hono@5.0.3', '@hono/node-server@2.1.13', 'reflect-metadata@0.2.2', 'rxjs@7.8.2'],
   ...nest.map((name) => `@nestjs/${name}@12.6.3`),
+  ...['next@16.5.3', 'react@19.2.0', 'react-dom@19.2.0', 'typescript@5.9.3', '@types/react@19.2.2'],
 ]
 
 const compilerOptions = {
-  strict: true,
   skipLibCheck: true,
-  target: 'es2022',
-  module: 'nodenext',
-  types: ['node'],
   experimentalDecorators: true,
   emitDecoratorMetadata: true,
 }
@@ -70,13 +79,66 @@ const variants = {
     })`,
 }
 
-test("the guide's applications", withBuild, async (t) => {
+/** Starts a node. `serve` starts a server with its variables, and waits until it listens. */
+async function startNode(t: TestContext, application: Application) {
+  const cluster = await clusterFor(t, { nodes: 1 })
+  await cluster.start()
+  const client = clientFor(t, cluster, { deadlineMs: patient.timeoutMs })
+  const { secret } = await client.secrets.create()
+  const serve = async (command: readonly string[]): Promise<Server> => {
+    const [port] = await freePorts(1)
+    const env = {
+      PORT: `${port}`,
+      WEBHOOK_SECRET: secret,
+      SCHEDD_ENDPOINT: cluster.endpoints[0] ?? '',
+      NEXT_TELEMETRY_DISABLED: '1',
+    }
+    const started = await application.start(command, { node: 22, env })
+    const url = `http://127.0.0.1:${port}`
+    const answers = () => fetch(url).then((response) => response.blob(), String)
+    await eventually(command.join(' '), answers, patient).catch(() => started.says(/listening/))
+    return { ...started, url }
+  }
+  return { client, serve }
+}
+
+async function awaitResult(client: SchedulerClient, taskId: string): Promise<string> {
+  assert.equal((await client.waitTask(taskId)).state, 'COMPLETED')
+  return Buffer.from((await client.getTaskResult(taskId)).data).toString()
+}
+
+/** Asserts that the route accepts a large signed webhook and rejects an unsigned one. */
+async function assertReceivesTasks(client: SchedulerClient, { url }: Server): Promise<void> {
+  const webhook = `${url}/hooks/reminder`
+  // Parsing and serializing this payload would change its bytes and break the signature.
+  const payload = `{ "order":  8, "note": "${'é'.repeat(100_000)}" }`
+  const input = { webhook, payload, contentType: 'application/json', retry: { maxAttempts: 1 } }
+  const { taskId } = await client.createTask(input)
+  assert.equal(await awaitResult(client, taskId), 'reminder for order 8')
+
+  const headers = { 'content-type': 'application/json', 'webhook-id': taskId }
+  const unsigned = await fetch(webhook, { method: 'POST', headers, body: '{"order":9}' })
+  assert.equal(unsigned.status, 401, await unsigned.text())
+}
+
+/** Asserts that the application can create a task and then receives it. */
+async function assertCreatesTasks(client: SchedulerClient, { url }: Server): Promise<void> {
+  const response = await fetch(`${url}/orders`, { method: 'POST' })
+  const { taskId } = (await response.json()) as { readonly taskId: string }
+  assert.equal(await awaitResult(client, taskId), 'reminder for order 7')
+}
+
+test("the guide's applications work in their frameworks", withBuild, async (t) => {
   if (!(await canInstall(t))) return
   const files = ['hono.ts', 'orders.ts', 'nest.ts']
-  const { application, client, serve } = await guideApplication(t, { files, packages })
+  const application = new Application(t, { type: 'module' })
+  for (const name of files) application.write(name, guideFile(name))
+  // The frameworks come first, because another job may still be building the tarball.
+  await application.install('@types/node@20.19.9', ...packages)
+  await application.install(await tarball('schedd-client'))
   for (const [name, text] of Object.entries(variants)) application.write(name, text)
-  application.write('tsconfig.json', JSON.stringify({ compilerOptions }))
-  await application.run(['node', join(root, 'node_modules/.bin/tsc'), '-p', '.'], { node: 24 })
+  await application.compile([...files, ...Object.keys(variants)], compilerOptions)
+  const { client, serve } = await startNode(t, application)
 
   for (const file of ['hono.js', 'hono-middleware.js']) {
     await t.test(`${file} receives tasks`, async () => {
@@ -93,17 +155,34 @@ test("the guide's applications", withBuild, async (t) => {
     await kill(server)
   })
 
-  await t.test('so does NestJS on Fastify, and closes the client at the end', async () => {
-    const server = await serve(['node', 'nest-fastify.js'])
-    await assertCreatesTasks(client, server)
-    await assertReceivesTasks(client, server)
-    server.child.kill('SIGTERM')
-    await server.says(/afterwards: .*closed/)
-  })
+  await t.test(
+    'NestJS on Fastify creates and receives tasks, and closes the client at the end',
+    async () => {
+      const server = await serve(['node', 'nest-fastify.js'])
+      await assertCreatesTasks(client, server)
+      await assertReceivesTasks(client, server)
+      server.child.kill('SIGTERM')
+      await server.says(/afterwards: .*closed/)
+    },
+  )
 
   await t.test('NestJS without the raw body says what to do', async () => {
     const server = await serve(['node', 'nest-parsed.js'])
     await client.createTask({ webhook: `${server.url}/hooks/reminder`, payload: { order: 1 } })
     await server.says(/create the application with .*rawBody: true/)
   })
+
+  await t.test(
+    'Next.js builds without the secrets, and then creates and receives tasks',
+    async () => {
+      for (const name of ['app/hooks/reminder/route.ts', 'app/orders/route.ts']) {
+        application.write(`site/${name}`, guideFile(name))
+      }
+      const [next, env] = ['node_modules/.bin/next', { NEXT_TELEMETRY_DISABLED: '1' }]
+      await application.run([next, 'build', 'site'], { node: 22, env })
+      const server = await serve([next, 'start', 'site', '--hostname', '127.0.0.1'])
+      await assertCreatesTasks(client, server)
+      await assertReceivesTasks(client, server)
+    },
+  )
 })

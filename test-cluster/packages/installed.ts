@@ -1,10 +1,8 @@
 // Checks for an application that has installed our npm packages, from whatever source.
 
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
 import { freePorts } from '#engine/kernel/free-ports'
 import type { Application, NodeMajor, Started } from './application.ts'
-import { root } from './built.ts'
 
 const subpaths = ['receiver', 'hono', 'nestjs', 'next']
 
@@ -53,20 +51,36 @@ async function main() {
 }
 main()`
 
-/** Runs a task through a worker, from an ES module and from CommonJS. */
+/** The extension of an ES module or of a CommonJS module. */
+export type ModuleKind = 'mjs' | 'cjs'
+
+/** Only Node 20 loads the CommonJS build. Later versions load the ES modules for `require` too. */
+export const runtimes = [
+  { node: 20, kind: 'mjs' },
+  { node: 20, kind: 'cjs' },
+  { node: 22, kind: 'cjs' },
+  { node: 24, kind: 'mjs' },
+] as const
+
+/** Builds the statements that load each module's names. */
+export function formatImports(modules: Readonly<Record<string, string>>, kind: ModuleKind): string {
+  const lines = Object.entries(modules).map(([name, names]) =>
+    kind === 'mjs' ? `import ${names} from '${name}'` : `const ${names} = require('${name}')`,
+  )
+  return `${lines.join('\n')}\n`
+}
+
+/** Loads all modules of the client, and runs a task through a worker. */
 export async function assertRunsTasks(
   application: Application,
-  { name, node, endpoint }: { name: string; node: NodeMajor; endpoint: string },
+  options: { name: string; node: NodeMajor; kind: ModuleKind; endpoint: string },
 ): Promise<void> {
-  const names = '{ SchedulerClient, SchedulerError, Worker }'
-  const imports = subpaths.map((path) => `import '${name}/${path}'\n`).join('')
-  const requires = subpaths.map((path) => `require('${name}/${path}')\n`).join('')
-  application.write('main.mjs', `${imports}import ${names} from '${name}'\n${program}`)
-  application.write('main.cjs', `${requires}const ${names} = require('${name}')\n${program}`)
-  for (const file of ['main.mjs', 'main.cjs']) {
-    const output = await application.run(['node', file, endpoint], { node })
-    assert.equal(output, `${node} COMPLETED true\n`, file)
-  }
+  const { name, node, kind, endpoint } = options
+  const others = Object.fromEntries(subpaths.map((path) => [`${name}/${path}`, '{}']))
+  const modules = { ...others, [name]: '{ SchedulerClient, SchedulerError, Worker }' }
+  application.write(`main.${kind}`, formatImports(modules, kind) + program)
+  const output = await application.run(['node', `main.${kind}`, endpoint], { node })
+  assert.equal(output, `${node} COMPLETED true\n`)
 }
 
 const buildTypedSource = (name: string): string => `
@@ -89,20 +103,14 @@ const resolutions = {
   node10: { module: 'commonjs', files: ['typed.ts'] },
 }
 
-/**
- * Asserts that an application compiles, by default with our version of TypeScript. `skipLibCheck`
- * is off, so that our declaration files are checked too.
- */
+/** Asserts that an application compiles, and our declaration files with it. */
 export async function assertTypeChecks(
   application: Application,
-  options: { name: string; moduleResolution: keyof typeof resolutions; tsc?: string },
+  options: { name: string; moduleResolution: keyof typeof resolutions; tsc?: string[] },
 ): Promise<void> {
-  const { name, moduleResolution, tsc = join(root, 'node_modules/.bin/tsc') } = options
+  const { name, moduleResolution, tsc } = options
   const { module, files } = resolutions[moduleResolution]
   for (const file of files) application.write(file, buildTypedSource(name))
-  const strict = { strict: true, skipLibCheck: false, noEmit: true, types: ['node'] }
-  const modules = { module, moduleResolution, esModuleInterop: true }
-  const compilerOptions = { ...strict, ...modules, target: 'es2022' }
-  application.write('tsconfig.json', JSON.stringify({ compilerOptions, files }))
-  await application.run(['node', tsc, '-p', '.'], { node: 24 })
+  const settings = { module, moduleResolution, esModuleInterop: true, noEmit: true }
+  await application.compile(files, settings, tsc)
 }

@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { parseAllDocuments } from 'yaml'
 import { z } from 'zod'
+import { compileCache } from '../../cli/testing/compile-cache.ts'
 
 const command = z.array(z.string())
 const action = z.object({ exec: z.object({ command }) })
@@ -198,7 +199,11 @@ export class Pod {
       name,
       ofPod[name] ?? this.#localize(value.replaceAll('$(POD_NAME)', podName)),
     ])
-    return { ...Object.fromEntries(variables), PATH: `${bin}:${process.env['PATH']}` }
+    return {
+      ...Object.fromEntries(variables),
+      ...compileCache,
+      PATH: `${bin}:${process.env['PATH']}`,
+    }
   }
 
   /**

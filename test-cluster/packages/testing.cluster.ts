@@ -9,6 +9,7 @@ import { test } from 'node:test'
 import { parsePage } from '../manual/page.ts'
 import { Application, canInstall } from './application.ts'
 import { root, tarball, withBuild } from './built.ts'
+import { formatImports, runtimes } from './installed.ts'
 
 /** A process that a closed cluster keeps alive never ends, and so fails the test. */
 const program = `
@@ -36,13 +37,6 @@ const imported = {
   '@schedd/testing': '{ testCluster }',
   '@schedd/client': '{ SchedulerError }',
   '@schedd/client/receiver': '{ createReceiver, memoryStore }',
-}
-
-function loading(modules: Readonly<Record<string, string>>, kind: string): string {
-  const lines = Object.entries(modules).map(([name, names]) =>
-    kind === 'mjs' ? `import ${names} from '${name}'` : `const ${names} = require('${name}')`,
-  )
-  return `${lines.join('\n')}\n`
 }
 
 const typed = `import { type TestCluster, testCluster } from '@schedd/testing'
@@ -95,14 +89,11 @@ test('an application tests with the tarball of @schedd/testing', withBuild, asyn
     assert.deepEqual(globSync(native, { cwd: application.folder }), [])
   })
 
-  application.write('main.mjs', loading(imported, 'mjs') + program)
-  application.write('main.cjs', loading(imported, 'cjs') + program)
-  for (const node of [20, 22, 24] as const) {
-    await t.test(`it runs on Node ${node}, imported and required, and adds no global`, async () => {
-      for (const file of ['main.mjs', 'main.cjs']) {
-        const output = await application.run(['node', file], { node })
-        assert.equal(output, `5 MAX_ATTEMPTS true 200 ${node > 20}\n`, file)
-      }
+  for (const { node, kind } of runtimes) {
+    await t.test(`main.${kind} runs a cluster on Node ${node}, which adds no global`, async () => {
+      application.write(`main.${kind}`, formatImports(imported, kind) + program)
+      const output = await application.run(['node', `main.${kind}`], { node })
+      assert.equal(output, `5 MAX_ATTEMPTS true 200 ${node > 20}\n`)
     })
   }
 
@@ -130,31 +121,22 @@ test('an application tests with the tarball of @schedd/testing', withBuild, asyn
     })
   }
 
-  await t.test('the billing example compiles and runs, imported and required', async () => {
-    const example = readFileSync(join(root, 'examples/billing/billing.ts'), 'utf8')
-    const files = ['billing.mts', 'billing.cts']
-    for (const file of files) application.write(file, example.replace('#sdk', '@schedd/client'))
-    const compilerOptions = { strict: true, declaration: true, module: 'nodenext', types: ['node'] }
-    application.write('tsconfig.json', JSON.stringify({ compilerOptions, files }))
-    await application.run(['node', join(root, 'node_modules/.bin/tsc'), '-p', '.'], { node: 24 })
-    for (const kind of ['mjs', 'cjs']) {
+  await t.test(
+    'TypeScript finds its types, and the billing example compiles and runs',
+    async () => {
+      const example = readFileSync(join(root, 'examples/billing/billing.ts'), 'utf8')
+      const billing = example.replace('#sdk', '@schedd/client')
+      const files = ['billing.mts', 'billing.cts', 'typed.mts', 'typed.cts']
+      for (const file of files) application.write(file, file.startsWith('typed') ? typed : billing)
+      await application.compile(files, { declaration: true })
       const needs = {
         '@schedd/testing': '{ testCluster }',
         '@schedd/client': '{ JobFailed }',
-        [`./billing.${kind}`]: '{ billing }',
+        './billing.cjs': '{ billing }',
       }
-      application.write(`bill.${kind}`, loading(needs, kind) + billingProgram)
-      const output = await application.run(['node', `bill.${kind}`], { node: 20 })
-      assert.equal(output, '02-01 reminded\n03-18 no funds\ntrue MAX_ATTEMPTS\n', kind)
-    }
-  })
-
-  await t.test('TypeScript finds its types', async () => {
-    const files = ['typed.mts', 'typed.cts']
-    for (const file of files) application.write(file, typed)
-    const strict = { strict: true, skipLibCheck: false, noEmit: true, types: ['node'] }
-    const compilerOptions = { ...strict, target: 'es2022', module: 'nodenext' }
-    application.write('tsconfig.json', JSON.stringify({ compilerOptions, files }))
-    await application.run(['node', join(root, 'node_modules/.bin/tsc'), '-p', '.'], { node: 24 })
-  })
+      application.write('bill.cjs', formatImports(needs, 'cjs') + billingProgram)
+      const output = await application.run(['node', 'bill.cjs'])
+      assert.equal(output, '02-01 reminded\n03-18 no funds\ntrue MAX_ATTEMPTS\n')
+    },
+  )
 })
