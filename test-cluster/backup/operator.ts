@@ -2,7 +2,7 @@
 // read metrics.
 
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
@@ -11,10 +11,16 @@ import type { ClusterOptions, ProcessCluster } from '#cli/local-cluster'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import type { SchedulerClient } from '#sdk'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
-import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
+import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
+import { MissingTool } from '../servers/missing-tool.ts'
 
 const main = join(import.meta.dirname, '../../cli/main.ts')
-export const patiently = { timeoutMs: 90_000, everyMs: 200 } as const
+export const patiently = { timeoutMs: 90_000, everyMs: 500 } as const
+/** A schedule whose next due time is half a year away, so that only its first backup is made. */
+export const onlyOnce: { readonly every: string; readonly offset: string } = {
+  every: '360d',
+  offset: `${(Date.now() + 180 * 86_400_000) % (360 * 86_400_000)}ms`,
+}
 
 export function schedctl(
   t: TestContext,
@@ -45,6 +51,12 @@ export function configure(cluster: ProcessCluster, backup: object): void {
   }
 }
 
+/** Sets the `backup` section of running nodes. */
+export function reload(cluster: ProcessCluster, backup: object): void {
+  configure(cluster, backup)
+  for (const node of cluster.processes) node.signal('SIGHUP')
+}
+
 export async function startWith(t: TestContext, options: ClusterOptions, backup: object) {
   const cluster = await clusterFor(t, options)
   configure(cluster, backup)
@@ -59,6 +71,40 @@ export async function readBackupMetric(
 ): Promise<number> {
   const page = await (await fetch(`http://${cluster.nodes[node - 1]?.admin}/metrics`)).text()
   return Number(new RegExp(`^schedd_backup_${name} (.*)$`, 'm').exec(page)?.[1])
+}
+
+/** Waits until a scheduled backup has succeeded after a time, and returns its own time. */
+export function awaitScheduledBackup(
+  cluster: ProcessCluster,
+  afterMs = 0,
+  node = 1,
+): Promise<number> {
+  const ask = async (): Promise<number | string> => {
+    const ms = 1_000 * (await readBackupMetric(cluster, 'last_success_timestamp_seconds', node))
+    return ms > afterMs ? ms : `the last was at ${ms}`
+  }
+  return eventually('a scheduled backup', ask, patiently)
+}
+
+/** Waits until the archive has everything that was acknowledged before this call. */
+export async function awaitArchive(cluster: ProcessCluster): Promise<void> {
+  const ms = Date.now()
+  const ask = async (): Promise<true | string> => {
+    const askedMs = Date.now()
+    const ageMs = 1_000 * (await readBackupMetric(cluster, 'archive_age_seconds'))
+    return askedMs - ageMs > ms || `it is ${ageMs} ms old`
+  }
+  await eventually('the archive has caught up', ask, patiently)
+}
+
+/** Returns a launcher that gives a node a private disk of 20 MiB at `path`. */
+export async function mountPrivately(path: string): Promise<string[]> {
+  const script = 'mount -t tmpfs -o size=20m own "$0" && exec "$@"'
+  const args = ['--map-root-user', '--mount', 'sh', '-c', script, path]
+  if (spawnSync('unshare', [...args, 'true']).status !== 0) {
+    throw new MissingTool('namespaces', 'a file system can not be mounted here')
+  }
+  return ['unshare', ...args]
 }
 
 export async function createEncryptionKey(

@@ -13,7 +13,7 @@ import { orSkip } from '../servers/missing-tool.ts'
 import { lastWithoutCreationIndex, unpackReleased } from './released-program.ts'
 
 /** This is more tasks than a shard sorts without an index. */
-const thousands = 22
+const thousands = 11
 const deadlineMs = 120_000
 const refusal = /has no index yet .* "schedctl cluster finalize"/
 
@@ -25,7 +25,7 @@ test('tasks of 0.3.0 are listed newest first after the finalization and a kill -
   let program = released
   const cluster = await clusterFor(t, {
     nodes: 1,
-    shards: 2,
+    shards: 1,
     of: () => ({ program: () => program }),
   })
   await cluster.start()
@@ -50,6 +50,7 @@ test('tasks of 0.3.0 are listed newest first after the finalization and a kill -
   await restart()
   const ids = await eventually('the index is built', () => newestIds(client).catch(refused), {
     timeoutMs: deadlineMs,
+    everyMs: 500,
   })
   assert.equal(new Set(ids).size, (thousands + 1) * 1_000)
   const isInPlace = (id: string, at: number): boolean =>

@@ -23,15 +23,10 @@ export interface MixedCluster {
   readonly versionOf: (id: number) => Version
   /** Restarts a node on a version. Like a package upgrade, it does not wait for readiness. */
   readonly install: (id: number, version: Version) => Promise<void>
-  /** The versions that became the leader of a shard while a node ran the new one. */
-  readonly ledBy: ReadonlySet<Version>
 }
 
-const shardCount = 4
-/**
- * This generous timeout only serves to name a missing event in the failure. A first start on a busy
- * machine takes over a minute.
- */
+const shardCount = 2
+/** This generous timeout only serves to name a missing event in the failure. */
 export const eventMsMax = 150_000
 
 /** Rejects with `MissingTool` if the release is not available from the git history. */
@@ -42,18 +37,10 @@ export async function startReleased(t: TestContext, release: Release): Promise<M
   const folders = { released, new: join(import.meta.dirname, '../..') }
   const versions = new Map<number, Version>()
   const versionOf = (id: number): Version => versions.get(id) ?? 'released'
-  const ledBy = new Set<Version>()
   const cluster = await clusterFor(t, {
     shards: shardCount,
     access: { rootKeyFile: writeRootKey(keys) },
-    of: (id) => ({
-      program: () => folders[versionOf(id)],
-      onLine: ({ event, leading, group }) => {
-        const isMixed = [...versions.values()].includes('new')
-        const leads = event === 'leader' && leading === true && group !== 0
-        if (isMixed && leads) ledBy.add(versionOf(id))
-      },
-    }),
+    of: (id) => ({ program: () => folders[versionOf(id)] }),
   })
   await cluster.start()
   const sdk = pathToFileURL(join(released, 'sdk', 'index.ts')).href
@@ -68,7 +55,18 @@ export async function startReleased(t: TestContext, release: Release): Promise<M
     versions.set(id, version)
     node.start()
   }
-  return { cluster, client, folders, versionOf, install, ledBy }
+  return { cluster, client, folders, versionOf, install }
+}
+
+/** Moves the leadership of the metadata group to the first node, and of each shard to the next. */
+export async function placeLeaders(
+  client: SchedulerClient,
+  nodeIds: readonly [number, number, number],
+): Promise<void> {
+  for (const [shardId, targetNodeId] of nodeIds.entries()) {
+    const transfer = () => client.call('TransferLeader', { shardId, targetNodeId }).catch(String)
+    await eventually(`node ${targetNodeId} leads ${shardId}`, transfer, { timeoutMs: eventMsMax })
+  }
 }
 
 /** Asserts that the replicas of each shard have the same state hash. */

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { ProcessCluster } from '#cli/local-cluster'
+import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { configure } from '../backup/operator.ts'
 
 const hook = join(import.meta.dirname, './clock-hook.ts')
@@ -66,7 +67,7 @@ export async function startNodeAt(options: NodeAtOptions): Promise<NodeAt> {
       cluster.process(1).configPath,
     ]
     await promisify(execFile)(process.execPath, args, {
-      env: { ...env, XDG_CONFIG_HOME: directory },
+      env: { ...env, ...compileCache, XDG_CONFIG_HOME: directory },
     })
   }
   await cluster.start()

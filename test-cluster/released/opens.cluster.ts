@@ -1,11 +1,15 @@
 // Opens a copy of the data that a killed node of each release left behind. This version must give
 // the answers that the release gave, and a day later it must run the pending work. A failure means
-// that an upgrade loses or misreads stored data.
+// that an upgrade, a rollback or a restore loses or misreads stored data. The recorded tasks name a
+// fixed port, so these tests run one after another.
 
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
 import { eventually } from '../rig/cluster-fixture.ts'
+import { machineFor } from '../rig/machine.ts'
 import { summarizeList } from '../checkers/delivery-check.ts'
 import { headerOf, type ReceivedRequest } from '../receiver/receiver.ts'
 import { orSkip } from '../servers/missing-tool.ts'
@@ -13,39 +17,84 @@ import { answeringFor } from './answering.ts'
 import { differences } from './differences.ts'
 import { signingSecret } from './fill/resources.ts'
 import { receiverPort, webhook } from './fill/step.ts'
-import { lateTasks } from './fill/tasks.ts'
+import { lastNamespace, lateTasks } from './fill/tasks.ts'
 import { extendDigest, finishGroupsAndDigest } from './level-10-checks.ts'
 import { finishDeploy, finishWaitingRuns } from './level-11-checks.ts'
 import { type NodeAt, startNodeAt } from './node-at.ts'
-import { fetchAnswers, getList } from './questions.ts'
+import { type Answers, fetchAnswers, getList } from './questions.ts'
 import { fieldsNewSince } from './released-fields.ts'
-import { hasLevel10, hasLevel11, type Release, recordedVersions } from './released-program.ts'
+import {
+  hasLevel10,
+  hasLevel11,
+  type Release,
+  recordedVersions,
+  releases,
+  unpackReleased,
+} from './released-program.ts'
 import { ask, type JsonObject, Refused, asString } from './rest.ts'
-import { readRecording, type Recording, unpackData } from './stored.ts'
+import {
+  backupFolder,
+  readRecording,
+  type Recording,
+  recoveryFolder,
+  unpackData,
+} from './stored.ts'
 
 const home = '/v1/namespaces/default'
 const dayMs = 86_400_000
 
 for (const release of recordedVersions)
-  test(`what ${release.version} stored`, (t) => open(t, release))
+  test(`a node with the data of ${release.version}`, (t) => open(t, release))
+
+for (const release of recordedVersions.filter(hasLevel10)) {
+  test(`the log archive of ${release.version} is restored`, (t) => restore(t, release))
+}
+
+for (const release of recordedVersions.filter(hasLevel11)) {
+  test(`the recovery file of ${release.version} brings its cluster back`, async (t) => {
+    const directory = await orSkip(t, unpackData(t, release))
+    if (directory === undefined) return
+    const location = join(directory, recoveryFolder)
+    const file = join(location, 'recovery.yaml')
+    writeFileSync(file, readFileSync(file, 'utf8').replace(/location: .*/, `location: ${location}`))
+    const machine = await machineFor(t, 'b')
+    await machine.setUp(`restore ${file} --address 127.0.0.1`)
+    await machine.start().event('ready')
+    assert.equal((await machine.run('task list -o name')).trim(), 'task/kept')
+    assert.match(await machine.run('secret list'), /signing/)
+  })
+}
 
 async function open(t: TestContext, release: Release): Promise<void> {
   const recording = readRecording(release)
   const directory = await orSkip(t, unpackData(t, release))
   if (directory === undefined) return
   const { requests } = await answeringFor(t, receiverPort)
-  const startAt = async (atMs: number): Promise<NodeAt> => {
-    const node = await startNodeAt({ directory, atMs })
+  const startAt = async (atMs: number, program?: string): Promise<NodeAt> => {
+    const node = await startNodeAt({ directory, atMs, ...(program && { program }) })
     t.after(() => node.cluster.killAll())
     return node
   }
 
-  const now = await startAt(recording.atMs)
-  await t.test('is told as it was', () => compare(now, recording, release))
-  await t.test('knows the requests that were answered', () => repeatRequests(now))
-  await t.test('is as its text of then says', () => applyExport(now, recording))
-  await t.test('lets in who had a key', () => useKey(now, recording))
-  await t.test('takes the reports of work that was under way', () => report(now, recording))
+  let now = await startAt(recording.atMs)
+  await t.test('gives the recorded answers', () => compare(now, recording.answers, release))
+  if (releases.includes(release)) {
+    await t.test('gives them after a rollback, and after another upgrade', async (step) => {
+      const released = await orSkip(step, unpackReleased(release))
+      if (released === undefined) return
+      // This test's own calls are added to the audit log.
+      const { auditEvents: _, ...answers } = recording.answers
+      for (const [turn, program] of [released, undefined].entries()) {
+        assert.equal(await now.cluster.process(1).stop(), 0)
+        now = await startAt(recording.atMs + (turn + 1) * 5_000, program)
+        await compare(now, answers, release)
+      }
+    })
+  }
+  await t.test('recognizes repeated requests', () => repeatRequests(now))
+  await t.test('finds no change in the recorded export', () => applyExport(now, recording))
+  await t.test('accepts its API keys', () => useKey(now, recording))
+  await t.test('accepts the results of running attempts', () => report(now, recording))
   assert.equal(
     requests.length,
     0,
@@ -57,7 +106,7 @@ async function open(t: TestContext, release: Release): Promise<void> {
   await now.cluster.killAll()
 
   const later = await startAt(recording.atMs + dayMs)
-  await t.test('does a day later what was due, once', () => awaitDue(later, requests))
+  await t.test('delivers each due task once, a day later', () => awaitDue(later, requests))
   await t.test('runs its schedules', () => awaitRuns(later))
   await t.test('redrives dead letters', () => redrive(later))
   if (hasLevel10(release)) {
@@ -69,14 +118,10 @@ async function open(t: TestContext, release: Release): Promise<void> {
     await t.test('finishes its deploy', () => finishDeploy(later.address))
     await t.test('starts its waiting runs', () => finishWaitingRuns(later.address, requests))
   }
-  await t.test('keeps held what was held', () => assertHeld(later, requests))
+  await t.test('does not run paused work', () => assertHeld(later, requests))
 }
 
-async function compare(
-  { address }: NodeAt,
-  { answers }: Recording,
-  release: Release,
-): Promise<void> {
+async function compare({ address }: NodeAt, answers: Answers, release: Release): Promise<void> {
   const now = await fetchAnswers(address, Object.keys(answers))
   const changed = differences(answers, now, { isNewField: fieldsNewSince(release) })
   assert.equal(changed.length, 0, summarizeList(changed, 20))
@@ -214,4 +259,44 @@ async function assertHeld(
     (one) => one['scheduleId'],
   )
   assert.deepEqual(paused, ['paused', 'paused-by-failures'])
+}
+
+/** The fixture's base backup is of an empty cluster, so all data comes from the archived log. */
+async function restore(t: TestContext, release: Release): Promise<void> {
+  const directory = await orSkip(t, unpackData(t, release))
+  if (directory === undefined) return
+  rmSync(join(directory, 'node-1'), { recursive: true })
+  const { atMs } = readRecording(release)
+  const { requests } = await answeringFor(t, receiverPort)
+  const backup = { location: join(directory, backupFolder) }
+  const name = 'restored'
+  const restored = await startNodeAt({ directory, name, atMs, backup, restoresFirst: true })
+  t.after(() => restored.cluster.killAll())
+
+  await t.test('gives the recorded answers', () => compareRestored(restored.address, release))
+  await extendDigest(restored.address)
+  await restored.cluster.killAll()
+
+  const later = await startNodeAt({ directory, name, atMs: atMs + dayMs })
+  t.after(() => later.cluster.killAll())
+  // The lost cluster may have sent the digest, so the event after the restore begins another.
+  await finishGroupsAndDigest(later.address, requests, [[1, 2], [3]])
+  if (!hasLevel11(release)) return
+  await finishDeploy(later.address)
+  await finishWaitingRuns(later.address, requests)
+}
+
+async function compareRestored(address: string, release: Release): Promise<void> {
+  const { answers } = readRecording(release)
+  // The node was killed before it had archived the tasks of the last namespace.
+  const questions = Object.keys(answers).filter((path) => !path.includes(`/${lastNamespace}/`))
+  const found = await fetchAnswers(address, questions)
+  const [newest, ...auditEvents] = getList(found['auditEvents'], 'auditEvents')
+  assert.equal(newest?.['method'], 'sched.v1.ClusterService/RestoreBackup')
+  const now: Answers = { ...found, auditEvents: { ...found['auditEvents'], auditEvents } }
+  const isNewField = fieldsNewSince(release)
+  const changed = questions.flatMap((place) =>
+    differences(answers[place] ?? {}, now[place] ?? {}, { place, isNewField }),
+  )
+  assert.equal(changed.length, 0, summarizeList(changed, 20))
 }

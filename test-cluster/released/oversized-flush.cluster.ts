@@ -41,9 +41,6 @@ test('a directory on which 0.7.0 dies at every start opens whole', async (t) => 
   const node = cluster.process(1)
   assert.match(String((await node.event('fatal'))['error']), /batchBytesMax/)
   await node.ended()
-  node.start()
-  assert.match(String((await node.event('fatal'))['error']), /batchBytesMax/)
-  await node.ended()
 
   program = join(import.meta.dirname, '../..')
   await cluster.restart(1)

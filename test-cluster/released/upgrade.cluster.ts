@@ -1,15 +1,20 @@
-// Upgrades a cluster under load and rolls it back. A failure means that the two versions apply the
-// same log differently, or that a task is lost, repeated or rejected.
+// Follows docs/operate/upgrade.md from each release under load: it upgrades three nodes, rolls
+// back, upgrades again and finalizes. A failure means that an operator gets stuck, that two
+// versions apply the same log differently, or that a task is lost, early, repeated or rejected.
+// Run: 4 parts
 
 import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
+import { cpSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
-import type { SchedulerClient } from '#sdk'
-import { eventually, within } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
-import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
-import { Load } from '../rig/load.ts'
+import { version } from '#engine/kernel/version'
+import { checkDeliveries, type Kill, summarizeList } from '../checkers/delivery-check.ts'
+import { checkTasksEnded, repetitionFaults } from '../checkers/records-check.ts'
 import { startReceiver } from '../receiver/receiver.ts'
-import { checkTasksEnded } from '../checkers/records-check.ts'
+import { eventually, within } from '../rig/cluster-fixture.ts'
+import { Load } from '../rig/load.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { answeringFor } from './answering.ts'
 import { splitIntoChains, relocateSteps } from './fill/elsewhere.ts'
@@ -17,69 +22,246 @@ import { resourceKinds } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import type { Step } from './fill/step.ts'
 import { lateTasks, tasks, workerTasks } from './fill/tasks.ts'
-import { assertReplicasAgree, eventMsMax, startReleased, type Version } from './mixed-cluster.ts'
+import { prepareStageChecks } from './gated-features.ts'
+import {
+  assertReplicasAgree,
+  eventMsMax,
+  type MixedCluster,
+  placeLeaders,
+  startReleased,
+} from './mixed-cluster.ts'
 import { askQueries, prepareQueries } from './newer-queries.ts'
-import { firstRelease, type Release, releases } from './released-program.ts'
+import { firstRelease, lastRelease, type Release, releases } from './released-program.ts'
 import { ask, Refused } from './rest.ts'
+import { follow, readCommands, schedctl } from './upgrade-page.ts'
 import { work } from './work.ts'
 
 const fridayMs = Date.parse('2027-03-26T08:10:00Z')
+const patiently = { timeoutMs: eventMsMax, everyMs: 500 }
+const [upgrade, rollBack] = [readCommands('Upgrade'), readCommands('Roll back')]
+const checkHealth = readCommands('Roll back', 1)
+const [finalize = ''] = readCommands('Finalize')
+const [part = 1, partCount = 1] = (process.env['PART'] ?? '1/1').split('/').map(Number)
 
-/** The version changes in order: a majority of nodes is upgraded and then rolled back. */
-const turns: readonly (readonly [id: number, version: Version])[] = [
-  [1, 'new'],
-  [2, 'new'],
-  [1, 'released'],
-  [2, 'released'],
-]
-
-for (const release of releases) {
-  const name = `nodes of ${release.version} and of this version, there and back`
-  test(name, { timeout: 280_000 }, (t) => goThereAndBack(t, release))
+for (const release of releases.filter((_, at) => at % partCount === part - 1)) {
+  const name = `a cluster of ${release.version} is upgraded, rolled back and finalized under load`
+  test(name, { timeout: 400_000 }, (t) => walk(t, release))
 }
 
-async function goThereAndBack(t: TestContext, release: Release): Promise<void> {
+async function walk(t: TestContext, release: Release): Promise<void> {
   const mixed = await orSkip(t, startReleased(t, release))
   if (mixed === undefined) return
-  const { cluster, client, install, ledBy, versionOf } = mixed
-  const { port } = (await answeringFor(t)).receiver
-  const receiver = await startReceiver()
-  const { url } = receiver
+  const { cluster, client } = mixed
+  const checks = await prepareStageChecks(t, release, mixed)
+  const { port, url } = (await answeringFor(t)).receiver
+  const admin = cluster.nodes[0]?.admin ?? ''
+  const queries = await prepareQueries(admin, port)
+  const assertQueriesAreRight = async (): Promise<void> => {
+    for (const refusal of await askQueries(admin, queries)) {
+      assert.ok(release === firstRelease, `${release.version} can answer: ${refusal}`)
+      assert.match(refusal, /UNIMPLEMENTED/)
+    }
+  }
+
+  // A graceful restart costs no attempt, so these tasks have only one.
+  const finishGracefulLoad = await startLoad(t, mixed, 'graceful', 1)
+  if (release === lastRelease) await follow(mixed, 1, readCommands('Prepare'))
+  assert.match(await follow(mixed, 1, upgrade), /an upgrade is under way/)
+  await assertFinalizeIsRefusedWhileMixed(mixed)
+  // Each version leads one shard and follows in the other, and then they swap.
+  await placeLeaders(client, [3, 1, 3])
+  await checks.mixed?.()
+  if (release === lastRelease) await fill(cluster, 'minority', port)
+  await assertQueriesAreRight()
+  await mixed.install(2, 'new')
+  await cluster.ready()
+  await placeLeaders(client, [1, 3, 2])
+  await fill(cluster, 'majority', port)
+  await assertQueriesAreRight()
+  await assertReplicasAgree(client)
+  assert.match(await follow(mixed, 3, upgrade), /finalize" ends the upgrade/)
+  await checks.upgraded?.()
+  // The release's features stay usable, and newer ones wait for the finalization.
+  for (const answer of await useFeatures(mixed, 'early', url)) {
+    assert.match(answer, release === firstRelease ? /UPGRADE_NOT_FINALIZED/ : /^accepted$/)
+  }
+  // The released version has to read the records of this backup.
+  await follow(mixed, 1, readCommands('Prepare').slice(-1))
+
+  await follow(mixed, 1, [...rollBack, ...checkHealth])
+  await placeLeaders(client, [1, 1, 1])
+  await checks.rolledBack?.()
+  await finishGracefulLoad([])
+
+  const finishLoad = await startLoad(t, mixed, 'killed', 10)
+  const kills: Kill[] = []
+  if (release === lastRelease) {
+    kills.push(await killLeader(mixed, 2))
+    // The release replays the log that the new version has left, and then has the majority again.
+    for (const next of ['released', 'new'] as const) {
+      await mixed.install(2, next)
+      await cluster.ready()
+      await assertReplicasAgree(client)
+    }
+  }
+  kills.push(await killLeader(mixed, 1))
+  const data = join(cluster.process(1).directory, 'data')
+  if (release === lastRelease) cpSync(data, `${data}-before`, { recursive: true })
+  await assertFinalizeIsRefusedWhileDown(mixed)
+  await follow(mixed, 1, upgrade)
+  await checks.beforeFinalizing?.()
+  assert.match(await follow(mixed, 1, [finalize]), new RegExp(`schedd ${version}$`, 'm'))
+  assert.deepEqual(await useFeatures(mixed, 'late', url), ['accepted', 'accepted'])
+  const health = await follow(mixed, 1, checkHealth)
+  assert.match(health, /^ok {2}versions {2}all/m)
+  assert.doesNotMatch(health, /finalize/)
+  await finishLoad(kills)
+  await checks.finalized?.()
+  if (release === lastRelease) await assertLateRollbackIsRefused(mixed, data)
+}
+
+/**
+ * Resolves when the first task has arrived. The result ends the load and checks the deliveries and
+ * the replicas. Only an attempt on a node that was killed may be repeated.
+ */
+async function startLoad(
+  t: TestContext,
+  { client }: MixedCluster,
+  prefix: string,
+  maxAttempts: number,
+): Promise<(kills: readonly Kill[]) => Promise<void>> {
+  // The receiver is slow, so that attempts are running whenever a node stops.
+  const receiver = await startReceiver({ respond: () => ({ delayMs: 500 }) })
   t.after(() => receiver.close())
   const load = new Load({
     client,
-    prefix: 'u',
+    prefix,
     count: 1_000_000,
-    perSecond: 30,
-    task: (taskId) => ({ webhook: url, payload: taskId, retry: { maxAttempts: 1 } }),
-    dueInMs: (position) => 100 + ((position * 7_919) % 2_000),
+    perSecond: 4,
+    deadlineMs: 60_000,
+    task: (taskId) => ({ webhook: receiver.url, payload: taskId, retry: { maxAttempts } }),
+    dueInMs: (position) => 100 + ((position * 7_919) % 1_000),
   })
-  const queries = await prepareQueries(cluster.nodes[0]?.admin ?? '', port)
   const running = load.run()
   t.after(() => load.stop())
-  for (const [id, version] of turns) {
-    await install(id, version)
-    await within(eventMsMax, `node ${id} is ready as ${version}`, cluster.ready())
-    await fill(cluster, `${version}-${id}`, port)
-    await passLeadersOn(client)
+  await eventually('the first delivery', async () => receiver.count > 0 || 'none has come')
+  return async (kills) => {
+    load.stop()
+    await running
+    assert.equal(load.errors.length, 0, summarizeList(load.errors.map((error) => error.message)))
+    await eventually('all tasks end', () => checkTasksEnded(client, load.acknowledged), patiently)
     await assertReplicasAgree(client)
-    for (const node of cluster.nodes.filter((each) => versionOf(each.id) === 'new')) {
-      for (const refusal of await askQueries(node.admin, queries)) {
-        t.diagnostic(refusal)
-        assert.ok(release === firstRelease, `${release.version} can answer: ${refusal}`)
-        assert.match(refusal, /UNIMPLEMENTED/)
-      }
-    }
-    t.diagnostic(`node ${id} is ${version}: ${load.acknowledged.size} tasks were taken`)
+    const { missing, strangers, faults, repeated } = checkDeliveries(
+      load.acknowledged,
+      receiver.arrivals,
+    )
+    assert.deepEqual([...missing, ...strangers, ...faults], [])
+    assert.deepEqual(await repetitionFaults(client, repeated, kills), [])
   }
-  load.stop()
-  await within(eventMsMax, 'all is registered', running)
-  assert.equal(load.errors.length, 0, summarizeList(load.errors.map((error) => error.message)))
-  await eventually('every task is at its end', () => checkTasksEnded(client, load.acknowledged))
+}
+
+/** Kills a node that leads everything, and waits until the others have taken over. */
+async function killLeader({ cluster, client }: MixedCluster, nodeId: number): Promise<Kill> {
+  await placeLeaders(client, [nodeId, nodeId, nodeId])
+  await cluster.process(nodeId).kill()
+  const atMs = Date.now()
+  await eventually('new leaders', () => client.countTasks().catch(String), patiently)
+  return { nodeId, atMs }
+}
+
+/**
+ * Checks that both versions refuse to finalize, with or without `--to`, while only node 1 is
+ * upgraded.
+ */
+async function assertFinalizeIsRefusedWhileMixed(mixed: MixedCluster): Promise<void> {
+  const tries = [schedctl(mixed, 1, finalize), schedctl(mixed, 1, 'schedctl cluster finalize', 2)]
+  for (const { code, output } of await Promise.all(tries)) {
+    assert.notEqual(code, 0, output)
+    assert.match(output, /NODE_TOO_OLD/)
+  }
+}
+
+async function assertFinalizeIsRefusedWhileDown(mixed: MixedCluster): Promise<void> {
+  await eventually(
+    'node 2 misses node 1',
+    async () => {
+      const { node } = await ask(mixed.cluster.nodes[1]?.admin ?? '', 'GET /v1/cluster/nodes/1')
+      return (node as { readonly alive?: boolean }).alive !== true || 'it counts as alive'
+    },
+    patiently,
+  )
+  assert.match((await schedctl(mixed, 2, finalize)).output, /node 1 is unreachable/)
+}
+
+/**
+ * Rolls node 1 back after the finalization: with its data, with a copy from before, and without
+ * any. It must never take part, because it would apply the others' entries differently.
+ */
+async function assertLateRollbackIsRefused(mixed: MixedCluster, data: string): Promise<void> {
+  const { cluster, client, install } = mixed
+  const node = cluster.process(1)
+  await install(1, 'released')
+  assert.notEqual(await within(eventMsMax, 'the exit on upgraded data', node.ended()), 0)
+
+  renameSync(data, `${data}-upgraded`)
+  renameSync(`${data}-before`, data)
+  node.start()
+  const why = `node 1 runs ${lastRelease.version}, but the cluster uses ${version}: upgrade it`
+  await eventually(
+    'the refusal',
+    async () => {
+      const said = JSON.stringify(
+        await ask(cluster.nodes[1]?.admin ?? '', 'GET /v1/cluster/status'),
+      )
+      return said.includes(why) || said
+    },
+    patiently,
+  )
+  const { code, output } = await schedctl(mixed, 2, 'schedctl cluster health')
+  assert.ok(code === 1 && output.includes(why), output)
+  assert.equal(
+    node.count('ready', () => true),
+    0,
+  )
+
+  await node.kill()
+  rmSync(data, { recursive: true })
+  node.start()
+  await node.event('warning', ({ msg }) => String(msg).includes(why))
+  await node.event('warning', ({ msg }) => String(msg).includes('to readmit this node'))
+
+  await node.kill()
+  rmSync(data, { recursive: true })
+  renameSync(`${data}-upgraded`, data)
+  await install(1, 'new')
+  await cluster.ready()
   await assertReplicasAgree(client)
-  assert.deepEqual([...ledBy].sort(), ['new', 'released'])
-  const report = checkDeliveries(load.acknowledged, receiver.arrivals)
-  assert.deepEqual([...report.missing, ...report.faults, ...report.repeated.keys()], [])
+}
+
+/** Uses what depends on the feature level. Returns the answers to the calls that may be refused. */
+async function useFeatures({ cluster }: MixedCluster, id: string, url: string) {
+  const post = (path: string, body: object) => write(cluster.nodes[0]?.admin ?? '', path, body)
+  const target = { worker: { handler: 'none' } }
+  const dedupe = { key: id, onConflict: 'debounce', window: '1h', maxWait: '1h' }
+  for (const delay of ['50m', '5h']) await post('tasks', { task: { target, delay, dedupe } })
+  const spec = { intervals: [{ every: '24h' }], timeZone: 'Europe/Berlin' }
+  await post('schedules', { schedule: { scheduleId: id, spec, taskTemplate: { target } } })
+  const calls = [
+    post('calendars', { calendar: { calendarId: id, icsUrl: `${url}holidays.ics` } }),
+    post('notificationChannels', { channel: { channelId: id, webhook: { url } } }),
+  ]
+  return await Promise.all(calls.map((call) => call.then(() => 'accepted', String)))
+}
+
+/** Repeats the request while leaders change, as they do on a busy machine. */
+function write(address: string, path: string, fields: object): Promise<object> {
+  const body = { ...fields, requestId: randomUUID() }
+  return eventually(`an answer to ${path}`, () =>
+    ask(address, `POST /v1/namespaces/default/${path}`, body).catch((error: unknown) => {
+      if (error instanceof Refused && [429, 503, 504].includes(error.status)) return error.message
+      throw error
+    }),
+  )
 }
 
 /** Creates one resource of each kind, rotating through the nodes. */
@@ -119,15 +301,4 @@ async function untilAnswered(call: () => Promise<unknown>, isDeletion = false): 
       return (error.status === 409 && tries > 1) || error.message
     }
   })
-}
-
-/** Moves each shard's leadership to another node. A node with a slow disk may refuse it. */
-async function passLeadersOn(client: SchedulerClient): Promise<void> {
-  const { shards } = await client.call('ListShards', {})
-  const passed = shards
-    .filter(({ shardId }) => shardId !== 0)
-    .map(({ shardId, leaderNodeId }) =>
-      client.call('TransferLeader', { shardId, targetNodeId: (leaderNodeId % 3) + 1 }),
-    )
-  await Promise.allSettled(passed)
 }
