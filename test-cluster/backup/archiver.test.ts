@@ -68,20 +68,20 @@ test('what is archived leaves the log without another flush (ARCHIVE-4)', async 
   assert.equal(handle.firstIndex, last)
 })
 
-test('so does what is no longer wanted after a reload', async (t) => {
+test('entries leave the log when a reload turns the archive off', async (t) => {
   const { node, handle, last, secondPasses } = await keptLog(t, 1)
   node.config = { ...node.config, continuous: false }
   secondPasses()
   assert.equal(handle.firstIndex, last + 1)
 })
 
-test('so does what is given up at the bound', async (t) => {
+test('unarchived entries leave the log at its size limit, with a warning', async (t) => {
   const { node, handle, last, secondPasses } = await keptLog(t, 8)
   secondPasses()
   assert.deepEqual([handle.firstIndex, node.warnings.length], [last + 1, 1])
 })
 
-test('at the bound, archived entries go before that is saved, and the chain holds', async (t) => {
+test('at the size limit, archived entries leave before the progress is saved, without a gap', async (t) => {
   const { node, handle, last, secondPasses, hearOfArchive } = await keptLog(t, 8)
   hearOfArchive(last - 1)
   secondPasses()

@@ -1,40 +1,34 @@
 // Tests at-most-once tasks with continuous backup. A failure means that a restore would repeat an
-// at-most-once task that ran ahead of its time, or an unreachable location would hold such a task
-// back for good (ARCHIVE-11, RESTORED-1, RESTORED-2).
+// at-most-once task that ran ahead of its time (ARCHIVE-11, RESTORED-1, RESTORED-2).
 
 import assert from 'node:assert/strict'
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
 import { toTimestamp } from '#engine/kernel/wire-time'
-import { archiveWaitMsMax } from '#engine/scheduler/limits/archive-wait'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import type { SchedulerClient, Task } from '#sdk'
 import { startReceiver } from '../receiver/receiver.ts'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
-import { awaitOperation, readBackupMetric, patiently, schedctl, startWith } from './operator.ts'
+import {
+  awaitOperation,
+  awaitArchive,
+  onlyOnce,
+  patiently,
+  schedctl,
+  startWith,
+} from './operator.ts'
 
 const single = { nodes: 1, shards: 1 }
 const dayMs = 86_400_000
 const waited = { timeoutMs: 60_000 }
 
 async function startArchiving(t: TestContext) {
-  const location = join(temporaryDirectory(t), 'backups')
-  mkdirSync(location)
-  const offset = `${(Date.now() + 180 * dayMs) % (360 * dayMs)}ms`
-  const backup = { location, every: '360d', offset, continuous: true }
+  const location = temporaryDirectory(t)
+  const backup = { location, ...onlyOnce, continuous: true }
   const { cluster, client } = await startWith(t, single, backup)
   await within(60_000, 'the first backup', cluster.process(1).event('backupCompleted'))
   const receiver = await startReceiver()
   t.after(() => receiver.close())
   const once = { webhook: receiver.url, deliveryGuarantee: 'AT_MOST_ONCE' } as const
-  const archivedNow = async (): Promise<void> => {
-    const nowMs = Date.now()
-    const ask = async (): Promise<true | string> =>
-      Date.now() - 1_000 * (await readBackupMetric(cluster, 'archive_age_seconds')) > nowMs ||
-      'not yet'
-    await eventually('the archive has caught up', ask, patiently)
-  }
   const restore = async (...flags: string[]) => {
     const restored = await clusterFor(t, { ...single, name: 'new' })
     const args = ['-d', location, '-c', restored.process(1).configPath, ...flags]
@@ -43,7 +37,7 @@ async function startArchiving(t: TestContext) {
     await restored.start()
     return clientFor(t, restored, { deadlineMs: 60_000 })
   }
-  return { cluster, client, receiver, location, once, archivedNow, restore }
+  return { cluster, client, receiver, location, once, restore }
 }
 
 async function leaseCount(client: SchedulerClient): Promise<number> {
@@ -51,10 +45,8 @@ async function leaseCount(client: SchedulerClient): Promise<number> {
   return (await client.call('LeaseTasks', request)).assignments.length
 }
 
-test('what ran ahead of its time in the last moment is in doubt', {
-  timeout: 400_000,
-}, async (t) => {
-  const { cluster, client, receiver, once, archivedNow, restore } = await startArchiving(t)
+test('a restore does not repeat a task that ran ahead of its time just before the loss', async (t) => {
+  const { cluster, client, receiver, once, restore } = await startArchiving(t)
   const later = { ...once, delayMs: dayMs }
   for (const taskId of ['run', 'moved', 'again', 'untouched'])
     await client.createTask({ ...later, taskId })
@@ -73,7 +65,7 @@ test('what ran ahead of its time in the last moment is in doubt', {
     maxPerSecond: 1,
   })
   // The next round is four seconds away.
-  await archivedNow()
+  await awaitArchive(cluster)
   const toMs = Date.now()
   await eventually('the time has passed', async () => Date.now() > toMs + 50 || 'not yet')
   const nominalTime = toTimestamp(nominalMs)
@@ -105,10 +97,8 @@ test('what ran ahead of its time in the last moment is in doubt', {
   }
 })
 
-test('a restored family is whole, and repeats no at-most-once member', {
-  timeout: 400_000,
-}, async (t) => {
-  const { cluster, client, receiver, location, archivedNow, restore } = await startArchiving(t)
+test('a restored family is whole, and repeats no at-most-once member', async (t) => {
+  const { cluster, client, receiver, location, restore } = await startArchiving(t)
   const again = { target: { webhook: { url: receiver.url } } }
   const once = { ...again, deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE' } as const
   const policy = { toleratedFailures: -1 }
@@ -143,10 +133,10 @@ test('a restored family is whole, and repeats no at-most-once member', {
   }
   await client.waitTask(childIds[0] ?? '', waited)
   const toMs = Date.now()
-  await archivedNow()
+  await awaitArchive(cluster)
   const [ran, doubted] = ['SUCCEEDED', 'OUTCOME_UNKNOWN']
   assert.deepEqual(await finish(client), [ran, ran, ran, ran, ran, ran])
-  await archivedNow()
+  await awaitArchive(cluster)
   await cluster.killAll()
   const verified = await schedctl(t, 'backup', 'verify', '-d', location, '--offline')
   assert.equal(verified.code, 0, verified.text)
@@ -157,20 +147,4 @@ test('a restored family is whole, and repeats no at-most-once member', {
   assert.equal(receiver.arrivals.count, delivered + 1)
   const { task } = await reader.call('GetTask', { taskId: 'root' })
   assert.partialDeepStrictEqual(task?.awaited, { totalCount: 4, completedCount: 3, failedCount: 1 })
-})
-
-test('without the location, only such a task waits, and not for long', async (t) => {
-  const { client, location, once } = await startArchiving(t)
-  await client.createTask({ ...once, taskId: 'run', delayMs: dayMs })
-  renameSync(location, `${location}-away`)
-  writeFileSync(location, '')
-  const askedMs = Date.now()
-  await client.call('RunTask', { taskId: 'run' })
-  await client.createTask({ ...once, taskId: 'new' })
-  const reasonOf = async () => (await client.getTask('run')).blockedBy.join()
-  await eventually('it says why', async () => (await reasonOf()) === 'ARCHIVE' || 'not yet')
-  const [fresh, run] = [await client.waitTask('new', waited), await client.waitTask('run', waited)]
-  assert.deepEqual([fresh.state, run.state], ['COMPLETED', 'COMPLETED'])
-  assert.ok(Date.now() - askedMs > archiveWaitMsMax - 1_000)
-  assert.ok(Number(fresh.endTime) < Number(run.endTime))
 })

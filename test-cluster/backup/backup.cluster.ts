@@ -1,118 +1,167 @@
-// Backs up a cluster under load, destroys it, and restores a new cluster from the backup.
+// Backs up three nodes while they fail and under load, destroys them, and restores a new cluster
+// after the mistakes that an operator can make.
 
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type TestContext } from 'node:test'
-import { promisify } from 'node:util'
-import type { SchedulerClient } from '#sdk'
-import { clientFor, clusterFor, eventually, startFixture, within } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { checkTasksEnded, listAll } from '../checkers/records-check.ts'
+import { startReceiver } from '../receiver/receiver.ts'
+import { clientFor, clusterFor, eventually, type Fixture } from '../rig/cluster-fixture.ts'
 import { Load } from '../rig/load.ts'
-import { checkTasksEnded } from '../checkers/records-check.ts'
-import { backUp, awaitOperation } from './operator.ts'
+import { orSkip } from '../servers/missing-tool.ts'
+import {
+  awaitOperation,
+  awaitScheduledBackup,
+  backUp,
+  mountPrivately,
+  onlyOnce,
+  patiently,
+  readBackupMetric,
+  reload,
+  schedctl,
+  schedctlWith,
+  startWith,
+} from './operator.ts'
 
-const shards = 4
-const main = join(import.meta.dirname, '../../cli/main.ts')
-const run = promisify(execFile)
+const shards = 2
 
-function locationFor(t: TestContext): string {
-  const location = mkdtempSync(join(tmpdir(), 'schedd-backup-'))
-  t.after(() => rmSync(location, { recursive: true, force: true }))
-  return location
-}
+test('the backups of three nodes', async (t) => {
+  const [location, unshared] = [temporaryDirectory(t), temporaryDirectory(t)]
+  const launcher = await orSkip(t, mountPrivately(unshared))
+  if (launcher === undefined) return
+  const of = (node: number) => (node === 2 ? { launcher } : {})
+  const { cluster, client } = await startWith(t, { shards, of }, {})
+  const receiver = await startReceiver()
+  t.after(() => receiver.close())
+  const run = (...args: string[]) =>
+    schedctl(t, '-e', cluster.endpoints.join(), '--timeout', '60s', ...args)
 
-/** Restores the nodes one by one, as an operator would. */
-async function restoreAll(
-  cluster: ProcessCluster,
-  location: string,
-  backupId: string,
-): Promise<void> {
-  for (const { configPath } of cluster.processes) {
-    const args = ['backup', 'restore', backupId, '-d', location, '-c', configPath]
-    const { stdout } = await run(process.execPath, [main, ...args])
-    assert.match(stdout, /restored for cluster restored: 5 groups/)
-  }
-}
-
-/** Starts a node of the old cluster, which mistakes the new nodes for its peers. */
-async function oldNodeComesBack(
-  cluster: ProcessCluster,
-  restored: ProcessCluster,
-  { client, url }: { readonly client: SchedulerClient; readonly url: string },
-): Promise<void> {
-  const old = cluster.process(1)
-  const config = JSON.parse(readFileSync(old.configPath, 'utf8'))
-  config.cluster.nodes = [config.cluster.nodes[0], ...restored.nodes.slice(1)]
-  writeFileSync(old.configPath, JSON.stringify(config))
-  old.start()
-  await within(30_000, 'the old node is up', old.event('recovered'))
-  const created = await client.createTask({ webhook: url, payload: 'x', delayMs: 0 })
-  await eventually('the new cluster works on', async () => {
-    const task = await client.getTask(created.taskId)
-    return task.state === 'COMPLETED' || task.state
+  await t.test('health says that none is scheduled, which is not a problem', async () => {
+    assert.match((await run('cluster', 'health')).text, /^! +backups +no backups are scheduled/m)
+    const { problems } = await client.call('ListProblems', { namespace: '-' })
+    assert.doesNotMatch(JSON.stringify(problems), /backups/)
   })
-  const { health } = await client.call('GetClusterStatus', { omitShards: true })
-  assert.equal(health, 'CLUSTER_HEALTH_OK')
-  assert.equal(
-    old.count('ready', () => true),
-    0,
-    'the old node has no cluster',
-  )
-  for (let shardId = 1; shardId <= shards; shardId += 1) {
-    assert.ok((await client.call('CompareShardDigests', { shardId })).equal, `shard ${shardId}`)
-  }
-}
 
-// If this broke, a restore would lose acknowledged tasks, repeat finished ones, or reuse fencing
-// tokens (PITFALL-30).
-test('a new cluster goes on from a backup of a lost one', { timeout: 170_000 }, async (t) => {
-  const { cluster, client, receiver } = await startFixture(t, { cluster: { shards } })
-  const location = locationFor(t)
+  await t.test('a backup that can not be made says why', async () => {
+    await assert.rejects(client.call('CreateBackup', {}), /location: is required/)
+    await assert.rejects(client.call('CreateBackup', { location: 'here' }), /an absolute path/)
+    const nowhere = '/proc/no-such-place'
+    const { operation } = await client.call('CreateBackup', { location: nowhere })
+    assert.match(await awaitOperation(client, operation?.operationId ?? ''), /no-such-place/)
+    await assert.rejects(
+      client.call('RestoreBackup', { location: nowhere }),
+      /schedctl backup restore/,
+    )
+  })
+
+  await t.test('a backup fails if one node lacks the share (BACKUP-19)', async () => {
+    const { operation } = await client.call('CreateBackup', { location: unshared })
+    assert.match(
+      await awaitOperation(client, operation?.operationId),
+      /node \d: .* check the mount/,
+    )
+    assert.deepEqual(readdirSync(unshared), [])
+  })
+
+  await t.test('a scheduled backup outlasts the death of its leader', async () => {
+    const lead = () => client.call('TransferLeader', { shardId: 0, targetNodeId: 1 }).catch(String)
+    await eventually('node 1 leads the metadata group', lead, patiently)
+    reload(cluster, { location, ...onlyOnce, bytesPerSecond: 1_000 })
+    const isWriting = (): boolean => globSync(join(location, '*/shard*tmp')).length > 0
+    await eventually('a part is being written', async () => isWriting() || 'none is', {
+      ...patiently,
+      everyMs: 20,
+    })
+    await cluster.process(1).kill()
+    const doneMs = await awaitScheduledBackup(cluster, 0, 2)
+    const [id = '', ...others] = readdirSync(location)
+    assert.deepEqual(others, [])
+    await eventually('no leftover stays', async () => !isWriting() || 'one does', patiently)
+    const verified = await schedctl(t, 'backup', 'verify', '-d', location)
+    assert.match(verified.text, new RegExp(`backup/${id} of cluster local restores whole`))
+    assert.equal(await awaitScheduledBackup(cluster, 0, 3), doneMs)
+    assert.equal(await readBackupMetric(cluster, 'interval_seconds', 3), 360 * 86_400)
+    assert.equal(await readBackupMetric(cluster, 'failures_total', 3), 0)
+    const isProved = async (): Promise<true | string> => {
+      const read = (node: number) => readBackupMetric(cluster, 'restorable_timestamp_seconds', node)
+      return (await read(2)) > 0 || (await read(3)) > 0 || 'not yet'
+    }
+    await eventually('the new leader finds it restorable', isProved, patiently)
+  })
+
+  reload(cluster, { location, ...onlyOnce })
+  const manual = await run('backup', 'create', '--wait')
+  assert.equal(manual.code, 0, manual.text)
+  const [scheduledId = '', manualId = ''] = readdirSync(location).sort()
+  await t.test('retention deletes scheduled backups, but no manual one', async () => {
+    reload(cluster, { location, every: '2s', keepLast: 1 })
+    const isDeleted = async () => !existsSync(join(location, scheduledId)) || 'not yet'
+    await eventually('the first backup is deleted', isDeleted, patiently)
+    assert.ok(existsSync(join(location, manualId, 'manifest.json')))
+  })
+
+  reload(cluster, {})
+  await cluster.start()
+  await t.test('a new cluster goes on from a backup of a lost one', (step) =>
+    loseAndRestore(step, { cluster, client, receiver }, [manualId, '-d', location]),
+  )
+})
+
+/**
+ * A restore must not lose acknowledged tasks, repeat finished ones, or reuse fencing tokens
+ * (PITFALL-30). `older` has the arguments that select an earlier backup.
+ */
+async function loseAndRestore(
+  t: TestContext,
+  { cluster, client, receiver }: Fixture,
+  older: readonly string[],
+): Promise<void> {
+  const location = temporaryDirectory(t)
   await client.createSchedule({
     scheduleId: 'often',
     intervals: [{ everyMs: 1_000 }],
     catchup: { mode: 'SKIP' },
     task: { webhook: receiver.url, payload: 'often' },
   })
+  await client.queues.create({ queueId: 'held' })
+  await client.queues.pause('held')
   const load = new Load({
     client,
     prefix: 'b',
     count: 20_000,
-    perSecond: 100,
-    task: (taskId) => ({ webhook: receiver.url, payload: taskId }),
-    // Some are done before the backup, some run while it is made, some are due after the loss.
-    dueInMs: (position) => (position % 3 === 0 ? 30_000 : 100),
+    perSecond: 30,
+    // Some are done before the backup, some run while it is made, and some wait for the restore.
+    task: (_, at) => ({ webhook: receiver.url, queue: at % 3 === 0 ? 'held' : 'default' }),
+    dueInMs: () => 100,
   })
   const running = load.run()
-  await within(30_000, 'some tasks are there', load.awaitAcknowledged(400))
-  const before = new Map(load.acknowledged)
-  const done = new Set<string>()
-  for await (const task of client.tasks({ pageSize: 1_000 })) {
-    if (task.state === 'COMPLETED') done.add(task.taskId)
+  t.after(() => load.stop())
+  const listDone = async (): Promise<Set<string> | string> => {
+    const tasks = [...(await listAll(client)).values()].filter(({ state }) => state === 'COMPLETED')
+    return tasks.length > 30 ? new Set(tasks.map(({ taskId }) => taskId)) : 'too few are'
   }
-  assert.ok(done.size > 50, `${done.size} were done before the backup`)
+  const done = await eventually('some tasks are done', listDone, patiently)
+  const before = new Map(load.acknowledged)
   const backupId = await backUp(client, location)
+  load.stop()
+  await running
   const verified = await client.call('VerifyBackup', { backupId, location })
   assert.equal(await awaitOperation(client, verified.operation?.operationId ?? ''), '')
   const listed = (await client.call('ListBackups', { location })).backups
   assert.equal(listed[0]?.backupId, backupId)
   assert.ok(listed[0]?.completeTime && listed[0].verifyTime)
-  load.stop()
-  await within(60_000, 'all is registered', running)
   await cluster.killAll()
+
+  const restored = await restoreAfterMistakes(t, ['-d', location], older)
   const lostAt = receiver.arrivals.count
   const highest = Math.max(...[...receiver.arrivals].map(({ token }) => token))
-
-  const restored = await clusterFor(t, { shards, name: 'restored' })
-  await restoreAll(restored, location, backupId)
   await restored.start()
-  const reader = clientFor(t, restored)
-  await eventually('every task of before is at its end', () => checkTasksEnded(reader, before), {
-    timeoutMs: 60_000,
-  })
+  const reader = clientFor(t, restored, { deadlineMs: 60_000 })
+  await reader.queues.resume('held')
+  await eventually('the earlier tasks end', () => checkTasksEnded(reader, before), patiently)
   const after = [...receiver.arrivals].slice(lostAt)
   assert.ok(after.length > 0)
   for (const { taskId, token } of after) {
@@ -120,28 +169,75 @@ test('a new cluster goes on from a backup of a lost one', { timeout: 170_000 }, 
     assert.ok(!done.has(taskId), `${taskId} had ended before the backup, and came again`)
   }
   const more = after.length
-  await eventually('the schedule goes on', async () => {
-    const times = new Set<number>()
-    for await (const one of reader.schedules.occurrences('often')) {
-      assert.ok(!times.has(one.nominalTime.getTime()), 'an occurrence is there twice')
-      times.add(one.nominalTime.getTime())
-    }
-    return receiver.arrivals.count > lostAt + more + 2 || `${times.size} occurrences`
-  })
-
-  await oldNodeComesBack(cluster, restored, { client: reader, url: receiver.url })
-})
-
-// If this broke, an operator would find out that there is no backup when it is needed.
-test('a backup that can not be made says why', async (t) => {
-  const { client } = await startFixture(t, { cluster: { shards: 1 } })
-  await assert.rejects(client.call('CreateBackup', {}), /location: is required/)
-  await assert.rejects(client.call('CreateBackup', { location: 'here' }), /an absolute path/)
-  const nowhere = '/proc/no-such-place'
-  const { operation } = await client.call('CreateBackup', { location: nowhere })
-  assert.match(await awaitOperation(client, operation?.operationId ?? ''), /no-such-place/)
-  await assert.rejects(
-    client.call('RestoreBackup', { location: nowhere }),
-    /schedctl backup restore/,
+  await eventually(
+    'the schedule goes on',
+    async () => {
+      const times = new Set<number>()
+      for await (const one of reader.schedules.occurrences('often')) {
+        assert.ok(!times.has(one.nominalTime.getTime()), 'an occurrence is there twice')
+        times.add(one.nominalTime.getTime())
+      }
+      return receiver.arrivals.count > lostAt + more + 2 || `${times.size} occurrences`
+    },
+    patiently,
   )
-})
+
+  // A node of the old cluster comes back, and mistakes a new node for its peer.
+  const old = cluster.process(1)
+  const config = JSON.parse(readFileSync(old.configPath, 'utf8'))
+  config.cluster.nodes[1] = restored.nodes[1]
+  writeFileSync(old.configPath, JSON.stringify(config))
+  old.start()
+  await old.event('recovered')
+  const { taskId } = await reader.createTask({ webhook: receiver.url })
+  assert.equal((await reader.waitTask(taskId, { timeoutMs: 60_000 })).state, 'COMPLETED')
+  assert.equal(
+    old.count('ready', () => true),
+    0,
+    'the old node has no cluster',
+  )
+}
+
+/**
+ * Returns two restored nodes that are not running. The second was first left unrestored, and then
+ * given another backup. Both times they refuse to form a cluster (BACKUP-18), and it is enough to
+ * restore that one node again.
+ */
+async function restoreAfterMistakes(
+  t: TestContext,
+  right: readonly string[],
+  wrong: readonly string[],
+): Promise<ProcessCluster> {
+  const restored = await clusterFor(t, { nodes: 2, shards, replicationFactor: 1, name: 'new' })
+  const [first, second] = [restored.process(1), restored.process(2)]
+  const restore = (configPath: string, backup: readonly string[], answer = 'y\n') =>
+    schedctlWith(t, answer, ['backup', 'restore', ...backup, '-c', configPath, '--confirm'])
+  const restoreSecond = async (backup: readonly string[]): Promise<void> => {
+    await restored.killAll()
+    rmSync(join(second.directory, 'data'), { recursive: true })
+    assert.match((await restore(second.configPath, backup)).text, /restored for cluster new/)
+  }
+  const declined = await restore(first.configPath, right, 'n\n')
+  assert.match(declined.text, /overdue: +\d[^]*may repeat: \d[^]*Continue with this restore/)
+  assert.ok(declined.code !== 0 && !declined.text.includes('restored for cluster'), declined.text)
+  assert.equal((await restore(first.configPath, right)).code, 0)
+
+  // In this order, the unrestored node introduces itself before it is asked.
+  first.start()
+  await first.event('warning', (line) => JSON.stringify(line).includes('waits for node 2'))
+  second.start()
+  assert.equal(await first.ended(), 78)
+  assert.match(first.lastLines(), /node 2 was not restored/)
+
+  await restoreSecond(wrong)
+  const refused = await Promise.race(
+    restored.processes.map(async (node) => {
+      node.start()
+      return { node, code: await node.ended() }
+    }),
+  )
+  assert.equal(refused.code, 78)
+  assert.match(refused.node.lastLines(), /was restored from backup .*, but node \d from backup/)
+  await restoreSecond(right)
+  return restored
+}

@@ -25,31 +25,29 @@ function saveRecoveryFile(t: TestContext, { etc }: Machine): string {
   return saved
 }
 
-/** Waits until a dry run with the file finds everything that has been acknowledged so far. */
-async function untilRestorable(machine: Machine, file: string): Promise<void> {
-  const nowMs = Date.now()
+/** Waits until a dry run with the file finds everything that was acknowledged before a time. */
+async function untilRestorable(machine: Machine, file: string, ms: number): Promise<void> {
   const ask = async (): Promise<true | string> => {
     const report = await machine.run(`restore ${file} --dry-run`).catch(String)
-    return Date.parse(/acknowledged before (\S+)/.exec(report)?.[1] ?? '') > nowMs || report
+    return Date.parse(/acknowledged before (\S+)/.exec(report)?.[1] ?? '') > ms || report
   }
-  await eventually('the archive has caught up', ask, { timeoutMs: 120_000, everyMs: 3_000 })
+  await eventually('the archive has caught up', ask, { timeoutMs: 120_000, everyMs: 5_000 })
 }
 
-/** Starts the first machine's node, and joins two more with the tokens that it has printed. */
-async function grow(t: TestContext, first: Machine, printed: string): Promise<Machine[]> {
+/** Starts the first machine's node, and joins one more machine for each token. */
+async function grow(t: TestContext, first: Machine, tokens: readonly string[]): Promise<Machine[]> {
   await first.start().event('ready')
   const machines = [first]
-  for (const [at, token] of findJoinTokens(printed).entries()) {
+  for (const [at, token] of tokens.entries()) {
     const machine = await machineFor(t, `m${at}`)
     await machine.setUp(`join ${token}`)
     await machine.start().event('ready')
     machines.push(machine)
   }
-  await untilPlaced(first, /^2,2,2$/)
   return machines
 }
 
-test('three lost machines come back from an encrypted bucket', { timeout: 600_000 }, async (t) => {
+test('a lost cluster comes back on three machines from an encrypted bucket', async (t) => {
   const minio = await serverFor(t, startMinio)
   if (minio === undefined) return
   const { endpoint, accessKeyId, secretAccessKeyFile = '' } = buildS3Config(minio)
@@ -58,11 +56,13 @@ test('three lost machines come back from an encrypted bucket', { timeout: 600_00
   const init = `init ${here} --shards 2 --allow-network 10.1.0.0/16 ${s3} --backup`
   const a = await machineFor(t, 'a')
   await assert.rejects(a.setUp(`${init} s3://missing/prod`), /can not be read[^]*NoSuchBucket/)
-  const old = await grow(t, a, await a.setUp(`${init} s3://${minioBucket}/prod`))
+  const tokens = findJoinTokens(await a.setUp(`${init} s3://${minioBucket}/prod`))
+  const old = await grow(t, a, tokens.slice(0, 1))
   const b = old[1] as Machine
   assert.equal(fs.statSync(join(a.etc, 'recovery.yaml')).mode & 0o777, 0o600)
   await a.run(`task create --id kept ${farTask}`)
   await a.run('secret create signing')
+  const filledMs = Date.now()
 
   const file = saveRecoveryFile(t, a)
   await t.test(
@@ -76,7 +76,7 @@ test('three lost machines come back from an encrypted bucket', { timeout: 600_00
     },
   )
 
-  await untilRestorable(a, file)
+  await untilRestorable(a, file, filledMs)
   await Promise.all(old.map((machine) => machine.kill()))
   fs.rmSync(secretAccessKeyFile)
   for (const { etc, data } of old.filter((machine) => machine !== b)) {
@@ -85,7 +85,8 @@ test('three lost machines come back from an encrypted bucket', { timeout: 600_00
 
   // The first machine is used again, so its schedctl still has the old cluster's context.
   const printed = await a.setUp(`restore ${file} ${here}`)
-  const restored = await grow(t, a, printed)
+  const restored = await grow(t, a, findJoinTokens(printed))
+  await untilPlaced(a, /^2,2,2$/)
   for (const { cluster, tasks, webhook, backup } of restored.map(configOf)) {
     assert.equal(cluster.name, 'prod2')
     assert.equal(tasks.payloadBytesMax, 1234)
@@ -102,7 +103,8 @@ test('three lost machines come back from an encrypted bucket', { timeout: 600_00
   })
 
   await t.test('the old file does not silently restore the old cluster again', async () => {
-    await untilRestorable(a, saveRecoveryFile(t, a))
+    await untilRestorable(a, saveRecoveryFile(t, a), 0)
+    await Promise.all(restored.map((machine) => machine.kill()))
     const rehearse = `restore ${file} --dry-run`
     await assert.rejects(a.run(rehearse), /newest backup is of the cluster prod2/)
     assert.match(await a.run(`${rehearse} --from-cluster prod2`), /of cluster prod2, and/)
@@ -112,9 +114,7 @@ test('three lost machines come back from an encrypted bucket', { timeout: 600_00
   })
 })
 
-test('a restore to a time lists the later tasks, and which had run', {
-  timeout: 300_000,
-}, async (t) => {
+test('a restore to a time lists the later tasks, and which had run', async (t) => {
   const [a, b] = [await machineFor(t, 'a'), await machineFor(t, 'b')]
   const receiver = await startReceiver()
   t.after(() => receiver.close())
@@ -128,8 +128,8 @@ test('a restore to a time lists the later tasks, and which had run', {
   await a.run('task wait paid')
   await a.run(`task create --id waiting ${farTask}`)
   const file = saveRecoveryFile(t, a)
-  await untilRestorable(a, file)
-  await a.kill()
+  // A graceful stop archives the last entries.
+  await a.processes[0]?.stop()
 
   await assert.rejects(b.setUp(init), /has backups of a cluster named prod/)
   const restore = `restore ${file} ${here} --stopped-at ${new Date().toISOString()} --to`
@@ -147,7 +147,7 @@ test('a restore to a time lists the later tasks, and which had run', {
   assert.equal((await b.run('task list -o name')).trim(), 'task/before')
 })
 
-test('an outdated file is a problem, and fails the drill', { timeout: 300_000 }, async (t) => {
+test('an outdated file is a problem, and fails the drill', async (t) => {
   const a = await machineFor(t, 'a')
   const [first, second] = [temporaryDirectory(t), temporaryDirectory(t)]
   await a.setUp(`init ${here} --shards 1 --backup ${first}`)
@@ -161,7 +161,7 @@ test('an outdated file is a problem, and fails the drill', { timeout: 300_000 },
       const text = await a.run(line).catch((error) => `${error}${error.stdout}`)
       return pattern.test(text) || text
     }
-    return eventually(`${line} says ${pattern}`, ask, { timeoutMs: 90_000, everyMs: 1_000 })
+    return eventually(`${line} says ${pattern}`, ask, { timeoutMs: 90_000, everyMs: 3_000 })
   }
   for (const path of [join(a.etc, 'schedd.yaml'), node.configPath]) replaceIn(path, first, second)
   node.signal('SIGHUP')

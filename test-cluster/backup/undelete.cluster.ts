@@ -6,29 +6,71 @@ import assert from 'node:assert/strict'
 import { readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
+import type { ProcessCluster } from '#cli/local-cluster'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import type { RequestOf } from '#sdk'
 import { startReceiver } from '../receiver/receiver.ts'
-import { eventually, within } from '../rig/cluster-fixture.ts'
-import { createEncryptionKey, patiently, schedctl, startWith } from './operator.ts'
+import { clientFor, eventually } from '../rig/cluster-fixture.ts'
+import {
+  awaitArchive,
+  createEncryptionKey,
+  onlyOnce,
+  patiently,
+  schedctl,
+  startWith,
+} from './operator.ts'
 
 const dayMs = 86_400_000
 type Task = NonNullable<RequestOf<'CreateTask'>['task']>
 
-async function startArchiving(t: TestContext) {
+interface ArchivingNode {
+  readonly cluster: ProcessCluster
+  readonly location: string
+  readonly key: { readonly flag: readonly string[] }
+}
+type Rig = Awaited<ReturnType<typeof createRig>>
+
+// Each command waits for the next round of the archive, so the tests run side by side.
+test('undelete and undo', { concurrency: 3 }, async (t) => {
   const location = temporaryDirectory(t)
   const key = await createEncryptionKey(t)
-  const backup = { location, every: '360d', continuous: true, encryptTo: [key.recipient] }
-  const { cluster, client } = await startWith(t, { nodes: 1, shards: 2 }, backup)
-  await within(60_000, 'the first backup', cluster.process(1).event('backupCompleted'))
+  const backup = { location, ...onlyOnce, continuous: true, encryptTo: [key.recipient] }
+  const { cluster } = await startWith(t, { nodes: 1, shards: 2 }, backup)
+  await cluster.process(1).event('backupCompleted')
+  const check = (title: string, body: (rig: Rig) => Promise<void>) =>
+    t.test(title, { concurrency: 1 }, async (own) =>
+      body(await createRig(own, { cluster, location, key }, body.name.toLowerCase())),
+    )
+  await Promise.all([
+    check('bulk mistakes are undone, and nothing else is', checkBulkMistakes),
+    check('tasks come back as they were, and none runs twice', checkTasks),
+    check('a group comes back whole, or not at all', checkGroups),
+    check('a group that a refusal has left open is finished later', checkOpenGroup),
+    check('schedules keep their times, pauses and limits', checkSchedules),
+  ])
+  // This one damages the archive, so it comes last.
+  await check('a task does not come back if a gap in the archive may hide its run', checkGap)
+})
+
+async function createRig(
+  t: TestContext,
+  { cluster, location, key }: ArchivingNode,
+  namespace: string,
+) {
+  const client = clientFor(t, cluster, { namespace, deadlineMs: 60_000 })
+  await client.namespaces.create(namespace)
   const receiver = await startReceiver()
   t.after(() => receiver.close())
   const target = { webhook: { url: receiver.url } }
   const later = { target, scheduleTime: toTimestamp(Date.now() + dayMs) }
-  const run = (...args: string[]) => schedctl(t, '-e', cluster.endpoints.join(), ...args)
+  const run = (...args: string[]) =>
+    schedctl(t, '-e', cluster.endpoints.join(), '-n', namespace, '--timeout', '60s', ...args)
   const read = async (taskId: string) => (await client.call('GetTask', { taskId })).task
   return {
+    t,
+    cluster,
+    namespace,
     client,
     location,
     target,
@@ -45,13 +87,13 @@ async function startArchiving(t: TestContext) {
     /** Returns a time after all earlier writes, and before all later ones. */
     markMoment: async (): Promise<string> => {
       const atMs = Date.now() + 1
-      await eventually('the time has passed', async () => Date.now() > atMs || 'no', patiently)
+      await eventually('the time has passed', async () => Date.now() > atMs || 'no')
       return new Date(atMs).toISOString()
     },
     /** Runs a bulk command, and returns the id in its hint on how to undo it. */
     bulk: async (line: string): Promise<string> => {
       const { text } = await run(...line.split(' '), '--wait')
-      return /"schedctl op undo (\S+)" undoes this/.exec(text)?.[1] ?? assert.fail(text)
+      return /"schedctl .*op undo ([^\s"]+).*" undoes this/.exec(text)?.[1] ?? assert.fail(text)
     },
     undo: async (...args: string[]) => (await run('op', 'undo', ...args, ...key.flag)).text,
     fail: async (taskId: string) => {
@@ -89,9 +131,8 @@ function withoutHistory(message: object | null): object {
   return { ...message, ...times, etag: '', version: '', awaited: null }
 }
 
-test('tasks come back as they were, and none runs twice', { timeout: 400_000 }, async (t) => {
-  const { client, location, run, read, create, remove, runNow, markMoment, undelete } =
-    await startArchiving(t)
+async function checkTasks(rig: Rig): Promise<void> {
+  const { client, run, read, create, remove, runNow, markMoment, undelete } = rig
   for (const queueId of ['mail', 'gone']) await client.call('CreateQueue', { queue: { queueId } })
   const mail = { queue: 'mail' }
   await create({
@@ -170,11 +211,13 @@ test('tasks come back as they were, and none runs twice', { timeout: 400_000 }, 
   const locked = await run('backup', 'undelete', ...selection)
   assert.match(locked.text, /is encrypted: give --identity/)
   assert.equal(locked.code, 1)
+}
 
-  // Without the files that show the run of this task, it must still not come back.
+async function checkGap(rig: Rig): Promise<void> {
+  const { cluster, location, create, remove, runNow, markMoment, undelete } = rig
   await create({ taskId: 'unseen' })
   const beforeGap = await markMoment()
-  await undelete('tasks', '--at', beforeGap, '--prefix', 'unseen')
+  await awaitArchive(cluster)
   const listSegments = (): string[] =>
     readdirSync(location, { recursive: true, encoding: 'utf8' })
       .map((name) => join(location, name))
@@ -182,17 +225,15 @@ test('tasks come back as they were, and none runs twice', { timeout: 400_000 }, 
   const known = listSegments()
   await runNow('unseen')
   await remove('unseen')
-  assertResults(await undelete('tasks', '--at', beforeGap, '--prefix', 'unseen'), {
-    unseen: leftOut.ran,
-  })
+  await awaitArchive(cluster)
   for (const path of listSegments()) if (!known.includes(path)) rmSync(path)
   assertResults(await undelete('tasks', '--at', beforeGap, '--prefix', 'unseen'), {
     unseen: /^skipped: the archive is incomplete/,
   })
-})
+}
 
-test('a group comes back whole, or not at all', { timeout: 400_000 }, async (t) => {
-  const { client, later, read, remove, runNow, markMoment, undelete } = await startArchiving(t)
+async function checkGroups(rig: Rig): Promise<void> {
+  const { client, later, read, remove, runNow, markMoment, undelete } = rig
   const createGroup = async (taskId: string): Promise<string[]> => {
     const policy = { toleratedFailures: 1 }
     const children = [
@@ -228,10 +269,10 @@ test('a group comes back whole, or not at all', { timeout: 400_000 }, async (t) 
   assertResults(await undelete(...selection), skipped)
   const child = await undelete('tasks', '--at', at, '--prefix', partly[2] ?? '')
   assertResults(child, { [partly[2] ?? '']: /^skipped: .*only with its whole group, partly/ })
-})
+}
 
-test('a group that a refusal has left open is finished later', { timeout: 400_000 }, async (t) => {
-  const { client, later, read, remove, markMoment, undelete } = await startArchiving(t)
+async function checkOpenGroup(rig: Rig): Promise<void> {
+  const { client, namespace, later, read, remove, markMoment, undelete } = rig
   const children = ['a', 'b'].map((name) => ({ name, task: later }))
   const { childIds } = await client.call('CreateGroup', {
     task: { ...later, taskId: 'g' },
@@ -245,7 +286,7 @@ test('a group that a refusal has left open is finished later', { timeout: 400_00
   }
   const setLimit = (count: number) =>
     client.call('UpdateNamespace', {
-      namespace: { namespace: 'default', quotas: { maxLiveTasks: String(count) } },
+      namespace: { namespace, quotas: { maxLiveTasks: String(count) } },
       updateMask: { paths: ['quotas'] },
     })
   const selection = ['tasks', '--at', at, '--all', '--include-cancelled']
@@ -255,10 +296,10 @@ test('a group that a refusal has left open is finished later', { timeout: 400_00
   await setLimit(0)
   assertResults(await undelete(...selection), { g: /^undeleted: .*left it open/ })
   assert.partialDeepStrictEqual((await read('g'))?.awaited, { sealed: true, totalCount: 2 })
-})
+}
 
-test('schedules keep their times, pauses and limits', { timeout: 400_000 }, async (t) => {
-  const { client, target, markMoment, undelete } = await startArchiving(t)
+async function checkSchedules(rig: Rig): Promise<void> {
+  const { client, target, markMoment, undelete } = rig
   const every = (seconds: number, anchor?: 'INTERVAL_ANCHOR_START') => ({
     intervals: [{ every: { seconds: String(seconds) }, ...(anchor && { anchor }) }],
   })
@@ -305,11 +346,10 @@ test('schedules keep their times, pauses and limits', { timeout: 400_000 }, asyn
   assertResults(await undelete('schedules', '--at', at, '--all'), results)
   assert.deepEqual(await Promise.all(kept.map(describe)), before)
   assertResults(await undelete('schedules', '--at', at, '--all'), { spent })
-})
+}
 
-test('bulk mistakes are undone, and nothing else is', { timeout: 400_000 }, async (t) => {
-  const rig = await startArchiving(t)
-  const { client, later, read, create, remove, runNow, markMoment, undelete, bulk, undo } = rig
+async function checkBulkMistakes(rig: Rig): Promise<void> {
+  const { t, client, later, read, create, remove, runNow, markMoment, undelete, bulk, undo } = rig
   const readAll = (ids: string[]) =>
     Promise.all(
       ids.map(async (id) => ({ ...(await read(id)), etag: '', version: '', updateTime: 0 })),
@@ -399,4 +439,4 @@ test('bulk mistakes are undone, and nothing else is', { timeout: 400_000 }, asyn
     await client.call('PauseSchedule', { scheduleId: 's' })
     assert.match(await undo(await bulk('schedule delete --all')), /^s +put back +paused\n(?!old)/m)
   })
-})
+}

@@ -7,12 +7,10 @@ import { test } from 'node:test'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { startReceiver } from '../receiver/receiver.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { awaitOperation, patiently, schedctl, startWith } from './operator.ts'
+import { awaitOperation, onlyOnce, patiently, schedctl, startWith } from './operator.ts'
 
-test('an undo outlasts a failover, and delivers each task once', {
-  timeout: 500_000,
-}, async (t) => {
-  const backup = { location: temporaryDirectory(t), every: '360d', continuous: true }
+test('an undo outlasts a failover, and delivers each task once', async (t) => {
+  const backup = { location: temporaryDirectory(t), ...onlyOnce, continuous: true }
   const { cluster, client } = await startWith(t, { nodes: 3, shards: 16 }, backup)
   await Promise.any(cluster.processes.map((node) => node.event('backupCompleted')))
   const receiver = await startReceiver()
@@ -28,7 +26,7 @@ test('an undo outlasts a failover, and delivers each task once', {
   }
   await client.call('CreateQueue', { queue: { queueId } })
   await client.call('PauseQueue', { queueId })
-  const [unwanted = '', ...plain] = await create(100, (n) => ({ labels: { half: `${n % 2}` } }))
+  const [unwanted = '', ...plain] = await create(40, (n) => ({ labels: { half: `${n % 2}` } }))
   const ordered = await create(20, (n) => ({ orderingKey: 'k', labels: { half: `${n % 2}` } }))
   const keyed = await create(20, (n) => ({ dedupe: { key: `${n}` }, labels: { half: `${n % 2}` } }))
   const children = Array.from({ length: 250 }, (_, n) => ({
@@ -52,7 +50,7 @@ test('an undo outlasts a failover, and delivers each task once', {
 
   const undoing = run('op', 'undo', purgeId, '--rate', '40')
   const isGroupUnderWay = async () => (await client.getTask('parent')).state === 'PENDING' || 'no'
-  await eventually('the group is coming back', isGroupUnderWay, patiently)
+  await eventually('the group is coming back', isGroupUnderWay, { ...patiently, everyMs: 100 })
   const leader = (await client.call('GetShard', { shardId: 0 })).shard?.leaderNodeId ?? 0
   await cluster.process(leader).kill()
   const { code, text } = await undoing

@@ -33,6 +33,8 @@ export interface Settings {
   readonly timing?: object
   /** The nodes are spread over this many zones. By default they name no zone. */
   readonly zones?: number
+  /** The backup location. Without one, the cluster makes no backups. */
+  readonly location?: MachineContext['location']
   readonly disk?: { readonly writeMs: number; readonly syncMs: number }
 }
 
@@ -130,7 +132,7 @@ export class VirtualCluster {
   private buildMachineContext(
     executor: MachineContext['executor'],
     shards: number,
-    { replicationFactor, webhook = {}, timing = slowTicks, zones }: Settings,
+    { replicationFactor, webhook = {}, timing = slowTicks, zones, location }: Settings,
   ): MachineContext {
     const { queue, machines, violations, network, prng } = this
     const log = { segmentBytesMax: 1 << 20, growthBytes: 0, sealedSegmentsMax: 4 }
@@ -138,6 +140,7 @@ export class VirtualCluster {
       plan: { ...drawPlan(0), log },
       queue,
       executor,
+      location,
       trace: new Trace(() => queue.nowMs),
       peers: {
         network,
@@ -160,7 +163,7 @@ export class VirtualCluster {
           replicationFactor: replicationFactor ?? nodes.length,
         }
         const node = { id, dataDirectory: `/data-${id}` }
-        return parseConfig({ node, cluster, timing, webhook }, 'pairs')
+        return parseConfig({ node, cluster, timing, webhook, backup: location?.config }, 'pairs')
       },
       touched: () => {},
       watchLog: (_, store) => store,
