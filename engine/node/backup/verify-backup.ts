@@ -121,7 +121,7 @@ async function verifyParts(
       const raftGroup = part.group as RaftGroupId
       const expected = {
         part,
-        checksum: read[raftGroup]?.value,
+        read: read[raftGroup],
         loggedIndex: logged.get(raftGroup),
       }
       await compareRaftGroup(store, expected, contents).catch((error: Error) => {
@@ -155,16 +155,17 @@ export function scratchConfig(
 
 interface Expected {
   readonly part: PartSummary
-  readonly checksum: number | undefined
+  /** The checksum of the rows that were read from the backup. */
+  readonly read: RowChecksum | undefined
   readonly loggedIndex: number | undefined
 }
 
 async function compareRaftGroup(store: StateStore, expected: Expected, contents: BackupContents) {
-  const { part, checksum, loggedIndex } = expected
+  const { part, read, loggedIndex } = expected
   const raftGroup = part.group as RaftGroupId
   const found = await scanRaftGroup(store, raftGroup, contents)
-  compare('the number of rows', found.rows, part.rows)
-  compare('the checksum of the rows', found.checksum, checksum)
+  compare('the number of rows', found.sum.count, read?.count)
+  compare('the checksum of the rows', found.sum.value, read?.value)
   compare('the index of the log', loggedIndex, part.index + indexRaise)
   if (raftGroup === metadataGroupId) {
     const { resources, appliedIndex } = await openMetadataMachine(store)
@@ -185,7 +186,7 @@ async function scanRaftGroup(store: StateStore, raftGroup: RaftGroupId, contents
   const sum = new RowChecksum()
   const counts = new TaskCounts([])
   const tallies = new TallyRecount()
-  const before = { ...contents }
+  const tasksBefore = contents.tasks
   for await (const page of store.scan(keys.raftGroupRange(raftGroup))) {
     for (const { key, value } of page) {
       sum.add(raftGroup, { key: keys.rowOfKey(key), value })
@@ -205,8 +206,7 @@ async function scanRaftGroup(store: StateStore, raftGroup: RaftGroupId, contents
   }
   const fault = tallies.describeMismatch()
   if (fault !== undefined) throw new Error(fault)
-  const [rows, tasks] = [contents.rows - before.rows, contents.tasks - before.tasks]
-  return { rows, tasks, counts, checksum: sum.value }
+  return { tasks: contents.tasks - tasksBefore, counts, sum }
 }
 
 async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<ShardReplica> {
@@ -232,12 +232,15 @@ function compare(what: string, found: unknown, expected: unknown): void {
   throw new Error(`the restored node differs in ${what}${values}`)
 }
 
-/** A checksum over a Raft group's rows, except for those that a restore rewrites. */
+/** The number and the checksum of a Raft group's rows, except for those that a restore rewrites. */
 class RowChecksum {
+  count = 0
   value = 0
 
   add(raftGroup: RaftGroupId, { key, value }: Row): void {
     const type = keys.parseKey(keys.liveKey(raftGroup, key))?.type
-    if (type !== 'meta' && type !== 'catalog') this.value = crc32(value, crc32(key, this.value))
+    if (type === 'meta' || type === 'catalog') return
+    this.count += 1
+    this.value = crc32(value, crc32(key, this.value))
   }
 }
