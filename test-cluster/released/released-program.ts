@@ -67,7 +67,7 @@ export function hasLevel11({ version }: Release): boolean {
  */
 export async function unpackReleased({ commit }: Release): Promise<string> {
   // The bundle contains absolute paths, so a checkout that has moved needs a new folder.
-  const folder = join(cache, `${commit}-${hash('sha256', root).slice(0, 6)}`)
+  const folder = join(cache, `${commit}-${hash('sha256', root).slice(0, 8)}`)
   await createFolderOnce(folder, (partial) => extractSources(commit, partial))
   if (process.env['SCHEDD_TEST_BUNDLE']) await bundleOnce(folder)
   return folder
@@ -87,21 +87,21 @@ async function extractSources(commit: string, folder: string): Promise<void> {
   // Under the test runner, a release starts from a bundle as the current version does. It saves
   // its compile cache while it runs, because a process that is killed would never do so.
   const main = join(folder, 'cli/main.ts')
-  const load = `process.env.SCHEDD_TEST_BUNDLE ? importBundle() : import('./program.ts')`
+  const load = '(process.env.SCHEDD_TEST_BUNDLE ? importBundle() : $&)'
   const importBundle = `function importBundle() {
     setInterval(process.getBuiltinModule('node:module').flushCompileCache, 2000).unref()
     return import('../bundle/program.mjs')
   }`
-  const source = readFileSync(main, 'utf8').replace("import('./program.ts')", `(${load})`)
+  const source = readFileSync(main, 'utf8').replace(/import\('[^']*program\.ts'\)/, load)
   writeFileSync(main, source + importBundle)
 }
 
 async function bundleOnce(folder: string): Promise<void> {
   const bundle = join(folder, 'bundle')
   if (existsSync(bundle)) return
-  const threads = globSync(join(folder, 'engine/**/*-thread-main.ts'))
+  const entries = globSync(join(folder, '{cli/**/program,engine/**/*-thread-main}.ts'))
   await withFolderLock(bundle, async () => {
-    if (!existsSync(bundle)) await writeBundle(bundle, [join(folder, 'cli/program.ts'), ...threads])
+    if (!existsSync(bundle)) await writeBundle(bundle, entries)
   })
 }
 
