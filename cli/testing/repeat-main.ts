@@ -4,8 +4,14 @@
 // hangs, as it would for a user.
 
 import { once } from 'node:events'
-import { runProgram } from '../program.ts'
+import { flushCompileCache } from 'node:module'
+import { pathToFileURL } from 'node:url'
 import type { Ran } from './schedctl-process.ts'
+
+const bundle = process.env['SCHEDD_TEST_BUNDLE']
+const { runProgram }: { runProgram: () => Promise<void> } = bundle
+  ? await import(pathToFileURL(bundle).href)
+  : await import('../program.ts')
 
 let printed = { stdout: '', stderr: '' }
 
@@ -18,7 +24,11 @@ for (const name of ['stdout', 'stderr'] as const) {
   }
 }
 
-process.on('message', (args: string[]) => void run(args))
+// A message is a command line, or else variables for the commands that follow.
+process.on('message', (message: string[] | NodeJS.ProcessEnv) => {
+  if (Array.isArray(message)) void run(message)
+  else Object.assign(process.env, message)
+})
 
 async function run(args: readonly string[]): Promise<void> {
   printed = { stdout: '', stderr: '' }
@@ -28,5 +38,7 @@ async function run(args: readonly string[]): Promise<void> {
   await Promise.all([runProgram(), once(process, 'beforeExit')])
   process.channel?.ref()
   process.removeAllListeners('SIGINT')
+  // The parent kills this process, so it cannot save the cache when it exits.
+  flushCompileCache()
   process.send?.({ code: Number(process.exitCode), ...printed } satisfies Ran)
 }

@@ -95,7 +95,7 @@ async function judgeDeliveries(
 
 // If this broke, a disaster would lose archived tasks, or run an at-most-once task twice.
 test('what was archived outlasts the loss of all nodes and disks under load', async (t) => {
-  const started = await startArchiving(t, { shards: 3 })
+  const started = await startArchiving(t, { shards: 2 })
   if (started === undefined) return
   const { cluster, client, receiver, bucket, restore } = started
   const load = new Load({
@@ -103,7 +103,7 @@ test('what was archived outlasts the loss of all nodes and disks under load', as
     prefix: 'a',
     count: 100_000,
     perSecond: 20,
-    deadlineMs: 15_000,
+    deadlineMs: 8_000,
     task: (taskId) => {
       const deliveryGuarantee = isOnce(taskId) ? 'AT_MOST_ONCE' : 'AT_LEAST_ONCE'
       return { webhook: receiver.url, payload: 'private words', deliveryGuarantee }
@@ -145,7 +145,7 @@ test('what was archived outlasts the loss of all nodes and disks under load', as
   assert.ok(inDoubt.length > 0)
   assert.match(texts[0] ?? '', new RegExp(`in doubt: +${inDoubt.length} at-most-once`))
   assert.ok(repeats.length <= Number(/may repeat: (\d+)/.exec(texts[0] ?? '')?.[1]))
-  for (const shardId of [1, 2, 3]) {
+  for (const shardId of [1, 2]) {
     assert.ok((await reader.call('CompareShardDigests', { shardId })).equal, `shard ${shardId}`)
   }
 

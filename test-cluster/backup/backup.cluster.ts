@@ -105,8 +105,8 @@ test('the backups of three nodes', async (t) => {
 
   reload(cluster, {})
   await cluster.start()
-  await t.test('a new cluster goes on from a backup of a lost one', (step) =>
-    loseAndRestore(step, { cluster, client, receiver }, [manualId, '-d', location]),
+  await t.test('a new cluster goes on from a backup of a lost one', () =>
+    loseAndRestore(t, { cluster, client, receiver }, [manualId, '-d', location]),
   )
 })
 
@@ -210,17 +210,20 @@ async function restoreAfterMistakes(
 ): Promise<ProcessCluster> {
   const restored = await clusterFor(t, { nodes: 2, shards, replicationFactor: 1, name: 'new' })
   const [first, second] = [restored.process(1), restored.process(2)]
-  const restore = (configPath: string, backup: readonly string[], answer = 'y\n') =>
-    schedctlWith(t, answer, ['backup', 'restore', ...backup, '-c', configPath, '--confirm'])
+  const restore = (answer: string) =>
+    schedctlWith(t, answer, ['backup', 'restore', ...right, '-c', first.configPath, '--confirm'])
   const restoreSecond = async (backup: readonly string[]): Promise<void> => {
     await restored.killAll()
     rmSync(join(second.directory, 'data'), { recursive: true })
-    assert.match((await restore(second.configPath, backup)).text, /restored for cluster new/)
+    assert.match(
+      (await schedctl(t, 'backup', 'restore', ...backup, '-c', second.configPath)).text,
+      /restored for cluster new/,
+    )
   }
-  const declined = await restore(first.configPath, right, 'n\n')
+  const declined = await restore('n\n')
   assert.match(declined.text, /overdue: +\d[^]*may repeat: \d[^]*Continue with this restore/)
   assert.ok(declined.code !== 0 && !declined.text.includes('restored for cluster'), declined.text)
-  assert.equal((await restore(first.configPath, right)).code, 0)
+  assert.equal((await restore('y\n')).code, 0)
 
   // In this order, the unrestored node introduces itself before it is asked.
   first.start()

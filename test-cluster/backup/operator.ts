@@ -12,6 +12,7 @@ import { temporaryDirectory } from '#engine/testing/solo-shard'
 import type { SchedulerClient } from '#sdk'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
+import { runSchedctl } from '../rig/reused-schedctl.ts'
 import { MissingTool } from '../servers/missing-tool.ts'
 
 const main = join(import.meta.dirname, '../../cli/main.ts')
@@ -22,11 +23,14 @@ export const onlyOnce: { readonly every: string; readonly offset: string } = {
   offset: `${(Date.now() + 180 * 86_400_000) % (360 * 86_400_000)}ms`,
 }
 
-export function schedctl(
+export async function schedctl(
   t: TestContext,
   ...args: string[]
 ): Promise<{ code: unknown; text: string }> {
-  return schedctlWith(t, '', args)
+  const { code, stdout, stderr } = await runSchedctl(t, args, {
+    XDG_CONFIG_HOME: temporaryDirectory(t),
+  })
+  return { code, text: stderr + stdout }
 }
 
 export function schedctlWith(

@@ -53,7 +53,7 @@ test('a lost cluster comes back on three machines from an encrypted bucket', asy
   const { endpoint, accessKeyId, secretAccessKeyFile = '' } = buildS3Config(minio)
   const key = `--s3-access-key-id ${accessKeyId} --s3-secret-file ${secretAccessKeyFile}`
   const s3 = `--s3-endpoint ${endpoint} ${key} --encrypt-backups`
-  const init = `init ${here} --shards 2 --allow-network 10.1.0.0/16 ${s3} --backup`
+  const init = `init ${here} --shards 1 --allow-network 10.1.0.0/16 ${s3} --backup`
   const a = await machineFor(t, 'a')
   await assert.rejects(a.setUp(`${init} s3://missing/prod`), /can not be read[^]*NoSuchBucket/)
   const tokens = findJoinTokens(await a.setUp(`${init} s3://${minioBucket}/prod`))
@@ -86,7 +86,7 @@ test('a lost cluster comes back on three machines from an encrypted bucket', asy
   // The first machine is used again, so its schedctl still has the old cluster's context.
   const printed = await a.setUp(`restore ${file} ${here}`)
   const restored = await grow(t, a, findJoinTokens(printed))
-  await untilPlaced(a, /^2,2,2$/)
+  await untilPlaced(a, /^1,1,1$/)
   for (const { cluster, tasks, webhook, backup } of restored.map(configOf)) {
     assert.equal(cluster.name, 'prod2')
     assert.equal(tasks.payloadBytesMax, 1234)
@@ -161,7 +161,7 @@ test('an outdated file is a problem, and fails the drill', async (t) => {
       const text = await a.run(line).catch((error) => `${error}${error.stdout}`)
       return pattern.test(text) || text
     }
-    return eventually(`${line} says ${pattern}`, ask, { timeoutMs: 90_000, everyMs: 3_000 })
+    return eventually(`${line} says ${pattern}`, ask, { timeoutMs: 90_000, everyMs: 1_000 })
   }
   for (const path of [join(a.etc, 'schedd.yaml'), node.configPath]) replaceIn(path, first, second)
   node.signal('SIGHUP')

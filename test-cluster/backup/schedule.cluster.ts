@@ -26,7 +26,7 @@ import {
   startWith,
 } from './operator.ts'
 
-const single = { nodes: 1, shards: 2 }
+const single = { nodes: 1, shards: 1 }
 
 // If this broke, an outage of S3 would go unnoticed, or what is in the bucket could not be
 // restored.

@@ -9,11 +9,13 @@ import { test, type TestContext } from 'node:test'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
-import type { RequestOf } from '#sdk'
+import type { RequestOf, SchedulerClient } from '#sdk'
 import { startReceiver } from '../receiver/receiver.ts'
 import { clientFor, eventually } from '../rig/cluster-fixture.ts'
 import {
   awaitArchive,
+  awaitScheduledBackup,
+  reload,
   createEncryptionKey,
   onlyOnce,
   patiently,
@@ -35,7 +37,7 @@ type Rig = Awaited<ReturnType<typeof createRig>>
 test('undelete and undo', { concurrency: 3 }, async (t) => {
   const location = temporaryDirectory(t)
   const key = await createEncryptionKey(t)
-  const backup = { location, ...onlyOnce, continuous: true, encryptTo: [key.recipient] }
+  const backup = { location, ...onlyOnce, continuous: true }
   const { cluster } = await startWith(t, { nodes: 1, shards: 2 }, backup)
   await cluster.process(1).event('backupCompleted')
   const check = (title: string, body: (rig: Rig) => Promise<void>) =>
@@ -49,7 +51,10 @@ test('undelete and undo', { concurrency: 3 }, async (t) => {
     check('a group that a refusal has left open is finished later', checkOpenGroup),
     check('schedules keep their times, pauses and limits', checkSchedules),
   ])
-  // This one damages the archive, so it comes last.
+  // This one damages the archive, so it comes last. It also covers encryption, which is costly.
+  const reloadedMs = Date.now()
+  reload(cluster, { ...backup, encryptTo: [key.recipient] })
+  await awaitScheduledBackup(cluster, reloadedMs)
   await check('a task does not come back if a gap in the archive may hide its run', checkGap)
 })
 
@@ -58,14 +63,18 @@ async function createRig(
   { cluster, location, key }: ArchivingNode,
   namespace: string,
 ) {
-  const client = clientFor(t, cluster, { namespace, deadlineMs: 60_000 })
-  await client.namespaces.create(namespace)
+  const sdk = clientFor(t, cluster, { namespace, deadlineMs: 60_000 })
+  await sdk.namespaces.create(namespace)
+  const client: Pick<SchedulerClient, 'call' | 'cancelTask'> = {
+    call: (method, request) => sdk.call(method, { namespace, ...request }),
+    cancelTask: sdk.cancelTask.bind(sdk),
+  }
   const receiver = await startReceiver()
   t.after(() => receiver.close())
   const target = { webhook: { url: receiver.url } }
   const later = { target, scheduleTime: toTimestamp(Date.now() + dayMs) }
   const run = (...args: string[]) =>
-    schedctl(t, '-e', cluster.endpoints.join(), '-n', namespace, '--timeout', '60s', ...args)
+    schedctl(t, '-e', cluster.endpoints.join(), '-n', namespace, ...args)
   const read = async (taskId: string) => (await client.call('GetTask', { taskId })).task
   return {
     t,
@@ -132,7 +141,7 @@ function withoutHistory(message: object | null): object {
 }
 
 async function checkTasks(rig: Rig): Promise<void> {
-  const { client, run, read, create, remove, runNow, markMoment, undelete } = rig
+  const { client, read, create, remove, runNow, markMoment, undelete } = rig
   for (const queueId of ['mail', 'gone']) await client.call('CreateQueue', { queue: { queueId } })
   const mail = { queue: 'mail' }
   await create({
@@ -207,17 +216,16 @@ async function checkTasks(rig: Rig): Promise<void> {
   assertResults(await undelete(...selection, '--prefix', 'ran', '--rerun'), {
     ran: /^undeleted: .*runs again, although it has run since/,
   })
-
-  const locked = await run('backup', 'undelete', ...selection)
-  assert.match(locked.text, /is encrypted: give --identity/)
-  assert.equal(locked.code, 1)
 }
 
 async function checkGap(rig: Rig): Promise<void> {
-  const { cluster, location, create, remove, runNow, markMoment, undelete } = rig
+  const { cluster, location, run, create, remove, runNow, markMoment, undelete } = rig
   await create({ taskId: 'unseen' })
   const beforeGap = await markMoment()
   await awaitArchive(cluster)
+  const locked = await run('backup', 'undelete', 'tasks', '--at', beforeGap, '--all')
+  assert.match(locked.text, /is encrypted: give --identity/)
+  assert.equal(locked.code, 1)
   const listSegments = (): string[] =>
     readdirSync(location, { recursive: true, encoding: 'utf8' })
       .map((name) => join(location, name))

@@ -16,6 +16,7 @@ import { type Release, unpackReleased } from './released-program.ts'
 export type Version = 'released' | 'new'
 
 export interface MixedCluster {
+  readonly t: TestContext
   readonly cluster: ProcessCluster
   /** A client from the released SDK, because users upgrade their clients last. */
   readonly client: SchedulerClient
@@ -55,7 +56,7 @@ export async function startReleased(t: TestContext, release: Release): Promise<M
     versions.set(id, version)
     node.start()
   }
-  return { cluster, client, folders, versionOf, install }
+  return { t, cluster, client, folders, versionOf, install }
 }
 
 /** Moves the leadership of the metadata group to the first node, and of each shard to the next. */

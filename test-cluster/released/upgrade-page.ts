@@ -7,6 +7,7 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { version } from '#engine/kernel/version'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
+import { runSchedctl } from '../rig/reused-schedctl.ts'
 import type { MixedCluster } from './mixed-cluster.ts'
 import { rootKey } from './node-at.ts'
 import { lastRelease } from './released-program.ts'
@@ -55,7 +56,7 @@ async function aptInstall({ install }: MixedCluster, id: number, line: string): 
 }
 
 /** Runs the schedctl of machine `id` against the node on machine `at`. */
-export function schedctl(
+export async function schedctl(
   mixed: MixedCluster,
   id: number,
   line: string,
@@ -76,8 +77,12 @@ export function schedctl(
     SCHEDCTL_TIMEOUT: '30s',
     ...compileCache,
   }
-  const main = join(folders[versionOf(id)], 'cli/main.ts')
-  return new Promise((resolve) => {
+  if (versionOf(id) === 'new') {
+    const { code, stdout, stderr } = await runSchedctl(mixed.t, args, env)
+    return { code, output: stdout + stderr }
+  }
+  const main = join(folders.released, 'cli/main.ts')
+  return await new Promise((resolve) => {
     execFile(
       process.execPath,
       [main, ...args],

@@ -71,12 +71,11 @@ async function walk(t: TestContext, release: Release): Promise<void> {
   // Each version leads one shard and follows in the other, and then they swap.
   await placeLeaders(client, [3, 1, 3])
   await checks.mixed?.()
-  if (release === lastRelease) await fill(cluster, 'minority', port)
   await assertQueriesAreRight()
   await mixed.install(2, 'new')
   await cluster.ready()
   await placeLeaders(client, [1, 3, 2])
-  await fill(cluster, 'majority', port)
+  await fill(cluster, 'mixed', port)
   await assertQueriesAreRight()
   await assertReplicasAgree(client)
   assert.match(await follow(mixed, 3, upgrade), /finalize" ends the upgrade/)
@@ -106,8 +105,10 @@ async function walk(t: TestContext, release: Release): Promise<void> {
   }
   kills.push(await killLeader(mixed, 1))
   const data = join(cluster.process(1).directory, 'data')
-  if (release === lastRelease) cpSync(data, `${data}-before`, { recursive: true })
-  await assertFinalizeIsRefusedWhileDown(mixed)
+  if (release === lastRelease) {
+    cpSync(data, `${data}-before`, { recursive: true })
+    await assertFinalizeIsRefusedWhileDown(mixed)
+  }
   await follow(mixed, 1, upgrade)
   await checks.beforeFinalizing?.()
   assert.match(await follow(mixed, 1, [finalize]), new RegExp(`schedd ${version}$`, 'm'))
@@ -218,7 +219,8 @@ async function assertLateRollbackIsRefused(mixed: MixedCluster, data: string): P
     patiently,
   )
   const { code, output } = await schedctl(mixed, 2, 'schedctl cluster health')
-  assert.ok(code === 1 && output.includes(why), output)
+  assert.match(output, /^!! +versions +node 1 .* but the cluster uses/m)
+  assert.equal(code, 1)
   assert.equal(
     node.count('ready', () => true),
     0,

@@ -11,6 +11,7 @@ import { setupTools } from '#engine'
 import { freePorts } from '#engine/kernel/free-ports'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { eventually } from './cluster-fixture.ts'
+import { runSchedctl } from './reused-schedctl.ts'
 
 const checkout = join(import.meta.dirname, '..', '..')
 /** A whole block of free ports, so that those of two nodes lie ten apart. */
@@ -35,8 +36,15 @@ export async function machineFor(
     fs.rmSync(root, { recursive: true })
   })
   const env = { PATH: process.env['PATH'], XDG_CONFIG_HOME: root, ...compileCache }
-  const run = async (line: string): Promise<string> =>
-    (await promisify(execFile)(process.execPath, [main, ...line.split(' ')], { env })).stdout
+  const run = async (line: string): Promise<string> => {
+    const args = line.split(' ')
+    if (program !== checkout)
+      return (await promisify(execFile)(process.execPath, [main, ...args], { env })).stdout
+    const ran = await runSchedctl(t, args, env)
+    if (ran.code !== 0)
+      throw Object.assign(new Error(`Command failed: ${line}\n${ran.stderr}`), ran)
+    return ran.stdout
+  }
   const own = `--host ${name} --port ${port} --directory ${etc} --data-directory ${data}`
   return {
     root,
