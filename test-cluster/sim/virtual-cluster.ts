@@ -77,6 +77,7 @@ export class VirtualCluster {
         this.violations.push(error instanceof Error ? `${error.stack}` : String(error)),
     )
     await this.runUntil(() => isOver)
+    if (!isOver && this.violations.length === 0) this.violations.push('the script did not finish')
   }
 
   /** Advances virtual time until the condition holds or a node reports a violation. */
