@@ -4,12 +4,14 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { shardOf } from '#proto'
 import type { SchedulerClient } from '#sdk'
 import { backUp, schedctl } from '../backup/operator.ts'
 import { clientFor, clusterFor, eventually, startFixture } from '../rig/cluster-fixture.ts'
 import { RawWorker } from '../rig/raw-worker.ts'
+import { setUpSchedctl } from '../../cli/testing/schedctl-process.ts'
 
-const shards = 2
+const { run } = setUpSchedctl()
 const unreadable = { failed: { unreadable: true, permanent: true, message: 'no such enum value' } }
 
 function declare(client: SchedulerClient, revision: string, seconds: number) {
@@ -28,9 +30,12 @@ function awaitTimeout(client: SchedulerClient, seconds: number): Promise<unknown
   })
 }
 
-test('a rolling deploy, across a failover and a restore', { timeout: 170_000 }, async (t) => {
-  const { cluster, client } = await startFixture(t, { cluster: { shards } })
-  const ctl = (...args: string[]) => schedctl(t, '-e', cluster.endpoints.join(), 'job', ...args)
+test('a rolling deploy survives a failover and a restore', async (t) => {
+  const { cluster, client } = await startFixture(t, { client: { deadlineMs: 60_000 } })
+  const ctl = async (...args: string[]): Promise<{ text: string }> => {
+    const { stdout, stderr } = await run(['-e', cluster.endpoints.join(), 'job', ...args])
+    return { text: stderr + stdout }
+  }
   const leader = (await client.call('GetShard', { shardId: 0 })).shard?.leaderNodeId ?? 0
   const [first = '', second = ''] = cluster.endpoints.filter((_, at) => at + 1 !== leader)
   const startWorker = async (address: string, revision: string, reads: (id: string) => boolean) => {
@@ -83,11 +88,15 @@ test('a rolling deploy, across a failover and a restore', { timeout: 170_000 }, 
   await t.test('a backlog that is too large to count is a lower bound', async () => {
     const task = { worker: { handler: 'mail' }, delayMs: 3_600_000 }
     const waiting = async () => (await client.call('GetJob', { jobId: 'mail' })).job?.stats
-    await client.batchCreateTasks(Array.from({ length: 999 }, () => task))
-    assert.partialDeepStrictEqual(await waiting(), { waitingCount: '1000', lowerBound: false })
-    await client.batchCreateTasks(Array.from({ length: 21_000 }, () => task))
+    // Each shard reads only its 625 earliest and 625 newest tasks, so it is enough to fill one.
+    const tasks = Array.from({ length: 24_000 }, (_, at) => ({ ...task, taskId: `t${at}` })).filter(
+      ({ taskId }) => shardOf('default', taskId, 16) === 1,
+    )
+    await client.batchCreateTasks(tasks.slice(0, 99))
+    assert.partialDeepStrictEqual(await waiting(), { waitingCount: '100', lowerBound: false })
+    await client.batchCreateTasks(tasks.slice(99))
     const { waitingCount, lowerBound } = (await waiting()) ?? {}
-    assert.ok(lowerBound && Number(waitingCount) >= 10_000, `it has counted ${waitingCount}`)
+    assert.ok(lowerBound && Number(waitingCount) >= 625, `it has counted ${waitingCount}`)
   })
 
   const location = temporaryDirectory(t)
@@ -105,7 +114,7 @@ test('a rolling deploy, across a failover and a restore', { timeout: 170_000 }, 
 
   await t.test('a restored cluster has the job and the waiting declaration', async () => {
     await cluster.killAll()
-    const restored = await clusterFor(t, { name: 'restored', nodes: 1, shards })
+    const restored = await clusterFor(t, { name: 'restored', nodes: 1 })
     const { configPath } = restored.process(1)
     const args = ['backup', 'restore', backupId, '-d', location, '-c', configPath]
     const { code, text } = await schedctl(t, ...args)

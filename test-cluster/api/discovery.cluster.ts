@@ -1,6 +1,6 @@
 // Tests how a node describes its API. A failure means that a tool that knows only a node's address
-// cannot learn the API from it (OpenAPI, gRPC reflection), or it learns or does more than its key
-// allows.
+// cannot learn the API from it (OpenAPI, gRPC reflection), that it learns or does more than its key
+// allows, or that the node refuses an example from the manual.
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
@@ -16,6 +16,9 @@ import { clusterFor } from '../rig/cluster-fixture.ts'
 import { rootKey, writeRootKey } from '../released/node-at.ts'
 import { condaProgram } from '../servers/conda-packages.ts'
 import { orSkip } from '../servers/missing-tool.ts'
+import { type ApiMethod, apiServices } from '../../scripts/pages/list-methods.ts'
+import { ProcessCluster } from '#cli/local-cluster'
+import { startReceiver } from '../receiver/receiver.ts'
 
 interface Call {
   readonly body?: object
@@ -28,6 +31,8 @@ interface Call {
 interface Node {
   readonly address: string
   readonly origin: string
+  readonly directory: string
+  readonly checker: OpenApiChecker
   /** Calls an operation by what the document says, and checks the answer against it. */
   readonly call: <Answer>(id: string, call?: Call) => Promise<Answer>
 }
@@ -51,9 +56,13 @@ test('a node with access control describes its API', async (t) => {
     const post = await fetch(url, { method: 'POST' })
     assert.deepEqual([post.status, post.headers.get('allow')], [405, 'GET'])
   })
-  await t.test("OpenAPI: a task's life", () => taskLife(node, worker.key))
-  await t.test('OpenAPI: errors', () => errors(node, viewer.key))
-  await t.test('reflection: grpcurl', (each) => withGrpcurl(each, node, viewer.key))
+  await t.test("OpenAPI: the calls of a task's life match the document", () =>
+    taskLife(node, worker.key),
+  )
+  await t.test('OpenAPI: errors match the document', () => errors(node, viewer.key))
+  await t.test('reflection: grpcurl lists, describes and calls what its key allows', (each) =>
+    withGrpcurl(each, node, viewer.key),
+  )
   await t.test('reflection: both versions answer, until the key is revoked', async (each) => {
     const streams = ['v1', 'v1alpha'].map((version) => openStream(each, node, version, viewer.key))
     for (const { ask } of streams) {
@@ -66,20 +75,23 @@ test('a node with access control describes its API', async (t) => {
     await fetch(url, { method: 'DELETE', headers: { authorization: `Bearer ${rootKey}` } })
     for (const { ended } of streams) assert.equal(await ended, status.UNAUTHENTICATED)
   })
+  await t.test('every example of the manual is accepted, and matches the document', (each) =>
+    sendExamples(each, node),
+  )
 })
 
 async function startNode(t: TestContext): Promise<Node> {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-discovery-'))
   t.after(() => rmSync(directory, { recursive: true, force: true }))
   const access = { rootKeyFile: writeRootKey(directory) }
-  const cluster = await clusterFor(t, { nodes: 1, shards: 2, access })
+  const cluster = await clusterFor(t, { nodes: 1, access })
   await cluster.start()
   const origin = `http://${cluster.nodes[0]?.admin}`
   const checker = new OpenApiChecker(await (await fetch(`${origin}/v1/openapi.json`)).text())
   const call = async <Answer>(id: string, options: Call = {}): Promise<Answer> => {
     const { body, key = rootKey, type = 'application/json', query = '', expect = 200 } = options
     const { verb, path } = checker.operation(id)
-    const filled = path.replace('{namespace}', 'default').replace(/\{\w+\}/, 'order-1')
+    const filled = path.replace('{namespace}', 'default').replace(/\{\w+\}/, 'described')
     if (body !== undefined && expect === 200)
       assert.deepEqual(checker.requestProblems(id, body), [])
     const response = await fetch(`${origin}${filled}${query}`, {
@@ -92,11 +104,11 @@ async function startNode(t: TestContext): Promise<Node> {
     assert.deepEqual(checker.answerProblems(id, response.status, answer), [])
     return answer as Answer
   }
-  return { address: cluster.endpoints[0] ?? '', origin, call }
+  return { address: cluster.endpoints[0] ?? '', origin, directory, checker, call }
 }
 
 async function taskLife({ call }: Node, key: string): Promise<void> {
-  const task = { taskId: 'order-1', target, payloadJson: { order: 1 }, labels: { team: 'a' } }
+  const task = { taskId: 'described', target, payloadJson: { order: 1 }, labels: { team: 'a' } }
   await call('CreateTask', { body: { task: { ...task, delay: '0s' } } })
   const body = { workerId: 'w', queues: ['default'], handlers: ['greet'], wait: '30s' }
   type Leased = { assignments: { attempt: { leaseToken: string } }[] }
@@ -177,4 +189,55 @@ function openStream(t: TestContext, { address }: Node, version: string, key: str
     return JSON.stringify(await Promise.race([answered, ended]))
   }
   return { ask, ended }
+}
+
+/** Errors that are no fault of the example: this cluster has no node 2, or no such lease. */
+const aboutState = /"reason":"(?!INVALID_ARGUMENT|INTERNAL)|there is no node/
+
+/** Creations come first and deletions last, so that most calls find their resource. */
+function turnOf({ name }: ApiMethod): number {
+  if (name.startsWith('Create')) return 0
+  if (name.startsWith('Delete')) return 2
+  // The node never starts, and a larger cluster could lose its majority over it.
+  return name === 'AddNode' ? 3 : 1
+}
+
+/** Sends the examples of docs/reference/methods.md. They change the whole cluster. */
+async function sendExamples(t: TestContext, { origin, checker, directory }: Node): Promise<void> {
+  const receiver = await startReceiver()
+  t.after(() => receiver.close())
+  const spare = await ProcessCluster.freeAddresses()
+  const localized = (text: string): string =>
+    text
+      .replaceAll(/https:\/\/[\w.]*example\.com/g, receiver.url.slice(0, -1))
+      .replaceAll(/[\w.]*example\.com:7401/g, spare.peer)
+      .replaceAll(/[\w.]*example\.com:7402/g, spare.admin)
+      .replaceAll(/[\w.]*example\.com:\d+/g, spare.client)
+      .replaceAll('/mnt/backups/schedd', directory)
+
+  const undescribed: string[] = []
+  const methods = apiServices().flatMap((service) => service.methods)
+  const refused: string[] = []
+  let acceptedCount = 0
+  for (const { name, example } of methods.toSorted((a, b) => turnOf(a) - turnOf(b))) {
+    if (example === undefined) continue
+    const body = example.body === undefined ? null : localized(example.body)
+    assert.doesNotMatch(body ?? '', /example\.com/, `${name} would leave this machine`)
+    const response = await fetch(`${origin}${localized(example.path)}`, {
+      method: example.verb,
+      headers: { 'content-type': 'application/json', authorization: `Bearer ${rootKey}` },
+      body,
+    })
+    const answer = await response.text()
+    const problems = [
+      ...(body === null ? [] : checker.requestProblems(name, JSON.parse(body))),
+      ...checker.answerProblems(name, response.status, JSON.parse(answer)),
+    ]
+    undescribed.push(...problems.map((problem) => `${name}: ${problem}`))
+    if (response.ok) acceptedCount += 1
+    else if (!aboutState.test(answer)) refused.push(`${name}: ${answer}`)
+  }
+  assert.deepEqual(refused, [])
+  assert.deepEqual(undescribed, [])
+  assert.ok(acceptedCount > 100, `only ${acceptedCount} calls succeeded`)
 }

@@ -53,8 +53,8 @@ function commonBrokerFields(process: ServerProcess) {
   return { process, port: process.port, stop: () => process.stop(), credential: guest }
 }
 
-export async function startRabbitmqBroker(): Promise<Broker> {
-  const server = await startRabbitmq()
+export async function startRabbitmqBroker(settings: readonly string[] = []): Promise<Broker> {
+  const server = await startRabbitmq(settings)
   const { Connection } = await import('rabbitmq-client')
   const url = `amqp://guest:guest@127.0.0.1:${server.port}`
   const connect = async () => {

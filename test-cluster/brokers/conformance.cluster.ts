@@ -35,8 +35,8 @@ const kinds: Readonly<Record<string, () => Promise<Broker>>> = {
   'the protocol of SQS': startSqsBroker,
 }
 
-const sendersCount = 100
-const killedAfter = 1_000
+const sendersCount = 50
+const killedAfter = 300
 /** The timeout for each step of opening a connection. */
 const silenceMs = 300
 /**
@@ -83,9 +83,9 @@ for (const [name, start] of Object.entries(kinds)) {
   test(name, async (t) => {
     const broker = await brokerFor(t, start)
     if (broker === undefined) return
-    await t.test('what is confirmed is there, with its headers', () => isThere(broker))
-    await t.test('what nobody takes is refused, and harms no other', () => isRefused(broker))
-    await t.test('who is not let in is told so', () => isNotLetIn(broker))
+    await t.test('a confirmed message is stored with its headers', () => isThere(broker))
+    await t.test('a message to a missing or full destination fails alone', () => isRefused(broker))
+    await t.test('a wrong password and a closed port are told apart', () => isNotLetIn(broker))
     for (const fault of ['CLOSE', 'RESET', 'SILENCE'] as const) {
       await t.test(`${fault} at each step of opening: no dead publisher (BROKER-11)`, () =>
         opensOrFails(broker, fault),

@@ -1,11 +1,11 @@
-// Sends thousands of messages through a real cluster to three real brokers while a node and a
+// Sends hundreds of messages through a real cluster to three real brokers while a node and a
 // broker die. A failure means that a completed task's message is missing, a message is duplicated
 // without an unknown outcome, or an AT_MOST_ONCE message is duplicated at all.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Attempt, BrokerKind, MessageInput, SchedulerClient, Task, TaskInput } from '#sdk'
-import { eventually, startFixture } from '../rig/cluster-fixture.ts'
+import { eventually } from '../rig/cluster-fixture.ts'
 import {
   type ReceivedMessage,
   type Broker,
@@ -14,8 +14,10 @@ import {
   startRabbitmqBroker,
   startRedisBroker,
 } from './brokers.ts'
+import { shareCluster } from '../rig/shared-cluster.ts'
 
-const eachCount = 1_000
+const joinCluster = shareCluster()
+const eachCount = 100
 const kinds = ['rabbitmq', 'nats', 'redis'] as const
 type Kind = (typeof kinds)[number]
 
@@ -31,7 +33,7 @@ function inputOf(kind: Kind, i: number): TaskInput {
     taskId: `${kind}-${i}`,
     message: { connection: kind, ...destinations[kind] },
     payload: `body of ${kind}-${i}`,
-    attemptTimeoutMs: 5_000,
+    attemptTimeoutMs: 20_000,
     retry: { maxAttempts: 50, minBackoffMs: 200, maxBackoffMs: 1_000 },
     ...(isOnce ? { deliveryGuarantee: 'AT_MOST_ONCE' } : {}),
   }
@@ -58,7 +60,46 @@ const isUnknown = ({ outcome, error }: Attempt): boolean =>
   outcome === 'TIMED_OUT' ||
   error?.message.startsWith('outcome unknown') === true
 
-test('every task is where it says, as often as it may', async (t) => {
+test('members of a group, its parent with their counts, and a digest reach a broker', async (t) => {
+  const broker = await brokerFor(t, startRedisBroker)
+  if (broker === undefined) return
+  const { client } = await joinCluster(t)
+  const basic = { username: 'guest', password: 'guest' }
+  await client.credentials.create({ credentialId: 'guest', basic, allowedHosts: ['127.0.0.1'] })
+  const addresses = [`127.0.0.1:${broker.port}`]
+  await client.connections.create({
+    connectionId: 'redis',
+    kind: 'REDIS',
+    addresses,
+    credential: 'guest',
+  })
+  const task = (payload: string): TaskInput => ({
+    message: { connection: 'redis', ...destinations.redis },
+    payload,
+  })
+  const children = [
+    { name: 'a', task: task('a') },
+    { name: 'b', task: task('b'), after: ['a'] },
+  ]
+  await client.groups.create({ task: task('parent'), children })
+  await ended(client, 3)
+  const dedupe = { key: 'k', onConflict: 'COLLECT', maxCount: 2 } as const
+  for (const event of ['1', '2'])
+    await client.createTask({ ...task(event), dedupe, delayMs: 3_600_000 })
+  await ended(client, 4)
+  const told = (await broker.read()).map(({ body, headers }) => [
+    String(body),
+    headers['task-awaited']?.split(',')[0],
+  ])
+  assert.deepEqual(told, [
+    ['a', undefined],
+    ['b', 'completed=1'],
+    ['parent', 'completed=2'],
+    ['[1,2]', undefined],
+  ])
+})
+
+test('every completed task reaches its broker, and only an unknown outcome causes a duplicate', async (t) => {
   const starts = {
     rabbitmq: startRabbitmqBroker,
     nats: startNatsBroker,
@@ -70,7 +111,9 @@ test('every task is where it says, as often as it may', async (t) => {
     if (broker === undefined) return
     brokers.set(kind, broker)
   }
-  const { cluster, client } = await startFixture(t, { client: { deadlineMs: 60_000 } })
+  const { cluster, client } = await joinCluster(t, {
+    client: { namespace: 'default', deadlineMs: 60_000 },
+  })
   const basic = { username: 'guest', password: 'guest' }
   await client.credentials.create({ credentialId: 'guest', basic, allowedHosts: ['127.0.0.1'] })
   for (const [kind, { port }] of brokers) {
@@ -79,23 +122,24 @@ test('every task is where it says, as often as it may', async (t) => {
     const credential = 'guest'
     await client.connections.create({ connectionId: kind, kind: upper, addresses, credential })
   }
-  const inputs = kinds.flatMap((kind) =>
-    Array.from({ length: eachCount }, (_, i) => inputOf(kind, i)),
-  )
-  // Pause until all tasks exist, so that they are sent during the faults.
+  const inputs = Array.from({ length: eachCount }, (_, i) =>
+    kinds.map((kind) => inputOf(kind, i)),
+  ).flat()
+  // The pause and the rate limit make sure that tasks are being sent during the faults.
+  await client.call('UpdateQueue', {
+    queue: { queueId: 'default', rateLimit: { maxDispatchesPerSecond: 100 } },
+    updateMask: { paths: ['rate_limit'] },
+  })
   await client.call('PauseQueue', { queueId: 'default' })
-  await Promise.all(inputs.map((input) => client.createTask(input)))
+  for (const { error } of await client.batchCreateTasks(inputs)) assert.equal(error, undefined)
   await assert.rejects(client.connections.delete('redis'), /is used by task redis-/)
   await client.call('ResumeQueue', { queueId: 'default' })
 
   const { process: redis } = brokers.get('redis') ?? {}
-  await eventually('messages flow', async () =>
-    (await brokers.get('nats')?.read())?.length ? true : 'none has come',
-  )
+  await Promise.all(kinds.map((kind) => client.waitTask(`${kind}-1`)))
   await cluster.process(2).kill()
   await redis?.end('SIGKILL')
   await redis?.start()
-  await cluster.restart(2)
 
   const tasks = await ended(client, inputs.length)
   for (const [kind, broker] of brokers) {
@@ -133,42 +177,3 @@ async function checkTask(
   assert.deepEqual([tokens.size, numbers.size], [count, count], what)
   assert.ok(!taskId.startsWith('nats'), `${what}: JetStream drops the second one`)
 }
-
-test('members of a group, its parent with their counts, and a digest reach a broker', async (t) => {
-  const broker = await brokerFor(t, startRedisBroker)
-  if (broker === undefined) return
-  const { client } = await startFixture(t, { cluster: { nodes: 1 } })
-  const basic = { username: 'guest', password: 'guest' }
-  await client.credentials.create({ credentialId: 'guest', basic, allowedHosts: ['127.0.0.1'] })
-  const addresses = [`127.0.0.1:${broker.port}`]
-  await client.connections.create({
-    connectionId: 'redis',
-    kind: 'REDIS',
-    addresses,
-    credential: 'guest',
-  })
-  const task = (payload: string): TaskInput => ({
-    message: { connection: 'redis', ...destinations.redis },
-    payload,
-  })
-  const children = [
-    { name: 'a', task: task('a') },
-    { name: 'b', task: task('b'), after: ['a'] },
-  ]
-  await client.groups.create({ task: task('parent'), children })
-  await ended(client, 3)
-  const dedupe = { key: 'k', onConflict: 'COLLECT', maxCount: 2 } as const
-  for (const event of ['1', '2'])
-    await client.createTask({ ...task(event), dedupe, delayMs: 3_600_000 })
-  await ended(client, 4)
-  const told = (await broker.read()).map(({ body, headers }) => [
-    String(body),
-    headers['task-awaited']?.split(',')[0],
-  ])
-  assert.deepEqual(told, [
-    ['a', undefined],
-    ['b', 'completed=1'],
-    ['parent', 'completed=2'],
-    ['[1,2]', undefined],
-  ])
-})

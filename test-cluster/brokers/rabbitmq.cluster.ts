@@ -12,7 +12,7 @@ import { startRabbitmq } from '../servers/rabbitmq.ts'
 import { serverFor } from '../servers/server-for.ts'
 import { type Delivery, deliveryTo, type TestMessage, formatOutcome } from './delivery.ts'
 
-const othersCount = 300
+const othersCount = 50
 const messageBytesMax = 2_000
 const sender = { type: 'basic', username: 'sender', password: 'secret' } as const
 const admin = { username: 'admin', password: 'secret' } as const

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test, type TestContext } from 'node:test'
+import { after, test, type TestContext } from 'node:test'
 import { systemClock } from '#base/clock'
 import type { AttemptReport, MessageDestination } from '#engine/delivery/attempt'
 import { loadDriver } from '#engine/delivery/brokers/drivers'
@@ -14,10 +14,10 @@ import { freePorts } from '#engine/kernel/free-ports'
 import { serverFor } from '../servers/server-for.ts'
 import { startKafka } from '../servers/kafka.ts'
 import { startNats } from '../servers/nats.ts'
-import { startRabbitmq } from '../servers/rabbitmq.ts'
 import { startRedis } from '../servers/redis.ts'
 import { sqsKey, startSqs } from '../servers/sqs.ts'
 import { startTlsGateway } from '../servers/tls-gateway.ts'
+import { startRabbitmqBroker } from './brokers.ts'
 
 const pathOf = (name: string): string => join(import.meta.dirname, '../testdata', `${name}.pem`)
 const read = (name: string): string => readFileSync(pathOf(name), 'utf8')
@@ -52,26 +52,36 @@ function nodeTls({ certificate, asksForCertificate }: ServerSettings) {
   return { cert: read(certificate), key: read('key'), ...ask }
 }
 
+/**
+ * RabbitMQ is slow to start, so its tests share one server. Its own TLS port asks for a client's
+ * certificate, and the other cases put a gateway in front of its plaintext port.
+ */
+let rabbitmq: ReturnType<typeof startSecureRabbitmq> | undefined
+after(async () => (await rabbitmq?.catch(() => undefined))?.server.stop())
+
+async function startSecureRabbitmq(): Promise<{ server: SecureBroker; securePort: number }> {
+  const [securePort = 0] = await freePorts(1)
+  const server = await startRabbitmqBroker([
+    `listeners.ssl.1 = 127.0.0.1:${securePort}`,
+    `ssl_options.cacertfile = ${authority}`,
+    `ssl_options.certfile = ${pathOf('issued')}`,
+    `ssl_options.keyfile = ${key}`,
+    'ssl_options.verify = verify_peer',
+    'ssl_options.fail_if_no_peer_cert = true',
+  ])
+  return { server, securePort }
+}
+
 const kinds: Readonly<Record<string, Kind>> = {
   RabbitMQ: {
     destination: { type: 'RABBITMQ', exchange: '', routingKey: 'orders', transient: false },
     credential: guest,
-    async start({ certificate, asksForCertificate }) {
-      const [port = 0] = await freePorts(1)
-      const server = await startRabbitmq([
-        `listeners.ssl.1 = 127.0.0.1:${port}`,
-        `ssl_options.cacertfile = ${authority}`,
-        `ssl_options.certfile = ${pathOf(certificate)}`,
-        `ssl_options.keyfile = ${key}`,
-        `ssl_options.verify = ${asksForCertificate ? 'verify_peer' : 'verify_none'}`,
-        `ssl_options.fail_if_no_peer_cert = ${asksForCertificate}`,
-      ])
-      const { Connection } = await import('rabbitmq-client')
-      const admin = new Connection(`amqp://guest:guest@127.0.0.1:${server.port}`)
-      admin.on('error', () => {})
-      await admin.queueDeclare({ queue: 'orders', durable: true })
-      await admin.close()
-      return { port, stop: () => server.stop() }
+    async start(settings) {
+      rabbitmq ??= startSecureRabbitmq()
+      const { server, securePort } = await rabbitmq
+      if (settings.asksForCertificate) return { port: securePort, stop: async () => {} }
+      const { port, close } = await startTlsGateway({ tls: nodeTls(settings), toPort: server.port })
+      return { port, stop: close }
     },
   },
   'NATS JetStream': {
@@ -210,7 +220,7 @@ for (const [name, kind] of Object.entries(kinds)) {
   const { credential } = kind
   const refused = /^FAILED_RETRYABLE TLS never sent: .*the TLS handshake with .* failed/
 
-  test(`${name}: an authority of its own, and a password`, async (t) => {
+  test(`${name}: only the right CA and host name are accepted`, async (t) => {
     const settings = { certificate: 'issued', asksForCertificate: false } as const
     const port = await started(t, kind, settings)
     if (port === undefined) return
@@ -224,7 +234,7 @@ for (const [name, kind] of Object.entries(kinds)) {
     assert.match(misnamed, /ALTNAME/)
   })
 
-  test(`${name}: a certificate that has expired`, async (t) => {
+  test(`${name}: an expired certificate is refused`, async (t) => {
     const settings = { certificate: 'issued-expired', asksForCertificate: false } as const
     const port = await started(t, kind, settings)
     if (port === undefined) return
@@ -235,7 +245,7 @@ for (const [name, kind] of Object.entries(kinds)) {
 
   // SQS does not use client certificates.
   if (credential?.type === 'aws') continue
-  test(`${name}: clients with certificates`, async (t) => {
+  test(`${name}: a client certificate is sent to a broker that asks for it`, async (t) => {
     const settings = { certificate: 'issued', asksForCertificate: true } as const
     const port = await started(t, kind, settings)
     if (port === undefined) return

@@ -1,6 +1,5 @@
 // Runs the demo of `npm start` as a newcomer would. Tasks must reach all three kinds of target, and
 // Ctrl-C must stop every process.
-// Run: quick
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -52,11 +51,15 @@ test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
     assert.equal(demo.exitCode ?? demo.signalCode, null, said)
   }
   const arrivesBy = (kind: string) =>
-    eventually(`a task arrives by ${kind}`, async () => {
-      // The columns are the time, kind of target, task, attempt and delay.
-      const line = new RegExp(`^ +[\\d:.]+ +${kind} +demo-\\S+ +1 +\\d+ ms$`, 'm')
-      return line.test(said) || `it says\n${said}`
-    })
+    eventually(
+      `a task arrives by ${kind}`,
+      async () => {
+        // The columns are the time, kind of target, task, attempt and delay.
+        const line = new RegExp(`^ +[\\d:.]+ +${kind} +demo-\\S+ +1 +\\d+ ms$`, 'm')
+        return line.test(said) || `it says\n${said}`
+      },
+      { timeoutMs: 120_000 },
+    )
   await arrivesBy('webhook')
   await arrivesBy('worker')
   assert.match(said, /schedctl group get all-\w+\n/)

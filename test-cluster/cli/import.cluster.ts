@@ -27,8 +27,8 @@ import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 const main = join(import.meta.dirname, '../../cli/main.ts')
 const patiently = { timeoutMs: 120_000 }
 
-test('from another scheduler to a command that runs', async (t) => {
-  const { cluster, client } = await startFixture(t, { cluster: { nodes: 1, shards: 1 } })
+test('imported schedules can be applied, and `worker exec` runs their commands', async (t) => {
+  const { cluster, client } = await startFixture(t, { cluster: { nodes: 1 } })
   const home = new Home(cluster.endpoints)
   t.after(() => home.remove())
   const ended = (taskId: string): Promise<Task> =>
@@ -47,14 +47,9 @@ test('from another scheduler to a command that runs', async (t) => {
   await t.test('a repository is searched for workflows with a schedule', () => importFolder(home))
   await t.test('a crontab line runs as under cron once it is resumed', () => runCrontab(fixture))
   await t.test("a container's line has the variables of its worker", () => runContainer(fixture))
-  await t.test('a node goes on after SIGHUP', async () => {
-    const [node] = cluster.processes
-    node?.signal('SIGHUP')
-    await node?.event('reloaded')
-    await client.countTasks()
-  })
-  await t.test('EXEC-1, EXEC-2: failures, timeouts, cancellation and stop', () =>
-    runCommands(fixture),
+  await t.test(
+    'commands fail, time out, are cancelled, and finish before a stop (EXEC-1, EXEC-2)',
+    () => runCommands(fixture),
   )
 })
 

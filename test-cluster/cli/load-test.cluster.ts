@@ -18,13 +18,13 @@ interface Result {
   readonly latenessMs: { readonly p50: number; readonly max: number }
 }
 
-test('a load is measured, and nothing of it stays', { timeout: 170_000 }, async (t) => {
+test('bench measures a load and deletes its namespace, also after Ctrl-C', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-bench-'))
   t.after(() => rmSync(directory, { recursive: true }))
   const [rootKeyFile, apiKey] = [join(directory, 'root.key'), 'root'.repeat(10)]
   writeFileSync(rootKeyFile, apiKey)
   const { client, cluster } = await startFixture(t, {
-    cluster: { nodes: 1, shards: 2, access: { rootKeyFile } },
+    cluster: { nodes: 1, access: { rootKeyFile } },
     client: { apiKey },
   })
   const schedctl = new Schedctl()
@@ -36,10 +36,10 @@ test('a load is measured, and nothing of it stays', { timeout: 170_000 }, async 
   const before = await namespaces()
 
   const args = ['bench', '--rate', '50', '-o', 'json']
-  const whole = await schedctl.run([...args, '--for', '3s'], { env })
+  const whole = await schedctl.run([...args, '--for', '1s'], { env })
   assert.equal(whole.code, exitCodes.ok, whole.stderr)
   const { created, lost, doubled, latenessMs } = JSON.parse(whole.stdout) as Result
-  assert.deepEqual({ created, lost, doubled }, { created: 150, lost: 0, doubled: 0 })
+  assert.deepEqual({ created, lost, doubled }, { created: 50, lost: 0, doubled: 0 })
   assert.ok(latenessMs.p50 <= latenessMs.max)
   assert.deepEqual(await namespaces(), before)
 

@@ -19,13 +19,13 @@ const main = join(import.meta.dirname, '../../cli/main.ts')
 const testdata = join(import.meta.dirname, '../../engine/delivery/webhook/testdata')
 const password = 'p@ss/word'
 
-test('the relay as a command', async (t) => {
+test('`schedctl outbox relay` turns rows into tasks', async (t) => {
   const database = await serverFor(t, () => startPostgres(['authentication_timeout=600']))
   if (database === undefined) return
   const pool = new Pool({ host: '127.0.0.1', port: database.port, user: 'postgres' })
   pool.on('error', () => {})
   t.after(() => pool.end())
-  const { cluster, client } = await startFixture(t, { cluster: { nodes: 1, shards: 1 } })
+  const { cluster, client } = await startFixture(t, { cluster: { nodes: 1 } })
   const home = mkdtempSync(join(tmpdir(), 'schedd-relay-'))
   t.after(() => rmSync(home, { recursive: true }))
   const start = (args: readonly string[], more: object = {}) => {
@@ -44,7 +44,8 @@ test('the relay as a command', async (t) => {
     pool.query('insert into jobs (task) values ($1)', [{ worker: { handler: 'a' }, ...task }])
   const left = async () => (await pool.query<object>('select refused from jobs')).rows
 
-  await pool.query((await start(['schema', '--table', 'jobs']).ended).out)
+  const { out: schema } = await start(['schema', '--table', 'jobs']).ended
+  await pool.query(schema)
   await pool.query(`create user shop password '${password}'`)
   await pool.query('grant select, update, delete on jobs to shop')
   const { rows } = await pool.query<{ hba_file: string }>('show hba_file')
@@ -141,7 +142,7 @@ test('the relay as a command', async (t) => {
       const other = new Pool({ host: '127.0.0.1', port: standby.port, user: 'postgres' })
       other.on('error', () => {})
       t.after(() => other.end())
-      await other.query((await start(['schema', '--table', 'jobs']).ended).out)
+      await other.query(schema)
       await other.query(
         'create user shop superuser; alter user shop set default_transaction_read_only = on',
       )

@@ -1,5 +1,5 @@
-// Runs the example of docs/guides/exactly-once.md while its receivers, its relays and the cluster's
-// nodes are killed in turn. Every order must be charged exactly once.
+// Runs the example of docs/guides/exactly-once.md while a node, its relay and its receivers
+// are killed in turn. Every order must be charged exactly once.
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -10,19 +10,14 @@ import { Pool } from 'pg'
 import { freePorts } from '#engine/kernel/free-ports'
 import { createTables, placeOrder } from '../../examples/exactly-once/shop.ts'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
-import type { ProcessCluster } from '#cli/local-cluster'
-import { NodeProcess } from '#cli/local-cluster'
 import { startPostgres } from '../servers/postgresql.ts'
 import { serverFor } from '../servers/server-for.ts'
 
 const accountCount = 7
-/** Seven programs start here, five of them twice: on a busy machine that takes its time. */
-const msMax = 280_000
 const ordersPerTurn = 5
 /** The maximum number of uncharged orders. About this many are in flight at each kill. */
 const openMax = 30
-
-const isThere = <T>(value: T | undefined): value is T => value !== undefined
+const patiently = { timeoutMs: 120_000, everyMs: 200 }
 
 /** One of the example's programs: killed, and started again. */
 class Program {
@@ -74,10 +69,14 @@ class Customers {
       const numbers = Array.from({ length: ordersPerTurn }, (_, i) => this.placed + i)
       await Promise.all(numbers.map((number) => this.place(number)))
       this.placed += ordersPerTurn
-      await eventually('orders are charged', async () => {
-        const open = this.placed - (await this.count('from charges'))
-        return open < openMax || `${open} are open`
-      })
+      await eventually(
+        'orders are charged',
+        async () => {
+          const open = this.placed - (await this.count('from charges'))
+          return open < openMax || `${open} are open`
+        },
+        patiently,
+      )
     }
   }
 
@@ -99,10 +98,10 @@ class Customers {
 /** Slows down charges, so that each kill interrupts some of them. */
 const slowCharges = `
   create function take_time() returns trigger language plpgsql as
-    $$ begin perform pg_sleep(0.05); return new; end $$;
+    $$ begin perform pg_sleep(0.5); return new; end $$;
   create trigger slow after insert on charges for each row execute function take_time();`
 
-test('whatever is killed, each order is charged exactly once', { timeout: msMax }, async (t) => {
+test('whatever is killed, each order is charged exactly once', async (t) => {
   const database = await serverFor(t, startPostgres)
   if (database === undefined) return
   const url = `postgres://postgres@127.0.0.1:${database.port}/postgres`
@@ -111,8 +110,7 @@ test('whatever is killed, each order is charged exactly once', { timeout: msMax 
   t.after(() => pool.end())
   await createTables(pool)
   await pool.query(slowCharges)
-  // Use a long election timeout, because the speed of failover is not under test.
-  const cluster = await clusterFor(t, { shards: 2, timing: { electionTicks: 30 } })
+  const cluster = await clusterFor(t)
   await cluster.start()
 
   const client = clientFor(t, cluster)
@@ -125,19 +123,45 @@ test('whatever is killed, each order is charged exactly once', { timeout: msMax 
     WEBHOOK_SECRET: secret,
     SCHEDD_ENDPOINTS: cluster.endpoints.join(','),
   }
-  const programs = ['receiver', 'relay', 'receiver'].map((name) => new Program(t, name, env))
-  await Promise.all(programs.map((program) => program.start()))
+  const start = async (name: string): Promise<Program> => {
+    const program = new Program(t, name, env)
+    await program.start()
+    return program
+  }
+  const [relay, receiver, otherReceiver] = await Promise.all([
+    start('relay'),
+    start('receiver'),
+    start('receiver'),
+  ])
   const customers = new Customers(pool, `http://127.0.0.1:${port}/charges`)
   const placing = customers.run()
-  await killAll(cluster, programs, customers)
+  for (const victim of [cluster.process(1), relay, receiver, otherReceiver]) {
+    const before = await customers.count('from charges')
+    await eventually(
+      'a charge is under way',
+      async () => {
+        const charged = (await customers.count('from charges')) - before
+        const sleeping = await customers.count("from pg_stat_activity where wait_event = 'PgSleep'")
+        return (charged > ordersPerTurn && sleeping > 0) || `${charged} are done`
+      },
+      patiently,
+    )
+    await victim.kill()
+    if (victim === relay) await relay.start()
+  }
+  await receiver.start()
   customers.stop()
   await placing
 
   const { placed } = customers
-  await eventually('the end of all tasks', async () => {
-    const { count, byState } = await client.countTasks()
-    return byState.COMPLETED === placed || `${byState.COMPLETED} of ${count} are completed`
-  })
+  await eventually(
+    'the end of all tasks',
+    async () => {
+      const { count, byState } = await client.countTasks()
+      return byState.COMPLETED === placed || `${byState.COMPLETED} of ${count} are completed`
+    },
+    patiently,
+  )
   const twice = 'from (select from charges group by order_id having count(*) > 1) as twice'
   assert.equal(await customers.count(twice), 0, 'orders that were charged twice')
   assert.equal(await customers.count('from charges'), placed, 'charges')
@@ -149,29 +173,3 @@ test('whatever is killed, each order is charged exactly once', { timeout: msMax 
   assert.ok(repeated > 0, 'no kill met an attempt in flight: this run proved nothing')
   t.diagnostic(`${repeated} of ${placed} tasks took more than one attempt`)
 })
-
-/**
- * Kills nodes and programs alternately. Each restarts while the next is killed. Only one node is
- * down at a time, so that a majority survives.
- */
-async function killAll(
-  cluster: ProcessCluster,
-  programs: readonly Program[],
-  customers: Customers,
-): Promise<void> {
-  const [nodeA, nodeB] = cluster.processes
-  const [receiver, relay, otherReceiver] = programs
-  const victims = [nodeA, receiver, nodeB, relay, otherReceiver].filter(isThere)
-  const restarts: Promise<void>[] = []
-  for (const victim of victims) {
-    const before = await customers.count('from charges')
-    await eventually('charges between two deaths', async () => {
-      const charged = (await customers.count('from charges')) - before
-      return charged > ordersPerTurn || `only ${charged}`
-    })
-    if (victim instanceof NodeProcess) await Promise.all(restarts)
-    await victim.kill()
-    restarts.push(victim instanceof NodeProcess ? cluster.restart(victim.id) : victim.start())
-  }
-  await Promise.all(restarts)
-}

@@ -4,49 +4,37 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { pause, systemClock } from '#base/clock'
-import type { SchedulerClient } from '#sdk'
-import { clientFor, clusterFor, eventually as answered } from '../rig/cluster-fixture.ts'
-import type { ProcessCluster } from '#cli/local-cluster'
+import { shardOf } from '#proto'
+import type { TaskInput } from '#sdk'
+import { eventually as answered } from '../rig/cluster-fixture.ts'
 import { type Assigned, RawWorker } from '../rig/raw-worker.ts'
+import { shareCluster, type SharedFixture } from '../rig/shared-cluster.ts'
 
-async function eventually(what: string, look: () => boolean, timeoutMs = 15_000): Promise<void> {
-  await answered(what, () => Promise.resolve(look() || 'not yet'), { timeoutMs })
+const joinCluster = shareCluster()
+
+async function eventually(what: string, look: () => boolean): Promise<void> {
+  await answered(what, () => Promise.resolve(look() || 'not yet'), { timeoutMs: 60_000 })
 }
 
-interface Fixture {
-  readonly cluster: ProcessCluster
-  readonly client: SchedulerClient
+interface Fixture extends SharedFixture {
   /** Connects a worker to a node, and closes it when the test ends. */
   readonly worker: (node: number, hello: object, credits?: number) => RawWorker
+  readonly create: (taskId: string, more?: TaskInput) => Promise<unknown>
 }
 
-async function start(t: TestContext, shards = 3): Promise<Fixture> {
-  const cluster = await clusterFor(t, { shards })
-  await cluster.start()
-  const client = clientFor(t, cluster)
-  await client.connect()
+async function start(t: TestContext): Promise<Fixture> {
+  const fixture = await joinCluster(t, { client: { deadlineMs: 60_000 } })
+  const { cluster, client, namespace } = fixture
   const worker = (node: number, hello: object, credits = 10): RawWorker => {
     const address = cluster.nodes[node - 1]?.client ?? ''
-    const made = new RawWorker(address, hello, { credits, keepaliveMs: 500 })
+    const whole = { namespace, capacity: 20, leaseTtl: { seconds: '60' }, ...hello }
+    const made = new RawWorker(address, whole, { credits, keepaliveMs: 1_000 })
     t.after(() => made.vanish())
     return made
   }
-  return { cluster, client, worker }
-}
-
-const create = (client: SchedulerClient, taskId: string, more: object = {}): Promise<unknown> =>
-  client.call('CreateTask', { task: { taskId, target: { worker: { handler: 'mail' } }, ...more } })
-
-interface Told {
-  readonly state: string
-  readonly attemptCount: number
-  readonly inFlightAttempt: { readonly executor: string; readonly leaseToken: string } | null
-  readonly result: { readonly data: Uint8Array } | null
-}
-
-const read = async (client: SchedulerClient, taskId: string): Promise<Told> => {
-  const { task } = await client.call('GetTask', { taskId, view: 'VIEW_FULL' })
-  return task as unknown as Told
+  const create = (taskId: string, more?: TaskInput): Promise<unknown> =>
+    client.createTask({ taskId, worker: { handler: 'mail' }, ...more })
+  return { ...fixture, worker, create }
 }
 
 async function given(worker: RawWorker, taskId: string): Promise<Assigned> {
@@ -62,40 +50,39 @@ async function accepted(worker: RawWorker, task: Assigned, outcome: object): Pro
 }
 
 // If this broke, a worker's task would wait forever, or be reported as finished too early.
-test('a worker gets what its queues have, up to its credits, and ends it', async (t) => {
-  const { client, worker } = await start(t)
-  const stats = async (): Promise<readonly unknown[]> => {
-    const { stats: told } = await client.call('GetQueueStats', { queueId: 'default' })
-    return [told?.workerCount, told?.workerCredits, told?.blockedBy]
-  }
-  await create(client, 'a')
-  await answered('the queue says what it waits for', async () => {
-    const told = await stats()
-    return String(told) === '0,0,BLOCK_REASON_NO_WORKER' || String(told)
-  })
+test('a worker gets the tasks of its handlers, up to its credits, and reports their results', async (t) => {
+  const { client, namespace, worker, create } = await start(t)
+  const awaitStats = (expected: string): Promise<true> =>
+    answered(`the queue's workers, credits and reason are ${expected}`, async () => {
+      const { stats } = await client.call('GetQueueStats', { namespace, queueId: 'default' })
+      const found = String([stats?.workerCount, stats?.workerCredits, stats?.blockedBy])
+      return found === expected || found
+    })
+  await create('a')
+  await awaitStats('0,0,BLOCK_REASON_NO_WORKER')
   const mails = worker(1, { workerId: 'mails', handlers: ['mail'] }, 2)
-  for (const id of ['b', 'c']) await create(client, id)
-  await create(client, 'other', { target: { worker: { handler: 'bill' } } })
+  for (const id of ['b', 'c']) await create(id)
+  await create('other', { worker: { handler: 'bill' } })
   await eventually('two are assigned', () => mails.assigned.length === 2)
   const [first, second] = mails.assigned as [Assigned, Assigned]
   assert.equal(first.task.state, 'TASK_STATE_CLAIMED')
   assert.equal(first.attempt.executor, 'worker/mails')
   assert.equal(first.idempotencyKey, first.task.taskId)
   await accepted(mails, first, { started: {} })
-  assert.equal((await read(client, first.task.taskId)).state, 'TASK_STATE_RUNNING')
+  assert.equal((await client.getTask(first.task.taskId)).state, 'RUNNING')
   await accepted(mails, first, { completed: { data: Buffer.from('{"ok":1}') } })
-  const done = await read(client, first.task.taskId)
-  assert.equal(done.state, 'TASK_STATE_COMPLETED')
+  const done = await client.getTask(first.task.taskId)
+  assert.equal(done.state, 'COMPLETED')
   assert.equal(Buffer.from(done.result?.data ?? []).toString(), '{"ok":1}')
   await accepted(mails, second, { failed: { message: 'no', permanent: true } })
-  assert.equal((await read(client, second.task.taskId)).state, 'TASK_STATE_FAILED')
+  assert.equal((await client.getTask(second.task.taskId)).state, 'FAILED')
   assert.equal(mails.assigned.length, 2, 'no more than it has credits for')
   mails.write({ credit: { count: 5 } })
   await eventually('the third', () => mails.assigned.length === 3)
-  assert.equal((await read(client, 'other')).state, 'TASK_STATE_READY')
+  assert.equal((await client.getTask('other')).state, 'READY')
   // The one that waits is for another handler.
-  assert.deepEqual(await stats(), [1, 4, ['BLOCK_REASON_NO_WORKER']])
-  const { workers } = await client.call('ListWorkers', {})
+  await awaitStats('1,4,BLOCK_REASON_NO_WORKER')
+  const { workers } = await client.call('ListWorkers', { namespace })
   assert.deepEqual(
     workers.map(({ workerId, nodeId, credits }) => [workerId, nodeId, credits]),
     [['mails', 1, 4]],
@@ -105,14 +92,14 @@ test('a worker gets what its queues have, up to its credits, and ends it', async
 })
 
 // If this broke, two workers would run one task, or the slower one's result would count (LEASE-4).
-test('what a dead worker held comes back; its late result is refused', async (t) => {
-  const { client, worker } = await start(t)
-  const dying = worker(1, { workerId: 'dying' })
-  await create(client, 'a')
+test('the task of a dead worker goes to another, and its late result is refused', async (t) => {
+  const { client, worker, create } = await start(t)
+  const dying = worker(1, { workerId: 'dying', leaseTtl: { seconds: '5' } })
+  await create('a')
   const held = await given(dying, 'a')
   dying.vanish()
   const successor = worker(2, { workerId: 'successor' })
-  await eventually('it comes back', () => successor.findAssignment('a') !== undefined, 30_000)
+  await eventually('it comes back', () => successor.findAssignment('a') !== undefined)
   const again = successor.findAssignment('a') as Assigned
   assert.equal(again.attempt.attemptNumber, held.attempt.attemptNumber + 1)
   assert.ok(Number(again.attempt.leaseToken) > Number(held.attempt.leaseToken))
@@ -122,51 +109,16 @@ test('what a dead worker held comes back; its late result is refused', async (t)
   await eventually('it is answered', () => late() !== undefined)
   assert.match(late()?.error?.message ?? '', /not in force/)
   await accepted(successor, again, { completed: {} })
-  assert.equal((await read(client, 'a')).attemptCount, again.attempt.attemptNumber)
-})
-
-// If this broke, the death of the node that a worker is connected to would cost all that it runs.
-test('a worker whose node is killed connects elsewhere and its result counts', async (t) => {
-  const { cluster, client, worker } = await start(t)
-  const before = worker(1, { workerId: 'mover' })
-  await create(client, 'a')
-  const held = await given(before, 'a')
-  await cluster.process(1).kill()
-  const { leaseToken } = held.attempt
-  const hello = { workerId: 'mover', heldLeases: [{ taskId: 'a', leaseToken }] }
-  const after = worker(2, hello)
-  await eventually('it is welcome', () => after.welcome !== undefined, 20_000)
-  assert.deepEqual(after.welcome?.lostLeases, [])
-  await accepted(after, held, { completed: {} })
-  const done = await read(client, 'a')
-  assert.equal(done.state, 'TASK_STATE_COMPLETED')
-  assert.equal(done.attemptCount, 1)
-})
-
-// If this broke, the death of a leader would repeat what runs elsewhere.
-test('a leader is killed while a worker runs: its results count under their tokens', async (t) => {
-  const { cluster, client, worker } = await start(t)
-  const far = worker(3, { workerId: 'far' })
-  const ids = ['a', 'b', 'c', 'd', 'e', 'f']
-  for (const id of ids) await create(client, id)
-  const held: Assigned[] = []
-  for (const id of ids) held.push(await given(far, id))
-  await cluster.process(1).kill()
-  for (const task of held) await accepted(far, task, { completed: {} })
-  for (const id of ids) {
-    const done = await read(client, id)
-    assert.equal(done.state, 'TASK_STATE_COMPLETED')
-    assert.equal(done.attemptCount, 1, id)
-  }
+  assert.equal((await client.getTask('a')).attemptCount, again.attempt.attemptNumber)
 })
 
 // If this broke, a worker would keep running a cancelled task.
 test('a cancellation reaches the worker', async (t) => {
-  const { client, worker } = await start(t)
+  const { client, worker, create } = await start(t)
   const busy = worker(2, { workerId: 'busy' })
-  await create(client, 'a')
+  await create('a')
   const held = await given(busy, 'a')
-  await client.call('CancelTask', { taskId: 'a' })
+  await client.cancelTask('a')
   await eventually('it is revoked', () => busy.said.some(({ revocation }) => Boolean(revocation)))
   const revoked = busy.said.find(({ revocation }) => revocation)?.revocation
   assert.equal(revoked?.reason, 'REVOCATION_REASON_CANCELLED')
@@ -174,10 +126,10 @@ test('a cancellation reaches the worker', async (t) => {
 })
 
 // If this broke, a worker behind a plain HTTP client would lose what it was given, or get it twice.
-test('single calls: lease, heartbeat, snooze, give back, complete, from any node', async (t) => {
-  const { client } = await start(t)
-  for (const id of ['a', 'b', 'c']) await create(client, id)
-  const ask = { workerId: 'lone', queues: ['default'], maxTasks: 3 }
+test('a polling worker leases, extends, completes, snoozes and releases tasks', async (t) => {
+  const { client, namespace, create } = await start(t)
+  for (const id of ['a', 'b', 'c']) await create(id)
+  const ask = { namespace, workerId: 'lone', queues: ['default'], maxTasks: 3 }
   const wait = { seconds: '5' }
   const first = await client.call('LeaseTasks', { ...ask, wait, requestId: 'r-1' })
   const again = await client.call('LeaseTasks', { ...ask, wait, requestId: 'r-1' })
@@ -185,11 +137,14 @@ test('single calls: lease, heartbeat, snooze, give back, complete, from any node
     (assignments as readonly Assigned[]).map(({ task }) => task.taskId).sort()
   assert.ok(idsOf(first).length > 0)
   assert.deepEqual(idsOf(again), idsOf(first), 'a repeated call gets the same tasks')
-  const rest = await client.call('LeaseTasks', ask)
-  const all = [...first.assignments, ...rest.assignments] as unknown as Assigned[]
+  const all = [...first.assignments] as unknown as Assigned[]
+  while (all.length < 3) {
+    const { assignments } = await client.call('LeaseTasks', { ...ask, wait })
+    all.push(...(assignments as unknown as Assigned[]))
+  }
   const reports = all.map(({ task, attempt }) => {
     const { leaseToken } = attempt
-    return { taskId: task.taskId, leaseToken }
+    return { namespace, taskId: task.taskId, leaseToken }
   })
   const [done, put, back] = reports
   const progress = { progress: 'half' }
@@ -197,12 +152,12 @@ test('single calls: lease, heartbeat, snooze, give back, complete, from any node
   assert.equal(beat.cancelRequested, false)
   // The lease is capped by the attempt's timeout, which is less than a minute.
   assert.ok(Number(beat.leaseTtl?.seconds) <= 40)
-  assert.equal((await read(client, done?.taskId ?? '')).state, 'TASK_STATE_RUNNING')
+  assert.equal((await client.getTask(done?.taskId ?? '')).state, 'RUNNING')
   await client.call('CompleteTask', { report: done, completed: {} } as never)
   const repeated = await client.call('CompleteTask', { report: done, completed: {} } as never)
   assert.equal(repeated.task?.state, 'TASK_STATE_COMPLETED', 'told again, it is recorded')
   await client.call('SnoozeTask', { report: put, snoozed: { delay: { seconds: '60' } } } as never)
-  assert.equal((await read(client, put?.taskId ?? '')).state, 'TASK_STATE_RETRYING')
+  assert.equal((await client.getTask(put?.taskId ?? '')).state, 'RETRYING')
   await client.call('ReleaseTask', { report: back } as never)
   const retaken = await client.call('LeaseTasks', { ...ask, wait })
   assert.deepEqual(idsOf(retaken), [back?.taskId])
@@ -211,63 +166,63 @@ test('single calls: lease, heartbeat, snooze, give back, complete, from any node
 })
 
 // If this broke, a pause would not reach workers, or what missed its start would be run late.
-test('a paused queue gives workers nothing; what misses its start meanwhile is over', async (t) => {
-  const { client, worker } = await start(t)
-  await client.call('CreateQueue', { queue: { queueId: 'slow' } })
-  const startDeadline = { seconds: '2' }
+test('a task that no worker takes expires, and a paused queue gives workers nothing', async (t) => {
+  const { client, namespace, worker, create } = await start(t)
+  await client.call('CreateQueue', { queue: { namespace, queueId: 'slow' } })
   // No worker takes this task before its start deadline.
-  await create(client, 'missed', { queue: 'slow', startDeadline })
-  await create(client, 'kept', { queue: 'slow' })
+  await create('missed', { queue: 'slow', startDeadlineMs: 1_000 })
+  await create('kept', { queue: 'slow' })
   const isOver = async (): Promise<string | true> => {
-    const { state } = await read(client, 'missed')
-    return state === 'TASK_STATE_EXPIRED' || state
+    const { state } = await client.getTask('missed')
+    return state === 'EXPIRED' || state
   }
   await answered('its start is missed', isOver)
-  await client.call('PauseQueue', { queueId: 'slow', reason: 'later' })
+  await client.call('PauseQueue', { namespace, queueId: 'slow', reason: 'later' })
   const eager = worker(1, { workerId: 'eager', queues: ['slow', 'default'] })
-  await create(client, 'other')
+  await create('other')
   await given(eager, 'other')
   assert.equal(eager.findAssignment('kept'), undefined, 'it is paused')
-  await client.call('ResumeQueue', { queueId: 'slow' })
+  await client.call('ResumeQueue', { namespace, queueId: 'slow' })
   await given(eager, 'kept')
   assert.equal(eager.assigned.length, 2)
 })
 
 // If this broke, work would wait beside workers with room: one entry grants less than they ask for.
-test('more work and room than one entry grants: all is given out and done', async (t) => {
-  const { client, worker } = await start(t, 1)
-  const total = 1_500
-  const target = { worker: {} }
-  const tasks = Array.from({ length: total }, (_, i) => ({ taskId: `t-${i}`, target }))
-  await client.call('BatchCreateTasks', { tasks: tasks.slice(0, 1_000) } as never)
-  await client.call('BatchCreateTasks', { tasks: tasks.slice(1_000) } as never)
+test('workers get all tasks, also if one log entry cannot grant that many', async (t) => {
+  const { client, namespace, worker } = await start(t)
+  const total = 1_200
+  // All tasks are in one shard, whose leader needs several entries to grant them.
+  const taskIds = Array.from({ length: 20 * total }, (_, i) => `t-${i}`)
+    .filter((id) => shardOf(namespace, id, 16) === 1)
+    .slice(0, total)
+  await client.batchCreateTasks(
+    taskIds.map((taskId) => ({ taskId, worker: {}, attemptTimeoutMs: 120_000 })),
+  )
   // All workers use one node, so their requests are combined in one call.
   const workers = [1, 2, 3, 4].map((n) => worker(1, { capacity: 400, workerId: `w-${n}` }, 400))
   const given = (): number => workers.reduce((sum, { assigned }) => sum + assigned.length, 0)
-  await eventually('all are given out', () => given() === total, 30_000)
+  await eventually('all are given out', () => given() === total)
   const ids = workers.flatMap(({ assigned }) => assigned.map(({ task }) => task.taskId))
   assert.equal(new Set(ids).size, total, 'each to one worker')
   const answers = workers.flatMap((one) =>
     one.assigned.map((task) => one.report(task, { completed: {} })),
   )
-  await eventually('all are done', () => answers.every((one) => one() !== undefined), 30_000)
+  await eventually('all are done', () => answers.every((one) => one() !== undefined))
   for (const answer of answers) assert.equal(answer()?.error ?? null, null)
 })
 
 // If this broke, a receiver or worker that asks for time would get less of it.
-test('what a worker failed or put off comes again after all of its wait', async (t) => {
-  const { client, worker } = await start(t, 1)
+test('a task that a worker failed or snoozed comes again only after the whole wait', async (t) => {
+  const { worker, create } = await start(t)
   const waitMs = 1_500
-  const retry = { minBackoff: { seconds: '1', nanos: 500_000_000 }, jitter: 0 }
+  const retry = { minBackoffMs: waitMs, jitter: 0 }
   const outcomes = {
     fails: { failed: { message: 'later' } },
     snoozes: { snoozed: { delay: { seconds: '1', nanos: 500_000_000 } } },
   }
   for (const [taskId, outcome] of Object.entries(outcomes)) {
-    const slow = worker(1, { workerId: taskId, handlers: ['mail'] })
-    await client.call('CreateTask', {
-      task: { taskId, target: { worker: { handler: 'mail' } }, retryPolicy: retry },
-    })
+    const slow = worker(1, { workerId: taskId, handlers: [taskId] })
+    await create(taskId, { retry, worker: { handler: taskId } })
     const first = await given(slow, taskId)
     // The worker takes a while, during which nothing advances the shard's clock.
     await pause(systemClock, 800)
@@ -279,4 +234,29 @@ test('what a worker failed or put off comes again after all of its wait', async 
     assert.ok(waitedMs >= waitMs, `it came again after ${waitedMs} of ${waitMs} ms`)
     slow.vanish()
   }
+})
+
+// If this broke, the death of a gateway or a leader would repeat what runs elsewhere.
+test("results count after the death of the worker's node or of the shard's leader", async (t) => {
+  const { cluster, client, worker, create } = await start(t)
+  const before = worker(1, { workerId: 'mover' }, 16)
+  const far = worker(3, { workerId: 'far' }, 16)
+  const ids = Array.from({ length: 32 }, (_, i) => `t-${i}`)
+  await Promise.all(ids.map((id) => create(id, { attemptTimeoutMs: 120_000 })))
+  await eventually('all are assigned', () => before.assigned.length + far.assigned.length === 32)
+  await cluster.process(1).kill()
+  const heldLeases = before.assigned.map(({ task, attempt }) => ({
+    taskId: task.taskId,
+    leaseToken: attempt.leaseToken,
+  }))
+  const after = worker(2, { workerId: 'mover', heldLeases })
+  await eventually('it is welcome', () => after.welcome !== undefined)
+  assert.deepEqual(after.welcome?.lostLeases, [])
+  await Promise.all(before.assigned.map((held) => accepted(after, held, { completed: {} })))
+  await Promise.all(far.assigned.map((held) => accepted(far, held, { completed: {} })))
+  const { tasks } = await client.listTasks()
+  assert.deepEqual(
+    tasks.map(({ state, attemptCount }) => [state, attemptCount]),
+    ids.map(() => ['COMPLETED', 1]),
+  )
 })

@@ -4,7 +4,7 @@
 // Prometheus scrapes.
 
 import assert from 'node:assert/strict'
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import {
   closeSync,
   constants,
@@ -35,20 +35,26 @@ import { writeRootKey } from '../released/node-at.ts'
 import { dashboardQueries } from './dashboards.ts'
 import { faultHooks, moveLeader, withClockAhead } from './faults.ts'
 import { Monitor, rules } from './monitor.ts'
+import { mountDisk } from '../rig/small-disk.ts'
 
 const job = 'schedd'
 const neglectedJob = 'schedd-neglected'
 const hourMs = 3_600_000
 
-test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t) => {
+test('every alert fires when its subject breaks', { concurrency: true }, async (t) => {
   const monitor = await Monitor.start(t)
   if (monitor === undefined) return
   const fixture = await startFixture(t, {
-    cluster: { shards: 2, execArguments: faultHooks },
+    cluster: {
+      shards: 2,
+      execArguments: faultHooks,
+    },
     client: { deadlineMs: 60_000 },
     receiver: { respond: ({ head }) => (head.includes('/broken') ? { status: 500 } : undefined) },
   })
   const neglected = await neglectedNode(t)
+  if (neglected === undefined)
+    return t.skip('needs mount: mounting a small disk is not permitted here')
   await monitor.awaitAlert('ScheddNotMonitored')
   const admins = ({ nodes }: ProcessCluster): string[] => nodes.map(({ admin }) => admin)
   const { authorityFile } = neglected
@@ -57,7 +63,13 @@ test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t
     { name: neglectedJob, targets: admins(neglected.cluster), authorityFile },
   ])
 
-  await t.test('a cluster without backups', async () => {
+  // The archive's alert needs the backup location to be missing for a minute, so this starts early.
+  const neglect = t.test('a neglected node whose backups stop raises its alerts', async () => {
+    await alertsOfBackups(monitor, neglected)
+    await alertsOfNeglect(t, monitor, neglected)
+    await monitor.awaitAlert('ScheddArchiveBehind', { job: neglectedJob })
+  })
+  await t.test('a cluster without backups raises an alert', async () => {
     await monitor.awaitAlert('ScheddNoBackups', { job })
     configure(fixture.cluster, { location: temporaryDirectory(t), every: '360d' })
     for (const node of fixture.cluster.processes) node.signal('SIGHUP')
@@ -71,11 +83,9 @@ test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t
     await monitor.awaitNoAlerts({ job })
   })
   await overbook(fixture)
-  await t.test('a neglected node', (sub) => alertsOfNeglect(sub, monitor, neglected))
-  await t.test('backups that stop', () => alertsOfBackups(monitor, neglected))
-  await t.test('queues in trouble', () => alertsOfQueues(monitor, fixture))
+  await t.test('late and failing queues raise their alerts', () => alertsOfQueues(monitor, fixture))
   await t.test('every query of the dashboards has data', () => assertDashboards(monitor))
-  await t.test('a night that will not fit', async () => {
+  await t.test('an overbooked queue raises the alert of the forecast', async () => {
     const summary = await monitor.awaitAlert('ScheddForecastLate', { queue: 'overbooked' })
     assert.match(summary, /tasks of default\/overbooked will start 16m 4\ds late/)
     const { events } = await fixture.client.call('ListEvents', {
@@ -83,21 +93,21 @@ test('every alert fires when its subject breaks', { timeout: 280_000 }, async (t
     })
     assert.ok(events.some(({ queueId }) => queueId === 'overbooked'))
   })
-  await t.test('a cluster that limps', () => alertsOfCluster(monitor, fixture))
-  // This alert needs the backup location to be missing for a minute.
-  await t.test('an archive that stalls', async () => {
-    await monitor.awaitAlert('ScheddArchiveBehind', { job: neglectedJob })
-  })
-  await t.test('nodes that die', () => alertsOfOutage(monitor, fixture))
+  await t.test('a pause, a slow disk, moving leaders and a cut-off node raise their alerts', () =>
+    alertsOfCluster(monitor, fixture),
+  )
+  await t.test('dead, restarting and skewed nodes raise their alerts', () =>
+    alertsOfOutage(monitor, fixture),
+  )
+  await neglect
 
   const unproven = rules.map(({ alert }) => alert).filter((name) => !monitor.fired.has(name))
-  assert.deepEqual(unproven, neglected.hasSmallDisk ? [] : ['ScheddDiskSpaceLow'])
+  assert.deepEqual(unproven, [])
 })
 
 interface NeglectedNode {
   readonly cluster: ProcessCluster
   readonly authorityFile: string
-  readonly hasSmallDisk: boolean
   /** Closes the reader of the node's log. */
   readonly closeLog: () => void
 }
@@ -106,12 +116,9 @@ interface NeglectedNode {
  * Starts a node whose certificate expires tomorrow, whose disk has 200 MiB, and which is backed up
  * every second.
  */
-async function neglectedNode(t: TestContext): Promise<NeglectedNode> {
+async function neglectedNode(t: TestContext): Promise<NeglectedNode | undefined> {
   const directory = mkdtempSync(join(tmpdir(), 'schedd-neglected-'))
-  const data = join(directory, 'node-1', 'data')
-  mkdirSync(data, { recursive: true })
-  const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=200m', 'none', data])
-  t.after(() => void spawnSync('umount', ['-l', data]))
+  if (!mountDisk(t, join(directory, 'node-1', 'data'), 200)) return undefined
   const { certificateFile: authorityFile } = makeCa(directory, { cluster: 'local', days: 365 })
   const own = makeNodeCertificate(directory, {
     cluster: 'local',
@@ -125,6 +132,7 @@ async function neglectedNode(t: TestContext): Promise<NeglectedNode> {
   const stdout = openSync(pipe, constants.O_WRONLY)
   const cluster = await clusterFor(t, {
     nodes: 1,
+    shards: 1,
     directory,
     stdout,
     tls: () => ({ ...own, authorityFile }),
@@ -138,7 +146,7 @@ async function neglectedNode(t: TestContext): Promise<NeglectedNode> {
   cluster.process(1).start()
   closeSync(stdout)
   const closeLog = (): void => closeSync(reader)
-  return { cluster, authorityFile, hasSmallDisk: mounted.status === 0, closeLog }
+  return { cluster, authorityFile, closeLog }
 }
 
 async function alertsOfNeglect(
@@ -167,13 +175,10 @@ async function alertsOfNeglect(
   await monitor.awaitNoAlerts({ alertname: 'ScheddDataDamaged' })
   mkdirSync(quarantined)
   await monitor.awaitAlert('ScheddDataDamaged', labels)
-  await t.test('a disk that is nearly full', async (t) => {
-    if (!node.hasSmallDisk) return t.skip('mounting a small disk is not permitted here')
-    assert.match(
-      await monitor.awaitAlert('ScheddDiskSpaceLow', labels),
-      /has [\d.]+MiB of disk space/,
-    )
-  })
+  assert.match(
+    await monitor.awaitAlert('ScheddDiskSpaceLow', labels),
+    /has [\d.]+MiB of disk space/,
+  )
 }
 
 async function alertsOfBackups(monitor: Monitor, { cluster }: NeglectedNode): Promise<void> {
@@ -269,7 +274,7 @@ async function alertsOfCluster(monitor: Monitor, { cluster, client }: Fixture): 
 }
 
 async function alertsOfOutage(monitor: Monitor, { cluster }: Fixture): Promise<void> {
-  const [first = '', , third = ''] = cluster.nodes.map(({ admin }) => admin)
+  const third = cluster.nodes[2]?.admin ?? ''
   await cluster.process(3).kill()
   await monitor.awaitAlert('ScheddNodeDown', { instance: third })
   await monitor.awaitAlert('ScheddReplicasMissing', { job })
@@ -285,14 +290,15 @@ async function alertsOfOutage(monitor: Monitor, { cluster }: Fixture): Promise<v
   await cluster.process(1).kill()
   await monitor.awaitAlert('ScheddClusterDown', { job })
 
-  for (let start = 0; start < 3; start += 1) {
-    await cluster.process(1).kill()
+  // The alert needs three restarts, and this node has had one.
+  for (let start = 0; start < 2; start += 1) {
+    await cluster.process(3).kill()
     const beforeSeconds = Date.now() / 1_000
-    cluster.process(1).start()
+    cluster.process(3).start()
     await monitor.awaitSeries(
-      `process_start_time_seconds{instance="${first}"} > ${beforeSeconds - 0.1}`,
+      `process_start_time_seconds{instance="${third}"} > ${beforeSeconds - 0.1}`,
     )
   }
-  await monitor.awaitAlert('ScheddNodeNotReady', { instance: first })
-  await monitor.awaitAlert('ScheddNodeRestarting', { instance: first })
+  await monitor.awaitAlert('ScheddNodeNotReady', { instance: third })
+  await monitor.awaitAlert('ScheddNodeRestarting', { instance: third })
 }

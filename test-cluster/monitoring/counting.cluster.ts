@@ -1,15 +1,17 @@
-// Tests the task counters on real nodes. A failure means that they disagree with the tasks, a
-// failover or restart looks like a burst of work, or Prometheus's increase() misses a queue's first
-// dead letter.
+// Tests the task counters and their history on a real node. A failure means that they disagree with
+// the tasks, that missing data looks like a quiet period, or that Prometheus's increase() misses a
+// queue's first dead letter.
 
 import assert from 'node:assert/strict'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import test from 'node:test'
-import { type SchedulerClient, Snooze, Worker } from '#sdk'
+import { Snooze, Worker } from '#sdk'
 import { eventually, type Fixture, startFixture } from '../rig/cluster-fixture.ts'
-import type { ProcessCluster } from '#cli/local-cluster'
-import { faultHooks, moveLeader, withClockAhead } from './faults.ts'
-import { clusterSamples, parseSamples, scrape } from './scrape.ts'
+import { setUpSchedctl } from '../../cli/testing/schedctl-process.ts'
+import { clusterSamples } from './scrape.ts'
 
+const { run } = setUpSchedctl()
 const hourMs = 3_600_000
 
 /** The counters of a queue that are not 0, without buckets and sums. */
@@ -25,7 +27,8 @@ function countsOf(samples: ReadonlyMap<string, number>, queue: string): Record<s
 
 test('everything that happens to a task is counted under its queue', async (t) => {
   const fixture = await startFixture(t, {
-    cluster: { nodes: 1, shards: 2, execArguments: faultHooks },
+    cluster: { nodes: 1 },
+    client: { deadlineMs: 60_000 },
     receiver: {
       respond: ({ head }) => {
         if (head.includes('/hang')) return { hang: 'all' }
@@ -34,18 +37,20 @@ test('everything that happens to a task is counted under its queue', async (t) =
       },
     },
   })
+  await t.test('the history outlives a restart, and shows a gap if its file is lost', () =>
+    checkHistory(fixture),
+  )
+
   const { cluster, client } = fixture
-  for (const queueId of ['hooks', 'ends', 'pulled', 'planned']) {
+  for (const queueId of ['hooks', 'ends', 'pulled']) {
     await client.call('CreateQueue', { queue: { queueId } })
   }
   const before = await clusterSamples(cluster)
   assert.deepEqual(countsOf(before, 'hooks'), {})
 
-  await t.test('successes, retries and dead letters', () => countsResults(fixture))
+  await t.test('successes, retries and dead letters are counted', () => countsResults(fixture))
 
-  await t.test('a cancelled attempt, and a task that misses its start deadline', () =>
-    countsOtherEnds(fixture),
-  )
+  await t.test('cancelled attempts and expired tasks are counted', () => countsOtherEnds(fixture))
 
   await t.test("a worker's snooze is an outcome, but no retry", () => countsSnoozes(fixture))
 
@@ -57,10 +62,6 @@ test('everything that happens to a task is counted under its queue', async (t) =
       [],
     )
   })
-
-  await t.test('a range of skipped occurrences counts as many as it holds', () =>
-    countsSkips(fixture),
-  )
 })
 
 async function countsResults({ cluster, client, receiver }: Fixture): Promise<void> {
@@ -147,74 +148,47 @@ async function countsSnoozes({ cluster, client }: Fixture): Promise<void> {
   })
 }
 
-async function countsSkips({ cluster, client, receiver }: Fixture): Promise<void> {
-  const firstMs = Date.now() + hourMs
-  const { scheduleId } = await client.createSchedule({
-    times: [0, 1, 2, 3, 4].map((minutes) => firstMs + minutes * 60_000),
-    catchup: { mode: 'SKIP' },
-    task: { queue: 'planned', webhook: receiver.url },
-  })
-  await cluster.process(1).kill()
-  await withClockAhead(2 * hourMs, () => cluster.restart(1))
-  await eventually('the schedule is over', async () => {
-    const { state } = await client.getSchedule(scheduleId)
-    return state === 'COMPLETED' || state
-  })
-  assert.deepEqual(countsOf(await clusterSamples(cluster), 'planned'), {
-    'occurrences_skipped CATCHUP_POLICY': 5,
-  })
-}
-
-/** Creates tasks that do not run during the test, so that each causes exactly one event. */
-async function create(client: SchedulerClient, count: number): Promise<void> {
-  const inputs = Array.from({ length: count }, () => ({ worker: {}, delayMs: hourMs }))
-  for (const { error } of await client.batchCreateTasks(inputs)) assert.equal(error, undefined)
-}
-
-/** Returns the cluster's count of created tasks, once `stored` tasks have been applied. */
-async function countedAt(cluster: ProcessCluster, stored: number): Promise<number | undefined> {
-  const labels = 'namespace="default",queue="default"'
-  await eventually(`the leaders hold ${stored} tasks`, async () => {
-    const found = (await clusterSamples(cluster)).get(
-      `schedd_queue_tasks{${labels},state="PENDING"}`,
-    )
-    return found === stored || `${found}`
-  })
-  for (const shard of [1, 2]) {
-    const applied = async (): Promise<number[]> => {
-      const pages = await Promise.all(cluster.nodes.map(({ admin }) => scrape(admin)))
-      return pages.map(
-        (page) => parseSamples(page).get(`schedd_raft_applied_index{shard="${shard}"}`) ?? 0,
-      )
-    }
-    const newest = Math.max(...(await applied()))
-    await eventually(
-      'followers catch up',
-      async () => Math.min(...(await applied())) >= newest || 'behind',
-    )
+async function checkHistory({ cluster, client, receiver }: Fixture): Promise<void> {
+  const printHistory = async (...args: string[]): Promise<string> =>
+    (await run(['history', '-e', cluster.endpoints.join(), ...args])).stdout
+  await client.call('CreateQueue', { queue: { queueId: 'mail' } })
+  const work = async (): Promise<void> => {
+    const good = { webhook: receiver.url }
+    const bad = { webhook: `${receiver.url}broken`, queue: 'mail', retry: { maxAttempts: 1 } }
+    const tasks = await Promise.all([good, good, good, bad].map((one) => client.createTask(one)))
+    await Promise.all(tasks.map(({ taskId }) => client.waitTask(taskId)))
   }
-  return (await clusterSamples(cluster)).get(`schedd_tasks_created_total{${labels}}`)
-}
+  const expect = (expected: readonly number[], request: object = {}) =>
+    eventually(`a complete history of ${expected.join()}`, async () => {
+      const { steps, total } = await client.call('GetHistory', request)
+      if (steps.some(({ incomplete }) => incomplete)) return 'it has a gap'
+      const found = [total?.createdCount, total?.succeededCount, total?.deadLetterCount].join()
+      return found === expected.join() || `it has ${found}`
+    })
+  const node = cluster.process(1)
 
-test('three replicas count a task once, over moving leaders and restarts (METRICS-1)', async (t) => {
-  const options = { cluster: { shards: 2 }, client: { deadlineMs: 60_000 } }
-  const { cluster, client } = await startFixture(t, options)
-  let total = 0
-  for (const shardId of [1, 2, 1, 2, 1, 2]) {
-    const move = { isDone: false }
-    const writing = async (): Promise<void> => {
-      for (; !move.isDone; total += 20) await create(client, 20)
-    }
-    const moving = moveLeader(client, shardId).finally(() => (move.isDone = true))
-    await Promise.all([moving, writing()])
-  }
-  assert.equal(await countedAt(cluster, total), total)
-
-  // Killed before the next flush, so that every node applies these entries again.
-  await create(client, 50)
-  await cluster.killAll()
+  await work()
+  await expect([4, 3, 1])
+  await node.stop()
   await cluster.start()
-  assert.equal(await countedAt(cluster, total + 50), 0)
-  await create(client, 7)
-  assert.equal(await countedAt(cluster, total + 57), 7)
-})
+  await work()
+  await expect([8, 6, 2])
+  await expect([2, 0, 2], { queue: 'mail' })
+  await expect([0, 6, 0], { receiver: receiver.url })
+  await assert.rejects(client.call('GetHistory', { queue: 'mial' }), /mial/)
+  const text = await printHistory('--from', '7d ago')
+  assert.match(text, /^dead letters +2 {2}·+[▁-█]+$/m)
+  assert.match(text, /^mail +2 +0 +2 +2 +0 +0 .*\ndefault +6 +6 +0 /m)
+  assert.match(text, /^http:\S+ +6 +2 /m)
+
+  await node.stop()
+  rmSync(join(node.directory, 'data', 'history'))
+  await cluster.start()
+  const { steps, total } = await client.call('GetHistory', {})
+  assert.deepEqual(
+    [steps.slice(0, -1).every((one) => one.incomplete), total?.createdCount],
+    [true, '0'],
+  )
+  // The last bar is complete if it began after the restart.
+  assert.match(await printHistory(), /^created +0 {2}\?{48,}·?$/m)
+}

@@ -1,4 +1,4 @@
-// Ways to break a node that the monitoring tests share.
+// Ways to break a node, so that its alerts fire.
 
 import { pathToFileURL } from 'node:url'
 import { join } from 'node:path'

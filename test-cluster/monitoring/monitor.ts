@@ -43,7 +43,7 @@ const readYaml = (name: string): unknown => parse(readFileSync(join(shipped, nam
 const { groups } = readYaml('alerts.yaml') as { groups: { name: string; rules: Rule[] }[] }
 export const rules: readonly Rule[] = groups.flatMap((group) => group.rules)
 
-const wait = { timeoutMs: 90_000, everyMs: 200 }
+const wait = { timeoutMs: 90_000, everyMs: 500 }
 
 function buildConfig(jobs: readonly Job[]): object {
   const config = readYaml('prometheus.yaml') as { scrape_configs: object[] }
@@ -53,7 +53,7 @@ function buildConfig(jobs: readonly Job[]): object {
     static_configs: [{ targets }],
     ...(authorityFile && { scheme: 'https', tls_config: { ca_file: authorityFile } }),
   }))
-  const global = { scrape_interval: '1s', evaluation_interval: '500ms' }
+  const global = { scrape_interval: '1s', evaluation_interval: '1s' }
   return { ...config, global, scrape_configs: scrapes }
 }
 

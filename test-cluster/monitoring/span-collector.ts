@@ -1,5 +1,6 @@
 // A collector of OTLP/HTTP in JSON that keeps every span, and can refuse or ignore requests.
 
+import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -88,4 +89,26 @@ function extractSpans({ resourceSpans }: WireExport): CollectedSpan[] {
         traceparent: `00-${span.traceId}-${span.spanId}-01`,
       })),
   )
+}
+
+export const named = (spans: readonly CollectedSpan[], name: string): CollectedSpan[] =>
+  spans.filter((span) => span.name === name)
+
+export const outline = (spans: readonly CollectedSpan[]): string[] =>
+  spans.map(({ name, attributes, isError }) =>
+    [name, attributes['schedd.attempt.outcome'], isError && attributes['error.type']]
+      .filter(Boolean)
+      .join(' '),
+  )
+
+/** The first span is the parent of the others, and each attempt links to the one before. */
+export function assertOneTree(spans: readonly CollectedSpan[]): void {
+  const [creation, ...others] = spans
+  for (const { traceId, parentSpanId } of others) {
+    assert.deepEqual([traceId, parentSpanId], [creation?.traceId, creation?.spanId])
+  }
+  assert.equal(new Set(spans.map(({ spanId }) => spanId)).size, spans.length)
+  for (const [at, { links }] of named(spans, 'attempt').entries()) {
+    assert.equal(links[0]?.spanId, named(spans, 'attempt')[at - 1]?.spanId)
+  }
 }

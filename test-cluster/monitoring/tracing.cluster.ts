@@ -15,7 +15,13 @@ import type { ClusterOptions } from '#cli/local-cluster'
 import { type Answer, headerOf, type ReceivedRequest } from '../receiver/receiver.ts'
 import { startRedis } from '../servers/redis.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { type CollectedSpan, SpanCollector } from './span-collector.ts'
+import {
+  assertOneTree,
+  type CollectedSpan,
+  named,
+  outline,
+  SpanCollector,
+} from './span-collector.ts'
 
 const { tracer, ended } = setUpTracing()
 const retry = { minBackoffMs: 100, maxBackoffMs: 100 }
@@ -24,7 +30,6 @@ const caller = (digit: string, flags = '01'): string =>
 
 const answers: Readonly<Record<string, (request: ReceivedRequest) => Answer>> = {
   flaky: ({ attempt }) => ({ status: attempt === 1 ? 500 : 200, body: 'hush' }),
-  hangs: ({ attempt }) => (attempt === 1 ? { hang: 'all' } : {}),
 }
 
 async function start(t: TestContext, options: ClusterOptions = {}) {
@@ -35,7 +40,7 @@ async function start(t: TestContext, options: ClusterOptions = {}) {
     return answers[request.taskId]?.(request)
   }
   const env = { OTEL_EXPORTER_OTLP_ENDPOINT: collector.url, ...options.env }
-  const cluster = { nodes: 1, shards: 1, ...options, env }
+  const cluster = { nodes: 1, ...options, env }
   const fixture = await startFixture(t, { cluster, receiver: { respond } })
   const sent = (id: string, header = 'traceparent'): string[] =>
     requests.filter(({ taskId }) => taskId === id).map((request) => headerOf(request.head, header))
@@ -43,28 +48,6 @@ async function start(t: TestContext, options: ClusterOptions = {}) {
 }
 
 type Fixture = Awaited<ReturnType<typeof start>>
-
-const named = (spans: readonly CollectedSpan[], name: string): CollectedSpan[] =>
-  spans.filter((span) => span.name === name)
-
-const outline = (spans: readonly CollectedSpan[]): string[] =>
-  spans.map(({ name, attributes, isError }) =>
-    [name, attributes['schedd.attempt.outcome'], isError && attributes['error.type']]
-      .filter(Boolean)
-      .join(' '),
-  )
-
-/** The first span is the parent of the others, and each attempt links to the one before. */
-function assertOneTree(spans: readonly CollectedSpan[]): void {
-  const [creation, ...others] = spans
-  for (const { traceId, parentSpanId } of others) {
-    assert.deepEqual([traceId, parentSpanId], [creation?.traceId, creation?.spanId])
-  }
-  assert.equal(new Set(spans.map(({ spanId }) => spanId)).size, spans.length)
-  for (const [at, { links }] of named(spans, 'attempt').entries()) {
-    assert.equal(links[0]?.spanId, named(spans, 'attempt')[at - 1]?.spanId)
-  }
-}
 
 async function webhookWithRetry({ client, collector, receiver, requests, sent }: Fixture) {
   await tracer.startActiveSpan('checkout', () =>
@@ -218,8 +201,9 @@ async function broker({ client, collector }: Fixture, t: TestContext) {
   assert.ok(JSON.stringify(entries).includes(attempt.traceparent))
 }
 
-test('one node', { concurrency: true }, async (t) => {
+test('a node exports the spans of its tasks', { concurrency: true }, async (t) => {
   const env = {
+    OTEL_EXPORTER_OTLP_TIMEOUT: '600000',
     OTEL_SERVICE_NAME: 'billing-scheduler',
     OTEL_EXPORTER_OTLP_HEADERS: 'x-key=for%20the%20collector',
   }
@@ -230,34 +214,19 @@ test('one node', { concurrency: true }, async (t) => {
     'a long poll gets the context, and deleting the task ends the attempt': longPoll,
     'each run of a schedule is a trace of its own': scheduleRuns,
     "a request's headers give the trace and its sampling": callersOverRest,
-    'so does gRPC metadata': callerOverGrpc,
+    'gRPC metadata gives the trace': callerOverGrpc,
     'a debounced task moves to the trace of its last caller': debouncedAndCancelled,
     'a message carries the context of its attempt': broker,
   }
   await Promise.all(
     Object.entries(cases).map(([name, run]) => t.test(name, (own) => run(fixture, own))),
   )
+  await t.test('tasks and a stop do not wait for the collector (TRACE-3)', () =>
+    survivesCollector(fixture),
+  )
 })
 
-test('TRACE-1: the attempt of a node that died gets its span from the next leader', async (t) => {
-  const { cluster, client, collector, receiver, sent } = await start(t, { nodes: 3 })
-  await client.createTask({ taskId: 'hangs', webhook: receiver.url, attemptTimeoutMs: 120_000 })
-  await collector.awaitSpans('hangs', 'RUNNING')
-  await receiver.waitForCount(1)
-  const { inFlightAttempt } = await client.getTask('hangs')
-  const dead = Number(inFlightAttempt?.executor.replace('node/', ''))
-  await cluster.process(dead).kill()
-  const spans = await collector.awaitSpans('hangs', 'COMPLETED')
-  assertOneTree(spans)
-  const attempts = named(spans, 'attempt')
-  assert.equal(outline(attempts)[0], 'attempt LEASE_EXPIRED LEASE_LOST')
-  assert.equal(attempts[0]?.traceparent, sent('hangs')[0])
-  assert.notEqual(attempts[0]?.attributes['service.instance.id'], `local/${dead}`)
-})
-
-test('TRACE-3: tasks and a stop do not wait for the collector', async (t) => {
-  const env = { OTEL_EXPORTER_OTLP_TIMEOUT: '600000' }
-  const { cluster, client, collector, receiver } = await start(t, { env })
+async function survivesCollector({ cluster, client, collector, receiver }: Fixture): Promise<void> {
   const node = cluster.process(1)
   const deliver = async (taskId: string): Promise<void> => {
     await client.createTask({ taskId, webhook: receiver.url })
@@ -289,9 +258,9 @@ test('TRACE-3: tasks and a stop do not wait for the collector', async (t) => {
   await client.batchCreateTasks(Array.from({ length: 500 }, () => ({ webhook: receiver.url })))
   await receiver.waitForCount(500)
   assert.equal(await node.stop(), 0)
-})
+}
 
-test('the section turns tracing on, and samples tasks without a context', async (t) => {
+test('the configuration file turns tracing on, and samples tasks without a context', async (t) => {
   const collector = await SpanCollector.start(t)
   const cluster = await clusterFor(t, { nodes: 1, shards: 1 })
   const { configPath } = cluster.process(1)

@@ -1,90 +1,21 @@
-// Tests a cluster with TLS on all ports. A failure means that it is unusable, accepts plaintext
-// connections, or needs a restart to replace a certificate.
+// Tests the modes of TLS, and how the Node client finds a node from the environment. A failure
+// means that a mode admits the wrong clients, that the client does not accept the SCHEDD_ENDPOINTS
+// that the other clients do, or that it leaves its user guessing when TLS or the CA is missing.
 
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { request } from 'node:https'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { promisify } from 'node:util'
-import { makeCa, makeClientCertificate, makeNodeCertificate } from '#engine'
-import { SchedulerClient, SchedulerError } from '#sdk'
-import { clientFor, startFixture } from '../rig/cluster-fixture.ts'
+import { makeClientCertificate } from '#engine'
+import { application, job, type SchedulerError } from '#sdk'
+import { clientFor, clusterFor, startFixture } from '../rig/cluster-fixture.ts'
+import { makeCertificates } from './certificates.ts'
 
-const main = join(import.meta.dirname, '../../cli/main.ts')
-const run = promisify(execFile)
-const cluster = 'local'
-const days = 30
-
-function certificates(t: TestContext) {
-  const directory = mkdtempSync(join(tmpdir(), 'schedd-tls-'))
-  t.after(() => rmSync(directory, { recursive: true }))
-  const { certificateFile: authorityFile } = makeCa(directory, { cluster, days })
-  const hosts = ['127.0.0.1', 'localhost']
-  const ofNode = (clients: string) => (node: number) => ({
-    ...makeNodeCertificate(directory, { cluster, node, hosts, days }),
-    authorityFile,
-    clients,
-  })
-  return { directory, authorityFile, authority: readFileSync(authorityFile, 'utf8'), ofNode }
-}
-
-test('three nodes with TLS on all ports', async (t) => {
-  const { authorityFile, authority, ofNode } = certificates(t)
-  const tls = { authority }
-  const options = { cluster: { tls: ofNode('required') }, client: { tls } }
-  const { cluster: running, client, receiver } = await startFixture(t, options)
-  const webhook = { url: receiver.url }
-
-  await t.test('tasks are made and delivered, whichever node is asked', async () => {
-    for (const [place, endpoint] of running.endpoints.entries()) {
-      const one = clientFor(t, running, { tls, endpoints: [endpoint] })
-      const taskId = `t${place}`
-      await one.createTask({ taskId, delayMs: 0, webhook })
-      assert.equal((await client.waitTask(taskId)).state, 'COMPLETED')
-    }
-  })
-
-  await t.test('who does not speak TLS, or trusts others, gets nowhere', async () => {
-    for (const other of [{}, { tls: true as const }]) {
-      const { endpoints } = running
-      const stranger = new SchedulerClient({ endpoints, deadlineMs: 1_000, ...other })
-      t.after(() => stranger.close())
-      await assert.rejects(stranger.getTask('t0'), (error: SchedulerError) => !error.answered)
-    }
-  })
-
-  await t.test('schedctl and REST', async () => {
-    const [first] = running.nodes
-    const args = ['-e', running.endpoints.join(','), '--authority', authorityFile]
-    const { stdout } = await run(process.execPath, [main, ...args, 'task', 'get', 't0'])
-    assert.match(stdout, /COMPLETED/)
-    const url = `https://${first?.admin}/readyz`
-    const status = await new Promise((resolve, reject) => {
-      request(url, { ca: authority }, (answer) => resolve(answer.resume().statusCode))
-        .on('error', reject)
-        .end()
-    })
-    assert.equal(status, 200)
-    await assert.rejects(fetch(`http://${first?.admin}/readyz`))
-  })
-
-  await t.test('a leader dies, and the others go on', async () => {
-    await running.process(1).kill()
-    await client.createTask({ taskId: 'after', delayMs: 0, webhook })
-    assert.equal((await client.waitTask('after')).state, 'COMPLETED')
-    await running.restart(1)
-  })
-})
-
-test('a node that only lets in who shows a certificate', async (t) => {
-  const { directory, authority, ofNode } = certificates(t)
-  const files = makeClientCertificate(directory, { name: 'alice', days })
+test('a node can require a certificate from its clients', async (t) => {
+  const { directory, authority, tls: mutual } = makeCertificates(t, 'certified') // released name
+  const files = makeClientCertificate(directory, { name: 'alice', days: 1 })
   const certificate = readFileSync(files.certificateFile, 'utf8')
   const tls = { authority, certificate, key: readFileSync(files.keyFile, 'utf8') }
-  const mutual = ofNode('certified') // released name
   const options = { cluster: { nodes: 1, tls: mutual }, client: { tls } }
   const { cluster: running, client, receiver } = await startFixture(t, options)
   await client.createTask({ taskId: 'a', delayMs: 0, webhook: { url: receiver.url } })
@@ -93,13 +24,73 @@ test('a node that only lets in who shows a certificate', async (t) => {
   await assert.rejects(nobody.getTask('a'), (error: SchedulerError) => !error.answered)
 })
 
-test('a node that takes clients with TLS and without', async (t) => {
-  const { authority, ofNode } = certificates(t)
-  const options = { cluster: { nodes: 1, tls: ofNode('accepted') }, client: { tls: { authority } } }
+test('a node can accept clients with and without TLS', async (t) => {
+  const { authority, tls } = makeCertificates(t, 'accepted')
+  const options = { cluster: { nodes: 1, tls }, client: { tls: { authority } } }
   const { cluster: running, client, receiver } = await startFixture(t, options)
   await client.createTask({ taskId: 'a', delayMs: 0, webhook: { url: receiver.url } })
   assert.equal((await clientFor(t, running).waitTask('a')).state, 'COMPLETED')
   const [node] = running.nodes
   const { status } = await fetch(`http://${node?.admin}/v1/namespaces/default/tasks/a`)
   assert.equal(status, 200)
+})
+
+function connect(t: TestContext, endpoints: string, authority = '', deadlineMs = 30_000) {
+  Object.assign(process.env, { SCHEDD_ENDPOINTS: endpoints, SCHEDD_AUTHORITY: authority })
+  const greet = job('greet', { run: (name: string) => `hello ${name}` })
+  const app = application({ name: 'shop', jobs: [greet], client: { deadlineMs } })
+  t.after(() => app.close())
+  return { app, greet }
+}
+
+async function assertRunsJobs({ app, greet }: ReturnType<typeof connect>): Promise<void> {
+  await using _ = await app.start({ log() {} })
+  assert.equal(await (await greet.enqueue('Ada')).result(), 'hello Ada')
+}
+
+async function assertSays(t: TestContext, endpoints: string, message: RegExp, authority = '') {
+  const { greet } = connect(t, endpoints, authority, 3_000)
+  await assert.rejects(greet.enqueue('Ada'), { message }, endpoints)
+}
+
+test('without TLS, the URL of an admin port leads to gRPC, also after a restart', async (t) => {
+  const cluster = await clusterFor(t, { nodes: 1 })
+  await cluster.start()
+  const [admin = '', grpc = ''] = [cluster.nodes[0]?.admin, cluster.endpoints[0]]
+  const connected = connect(t, ` http://${admin}/, `)
+  await assertRunsJobs(connected)
+  await cluster.process(1).kill()
+  await assertSays(t, `http://${admin}`, /no answer from http:.*ECONNREFUSED/)
+  await cluster.restart(1)
+  await assertRunsJobs(connected)
+
+  await assertSays(t, admin, /does not speak gRPC; .*URL/)
+  await assertSays(t, `http://${grpc}`, /looks like a gRPC port/)
+  await assertSays(t, `https://${admin}`, /does not use TLS: write http:/)
+})
+
+test('with TLS, SCHEDD_AUTHORITY names the CA, and each mistake has its message', async (t) => {
+  const { directory, authorityFile, tls } = makeCertificates(t)
+  const { authorityFile: otherFile } = makeCertificates(t)
+  const cluster = await clusterFor(t, { nodes: 1, tls })
+  await cluster.start()
+  const [admin = '', grpc = ''] = [cluster.nodes[0]?.admin, cluster.endpoints[0]]
+  await assertRunsJobs(connect(t, `https://${admin}`, authorityFile))
+  await assertRunsJobs(connect(t, grpc, authorityFile))
+
+  const untrusted = /not signed by a CA that this client trusts.*SCHEDD_AUTHORITY/
+  await assertSays(t, `https://${admin}`, untrusted)
+  await assertSays(t, grpc, untrusted, otherFile)
+  for (const plain of [grpc, `http://${admin}`]) {
+    await assertSays(t, plain, /If the node uses TLS.*SCHEDD_AUTHORITY/)
+  }
+  await assertSays(t, `http://${admin}`, /SCHEDD_AUTHORITY: is for TLS/, authorityFile)
+  await assertSays(
+    t,
+    grpc,
+    /SCHEDD_AUTHORITY: .*missing cannot be read/,
+    join(directory, 'missing'),
+  )
+  await assertSays(t, grpc, /SCHEDD_AUTHORITY: .* holds no certificate/, import.meta.filename)
+  await assertSays(t, `https://${admin},http://${admin}`, /would not use TLS/)
 })

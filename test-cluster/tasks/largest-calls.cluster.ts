@@ -3,7 +3,6 @@
 // All tasks are in one shard, and the calls go to a node that has to forward them.
 // By default a batch is just larger than a message between nodes. `PAYLOAD_KIB=256` or `1024` tries
 // the largest payloads, which takes several minutes.
-// Run: alone
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -13,6 +12,7 @@ import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 
 const count = apiLimits.batchCountMax
 const payloadBytes = Number(process.env['PAYLOAD_KIB'] ?? 72) << 10
+const backfillCount = process.env['PAYLOAD_KIB'] === undefined ? count : 4 * count
 /** The cap is what the manual asks for: a node's own needs, and room for the tasks of one entry. */
 const memoryBytesMax = 1.5 * 2 ** 30 + 2 * count * payloadBytes
 const payload = Buffer.alloc(payloadBytes, 'report ').toString('base64')
@@ -145,9 +145,9 @@ test('the largest calls succeed or are refused, within a cap on memory', {
   }
 
   await step('a backfill at full speed is read by the monitors, and cancelled', async () => {
-    await backfill('hourly', large, 4 * count)
+    await backfill('hourly', large, backfillCount)
     for (const path of ['queues/default/stats', 'problems', 'forecast', 'tasks']) await call(path)
-    await operate('tasks:bulkCancel', select('hourly'), 4 * count)
+    await operate('tasks:bulkCancel', select('hourly'), backfillCount)
   })
 
   await step('dead letters are redriven with a new payload, and purged', async () => {

@@ -1,0 +1,188 @@
+// Tests, in virtual time, how attempts are spread over nodes and connections. A failure means that
+// a busy leader, a bad host or a hidden cap makes tasks late, or that a death repeats too much.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import {
+  connectionRefused,
+  countMostOpen,
+  playScene,
+  type Scene,
+  type SceneOptions,
+  type SceneRequest,
+  webhookTo,
+} from '../sim/scene.ts'
+
+const slots = 4
+/** There is one shard, so that the other nodes have work only if they take it from its leader. */
+const stealing: SceneOptions = {
+  shards: 1,
+  webhook: { concurrency: slots },
+  answer: () => ({ delayMs: 15_000 }),
+}
+
+/** Gives each task its own host, because a single slow host may not use all slots. */
+async function startSlowTasks(scene: Scene, count: number): Promise<SceneRequest[]> {
+  await scene.createTasks('t', count, (at) => webhookTo(`h${at}`))
+  return await scene.awaitArrivals('t', count)
+}
+
+function computeDelayMs(requests: readonly SceneRequest[], quantile: number): number {
+  const delaysMs = requests.map(({ fromMs, scheduledMs }) => fromMs - scheduledMs)
+  return delaysMs.sort((a, b) => a - b)[Math.floor(requests.length * quantile)] ?? Infinity
+}
+
+async function explain(scene: Scene, taskId: string): Promise<string> {
+  const { explanations } = await scene.call('ExplainTask', { taskId })
+  return explanations.map(({ code, message }) => `${code} ${message}`).join('\n')
+}
+
+for (const event of ['the leader dies', 'another node dies', 'the leadership moves'] as const) {
+  test(`all nodes run a shard's tasks, and when ${event} only a dead node's attempts are repeated`, () =>
+    playScene(stealing, async (scene) => {
+      const running = await startSlowTasks(scene, 3 * slots)
+      assert.equal(countMostOpen(running), 3 * slots)
+      const leader = await scene.leaderOf(1)
+      const other = (leader % 3) + 1
+      const dead = {
+        'the leader dies': leader,
+        'another node dies': other,
+        'the leadership moves': 0,
+      }[event]
+      if (dead === 0) await scene.call('TransferLeader', { shardId: 1, targetNodeId: other })
+      else scene.kill(dead)
+      await scene.pass(45)
+      for (const { taskId, node, token } of running) {
+        assert.equal((await scene.call('GetTask', { taskId })).task?.state, 'TASK_STATE_COMPLETED')
+        const repeats = scene
+          .requests()
+          .filter((one) => one.taskId === taskId)
+          .slice(1)
+        assert.deepEqual(
+          repeats.map((one) => [one.attempt, one.token > token]),
+          node === dead ? [[2, true]] : [],
+        )
+      }
+    }))
+}
+
+test('a node without a replica runs attempts, and cuts off one that is cancelled', () =>
+  playScene({ ...stealing, nodes: 4, replicationFactor: 3 }, async (scene) => {
+    const running = await startSlowTasks(scene, 4 * slots)
+    const holders = (await scene.call('GetShardMap', {})).shardMap?.routes[0]?.replicaNodeIds ?? []
+    const { taskId, node: nodeId } =
+      running.find(({ node }) => !holders.includes(node)) ?? assert.fail()
+    assert.equal((await scene.call('GetNode', { nodeId })).node?.attemptCount, slots)
+    await scene.call('CancelTask', { taskId })
+    await scene.pass(5)
+    assert.equal((await scene.call('GetNode', { nodeId })).node?.attemptCount, slots - 1)
+  }))
+
+test('a dead host and a hanging one do not delay the other hosts', () => {
+  const options: SceneOptions = {
+    webhook: { concurrency: 32, connectionsPerOrigin: 8 },
+    answer: (url) => {
+      if (url.includes('hangs')) return { manner: 'hangs' }
+      return url.includes('dead') ? connectionRefused : {}
+    },
+  }
+  return playScene(options, async (scene) => {
+    // Each bad host has far more tasks than all nodes have slots.
+    for (const host of ['hangs', 'dead']) await scene.createTasks(host, 400, webhookTo(host))
+    await scene.createTasks('good', 200, (at) => ({
+      ...webhookTo(`h${at % 98}`),
+      scheduleTime: toTimestamp(scene.nowMs + at * 20),
+    }))
+    const delayMs = computeDelayMs(await scene.awaitArrivals('good', 200), 0.95)
+    assert.ok(delayMs < 100, `p95 ${delayMs} ms`)
+    const { stats } = await scene.call('GetQueueStats', { queueId: 'default' })
+    assert.ok(stats?.hostDelays.some(({ host }) => host === 'https://hangs.example'))
+    assert.match(await explain(scene, 'hangs-399'), /^(CIRCUIT_OPEN|HOST_BUSY) .*hangs\.example/m)
+  })
+})
+
+const host = 'https://app.example'
+
+test("a backlog names its host's connection limit, which can be raised and reset at once", () =>
+  playScene({ nodes: 1, answer: () => ({ delayMs: 4_000 }) }, async (scene) => {
+    const findLate = async () =>
+      (await scene.forecast()).latePeriods.find(({ taskCount }) => taskCount === '1500')
+    await scene.createTasks('tonight', 1_500, {
+      scheduleTime: toTimestamp(scene.nowMs + 3_600_000),
+    })
+    await scene.createTasks('now', 3_000)
+    await scene.createTasks('last', 1)
+    assert.equal(countMostOpen(await scene.awaitArrivals('now', 192)), 64)
+    assert.match(
+      await explain(scene, 'last-0'),
+      /HOST_BUSY .* allows 64, good for 16 a second.*connectionsPerOrigin/,
+    )
+    assert.partialDeepStrictEqual(await findLate(), {
+      cause: 'FORECAST_BASIS_CONCURRENCY_LIMIT',
+      host,
+      rate: 16,
+    })
+
+    await scene.call('SetHostLimit', { host, connections: { maxPerNode: 1_000 } })
+    await scene.waitUntil(() => countMostOpen(scene.requests()) === 1_000)
+    await scene.createTasks('later', 1)
+    await scene.pass(0.5)
+    assert.match(await explain(scene, 'later-0'), /allows 1000.*own limit/)
+    await scene.waitUntil(async () => (await findLate()) === undefined)
+    await scene.awaitArrivals('now', 3_000)
+
+    await scene.call('SetHostLimit', { host })
+    await scene.createTasks('after', 128)
+    assert.equal(countMostOpen(await scene.awaitArrivals('after', 128)), 64)
+  }))
+
+test('an adaptive connection limit grows on every node, outlives one, and shrinks on 429', () => {
+  let isOverloaded = (): boolean => false
+  const options: SceneOptions = {
+    webhook: { connectionsPerOrigin: 4 },
+    answer: () =>
+      isOverloaded() ? { outcome: 'THROTTLED', status: 429, delayMs: 1 } : { delayMs: 600 },
+  }
+  return playScene(options, async (scene) => {
+    const readLimit = async (): Promise<number> =>
+      (await scene.call('ListReceivers', {})).receivers[0]?.allowedConnections ?? 0
+    await scene.call('SetHostLimit', { host, connections: { adaptive: true, maxPerNode: 20 } })
+    await scene.createTasks('t', 2_000)
+    await scene.waitUntil(() => countMostOpen(scene.requests()) >= 60)
+    scene.kill(1)
+    await scene.waitUntil(async () => (await readLimit()) === 20)
+    assert.equal(countMostOpen(scene.requests()), 60)
+    isOverloaded = () => scene.requests().filter(({ untilMs }) => untilMs > scene.nowMs).length >= 8
+    await scene.waitUntil(() => readLimit().then((limit) => limit > 0 && limit <= 8))
+  })
+})
+
+const burstCount = 16_000
+/** This is the rate of 200,000 tasks in 30 seconds. */
+const perSecondMin = 6_667
+const bursts = [
+  { name: 'eight hosts in turn', hostOf: (at: number) => at % 8 },
+  {
+    name: 'eight hosts, one after the other',
+    hostOf: (at: number) => Math.floor((8 * at) / burstCount),
+  },
+  { name: 'one host with an adaptive limit', hostOf: () => 0, connections: { adaptive: true } },
+]
+
+for (const { name, hostOf, connections = null } of bursts) {
+  test(`three nodes with default settings keep up with a burst to slow receivers: ${name}`, (t) =>
+    playScene({ answer: () => ({ delayMs: 100 }) }, async (scene) => {
+      const scheduleTime = toTimestamp(scene.nowMs + 15_000)
+      await scene.call('SetHostLimit', { host: 'https://h0.example', connections })
+      await scene.createTasks('t', burstCount, (at) => ({
+        taskId: `t-${1_000_000 + at}`,
+        scheduleTime,
+        ...webhookTo(`h${hostOf(at)}`),
+      }))
+      const delayMs = computeDelayMs(await scene.awaitArrivals('t', burstCount), 0.99)
+      t.diagnostic(`p99 ${delayMs} ms`)
+      assert.ok(delayMs <= (1_000 * burstCount) / perSecondMin, `p99 ${delayMs} ms`)
+    }))
+}
