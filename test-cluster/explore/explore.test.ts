@@ -9,7 +9,7 @@ import { findMutant } from '../mutants/bank.ts'
 import { Explorer, type ExploreResult } from './explorer.ts'
 import { openCore } from './open-core.ts'
 import type { Scope } from './scope.ts'
-import { quickScopes, scopeWith } from './scopes.ts'
+import { findScope, quickScopes, scopeWith } from './scopes.ts'
 
 // A failure means that message loss, duplication, reordering, timeouts and a crash can make three
 // replicas diverge or lose a committed entry. `npm run explore` prints the sequence.
@@ -17,10 +17,13 @@ import { quickScopes, scopeWith } from './scopes.ts'
 
 const core = await openCore()
 const statesMax = 1_000_000
+const results = new Map<Scope, ExploreResult>()
 
 function explore(scope: Scope): ExploreResult {
   const limits = { statesMax, msMax: Number.POSITIVE_INFINITY, now: () => 0 }
-  return new Explorer(core, scope, limits).run()
+  const result = results.get(scope) ?? new Explorer(core, scope, limits).run()
+  results.set(scope, result)
+  return result
 }
 
 describe('every state', () => {
@@ -37,7 +40,7 @@ describe('every state', () => {
   }
 })
 
-test('what is left out for being equal up to names is just what would be counted again', () => {
+test('merging states that differ only in node names loses no state', () => {
   const scope = scopeWith({ termMax: 2, entriesMax: 0, crashesMax: 0 })
   const reduced = explore(scope)
   const whole = explore({ ...scope, symmetry: false })
@@ -46,11 +49,11 @@ test('what is left out for being equal up to names is just what would be counted
   assert.ok(reduced.states * 5 < whole.states)
 })
 
-test('messages that may be thought to be sent hide no state of the ones that are', () => {
+test('the abstract flow control commits as much as the real one', () => {
   // Both modes commit as many entries, and the less constrained one needs no more steps.
-  const scope = scopeWith({ termMax: 1, entriesMax: 1, crashesMax: 0 })
-  const any = explore(scope)
-  const real = explore({ ...scope, flow: 'real' })
+  const scope = findScope('real flow')
+  const any = explore({ ...scope, flow: 'any' })
+  const real = explore(scope)
   assert.ok(any.isComplete && real.isComplete)
   assert.equal(any.committed, real.committed)
   assert.ok(any.depth <= real.depth)
@@ -68,7 +71,7 @@ function exploreWith(mutant: string, scope: string): string {
   return ran.stdout
 }
 
-describe('the net has no hole where', () => {
+describe('the exploration finds the bug if', () => {
   test('an entry of an old term is committed by counting (PITFALL-1): figure 8 is found', () => {
     const found = exploreWith('old-term-commit', 'terms')
     assert.match(found, /violated: who can be elected has all that is committed/)

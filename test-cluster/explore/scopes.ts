@@ -39,13 +39,10 @@ const remove = {
 
 /** These scopes take seconds each and are part of every test run. */
 export const quickScopes: readonly Scope[] = [
-  { ...base, name: 'terms', termMax: 3, entriesMax: 0, crashesMax: 0 },
   { ...base, name: 'entries', termMax: 2, entriesMax: 1, crashesMax: 0 },
   { ...base, name: 'crash', termMax: 2, entriesMax: 0, crashesMax: 1 },
-  { ...base, name: 'one term', termMax: 1, entriesMax: 2, crashesMax: 1 },
   { ...base, name: 'real flow', termMax: 1, entriesMax: 1, crashesMax: 0, flow: 'real' },
   { ...base, name: 'pre-vote', termMax: 1, entriesMax: 0, crashesMax: 0, preVote: true },
-  { ...base, ...replace, name: 'members', termMax: 2, crashesMax: 0 },
   { ...base, ...replace, name: 'members crash', termMax: 1, crashesMax: 1, flow: 'real' },
   {
     ...base,
@@ -67,9 +64,12 @@ export const quickScopes: readonly Scope[] = [
   },
 ]
 
-/** The additional scopes here take minutes each. */
+/** Most of the additional scopes here take minutes. */
 export const fullScopes: readonly Scope[] = [
   ...quickScopes,
+  { ...base, name: 'terms', termMax: 3, entriesMax: 0, crashesMax: 0 },
+  { ...base, name: 'one term', termMax: 1, entriesMax: 2, crashesMax: 1 },
+  { ...base, ...replace, name: 'members', termMax: 2, crashesMax: 0 },
   { ...base, ...replace, name: 'members crash, two terms', termMax: 2, flow: 'real' },
   { ...base, ...remove, name: 'one leaves', termMax: 2, crashesMax: 0 },
   {

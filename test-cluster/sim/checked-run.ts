@@ -4,6 +4,9 @@ import assert from 'node:assert/strict'
 import type { SimulationPlan } from './plan.ts'
 import { type RunResult, runSeed } from './run.ts'
 
+/** Shifts the seeds past 1, which has a single node, and 2, which has no faults. */
+export const skipDullSeeds = (seeds: number[]): number[] => seeds.map((seed) => seed + 2)
+
 export async function runChecked(
   seed: number,
   plan: Partial<SimulationPlan> = {},

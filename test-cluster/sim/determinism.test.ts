@@ -8,13 +8,13 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { listSeeds } from '#seeds'
-import { runChecked } from './checked-run.ts'
+import { runChecked, skipDullSeeds } from './checked-run.ts'
 
 test('a seed gives the same trace in another process, whatever ran before it', async () => {
   // The trace must not depend on what varies between processes, such as addresses and hash seeds,
   // nor on what earlier runs left behind. So the two processes take the seeds in opposite orders.
-  const seeds = listSeeds(3)
-  const plan = { safetyMs: 4_000 }
+  const seeds = skipDullSeeds(listSeeds(2))
+  const plan = { safetyMs: 4_000, clients: 2, thinkMs: 100, faultEveryMs: 500 }
   const main = join(import.meta.dirname, 'main.ts')
   const args = [main, ...seeds.map(String), '--plan', JSON.stringify(plan)]
   const { stdout } = await promisify(execFile)(process.execPath, args)

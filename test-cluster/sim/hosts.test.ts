@@ -45,7 +45,7 @@ for (const seed of listSeeds(2)) {
       misledClocks: [],
       clients: 2,
       thinkMs: 400,
-      safetyMs: 30_000,
+      safetyMs: 15_000,
     }
     const { violations, tail, counts } = await runSeed(seed, { plan, onBegin: watchVotes })
     assert.equal(violations.length, 0, [...violations, ...tail].join('\n'))

@@ -4,9 +4,9 @@
 
 import { test } from 'node:test'
 import { listSeeds } from '#seeds'
-import { runChecked } from './checked-run.ts'
+import { runChecked, skipDullSeeds } from './checked-run.ts'
 
-for (const seed of listSeeds(1)) {
+for (const seed of skipDullSeeds(listSeeds(1))) {
   test(`a cluster keeps its guarantees under the faults of seed ${seed}`, async () => {
     await runChecked(seed)
   })
