@@ -1,0 +1,67 @@
+# Every change runs all tests. Once a week, or on request, two other jobs try new seeds and check
+# that the tests notice every mutant.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: '17 3 * * 0'
+  workflow_dispatch:
+    inputs:
+      minutes:
+        description: How many minutes to spend on new seeds (at most 300)
+        type: number
+        default: 60
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  run:
+    name: ${{ matrix.suite }}
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: >-
+          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
+          && '["tests"]' || '["seeds", "mutants"]') }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ matrix.suite == 'seeds' && 330 || 90 }}
+    # The tests unpack servers and a browser by their Debian package names, so they run in Debian.
+    # They also create user and network namespaces and mount file systems, which needs a privileged
+    # container. The init process reaps the nodes that they kill.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    env:
+      SCHEDD_SERVERS: required
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # Upgrade tests unpack earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Let root use the runner's checkout
+        run: git config --system --add safe.directory '*'
+      - name: Install the tools that the tests do not fetch
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends default-jdk-headless iproute2 python3-venv systemd
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - if: matrix.suite == 'tests'
+        run: .ci/run
+      - if: matrix.suite == 'seeds'
+        run: npm run test:seeds -- --minutes "$MINUTES"
+        env:
+          MINUTES: ${{ inputs.minutes || 60 }}
+      - if: matrix.suite == 'mutants'
+        run: npm run mutants
