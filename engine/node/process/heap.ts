@@ -30,8 +30,8 @@ export function tuneHeap(): void {
   // short, and leaves the rest of its memory untouched.
   setFlagsFromString('--minor-gc-task-trigger=25')
   // On a machine with much memory, V8 lets the heap grow to as much as four times its live objects
-  // before it collects again. With this limit, three nodes end the `midnight` benchmark with
-  // 2.7 GiB instead of 3.2.
+  // before it collects again. Without this limit, the nodes of 0.7.0 used 20 % more memory in the
+  // `midnight` benchmark and 36 % more in `burst`, and saved at most 5 % of their CPU.
   setFlagsFromString('--heap-growing-percent=60')
   // When a peak begins, V8 compiles hundreds of functions. On a small machine, its helper threads
   // would take most of the CPU from the main thread, so allow only one for every four cores.
