@@ -6,11 +6,11 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { z } from 'zod'
 import { all, application, chain, type Job, job, NonRetryableError } from '#sdk'
-import { startRecordingCluster } from './testing/recorded-cluster.ts'
+import { startShardedCluster } from './testing/recorded-cluster.ts'
 
 /** `double` fails for 8 until it is `fixed`, and its failure handler records what it gets. */
 async function working(t: TestContext, ...more: Job[]) {
-  const cluster = await startRecordingCluster(t)
+  const cluster = await startShardedCluster(t)
   const state = { isFixed: false, told: [] as string[] }
   const double = job('double', {
     input: z.int(),

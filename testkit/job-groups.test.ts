@@ -8,11 +8,11 @@ import { type TestContext, test } from 'node:test'
 import { z } from 'zod'
 import { all, application, type Job, job, type JobContext, NonRetryableError } from '#sdk'
 import { memoryStore } from '#sdk/receiver'
-import { app as url, startRecordingCluster } from './testing/recorded-cluster.ts'
+import { app as url, startShardedCluster } from './testing/recorded-cluster.ts'
 
 /** `echo` fails for a text that begins with `!`, and `join` lists the results of `echo`. */
 async function working(t: TestContext, ...more: Job[]) {
-  const cluster = await startRecordingCluster(t)
+  const cluster = await startShardedCluster(t)
   const ran: string[] = []
   const failures: string[] = []
   const echo = job('echo', {
@@ -131,7 +131,7 @@ test('each job of a batch lasts as long as its own children', async (t) => {
 })
 
 test('the plain client fills an open group over several calls', async (t) => {
-  const { client, clock, calls } = await startRecordingCluster(t)
+  const { client, clock, calls } = await startShardedCluster(t)
   const task = { webhook: url }
   const children = [{ name: 'a', task }]
   const { taskId } = await client.groups.create({ task, children, leaveOpen: true })

@@ -11,14 +11,14 @@ import { z } from 'zod'
 import { all, application, type ApplicationOptions, type Job, job, type Middleware } from '#sdk'
 import { NonRetryableError, RetryAfter, type WorkSettings } from '#sdk'
 import { memoryStore } from '#sdk/receiver'
-import { startRecordingCluster } from './testing/recorded-cluster.ts'
+import { startShardedCluster } from './testing/recorded-cluster.ts'
 
 async function working(
   t: TestContext,
   options: Omit<ApplicationOptions<Job[]>, 'name'>,
   settings: WorkSettings = {},
 ) {
-  const cluster = await startRecordingCluster(t)
+  const cluster = await startShardedCluster(t)
   const [said, thrown]: [string[], unknown[]] = [[], []]
   const app = application({ name: 'shop', client: cluster.client, ...options })
   const running = await app.start({
@@ -175,7 +175,7 @@ test("onFailure reaches every event of a digest, and sees a group's members", as
 })
 
 test("an id of another job is refused, and a handle never gives that job's outcome", async (t) => {
-  const { client } = await startRecordingCluster(t)
+  const { client } = await startShardedCluster(t)
   const [mail, invoice] = [job('mail'), job('invoice')]
   const app = application({ name: 'shop', jobs: [mail, invoice], client })
   const options = { id: 'order-7', ifExists: 'keep' } as const

@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { z } from 'zod'
 import { application, chain, type Job, job, JobFailed, unchecked } from '#sdk'
 import { memoryStore } from '#sdk/receiver'
-import { startRecordingCluster, startMs } from './testing/recorded-cluster.ts'
+import { startShardedCluster, startMs } from './testing/recorded-cluster.ts'
 
 async function collect<T>(items: AsyncIterable<T>) {
   const all: T[] = []
@@ -17,7 +17,7 @@ async function collect<T>(items: AsyncIterable<T>) {
 }
 
 async function working(t: TestContext, jobs: Job[], more: object = {}) {
-  const { schedd, client, clock } = await startRecordingCluster(t)
+  const { schedd, client, clock } = await startShardedCluster(t)
   const said: string[] = []
   const log = (level: string, message: string): void => void said.push(`${level} ${message}`)
   const app = application({ name: 'shop', jobs })
@@ -136,7 +136,7 @@ test('a handle promotes, retries, repeats and deletes its job', async (t) => {
 })
 
 test('handlers are attached by name, and one that is missing ends the start', async (t) => {
-  const { schedd, clock } = await startRecordingCluster(t)
+  const { schedd, clock } = await startShardedCluster(t)
   const input = unchecked<{ id: number }>()
   const resize = job('resize', { input, retry: { after: [] }, hasFailureHandler: true })
   const train = job('train', { queue: 'python' })
@@ -227,7 +227,7 @@ test('a job is paused, updated and retried like any task, and its handle follows
 })
 
 test("a queue's settings limit jobs by their key, and a deploy removes what has gone", async (t) => {
-  const { schedd, client, clock } = await startRecordingCluster(t)
+  const { schedd, client, clock } = await startShardedCluster(t)
   const sync = job('sync', {
     input: z.string(),
     queue: 'crm',
@@ -279,7 +279,7 @@ test('enqueueMany sends nothing if one is unfit, and names what the server refus
 test('with once, an attempt whose outcome was lost is not run again', async (t) => {
   const run = t.mock.fn(() => 'receipt')
   const pay = job('pay', { once: memoryStore(), run })
-  const { schedd, client, clock } = await startRecordingCluster(t)
+  const { schedd, client, clock } = await startShardedCluster(t)
   const app = application({ name: 'shop', jobs: [pay] })
   await schedd.work(app)
   const handle = await pay.enqueue(undefined, { id: 'pay-1' })
@@ -311,7 +311,7 @@ test('a batch does not make the test clock wait, and only its failed job is retr
 })
 
 test("a schedule's callback may go to a worker", async (t) => {
-  const { schedd, client, clock } = await startRecordingCluster(t)
+  const { schedd, client, clock } = await startShardedCluster(t)
   const told: unknown[] = []
   const fail = (): Promise<never> => Promise.reject(new Error('no'))
   const handlers = { fail, told: ({ payload }: { payload: unknown }) => void told.push(payload) }
@@ -329,7 +329,7 @@ test("a schedule's callback may go to a worker", async (t) => {
 })
 
 test('a job that has moved still runs in the queue that the application lists', async (t) => {
-  const { schedd, client, clock } = await startRecordingCluster(t)
+  const { schedd, client, clock } = await startShardedCluster(t)
   await client.queues.create({ queueId: 'old' })
   await client.createTask({ taskId: 'a', queue: 'old', worker: { handler: 'moved' }, delayMs: 1 })
   const jobs = [job('moved', { queue: 'new', run() {} })]

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { application, job, type SchedulerClient } from '#sdk'
-import { app, hourMs, startRecordingCluster } from './testing/recorded-cluster.ts'
+import { app, hourMs, startShardedCluster } from './testing/recorded-cluster.ts'
 
 const completed = { acceptLate: true }
 
@@ -16,7 +16,8 @@ async function lease(client: SchedulerClient): Promise<{ taskId: string; leaseTo
 }
 
 test('LEASE-9: a dead letter that succeeded says so, and a bulk redrive leaves it out', async (t) => {
-  const { client, clock } = await startRecordingCluster(t)
+  // One shard, because a queue does not yet behave as one across shards.
+  const { client, clock } = await startShardedCluster(t, { shards: 1 })
   const once = { worker: {}, deliveryGuarantee: 'AT_MOST_ONCE' } as const
   await client.createTask({ taskId: 'done', ...once })
   const report = await lease(client)
@@ -43,7 +44,7 @@ test('LEASE-9: a dead letter that succeeded says so, and a bulk redrive leaves i
 })
 
 test('LEASE-9: a late success waits for its children, and counts for its parent', async (t) => {
-  const { client, clock } = await startRecordingCluster(t)
+  const { client, clock } = await startShardedCluster(t)
   await client.createTask({ taskId: 'parent', worker: {} })
   const parent = await lease(client)
   const starter = { taskId: 'parent', fencingToken: Number(parent.leaseToken) }
@@ -58,7 +59,7 @@ test('LEASE-9: a late success waits for its children, and counts for its parent'
 })
 
 test('a member that succeeded too late is settled by running its parent', async (t) => {
-  const { client, clock } = await startRecordingCluster(t)
+  const { client, clock } = await startShardedCluster(t)
   await client.createTask({ taskId: 'parent', worker: {} })
   const parent = await lease(client)
   const starter = { taskId: 'parent', fencingToken: Number(parent.leaseToken) }
@@ -80,7 +81,7 @@ test('LEASE-9: a receiver that reports after its deadline saves the retry', asyn
     token = request.headers.get('task-report-token') ?? ''
     return new Response(null, { status: 202, headers: { 'task-report-within': '60' } })
   }
-  const { client, clock, calls } = await startRecordingCluster(t, { answer })
+  const { client, clock, calls } = await startShardedCluster(t, { answer })
   const retry = { minBackoffMs: hourMs, maxBackoffMs: hourMs, jitter: 0 }
   await client.createTask({ taskId: 'a', webhook: app, retry })
   await clock.advance('2m')
@@ -91,7 +92,7 @@ test('LEASE-9: a receiver that reports after its deadline saves the retry', asyn
 })
 
 test('LEASE-10: a job that outlasts its timeout keeps its place in a limit, and counts', async (t) => {
-  const { schedd, client, clock } = await startRecordingCluster(t, { attemptWait: '100ms' })
+  const { schedd, client, clock } = await startShardedCluster(t, { attemptWait: '100ms' })
   const [begun, finished] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()]
   let calls = 0
   const run = (): Promise<string> => {

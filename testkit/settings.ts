@@ -10,8 +10,14 @@ const attemptWaitMsDefault = 10_000
 const attemptWaitMsMax = 86_400_000
 const portMax = 65_535
 
+/**
+ * The key of an unpublished option, with which our own tests choose the number of shards. Users get
+ * one shard, because their tests rely on all tasks running in a single order.
+ */
+export const shardsOption: unique symbol = Symbol.for('schedd.testing.shards')
+
 export function resolveSettings(
-  options: TestClusterOptions,
+  options: TestClusterOptions & { readonly [shardsOption]?: number | undefined },
   dateMs: number,
 ): Omit<NodeSettings, 'dateOffsetMs'> {
   const { startTime = dateMs, attemptWait = attemptWaitMsDefault, ...others } = options
@@ -33,6 +39,7 @@ export function resolveSettings(
     startMs,
     time,
     attemptWaitMs,
+    shards: options[shardsOption] ?? 1,
     host,
     allowHosts: validateHosts(allowHosts),
     port: validatePort(port, 'port'),

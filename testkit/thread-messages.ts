@@ -8,6 +8,7 @@ export interface NodeSettings {
   readonly time: BigInt64Array
   readonly dateOffsetMs: number
   readonly attemptWaitMs: number
+  readonly shards: number
   readonly allowHosts: readonly string[]
   readonly host: string
   /** In a request, 0 asks for a free port. */

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { describe, it } from 'node:test'
 import { type SchedulerClient, Snooze } from '#sdk'
-import { dayMs, hourMs, startRecordingCluster, startMs } from './testing/recorded-cluster.ts'
+import { dayMs, hourMs, startShardedCluster, startMs } from './testing/recorded-cluster.ts'
 
 const hourly = { scheduleId: 'hourly', cron: '0 * * * *', task: { worker: {} } }
 const hours = (count: number): number[] =>
@@ -15,7 +15,7 @@ const polling = { namespace: 'default', workerId: 'w', queues: ['default'] }
 
 describe('workers of a test cluster', () => {
   it('run every occurrence at its time, and stay connected', async (t) => {
-    const { schedd, client, clock } = await startRecordingCluster(t)
+    const { schedd, client, clock } = await startShardedCluster(t)
     const [times, errors]: [number[], unknown[]] = [[], []]
     const run = async (): Promise<void> => {
       await client.clusterStatus()
@@ -28,7 +28,7 @@ describe('workers of a test cluster', () => {
   })
 
   it('work off more due tasks than they have room for, and snooze', async (t) => {
-    const { schedd, client, clock } = await startRecordingCluster(t)
+    const { schedd, client, clock } = await startShardedCluster(t)
     const times: number[] = []
     const run = (): void => {
       if (times.push(clock.now().getTime() - startMs) === 1) throw new Snooze(dayMs)
@@ -40,7 +40,7 @@ describe('workers of a test cluster', () => {
   })
 
   it('are told of a timeout, and keep their lease until then', async (t) => {
-    const { schedd, client, clock } = await startRecordingCluster(t, { attemptWait: '100ms' })
+    const { schedd, client, clock } = await startShardedCluster(t, { attemptWait: '100ms' })
     const [begun, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<unknown>()]
     await schedd.startWorker({
       handlers: {
@@ -62,7 +62,7 @@ describe('workers of a test cluster', () => {
   })
 
   it('are waited for between their long polls', async (t) => {
-    const { client, clock } = await startRecordingCluster(t)
+    const { client, clock } = await startShardedCluster(t)
     await client.schedules.create(hourly)
     await client.createTask({ taskId: 'first', worker: {} })
     const times: number[] = []
@@ -81,7 +81,7 @@ describe('workers of a test cluster', () => {
   })
 
   it('lose a lease that a test takes and never ends', async (t) => {
-    const { client, clock } = await startRecordingCluster(t)
+    const { client, clock } = await startShardedCluster(t)
     await client.createTask({ taskId: 'a', worker: {} })
     await clock.advance(0)
     assert.equal((await client.call('LeaseTasks', polling)).assignments.length, 1)
@@ -93,7 +93,7 @@ describe('workers of a test cluster', () => {
   })
 
   it('get an empty answer to a long poll while the clock stands still', async (t) => {
-    const { client } = await startRecordingCluster(t)
+    const { client } = await startShardedCluster(t)
     const answer = await client.call('LeaseTasks', { ...polling, wait: { seconds: 0, nanos: 1e8 } })
     assert.deepEqual(answer.assignments, [])
   })

@@ -1,5 +1,5 @@
-// Starts and stops the node of a test cluster, with its gRPC and REST ports. It is the real engine
-// with one shard, in memory and on a manual clock.
+// Starts and stops the node of a test cluster, with its gRPC and REST ports. It is the real engine,
+// in memory and on a manual clock.
 
 import { assert, defined } from '#base/assert'
 import { systemClock } from '#base/clock'
@@ -69,7 +69,10 @@ export class TestNode {
     const formatAddress = (at: number): string => `${host.includes(':') ? `[${host}]` : host}:${at}`
     this.settings = settings
     this.addresses = { endpoint: formatAddress(port), url: `http://${formatAddress(restPort)}` }
-    this.config = buildConfig({ client: formatAddress(port), admin: formatAddress(restPort) })
+    this.config = buildConfig(
+      { client: formatAddress(port), admin: formatAddress(restPort) },
+      settings.shards,
+    )
     this.clock = new ManualClock(settings.startMs)
     this.routes = new WebhookRoutes(settings.allowHosts)
     this.dateOffsetMs = settings.dateOffsetMs
@@ -100,22 +103,26 @@ export class TestNode {
       clock.elapse(startStepMs)
       await clock.whenDrained()
     }
-    const [first] = node.shards.shards.values()
-    const { local, scheduler } = defined(first, 'a ready node has its shard')
-    const machine = (): Machine => local.replica.machine
-    // Mark the timers of all future times as loaded. The shard is still empty, so nothing is read,
+    const shards = [...node.shards.shards.values()]
+    assert(shards.length === this.settings.shards, 'a ready node has all its shards')
+    const machines = (): Machine[] => shards.map(({ local }) => local.replica.machine)
+    // Mark the timers of all future times as loaded. A shard is still empty, so nothing is read,
     // but from now on it keeps even distant timers in memory, where the time driver can see them.
-    machine().beginLoad(2 * timeMsMax)
-    machine().endLoad()
+    for (const machine of machines()) {
+      machine.beginLoad(2 * timeMsMax)
+      machine.endLoad()
+    }
     const api = buildApiHandlers(forCallers(node, clock))
     const { attemptWaitMs, time } = this.settings
-    const workers = new WorkerWatch({ gateway: api.gateway, machine, attemptWaitMs })
+    const workers = new WorkerWatch({ gateway: api.gateway, machines, attemptWaitMs })
     this.driver = new TimeDriver({
       clock,
-      machine,
+      machines,
       workers,
       executor: defined(this.executor, 'the node has created its executor'),
-      pump: () => node.wakeups.soon(scheduler),
+      pump: () => {
+        for (const { scheduler } of shards) node.wakeups.soon(scheduler)
+      },
       writeCount: () => log.writeCount,
       onMove: (wallMs) => void Atomics.store(time, 0, BigInt(wallMs)),
     })
@@ -168,13 +175,15 @@ export class TestNode {
   }
 }
 
-function buildConfig(addresses: { readonly client: string; readonly admin: string }): NodeConfig {
+function buildConfig(
+  addresses: { readonly client: string; readonly admin: string },
+  shards: number,
+): NodeConfig {
   // Nobody listens at the peer address.
   const nodes = [{ id: 1, peer: 'localhost:1', ...addresses }]
   const config = {
     node: { id: 1, dataDirectory: 'memory' },
-    // With one shard, all tasks run in a single order.
-    cluster: { name: 'test', nodes, shards: 1, replicationFactor: 1 },
+    cluster: { name: 'test', nodes, shards, replicationFactor: 1 },
     // Private networks are allowed, because webhook-routes.ts limits webhooks by host name.
     webhook: { allowNetworks: ['127.0.0.0/8', '::1/128', ...privateNetworks] },
     secrets: { keyFile: 'memory' },

@@ -30,8 +30,8 @@ const pollIntervalMs = 5
 
 export interface TimeDriverOptions {
   readonly clock: ManualClock
-  readonly machine: () => Machine
-  /** Makes the shard's leader look for work. */
+  readonly machines: () => readonly Machine[]
+  /** Makes the shards' leaders look for work. */
   readonly pump: () => void
   readonly writeCount: () => number
   readonly executor: SerialExecutor
@@ -95,11 +95,13 @@ export class TimeDriver {
 
   private nextStopMs(): number {
     const { clock, executor } = this.options
-    const machine = this.options.machine()
     const nowMs = clock.wallMs()
-    const stops = [clock.expectedMs, machine.nextDueMs() ?? Infinity, executor.nextTimeoutMs]
-    if (machine.sessionLeaseCount > 0) stops.push(nowMs + busyStepMs)
-    if (machine.readyCount + machine.uncollectedCount() > 0) stops.push(nowMs + burstStepMs)
+    const stops = [clock.expectedMs, executor.nextTimeoutMs]
+    for (const machine of this.options.machines()) {
+      stops.push(machine.nextDueMs() ?? Infinity)
+      if (machine.sessionLeaseCount > 0) stops.push(nowMs + busyStepMs)
+      if (machine.readyCount + machine.uncollectedCount() > 0) stops.push(nowMs + burstStepMs)
+    }
     return Math.max(nowMs + 1, Math.min(...stops))
   }
 
@@ -117,9 +119,10 @@ export class TimeDriver {
   }
 
   private isOverdue(): boolean {
-    const machine = this.options.machine()
     const nowMs = this.options.clock.wallMs()
-    return machine.clockMs < nowMs && (machine.nextDueMs() ?? Infinity) <= nowMs
+    return this.options
+      .machines()
+      .some((machine) => machine.clockMs < nowMs && (machine.nextDueMs() ?? Infinity) <= nowMs)
   }
 
   /** Runs the node until it writes nothing more to its log, and has no result to write. */

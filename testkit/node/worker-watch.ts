@@ -27,7 +27,7 @@ interface Poller {
 
 export interface WorkerWatchOptions {
   readonly gateway: WorkerGateway
-  readonly machine: () => Machine
+  readonly machines: () => readonly Machine[]
   readonly attemptWaitMs: number
 }
 
@@ -110,11 +110,11 @@ export class WorkerWatch {
   }
 
   private *listPollerWork(nowMs: number): Generator<string> {
-    const machine = this.options.machine()
+    const machines = this.options.machines()
     for (const [name, poller] of this.pollers) {
       if (poller.openCount > 0 || poller.leases.size > 0) poller.seenMs = nowMs
       for (const [key, token] of poller.leases) {
-        if (machine.leaseTokenOf(machine.readTask(key)?.number ?? 0) === token)
+        if (machines.some((one) => one.leaseTokenOf(one.readTask(key)?.number ?? 0) === token))
           yield `${key} ${token}`
         else poller.leases.delete(key)
       }
@@ -128,8 +128,9 @@ export class WorkerWatch {
    * length, so the wait starts again whenever a worker makes progress.
    */
   private listDueWork(interests: readonly Interest[]): string[] {
-    const machine = this.options.machine()
-    const waitLists = new WorkerWaitLists(machine.waitLists()).findKeys(interests)
-    return waitLists.map((waitList) => `${waitList} ${machine.heldCount(waitList)}`)
+    return this.options.machines().flatMap((machine, shard) => {
+      const waitLists = new WorkerWaitLists(machine.waitLists()).findKeys(interests)
+      return waitLists.map((waitList) => `${shard} ${waitList} ${machine.heldCount(waitList)}`)
+    })
   }
 }

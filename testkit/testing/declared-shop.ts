@@ -2,7 +2,7 @@
 
 import type { TestContext } from 'node:test'
 import type { RequestOf } from '#sdk'
-import { startRecordingCluster } from './recorded-cluster.ts'
+import { startShardedCluster } from './recorded-cluster.ts'
 
 type Declaration = RequestOf<'DeclareApplication'>
 type Task = NonNullable<RequestOf<'CreateTask'>['task']>
@@ -13,7 +13,7 @@ export const forJob = (handler: string, more: Task = {}): Task => ({
 })
 
 export async function openShop(t: TestContext) {
-  const { client, clock } = await startRecordingCluster(t)
+  const { client, clock } = await startShardedCluster(t)
   const declare = (revision: string, more: Partial<Declaration>) =>
     client.call('DeclareApplication', { application: 'shop', revision, ...more })
 

@@ -2,6 +2,7 @@
 
 import type { TestContext } from 'node:test'
 import { type TestCluster, testCluster, type TestClusterOptions } from '../index.ts'
+import { shardsOption } from '../settings.ts'
 import type { WebhookHandler } from '../types.ts'
 
 export const app = 'https://app.example.com/hooks'
@@ -16,12 +17,26 @@ interface Recorded extends Pick<TestCluster, 'client' | 'clock'> {
   readonly times: () => number[]
 }
 
+interface RecordingOptions extends TestClusterOptions {
+  readonly answer?: WebhookHandler
+  readonly shards?: number
+}
+
+/** Starts sixteen shards, as an installed cluster has. Tests of jobs, workers and limits use it. */
+export function startShardedCluster(
+  t: TestContext,
+  options: RecordingOptions = {},
+): Promise<Recorded> {
+  return startRecordingCluster(t, { shards: 16, ...options })
+}
+
 export async function startRecordingCluster(
   t: TestContext,
-  { answer, ...options }: TestClusterOptions & { readonly answer?: WebhookHandler } = {},
+  { answer, shards, ...options }: RecordingOptions = {},
 ): Promise<Recorded> {
   // The long `attemptWait` makes the clock wait for every handler, however slow the machine is.
-  const schedd = await testCluster({ startTime: startMs, attemptWait: '1h', ...options })
+  const defaults = { startTime: startMs, attemptWait: '1h', [shardsOption]: shards } as const
+  const schedd = await testCluster({ ...defaults, ...options })
   t.after(() => schedd.close())
   const { client, clock } = schedd
   const calls: { id: string; time: Date }[] = []
