@@ -32,7 +32,7 @@ const tasks = (...ids: string[]): Map<string, { dueMs: number }> =>
   new Map(ids.map((id) => [id, { dueMs }]))
 
 // If this broke, the cluster tests would pass whatever the cluster did.
-test('each way to be wrong is found', () => {
+test('an arrival with a wrong time, key, attempt or token is reported', () => {
   const cases: [string, Arrival[], RegExp][] = [
     ['early', [arrival('a', { wallMs: 999 })], /a arrived 1 ms early/],
     ['other time', [arrival('a', { scheduledMs: 1_001 })], /due at 1001, not 1000/],
@@ -49,7 +49,7 @@ test('each way to be wrong is found', () => {
   }
 })
 
-test('what is missing, what nobody asked for, what may or may not be there', () => {
+test('lost and unrequested tasks are reported, but unacknowledged ones need not arrive', () => {
   const twice = [arrival('b'), arrival('b', { attempt: 2, token: 11, wallMs: 1_500 })]
   const report = checkDeliveries(
     tasks('a', 'b'),
@@ -92,6 +92,12 @@ test('a repetition needs the death of the executor, between the two arrivals', (
   assert.match(judge([done], 2, 1_200).join(), /attempt 1 arrived and is not on record/)
   const succeeded = { ...lost, outcome: 'SUCCEEDED' }
   assert.match(judge([succeeded, done], 2, 1_200).join(), /on record as a success/)
+  const succeededLate = { ...succeeded, lateSuccessTime: new Date(1_600) }
+  const overtaken = [succeededLate, { ...done, outcome: 'TIMED_OUT' }]
+  const stall = { nodeId: 2, atMs: 1_200, untilMs: 1_550 }
+  assert.deepEqual(unexplainedRepetitions(twice, overtaken, [stall]), [])
+  assert.match(judge(overtaken, 2, 1_200).join(), /on record as a success/)
+  assert.match(unexplainedRepetitions(twice, [succeeded, done], [stall]).join(), /as a success/)
   const otherToken = { ...lost, leaseToken: '9' }
   assert.match(judge([otherToken, done], 2, 1_200).join(), /with token 10, on record is 9/)
 })

@@ -14,6 +14,7 @@ export interface AttemptOnRecord {
   readonly leaseToken: string
   readonly outcome: string | undefined
   readonly startTime?: Date | undefined
+  readonly lateSuccessTime?: Date | undefined
 }
 
 export interface Kill {
@@ -128,7 +129,7 @@ export function unexplainedRepetitions(
           `and its executor was not killed meanwhile (began ${record.startTime?.getTime()}, ` +
           `came ${arrival.wallMs} and ${next.wallMs}, kills ${killTimes.join()})`,
       )
-    } else if (record.outcome === 'SUCCEEDED') {
+    } else if (record.outcome === 'SUCCEEDED' && !hasSucceededLate(kill, record)) {
       faults.push(`${taskId}: attempt ${attempt} is on record as a success and was repeated`)
     }
   }
@@ -143,6 +144,14 @@ function wasSentBefore(kill: Kill, arrival: Arrival, { startTime }: AttemptOnRec
   if (arrival.wallMs <= kill.atMs + readLagMs) return true
   if (arrival.wallMs > kill.atMs + busyReadLagMsMax) return false
   return kill.untilMs === undefined && startTime !== undefined && startTime.getTime() <= kill.atMs
+}
+
+/**
+ * A paused node may report its success after the next attempt was granted. If that attempt then
+ * fails, the late success completes the task (LEASE-9). A killed node reports nothing.
+ */
+function hasSucceededLate(kill: Kill, record: AttemptOnRecord): boolean {
+  return kill.untilMs !== undefined && record.lateSuccessTime !== undefined
 }
 
 /** Formats a list for an error message, as its length and its first few items. */
