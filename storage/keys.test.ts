@@ -7,7 +7,10 @@ import { compareBytes } from '#base/order'
 import * as fc from '#fast-check'
 import * as keys from './keys.ts'
 
-const group = fc.integer({ min: 0, max: keys.raftGroupMax }).map((value) => value as RaftGroupId)
+// Most keys share a few Raft groups. Otherwise the group alone would decide nearly every comparison.
+const group = fc
+  .oneof({ weight: 4, arbitrary: fc.nat(1) }, fc.nat(keys.raftGroupMax))
+  .map((value) => value as RaftGroupId)
 const u48 = fc.oneof(
   fc.integer({ min: 0, max: 5 }),
   fc.maxSafeNat().map((n) => n % 2 ** 48),
@@ -146,7 +149,7 @@ function compareTuples(a: readonly Field[], b: readonly Field[]): number {
   return 0
 }
 
-test('a lent task key has the bytes of any other', () => {
+test('a task key in the shared buffer has the same bytes as an allocated one', () => {
   const seventh = 7 as RaftGroupId
   for (const key of ['shop/a', 'shop/größe', 'shop/b', '', 'x'.repeat(2_045)]) {
     assert.deepEqual(keys.lendTaskKey(seventh, key), keys.taskKey(seventh, key))
@@ -174,7 +177,7 @@ test('a key is read back to what it was built from (STORAGE-4)', () => {
   )
 })
 
-test('what is no key is refused, and what is read is exactly one key (STORAGE-4)', () => {
+test('bytes are either refused or parse to the key that encodes to them (STORAGE-4)', () => {
   // If this breaks, two different byte strings decode to the same key.
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 24 }), fc.nat(), (bytes, at) => {
@@ -250,7 +253,7 @@ test('values of the indexes round-trip', () => {
   )
 })
 
-test('what does not fit a key is a bug, not another key', () => {
+test('a field that does not fit a key throws instead of producing another key', () => {
   // If this breaks, two tasks share one row: one of them is lost.
   const g = 1 as RaftGroupId
   assert.throws(() => keys.taskKey(g, 'half a character: \ud83d'), /well-formed/)

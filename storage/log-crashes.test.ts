@@ -69,6 +69,9 @@ describe('the log and crashes', () => {
       }
       await assert.rejects(record({ seed, rounds: 60, disk }), { code: 'WAL_WRITE_FAILED' })
       disk.kill()
+      const synced = await restart(
+        new SimulatedDisk(crashImage(disk.base, disk.steps, loseEverything)),
+      )
       const store = await open(disk)
       const groups = store.recovered()
       // The segment that the next round goes into must have a durable name, too.
@@ -80,9 +83,9 @@ describe('the log and crashes', () => {
       assert.equal(await restart(disk), known, `seed ${seed}`)
       // Count the recoveries that found the round whose sync failed. Without any, the test proves
       // nothing.
-      seen += groups.length > 0 ? 1 : 0
+      seen += describeRaftGroups(groups) === synced ? 0 : 1
     }
-    assert.ok(seen > 30)
+    assert.ok(seen >= 10, `only ${seen} recoveries found an unsynced round`)
   })
 
   // If this breaks, the node promises durability for what it wrote after a crash, on top of a tail

@@ -129,8 +129,11 @@ class Model {
     return row.outcomes.length === 0
   }
 
-  /** Asserts that each selected proposal that was pending now has one answer of the given types. */
+  /** Asserts that exactly the selected proposals got an answer, which has one of these types. */
   private judge(isMeant: (row: Row) => boolean, types: readonly string[]): void {
+    for (const row of this.openBefore.filter((one) => !isMeant(one))) {
+      assert.ok(this.isOpen(row), `index ${row.index} of term ${row.term} still waits`)
+    }
     for (const row of this.openBefore.filter(isMeant)) {
       assert.equal(row.outcomes.length, 1, `index ${row.index} of term ${row.term} is answered`)
       const type = row.outcomes[0]?.type ?? ''
@@ -205,6 +208,7 @@ const readSteps: fc.Arbitrary<ReadStep[]> = fc.array(
 interface ReadRow {
   /** The index that its read was confirmed at. */
   needs: number
+  readonly deadlineMs: number
   readonly outcomes: ReadOutcome[]
 }
 
@@ -243,12 +247,17 @@ class ReadModel {
     }
   }
 
+  mayStillWait({ needs, deadlineMs }: ReadRow): boolean {
+    return needs > this.applied && deadlineMs > this.nowMs
+  }
+
   private add(ms: number): void {
-    const row: ReadRow = { needs: Number.POSITIVE_INFINITY, outcomes: [] }
+    const deadlineMs = this.nowMs + ms + 1
+    const row: ReadRow = { needs: Number.POSITIVE_INFINITY, deadlineMs, outcomes: [] }
     this.fresh.push(row)
     this.all.push(row)
     this.pending.add({
-      deadlineMs: this.nowMs + ms + 1,
+      deadlineMs,
       settle: (outcome) => {
         row.outcomes.push(outcome)
         if (outcome.type === 'ready') assert.ok(this.applied >= row.needs, 'not too early')
@@ -263,12 +272,15 @@ class ReadModel {
       return
     }
     const needs = this.applied + by
-    for (const row of this.asked[id] ?? []) row.needs = Math.min(row.needs, needs)
+    for (const row of this.asked[id] ?? []) {
+      // Only the first confirmation of a request counts.
+      if (row.needs === Number.POSITIVE_INFINITY) row.needs = needs
+    }
     this.pending.confirm(id, index(needs), index(this.applied))
   }
 }
 
-test('a read is ready only when what it may see is applied, and answered once (HOST-3)', () => {
+test('a read is answered once, as soon as its index is applied or its deadline passes (HOST-3)', () => {
   fc.assert(
     fc.property(readSteps, (list) => {
       const model = new ReadModel()
@@ -277,6 +289,7 @@ test('a read is ready only when what it may see is applied, and answered once (H
         for (const { outcomes } of model.all) assert.ok(outcomes.length <= 1, 'never twice')
         const waiting = model.all.filter(({ outcomes }) => outcomes.length === 0)
         assert.equal(model.pending.size, waiting.length, 'all that wait count')
+        for (const row of waiting) assert.ok(model.mayStillWait(row), 'a read waits needlessly')
       }
       model.pending.close()
       for (const { outcomes } of model.all) assert.equal(outcomes.length, 1, 'answered')

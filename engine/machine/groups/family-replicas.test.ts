@@ -37,6 +37,7 @@ test('families and digests keep their rules on all replicas, and every wait ends
         met.add(task.extra?.family?.sweep ? 'sweep' : task.endReason)
       }
       assert.equal(recount.describeMismatch(), undefined)
+      checkRemovals(world, tasks, entry)
       checkEvents(world.seen, tasks, entry, digests)
       for (const outcome of entry.outcomes) if (!outcome.ok) met.add(outcome.fault ?? outcome.code)
       world.seen = tasks
@@ -89,6 +90,22 @@ function checkMember({ seen, log }: World, tasks: Tasks, task: TaskRecord): void
   const { unfinished, failed, cancelled, toleratedFailures } = before
   const isTolerated = toleratedFailures === -1 || failed + cancelled <= toleratedFailures
   assert.ok(unfinished === 0 && isTolerated, `GROUP-2: ${key} passed`)
+}
+
+/** Checks that a task disappears only if it was deleted, or if its retention has ended. */
+function checkRemovals({ seen, leader }: World, tasks: Tasks, entry: Entry): void {
+  for (const [key, was] of seen) {
+    if (tasks.has(key)) continue
+    const isDeleted = entry.batch.commands.some(
+      (command, at) =>
+        command.type === 'DeleteTask' && command.key === key && entry.outcomes[at]?.ok,
+    )
+    const last = entry.transitions.findLast(({ task }) => task.key === key)?.task ?? was
+    const { retentionMs, extra } = last.definition
+    const keptMs = extra?.retentions?.find(({ state }) => state === last.state)?.ms ?? retentionMs
+    const hasExpired = hasEnded(last) && last.endedAtMs + keptMs <= leader.machine.clockMs
+    assert.ok(isDeleted || hasExpired, `TASK-1: ${key} has vanished while it was ${last.state}`)
+  }
 }
 
 /** The task and its ancestors. */

@@ -221,6 +221,9 @@ export const attemptPromises: readonly ManualPromise[] = [
         yield [Math.abs(kept - age) < slack, `${describeRun(run)} is kept ${kept} s, not ${age}`]
         if (run.life.until + age + 2 < end)
           yield [!run.isKept, `${describeRun(run)} is still there`]
+        const isCapped = c.retention === 'count' || c.deadLetters === 'DROP_OLDEST'
+        if (!isCapped && run.life.until + age - 2 > end)
+          yield [run.isKept, `${describeRun(run)} was removed too early`]
       }
     },
   },

@@ -49,6 +49,11 @@ export const queuePromises: readonly ManualPromise[] = [
       const kept = (isOfQueue ? keptCount : runs.filter(({ isKept }) => isKept).length) - dead
       const isDeleted = c.subject === 'schedule' && (c.event === 'cancel' || c.deleteAfter > 0)
       if (isOfQueue || !isDeleted) yield [kept <= amounts.retainedCount, `${kept} are kept`]
+      const least = Math.min(
+        amounts.retainedCount,
+        runs.filter(({ state }) => state !== 'FAILED').length,
+      )
+      yield [keptCount >= least, `only ${keptCount} are kept`]
     },
   },
   {

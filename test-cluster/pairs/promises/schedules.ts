@@ -61,6 +61,7 @@ export const schedulePromises: readonly ManualPromise[] = [
     judge: onlyForSchedules(function* ({ c, runs, event }) {
       const dues = runs.map(({ due }) => due)
       if (c.times === 'COMPLETION') {
+        yield [runs.length > 0, 'the schedule had no occurrence']
         for (const [at, run] of runs.entries()) {
           const before = runs.slice(0, at).findLast(hasRun)?.life.until ?? -Infinity
           yield [run.due >= before + amounts.period - slack, `${describeRun(run)} came too soon`]

@@ -117,6 +117,10 @@ export function checkRecord(sim: EndingContext, record: TaskRecord, violated: Vi
     const arrival = arrivals.find((each) => each.token === success?.token)
     if (arrival?.manner !== 'answers') violated(`${key} is COMPLETED, and no receiver said so`)
   }
+  // No workload sets a start deadline or a maximum age, so only an attempt can make a task fail.
+  if (state === 'EXPIRED' || (state === 'FAILED' && attempts.length === 0)) {
+    violated(`${key} is ${state}, and was never attempted`)
+  }
   if (succeeded.length > 1) violated(`${key} has ${succeeded.length} successes on record`)
   for (const arrival of arrivals) {
     const attempt = attempts.find(({ token }) => token === arrival.token)

@@ -132,9 +132,11 @@ describe('times of a schedule', () => {
     assert.match(judge({ 3_000: 'none', 2_000: skipped('PAUSED') }, { pauses }), /is missing/)
   })
 
-  test('after its deletion nothing; what had not been made may be left out', () => {
+  test('a deleted schedule has no later runs, and may lack only its last ones', () => {
     const deletion = { ...done, invokedMs: 2_100, answeredMs: 2_200 }
     assert.equal(judge({ 2_000: 'none', 3_000: 'none', 4_000: 'none' }, { deletion }), '')
+    const withGap = { 1_000: 'none', 3_000: 'none', 4_000: 'none' } as const
+    assert.match(judge(withGap, { deletion }), /000001\.000Z is missing/)
     assert.match(judge({}, { deletion }), /000003\.000Z .* has no such time/)
   })
 

@@ -152,8 +152,24 @@ export class OccurrenceChecker {
       this.sim.history.saw('triggered run')
       if (this.sim.recordOf(key) === undefined) this.violated(`${key} was triggered, and is lost`)
     }
+    this.judgeBeforeDeletion(story, untilMs)
     this.judgeBackfills(story)
     this.judgeOverlap(story, untilMs)
+  }
+
+  /**
+   * A deletion excuses only the last occurrences. A schedule handles its times in order, so every
+   * occurrence before its last regular run must have a record.
+   */
+  private judgeBeforeDeletion(story: ScheduleStory, untilMs: number): void {
+    if (story.deletion === undefined) return
+    const undeleted = { ...story, deletion: undefined }
+    let hasLaterRun = false
+    for (let ms = trueMsOf(firstSecond(untilMs)); ms >= this.sim.beganMs; ms -= 1_000) {
+      const record = this.sim.recordOf(nameOfRun(story.key, ms))
+      hasLaterRun ||= record?.origin?.run?.source === 'SCHEDULE'
+      if (record === undefined && hasLaterRun) this.judgeTime(undeleted, ms, untilMs)
+    }
   }
 
   private judgeTime(story: ScheduleStory, trueMs: number, untilMs: number): void {

@@ -302,6 +302,9 @@ describe('endings', () => {
     assert.match(end({}, refused), /its creation was refused/)
     assert.match(end({}, { writes: [created, cancelled] }), /its cancellation was acknowledged/)
     assert.match(end({ recordOf: () => record({ state: 'CANCELLED' }) }), /nobody asked for it/)
+    for (const state of ['EXPIRED', 'FAILED'] as const) {
+      assert.match(end({ recordOf: () => record({ state, attempts: [] }) }), /never attempted/)
+    }
     const deleted: TaskWrite = { ...cancelled, type: 'delete' }
     assert.match(end({}, { writes: [created, deleted] }), /was deleted, and is COMPLETED/)
     assert.equal(end({ recordOf: () => undefined }, { writes: [created, deleted] }), '')

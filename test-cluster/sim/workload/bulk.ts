@@ -7,8 +7,8 @@ import type { TaskBook } from './task-book.ts'
 import { isEnd, type WireOperation, type WireTask } from './wire.ts'
 
 const lookEveryMs = 250
-/** This many polls last until long after all faults are healed. */
-const looksMax = 400
+/** These polls take five minutes, which is longer than any fault can delay an operation. */
+const looksMax = 1_200
 
 /** Waits for the operation in a response. Returns true if it succeeded. */
 export async function waitForOperation(api: RecordingClient, answer: object): Promise<boolean> {
@@ -42,6 +42,7 @@ async function pollUntilEnded(
       // The next iteration polls again.
     }
   }
+  api.sim.violated(`operation ${operationId} never ended, and is ${last.state}`)
   return undefined
 }
 

@@ -171,8 +171,10 @@ export class Dedupe {
 
   /** Returns true if the holder is certainly waiting, because it is unchanged and not due yet. */
   private isWaiting({ story }: Pick<Holder, 'story'>): boolean {
-    const { dueMs = 0 } = story.writes.at(-1)?.definition ?? {}
-    return story.writes.length === 1 && dueMs > this.book.api.nowMs + dueMarginMs
+    // The request that is being judged has already added its own write, which does not count.
+    const writes = story.writes.filter((one) => one.type !== 'replace' || one.outcome !== 'pending')
+    const { dueMs = 0 } = writes[0]?.definition ?? {}
+    return writes.length === 1 && dueMs > this.book.api.nowMs + dueMarginMs
   }
 }
 

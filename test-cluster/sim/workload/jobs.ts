@@ -36,6 +36,9 @@ export class Jobs implements ExtraWorkload {
 
   judge(): void {
     const { recordOf, violated, isCalm } = this.#sim
+    for (const taskId of this.#acknowledged) {
+      if (!this.#runCounts.has(taskId)) violated(`${taskId} has ended, and no worker ran it`)
+    }
     for (const [taskId, runCount] of this.#runCounts) {
       const { attemptCount = 0, attempts = [] } = recordOf(`default/${taskId}`) ?? {}
       if (runCount <= attemptCount && (!isCalm || attemptCount === 1)) continue
