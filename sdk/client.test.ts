@@ -48,7 +48,7 @@ describe('routing', () => {
     }
   })
 
-  test('the namespace counts for the shard', async () => {
+  test('the shard of a task depends on its namespace', async () => {
     // Otherwise all tasks of other namespaces take two hops.
     for (let i = 0; i < 12; i += 1) {
       await client.getTask(`t${i}`, { namespace: 'other' })
@@ -57,7 +57,7 @@ describe('routing', () => {
     }
   })
 
-  test('a node that is not the leader names it, and is believed', async () => {
+  test('the client follows a redirect to the leader', async () => {
     // After a failover the client must not go on asking the old leader until the map is renewed.
     const { taskId, leader, other } = misplaced()
     cluster.script('GetTask', () => {
@@ -100,7 +100,7 @@ describe('routing', () => {
   }
 })
 
-describe('repetition', () => {
+describe('retries', () => {
   test('a write keeps its request id and its task id over all tries', async () => {
     // Otherwise a repeated creation creates a second task.
     cluster.script(
@@ -121,7 +121,7 @@ describe('repetition', () => {
     assert.deepEqual([...cluster.tasks.keys()], [task.taskId])
   })
 
-  test('CLIENT-14: who repeats a write under its request id makes no second task', async () => {
+  test('CLIENT-14: repeating a write with the same request id creates no second task', async () => {
     // This holds whether the caller stored the request id beforehand or took it from an error.
     const taskIds = (): unknown[] =>
       cluster.of('CreateTask').map((call) => (call.request.task as { taskId: string }).taskId)
@@ -153,7 +153,7 @@ describe('repetition', () => {
     assert.deepEqual(requestIds('CreateTask'), ['mine'])
   })
 
-  test('a refusal for good is not repeated, and comes with its facts', async () => {
+  test('a permanent refusal is not retried, and carries its details', async () => {
     // A wrong request does not get right by repeating it; its caller needs to know which field.
     cluster.on('CreateTask', () => {
       const fieldViolations = [{ field: 'task.queue', description: 'is wrong' }]
@@ -169,7 +169,7 @@ describe('repetition', () => {
     assert.equal(cluster.of('CreateTask').length, 1)
   })
 
-  test('a write that was maybe done is never called refused', async () => {
+  test('a write that may have succeeded is never reported as refused', async () => {
     // "No leader" after a lost answer must not make the caller believe that nothing happened.
     client.close()
     cluster.stop()
@@ -189,7 +189,7 @@ describe('repetition', () => {
     assert.equal(error.requestId, requestIds('CreateTask')[0])
   })
 
-  test('a wait that the server asks for and that is too long ends the call at once', async () => {
+  test('a call fails at once if the server asks for too long a wait', async () => {
     // If the retry delay exceeds the deadline, waiting only wastes the caller's time (CLIENT-4).
     cluster.on('CreateTask', () => {
       throw new Refusal(status.RESOURCE_EXHAUSTED, 'OVERLOADED', {
@@ -204,8 +204,8 @@ describe('repetition', () => {
   })
 })
 
-describe('ends', () => {
-  test('a silent node is asked elsewhere, under the same request id', async () => {
+describe('timeouts and aborts', () => {
+  test('if a node is silent, another one is asked with the same request id', async () => {
     // A node that hangs must not hold a call until its deadline.
     client.close()
     cluster.stop()
@@ -218,7 +218,7 @@ describe('ends', () => {
     assert.equal(new Set(requestIds('CreateTask')).size, 1)
   })
 
-  test('a cluster that is slower than a try is waited for longer', async () => {
+  test('the timeout of each try grows when the whole cluster is slow', async () => {
     // The timeout must grow. Otherwise, when all nodes are slow, every try fails and only adds
     // load.
     client.close()
@@ -235,7 +235,7 @@ describe('ends', () => {
     assert.equal(result?.error, undefined)
   })
 
-  test('a write that nobody answered ends as unknown, a read as late', async () => {
+  test('an unanswered write fails with OUTCOME_UNKNOWN, and a read with DEADLINE_EXCEEDED', async () => {
     // The caller must be able to distinguish an unknown outcome from a definite failure.
     cluster.on('CreateTask', () => silence)
     cluster.on('GetTask', () => silence)
@@ -248,7 +248,7 @@ describe('ends', () => {
     assert.equal(read.requestId, undefined)
   })
 
-  test('where nobody listens, a write was not done, and says so', async () => {
+  test('if no node listens, the error says that the write did not happen', async () => {
     // This also pins the gRPC library's messages, by which the client distinguishes "never sent"
     // from "no answer".
     const options = { endpoints: ['127.0.0.1:1'], retry: { attemptsMax: 2 } }
@@ -261,7 +261,7 @@ describe('ends', () => {
     }
   })
 
-  test('a node that takes connections and says nothing is no answer, not a refusal', async () => {
+  test('a node that accepts connections but never speaks counts as unavailable or late', async () => {
     // A request is also "never sent" if TCP connects but the HTTP/2 handshake never completes.
     const sockets: Socket[] = []
     const mute = createServer((socket) => sockets.push(socket))
@@ -288,7 +288,7 @@ describe('ends', () => {
     assert.equal((await call).code, 'CANCELLED')
   })
 
-  test('with a signal that has fired nothing is sent', async () => {
+  test('a call with an already aborted signal sends nothing', async () => {
     // The caller had given up before it called.
     const signal = AbortSignal.abort()
     const error = await failureOf(client.createTask({ webhook: hook }, { signal }))
@@ -299,7 +299,7 @@ describe('ends', () => {
 })
 
 describe('closing', () => {
-  test('what waits for its answer still gets it, what comes later is refused by name', async () => {
+  test('calls in flight still get their answers, and later calls are refused', async () => {
     // A process that shuts down in order must not lose the answers to what it has sent.
     let answer = (): void => {}
     const held = new Promise<void>((resolve) => {
@@ -318,7 +318,7 @@ describe('closing', () => {
     assert.equal((await failureOf(client.createTask({ webhook: hook }))).code, 'CLOSED')
   })
 
-  test('a write between two tries ends as unknown, if the first was maybe done', async () => {
+  test('a write that awaits a retry fails as unknown if its first try may have succeeded', async () => {
     // Closing must not turn "maybe done" into "not done".
     cluster.on('CreateTask', () => {
       setImmediate(() => client.close())
@@ -331,7 +331,7 @@ describe('closing', () => {
 })
 
 describe('options', () => {
-  test('a deadline without end is refused, and nothing is sent', async () => {
+  test('an infinite deadline is refused, and nothing is sent', async () => {
     // A timer that overflows fires at once: "wait forever" would mean "do not wait".
     for (const deadlineMs of [Number.POSITIVE_INFINITY, Number.NaN, -1, 2 ** 31]) {
       for (const autoBatch of [true, false]) {
@@ -344,7 +344,7 @@ describe('options', () => {
     assert.equal(cluster.calls.length, 0)
   })
 
-  test('what makes no sense is refused with its name', () => {
+  test('an invalid option is refused with its name', () => {
     // A typing mistake in an endpoint must not look like a cluster that is down.
     assert.throws(() => new SchedulerClient({ endpoints: [] }), /endpoints/)
     assert.throws(() => new SchedulerClient({ endpoints: ['grpc://a:1'] }), /is not host:port/)

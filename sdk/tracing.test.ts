@@ -81,7 +81,7 @@ test('a trace state that the server would refuse is left out', async (t) => {
   assert.partialDeepStrictEqual(sent('long'), { tracestate: '' })
 })
 
-test('the outbox stores the context of who enqueues', async () => {
+test('the outbox stores the trace context of its caller', async () => {
   let stored = ''
   const query = async (_: string, values?: unknown[]) => {
     stored = String(values?.[0])

@@ -19,7 +19,7 @@ function failure(
   return { code, details, metadata: new Metadata() }
 }
 
-test('a connection that broke leaves a write unknown and a read undone', () => {
+test('after a broken connection, a read may be retried freely and a write only with its request id', () => {
   // CLIENT-2: the request may have arrived before the connection broke.
   const broken = [
     failure(status.UNAVAILABLE, 'Connection dropped'),
@@ -44,7 +44,7 @@ test('a key may end with a line break, and one that cannot be sent is not quoted
   )
 })
 
-test('a request that never left leaves nothing unknown', () => {
+test('a request that was never sent does not have an unknown outcome', () => {
   // A cluster that is down must not look as if it might have done something.
   const neverLeft = [
     failure(status.UNAVAILABLE, 'No connection established. Last error: connect ECONNREFUSED'),
@@ -59,7 +59,7 @@ test('a request that never left leaves nothing unknown', () => {
   }
 })
 
-test('a failure without facts from a server that answered is not repeated', () => {
+test('a server error without details is not retried', () => {
   // Retrying cannot fix an oversized message or a bug.
   for (const code of [status.RESOURCE_EXHAUSTED, status.INTERNAL, status.UNIMPLEMENTED]) {
     const error = convertCallError(failure(code, 'said so'), write)
@@ -69,13 +69,13 @@ test('a failure without facts from a server that answered is not repeated', () =
   }
 })
 
-test('a call that HTTP/2 refuses as one too many is repeated', () => {
+test('a call that exceeds the HTTP/2 stream limit is retried', () => {
   const details = 'Bandwidth exhausted or memory limit exceeded'
   const error = convertCallError(failure(status.RESOURCE_EXHAUSTED, details), write)
   assert.deepEqual([error.code, error.tryAgain], ['UNAVAILABLE', 'sameRequestId'])
 })
 
-test('the facts of the server come through', () => {
+test('an error carries the details that the server sent', () => {
   // The details say which limit was hit, which node leads, and when to retry.
   const refusal = new Refusal(status.RESOURCE_EXHAUSTED, 'OVERLOADED', {
     tryAgain: 'yes',
@@ -111,7 +111,7 @@ test('details that can not be read do not hide the error', () => {
   assert.equal(error.message, 'no such task')
 })
 
-test('an error of an item names the field where the caller has it', () => {
+test('an error of a batch item names the field by its path in the original call', () => {
   // A task's position in a batch is internal to the client, so it is removed from the field's path.
   const details = [
     { type: 'BadRequest', fieldViolations: [{ field: 'tasks[7].queue', description: 'no' }] },
@@ -122,7 +122,7 @@ test('an error of an item names the field where the caller has it', () => {
   assert.equal(error.message, 'tasks[1204].queue: no')
 })
 
-test('unknown stays unknown unless the last answer is for good', () => {
+test('an unknown outcome stays unknown unless the last error is permanent', () => {
   // A later temporary error must not hide that an earlier try may have succeeded.
   const unknown = convertCallError(failure(status.DEADLINE_EXCEEDED), write)
   const notNow = new SchedulerError('NO_LEADER', 'no leader', { tryAgain: 'yes' })
@@ -135,7 +135,7 @@ test('unknown stays unknown unless the last answer is for good', () => {
   assert.equal(final.cause, notNow)
 })
 
-test('a value that can not be written is the caller’s mistake, not an error of the server', () => {
+test('a value that cannot be encoded is reported as an invalid argument', () => {
   const details = 'Request message serialization failure: no such enum value: TASK_STATE_FAILD'
   const error = convertCallError({ code: 13, details }, { endpoint: 'a', requestId: 'r' })
   assert.equal(error.code, 'INVALID_ARGUMENT')

@@ -59,7 +59,7 @@ test('the bound of the delay grows until its maximum', () => {
   assert.equal(delayMs(defaultRetryPolicy, 100, 1), defaultRetryPolicy.delayMsMax)
 })
 
-test('what is repeated is allowed to be, in time, and not too often', () => {
+test('a call is retried only if that is safe, before the deadline and within the limit on tries', () => {
   // An unsafe retry takes effect twice, and a retry after the deadline is useless (CLIENT-3,
   // CLIENT-4).
   fc.assert(
@@ -76,7 +76,7 @@ test('what is repeated is allowed to be, in time, and not too often', () => {
   )
 })
 
-test('what may be repeated, and is in time, is', () => {
+test('a call with an unknown outcome is retried only if it is repeatable', () => {
   // Otherwise a short failover reaches every caller.
   const failure = { tryAgain: 'sameRequestId', retryAfterMs: 0, newLeader: false } as const
   const so = { count: 1, repeatable: true, leftMs: 1_000, random: 0.5 }
@@ -92,7 +92,7 @@ test('by default only the deadline ends the tries', () => {
   assert.deepEqual(decideRetry(defaultRetryPolicy, failure, so), { type: 'retry', afterMs: 500 })
 })
 
-test('a policy that makes no sense is refused by name', () => {
+test('an invalid retry policy is refused with the name of the field', () => {
   // A negative delay or no attempt at all would look like a broken network.
   assert.throws(() => resolveRetryPolicy({ delayMsFirst: -1 }), /retry\.delayMsFirst/)
   assert.throws(() => resolveRetryPolicy({ delayMsFirst: 10, delayMsMax: 5 }), /retry\.delayMsMax/)

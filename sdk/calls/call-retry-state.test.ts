@@ -23,13 +23,13 @@ test('a signal ends the wait before the next try', { timeout: 10_000 }, async ()
   }
 })
 
-test('a signal that has fired before ends it at once', { timeout: 10_000 }, async () => {
+test('an already aborted signal ends the wait at once', { timeout: 10_000 }, async () => {
   // A listener would wait for an event that has already fired.
   const waiting = pause(hourMs, { ...budget, signal: AbortSignal.abort() }, true)
   await assert.rejects(waiting, { code: 'CANCELLED' })
 })
 
-test('a wait that ends leaves nothing at the signal', async () => {
+test('a finished wait removes its listener from the signal', async () => {
   // A signal that lives as long as the process would collect a listener per call.
   const controller = new AbortController()
   let listening = 0
@@ -48,7 +48,7 @@ test('a wait that ends leaves nothing at the signal', async () => {
   assert.equal(listening, 0)
 })
 
-test('what was maybe done stays so until the end', () => {
+test('once a try may have succeeded, later failures leave the outcome unknown', () => {
   // The last refusal says nothing of an earlier try.
   const retries = new Retries({ ...defaultRetryPolicy, attemptsMax: 2 }, true)
   const unknown = new SchedulerError('OUTCOME_UNKNOWN', 'lost', { tryAgain: 'sameRequestId' })

@@ -14,7 +14,7 @@ const unsigned = () => ({ secrets: 'UNSIGNED', store: memoryStore() }) as const
 const webhook = (id: string): Request =>
   new Request('http://127.0.0.1/', { method: 'POST', headers: { 'webhook-id': id }, body: '{}' })
 
-test('options are made for the first request, once, and again after a failure', async () => {
+test('an options factory runs once at the first request, and again if it failed', async () => {
   let callCount = 0
   const route = next.webhookHandler(async () => {
     callCount += 1
@@ -28,7 +28,7 @@ test('options are made for the first request, once, and again after a failure', 
   assert.equal(callCount, 2)
 })
 
-test('options that are given as they are, are checked at once', () => {
+test('options that are passed directly are checked at once', () => {
   const options = { secrets: [], store: memoryStore(), handle: () => {} }
   assert.throws(() => hono.webhookHandler(options), /secrets: give at least one/)
   assert.throws(() => nestjs.webhookHandler(options), /secrets: give at least one/)

@@ -304,7 +304,7 @@ test("a job's own option replaces the application's default, but labels are merg
   assert.deepEqual([retry, labels], [{ waitsMs: [1_000] }, { a: '1', b: '2' }])
 })
 
-test('what a chain cannot do is refused before anything is sent', () => {
+test('an invalid chain is refused before anything is sent', () => {
   const [plain, keyed] = [job('plain'), job('keyed', { concurrencyKey: () => 'a' })]
   assert.throws(() => chain(plain as never, plain), /steps\[0\]: needs its input/)
   assert.throws(() => chain(plain.with(), plain.with() as never), /steps\[1\]: gets its input/)
@@ -312,7 +312,7 @@ test('what a chain cannot do is refused before anything is sent', () => {
   assert.throws(() => chain(plain.with(), keyed), /computes its concurrency key/)
 })
 
-test('what a group or a digest cannot do is refused before anything is sent', async () => {
+test('an invalid group or digest is refused before anything is sent', async () => {
   const [plain, digest] = [job('plain'), job('digest', { digest: { wait: '1m' } })]
   assert.throws(() => all([], { tolerate: 0.1 }), /tolerate/)
   assert.throws(() => plain.with(undefined, { ifExists: 'keep' }), /needs a name/)

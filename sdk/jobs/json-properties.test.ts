@@ -158,7 +158,7 @@ test('CLIENT-22: without a schema, JSON arrives equal and nothing arrives altere
   await fc.assert(property, runs)
 })
 
-test('CLIENT-13: any result completes, and is read or said to be missing', async () => {
+test('CLIENT-13: any result completes the job, and is either readable or reported as missing', async () => {
   const unfit = fc
     .tuple(cases, anything)
     .map(([{ schema }, value]) => ({ schema, value, isSafe: false }))

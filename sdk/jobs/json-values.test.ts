@@ -77,7 +77,7 @@ test('a union may have both a Date and a time as text', async () => {
   assert.deepEqual(await passed(given, either), given)
 })
 
-test('a day or an hour that does not exist is no Date', async () => {
+test('a day or an hour that does not exist is not parsed as a Date', async () => {
   for (const text of ['2035-02-31', '2035-02-29T09:00:00Z', '2035-01-01T24:00:00Z']) {
     assert.match(String(await passed(text, z.date())), /expected date/)
   }
@@ -91,7 +91,7 @@ test('an instance of a class arrives as its fields', async () => {
   assert.deepEqual(await passed(new Order()), { id: 7 })
 })
 
-test('what JSON would lose is refused by its field, also without a schema', async () => {
+test('a value that JSON would lose is refused with its field, also without a schema', async () => {
   const circle: Record<string, unknown> = {}
   circle['self'] = circle
   const lost = [new Map(), Number.NaN, 1n, Promise.resolve(), new Date(Number.NaN), () => {}]

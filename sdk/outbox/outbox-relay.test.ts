@@ -6,7 +6,7 @@ import test from 'node:test'
 import { SchedulerError } from '../base/errors.ts'
 import { createOutboxRelay } from './outbox-relay.ts'
 
-test('only what is wrong with a task itself is refused for good (OUTBOX-3)', async () => {
+test('the relay rejects a row permanently only if the task itself is at fault (OUTBOX-3)', async () => {
   const codes = [
     'UNAUTHENTICATED',
     'PERMISSION_DENIED',

@@ -31,7 +31,7 @@ test('a payload keeps the text of its row (OUTBOX-4)', () => {
   assert.equal(textIn('{"payloadBase64": "YWJj\\nZA=="}'), 'abcd')
 })
 
-test('through the outbox a payload is what createTask would send', () => {
+test('a payload from the outbox equals the one that createTask would send', () => {
   const payloads = fc.oneof(
     fc.jsonValue(),
     fc.uint8Array(),

@@ -7,13 +7,13 @@ import { type RegisterTest, suiteLeaseMs, testStore } from '../testing/store-sui
 import { leasedStore } from './leased-store.ts'
 import { memoryStore } from './memory-store.ts'
 
-test('it is a store', async (t) => {
+test('the memory store passes the suite for all stores', async (t) => {
   const ask: RegisterTest = (question, check) => t.test(question, check)
   await testStore(ask, async ({ keepMs }) => memoryStore({ keepMs, leaseMs: suiteLeaseMs }))
 })
 
 // If this broke, a receiver would forget what it did instead of saying that it is full.
-test('a full store refuses what is new, and still knows the rest', async () => {
+test('a full store refuses new ids, and still remembers the old ones', async () => {
   const store = memoryStore({ keysMax: 2 })
   const once = (key: string) =>
     store.once({ key, token: 1, control: new AbortController() }, async () => ({
@@ -27,7 +27,7 @@ test('a full store refuses what is new, and still knows the rest', async () => {
 })
 
 // If this broke, a short outage of the store would cause finished work to be repeated.
-test('done work whose mark can not be written is done, and marked when it can be', async () => {
+test('work counts as done even if recording it fails, and is recorded later', async () => {
   let failures = 2
   let remembered: string | undefined
   const store = leasedStore({

@@ -72,7 +72,7 @@ async function listen(t: TestContext, server: Server): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook`
 }
 
-test('a handler gets what was sent, once; later attempts get its answer', async (t) => {
+test('a handler gets the delivery once, and later attempts get its stored answer', async (t) => {
   const deliveries: Delivery[] = []
   const receiver = receiverOf({
     handle: (delivery) => {
@@ -142,7 +142,7 @@ test('a handler that returned has done the work, whatever it returned (RECEIVER-
   }
 })
 
-test('who reports later works again when the report has not come', async (t) => {
+test('a handler that answered 202 runs again on the next attempt', async (t) => {
   const seen: unknown[] = []
   const receiver = receiverOf({
     handle: ({ id, attempt, reportToken }) => {
@@ -161,7 +161,7 @@ test('who reports later works again when the report has not come', async (t) => 
   ])
 })
 
-test('what is not signed right reaches no handler', async (t) => {
+test('a request with a bad signature reaches no handler', async (t) => {
   const receiver = receiverOf({ handle: () => assert.fail('it was handled') })
   for (const [name, send] of Object.entries(await adapters(t, receiver))) {
     const forged = await send({ headers: { 'webhook-id': 'task-2' } })
@@ -169,7 +169,7 @@ test('what is not signed right reaches no handler', async (t) => {
   }
 })
 
-test('a long body is refused before it is all here', async (t) => {
+test('an oversized body is refused before it has fully arrived', async (t) => {
   const receiver = receiverOf({ bodyBytesMax: 1_000, handle: () => undefined })
   for (const send of Object.values(await adapters(t, receiver))) {
     assert.equal((await send({ body: 'x'.repeat(1_000) })).status, 204)
@@ -178,7 +178,7 @@ test('a long body is refused before it is all here', async (t) => {
   }
 })
 
-test('what failed is tried again, and the cause goes to onError alone', async (t) => {
+test('a failed handler runs again, and only onError sees the cause', async (t) => {
   const told: unknown[] = []
   let calls = 0
   const receiver = receiverOf({
@@ -199,7 +199,7 @@ test('what failed is tried again, and the cause goes to onError alone', async (t
   assert.equal(calls, 3)
 })
 
-test('an attempt waits for the one at work and gets its answer, or comes back', async (t) => {
+test('a concurrent attempt waits for the running one and gets its answer, or is told to retry', async (t) => {
   const begun = Promise.withResolvers<void>()
   const end = Promise.withResolvers<{ body: string }>()
   const handle = (): Promise<{ body: string }> => {
@@ -270,7 +270,7 @@ test('work that takes too long is told to stop, and tried again', async (t) => {
   assert.deepEqual(await send({ token: 11 }), { status: 200, text: 'second' })
 })
 
-test('more requests than are allowed at the same time are asked to come back', async (t) => {
+test('requests beyond the concurrency limit are told to retry later', async (t) => {
   const begun = Promise.withResolvers<void>()
   const end = Promise.withResolvers<undefined>()
   const handle = (): Promise<undefined> => {
@@ -288,7 +288,7 @@ test('more requests than are allowed at the same time are asked to come back', a
   assert.equal((await first).status, 204)
 })
 
-test('behind a parser only the bytes that it kept are taken', async (t) => {
+test('behind a body parser, a request is accepted only if its raw bytes were kept', async (t) => {
   const receiver = receiverOf({ handle: ({ id }) => ({ body: id }) })
   const behind = (parse: (text: string) => object) =>
     createServer((request, response) => {
@@ -323,7 +323,7 @@ test('behind a parser only the bytes that it kept are taken', async (t) => {
   assert.match(await refused.text(), /before express\.json\(\)/)
 })
 
-test('unsigned has to be said; what has no id is refused then, too', async (t) => {
+test('with UNSIGNED, a request needs no signature but still needs an id', async (t) => {
   const receiver = receiverOf({ secrets: 'UNSIGNED', handle: ({ id }) => ({ body: id }) })
   const url = await listen(t, createServer(receiver.node))
   const answer = await fetch(url, { method: 'POST', headers: { 'webhook-id': 'a' } })
@@ -331,7 +331,7 @@ test('unsigned has to be said; what has no id is refused then, too', async (t) =
   assert.equal((await fetch(url, { method: 'POST' })).status, 400)
 })
 
-test('ids of two namespaces in one store are two things', async (t) => {
+test('equal ids of two namespaces are distinct in one store', async (t) => {
   const store = memoryStore()
   const handled: string[] = []
   for (const scope of ['billing/', 'reports/']) {

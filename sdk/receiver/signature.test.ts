@@ -28,7 +28,7 @@ function isFault(code: SignatureFault) {
   return (error: unknown): boolean => error instanceof SignatureError && error.code === code
 }
 
-test('the published vectors are right, symmetric and asymmetric', () => {
+test('the published test vectors verify, both symmetric and asymmetric', () => {
   const symmetric = createVerifier({ secrets: [secret], now })
   assert.deepEqual(symmetric(headers(signature), body), { id, sentAt: new Date(now()) })
   assert.equal(symmetric(new Headers(headers(signature)), Buffer.from(body)).id, id)
@@ -40,7 +40,7 @@ test('the published vectors are right, symmetric and asymmetric', () => {
   assert.equal(asymmetric(headers(asymmetricSignature), body).id, id)
 })
 
-test('what was changed on its way is refused', () => {
+test('a request that was changed in transit is refused', () => {
   for (const [key, signed] of [
     [secret, signature],
     [publicKey, asymmetricSignature],
@@ -62,7 +62,7 @@ test('what was changed on its way is refused', () => {
   }
 })
 
-test('while secrets are exchanged, one that matches is enough, on both sides', () => {
+test('during a rotation, one matching pair of secret and signature is enough', () => {
   const wrong = `v1,${Buffer.alloc(32).toString('base64')}`
   const many = headers(`${wrong} v1,not-base64! v9,x ${signature} ${asymmetricSignature}`)
   for (const secrets of [[secret], [otherSecret, secret], [publicKey], [otherSecret, publicKey]]) {
@@ -77,7 +77,7 @@ test('while secrets are exchanged, one that matches is enough, on both sides', (
   )
 })
 
-test('a request is only as good as its time', () => {
+test('a request with a timestamp outside the tolerance is refused', () => {
   const at = (offsetMs: number) =>
     createVerifier({ secrets: [secret], now: () => now() + offsetMs, toleranceMs: 60_000 })
   assert.equal(at(60_000)(headers(signature), body).id, id)
@@ -91,7 +91,7 @@ test('a request is only as good as its time', () => {
   }
 })
 
-test('each header is needed, however it is spelled', () => {
+test('every signature header is required, in upper or lower case', () => {
   const verify = createVerifier({ secrets: [secret], now })
   const all = headers(signature)
   for (const name of Object.keys(all)) {
@@ -103,7 +103,7 @@ test('each header is needed, however it is spelled', () => {
   }
 })
 
-test('a secret that is none is refused at once, and not repeated in the error', () => {
+test('a malformed secret is refused at once, and is not quoted in the error', () => {
   const short = Buffer.alloc(23, 9).toString('base64')
   const wrong = [
     '',

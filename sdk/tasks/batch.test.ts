@@ -76,7 +76,7 @@ function gate(): { open: () => void; opened: Promise<void> } {
 }
 
 describe('batchCreateTasks', () => {
-  test('a batch is of one namespace: one that refuses does not concern the others', async () => {
+  test('each namespace gets its own batch, so a refusal in one does not affect the others', async () => {
     const mixed = inputs(6).map((input, i) => (i % 2 === 0 ? input : { ...input, namespace: 'b' }))
     await client.batchCreateTasks(mixed)
     for (const { request } of batches()) {
@@ -84,7 +84,7 @@ describe('batchCreateTasks', () => {
     }
   })
 
-  test('every task goes to its leader, and its result to its place', async () => {
+  test('every task goes to its leader, and the results keep the order of the input', async () => {
     // Results must be in input order. In order of arrival, a task would get another's result.
     cluster.on('BatchCreateTasks', (request) => {
       const results = (request.tasks ?? []).map((task) => ({
@@ -105,7 +105,7 @@ describe('batchCreateTasks', () => {
     assert.equal(batches().flatMap(idsOf).length, 1_300)
   })
 
-  test('one wrong task fails alone, and its fields are named by its place', async () => {
+  test('an invalid task fails alone, and the error names its position', async () => {
     // An error refers to the position in the caller's list, not in the internal batch.
     cluster.on('BatchCreateTasks', ({ tasks = [] }) => ({
       results: tasks.map((task, i) => {
@@ -126,7 +126,7 @@ describe('batchCreateTasks', () => {
     assert.equal(failed[0]?.error?.violations[0]?.field, 'tasks[17].queue')
   })
 
-  test('what can not be sent fails alone', async () => {
+  test('a task that cannot be encoded fails alone', async () => {
     // A misspelt field would be dropped silently, and the task would run at once.
     const wrong = { taskId: 'wrong', webhook: hook, delay: 5 } as never
     const results = await client.batchCreateTasks([...inputs(2), wrong])
@@ -136,7 +136,7 @@ describe('batchCreateTasks', () => {
     )
   })
 
-  test('only what failed for now is sent again, under the same request id', async () => {
+  test('only tasks with temporary errors are sent again, with the same request id', async () => {
     // CLIENT-7: under another request id a task that was maybe created would be refused as
     // existing.
     let tries = 0
@@ -158,7 +158,7 @@ describe('batchCreateTasks', () => {
     assert.deepEqual(again.slice(1).map(idsOf), [['t3'], ['t3']])
   })
 
-  test('a batch that is full ends, by count and by bytes', async () => {
+  test('batches are split by count and by size', async () => {
     // The server rejects an oversized batch entirely.
     await restart({ batch: { tasksMax: 10, bytesMax: 30_000 } })
     const big = inputs(20).map((input) => ({ ...input, payload: 'x'.repeat(9_000) }))
@@ -207,7 +207,7 @@ describe('batchCreateTasks', () => {
     for (const [result] of await Promise.all(calls)) assert.equal(result?.error, undefined)
   })
 
-  test('who waits in line for a node that falls silent is sent elsewhere', async () => {
+  test('a batch that is queued for a silent node is sent to another one', async () => {
     // Otherwise, each queued batch would wait for the full timeout in turn.
     await restart({ batch: { tasksMax: 1, inFlightMax: 1 }, attemptTimeoutMs: 300 })
     cluster.on('BatchCreateTasks', (request, node) => {
@@ -222,7 +222,7 @@ describe('batchCreateTasks', () => {
     assert.equal(batches().filter((call) => call.node === 1).length, 1)
   })
 
-  test('the deadline ends it with what is known of each task', async () => {
+  test('at the deadline, the call returns the known outcome of each task', async () => {
     // Every task must get a result. For those that were sent, the outcome is unknown.
     cluster.on('BatchCreateTasks', (request, node) =>
       node.id === 1 ? new Promise<never>(() => {}) : cluster.batchCreate(request),
@@ -269,7 +269,7 @@ describe('concurrent calls of batchCreateTasks', () => {
     assert.deepEqual(batches().map(idsOf), [ids.slice(0, 4), ids.slice(4)])
   })
 
-  test('CLIENT-18: one that is refused as a whole does not take the others with it', async () => {
+  test('CLIENT-18: a call that is refused as a whole does not fail the others', async () => {
     cluster.on('BatchCreateTasks', (request) => {
       if (!request.tasks?.some(({ queue }) => queue === 'old')) return cluster.batchCreate(request)
       throw new Refusal(status.FAILED_PRECONDITION, 'QUEUE_DRAINING', { tryAgain: 'no' })
@@ -293,7 +293,7 @@ describe('concurrent calls of batchCreateTasks', () => {
     assert.equal(batches().length, 1)
   })
 
-  test('one that may end early, or wants another answer, is sent alone', async () => {
+  test('a call with its own signal, deadline or returnTasks is sent alone', async () => {
     await restart({ deadlineMs: 120_000, attemptTimeoutMs: 60_000 })
     const { signal } = new AbortController()
     const options = [{}, { signal }, { deadlineMs: 50_000 }, { returnTasks: true }]
@@ -345,7 +345,7 @@ describe('createTask', () => {
     )
   })
 
-  test('behind a batch in flight the next one grows', async () => {
+  test('the next batch collects calls while one is in flight', async () => {
     // Callers that come one by one share a batch instead of each paying for its own.
     await restart({ batch: { growMsMax: 60_000 } })
     const { open, opened } = gate()
@@ -367,7 +367,7 @@ describe('createTask', () => {
     assert.deepEqual(batches().map(idsOf), [[ids[0]], ids.slice(1)])
   })
 
-  test('it does not wait for ever behind a batch in flight', async () => {
+  test('a call does not wait forever behind a batch in flight', async () => {
     // A batch that hangs would hold up every later call to its node.
     await restart({ batch: { growMsMax: 1 }, attemptTimeoutMs: 5e7 })
     cluster.script('BatchCreateTasks', () => new Promise<never>(() => {}))
@@ -382,7 +382,7 @@ describe('createTask', () => {
     assert.equal(await stuck, 'CANCELLED')
   })
 
-  test('more calls than allowed are refused by name, and room comes back', async () => {
+  test('calls beyond the limit are refused until earlier ones have finished', async () => {
     // CLIENT-8: a caller faster than the cluster must notice before it runs out of memory.
     await restart({ batch: { queuedTasksMax: 20 } })
     const codes = await Promise.all(inputs(25).map((input) => codeOf(client.submitTask(input))))
@@ -431,7 +431,7 @@ describe('createTask', () => {
     assert.deepEqual(batches().map(idsOf), [[first], [third]])
   })
 
-  test('whatever fails for a while, each task is created once and each call resolves', async () => {
+  test('despite temporary failures, each task is created once and each call resolves', async () => {
     // Check CLIENT-6 and CLIENT-7 for single tasks and batches, with faults before and after a task
     // is created.
     await restart({ batch: { tasksMax: 40 }, deadlineMs: 60_000 })
@@ -471,7 +471,7 @@ describe('createTask', () => {
     assert.equal(cluster.tasks.size, 60)
   })
 
-  test('a task that somebody else made is no success of a repetition', async () => {
+  test('a retry fails with TASK_EXISTS if another request created the task', async () => {
     // An existing task counts as created only if it has this call's request id.
     cluster.script('BatchCreateTasks', () => {
       throw noLeader()
@@ -480,7 +480,7 @@ describe('createTask', () => {
     assert.equal(await codeOf(client.submitTask({ taskId: 't0', webhook: hook })), 'TASK_EXISTS')
   })
 
-  test('closing settles what waits for its next try', async () => {
+  test('closing the client settles the calls that await a retry', async () => {
     // CLIENT-6 holds for a client that is going away, too: a promise that never settles is a leak.
     cluster.on('BatchCreateTasks', ({ tasks = [] }) => {
       // Close only after all tasks were sent. They are batched by shard, and an unsent one would

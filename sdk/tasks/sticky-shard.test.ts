@@ -28,12 +28,12 @@ test('tasks of one turn go to one shard, the next ones to another', async () => 
   assert.equal(seen.size, 16, 'all shards have their turn')
 })
 
-test('very many of one turn go to several shards', () => {
+test('a very large number of tasks in one turn is spread over several shards', () => {
   const places = new StickyShard({ shardCount: 16 }, namespace)
   assert.equal(new Set(shardsOf(places, { count: 320, of: 16 })).size, 10)
 })
 
-test('ids are new ones, whoever chooses the shard, and with 1,024 shards as well', () => {
+test('generated ids are unique for any number of shards', () => {
   for (const shardCount of [0, 1, 1_024]) {
     const places = new StickyShard({ shardCount }, namespace)
     const ids = Array.from({ length: 2_000 }, () => idFromRequestId(places.newRequestId({})))
@@ -42,7 +42,7 @@ test('ids are new ones, whoever chooses the shard, and with 1,024 shards as well
   }
 })
 
-test('a task with an id is where its id says', () => {
+test('a task with its own id goes to the shard of that id', () => {
   const places = new StickyShard({ shardCount: 16 }, namespace)
   const named = Array.from({ length: 64 }, (_, i) => places.newRequestId({ taskId: `task-${i}` }))
   assert.ok(new Set(named.map((id) => shardOf(namespace, idFromRequestId(id), 16))).size > 1)

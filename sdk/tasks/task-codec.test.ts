@@ -88,7 +88,7 @@ test('the policy for retries comes back as it was given', () => {
   assert.throws(() => wireTaskOf({ webhook, ifExists: 'KEEP' }), /ifExists: needs a taskId/)
 })
 
-test('a time is never earlier than it was meant', () => {
+test('a time is never rounded to an earlier one', () => {
   // Rounding must never make a task early.
   fc.assert(
     fc.property(fc.double({ min: 1e11, max: 4e12, noNaN: true }), (time) => {
@@ -110,14 +110,14 @@ test('the parts of a duration have one sign', () => {
   )
 })
 
-test('what is no time is refused, not sent as 1970', () => {
+test('an invalid time is refused instead of being sent as 1970', () => {
   // new Date('tomorrow') is an instance of Date, but not a valid time.
   const wrong = [new Date('tomorrow'), Number.NaN, Number.POSITIVE_INFINITY, 1e300]
   for (const at of wrong) refuses(() => wireTaskOf({ webhook, at }), /^at: is not a time/)
   refuses(() => wireTaskOf({ webhook, delayMs: Number.NaN }), /^delayMs: /)
 })
 
-test('a misspelt name is refused, with the names there are', () => {
+test('a misspelt name is refused with a list of the valid ones', () => {
   // `delay: 60_000` dropped silently is a task that runs at once.
   const misspelt = { webhook, delay: 60_000 } as never
   refuses(() => wireTaskOf(misspelt), /^delay: is not a field; these are: .*delayMs/)
@@ -138,7 +138,7 @@ function refuses(act: () => unknown, message: RegExp): void {
   })
 }
 
-test('a payload has the type that its form suggests', () => {
+test('the content type follows from the type of the payload', () => {
   // A receiver decides by the content type how to read the body.
   const cases: [TaskInput['payload'], string, string | undefined][] = [
     [{ a: 1 }, '{"a":1}', 'application/json'],
@@ -156,7 +156,7 @@ test('a payload has the type that its form suggests', () => {
   assert.equal(throughWire({ webhook, payload: {}, contentType: 'a/b' }).contentType, 'a/b')
 })
 
-test('a change names what is given, and nothing else', () => {
+test('the update mask has exactly the given fields', () => {
   // A path too many resets a field that nobody wanted to touch.
   const { task, paths } = wireChangesOf({ priority: 3, labels: {}, delayMs: undefined as never })
   assert.deepEqual(paths, ['priority', 'labels'])
@@ -192,7 +192,7 @@ test('a change of a target leaves the rest of it as it is', () => {
   assert.deepEqual(pathsOf({ retry: {} }), ['retry_policy'])
 })
 
-test('the rough size is not far below the true one', () => {
+test('the estimated size of a task is not far below its encoded size', () => {
   // Otherwise a batch outgrows what a server takes in one message.
   fc.assert(
     fc.property(full, (input) => {
@@ -203,7 +203,7 @@ test('the rough size is not far below the true one', () => {
   )
 })
 
-test('ids are new, valid, and sort by time', () => {
+test('ids are unique and valid, and sort by time', () => {
   // CLIENT-1: lists by id are lists by time; two tasks with one id would be one task.
   const ids = Array.from({ length: 2_000 }, (_, i) => newTaskId(1.7e12 + i))
   assert.deepEqual([...ids].sort(), ids)
@@ -214,7 +214,7 @@ test('ids are new, valid, and sort by time', () => {
   assert.equal(used.size, 32)
 })
 
-test('what few tasks say: dedupe, jitter, callbacks, rules, in the units of messages', () => {
+test('dedupe, jitter, callbacks and retry rules are converted to the units of the API', () => {
   const wire = wireTaskOf({
     webhook: { url: 'https://a/', responseBytesMax: -1 },
     dedupe: { key: 'k', windowMs: 1_500, onConflict: 'DEBOUNCE' },
@@ -264,7 +264,7 @@ test('what few tasks say: dedupe, jitter, callbacks, rules, in the units of mess
   assert.deepEqual(Object.keys(plain), Object.keys(wire), 'all tasks have one shape')
 })
 
-test('a task for workers is one, and has no webhook', () => {
+test('a task for workers gets a worker target and no webhook', () => {
   const named = throughWire({ worker: { handler: 'send' } })
   assert.deepEqual([named.worker, named.webhook], [{ handler: 'send' }, undefined])
   assert.deepEqual(throughWire({ worker: {} }).worker, { handler: '' })
@@ -287,7 +287,7 @@ const refusalOf = (input: object): string => {
   return assert.fail(`${JSON.stringify(input)} was taken`)
 }
 
-test('what is misspelt or of another kind is refused by its path', () => {
+test('a misspelt field or a value of the wrong type is refused with its path', () => {
   const wrong: readonly (readonly [object, RegExp])[] = [
     [{ webhook: { url: webhook, header: {} } }, /^webhook\.header: is not a field.*headers/],
     [{ webhook: { url: webhook, method: 'put' } }, /^webhook\.method: "put".*write PUT/],
@@ -304,7 +304,7 @@ test('what is misspelt or of another kind is refused by its path', () => {
   for (const [input, message] of wrong) assert.match(refusalOf(input), message)
 })
 
-test('seconds are no milliseconds, and a text is a time', () => {
+test('a time in seconds is refused with a hint, and an ISO string is accepted', () => {
   const inAWeek = Math.floor(Date.UTC(2027, 0, 1) / 1_000)
   assert.match(refusalOf({ at: inAWeek }), /^at: 1798761600 is 1970-.*for 2027-01-01.* \* 1000/)
   assert.match(refusalOf({ at: '2027-02-30T00:00:00Z' }), /^at: .*does not exist/)
@@ -313,7 +313,7 @@ test('seconds are no milliseconds, and a text is a time', () => {
   assert.deepEqual(wireTime(0, 'at'), { seconds: 0, nanos: 0 })
 })
 
-test('schedules are as strict', () => {
+test('schedules are validated as strictly as tasks', () => {
   const task = { webhook }
   const wrong: readonly (readonly [object, RegExp])[] = [
     [{ task, cron: '* * * * *', catchup: { window: 5 } }, /^catchup\.window: .*windowMs/],

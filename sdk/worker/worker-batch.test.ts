@@ -48,7 +48,7 @@ test('a task that is cancelled leaves the batch, and a stop runs what is collect
   assert.deepEqual(await outcomes('last'), ['of 1'])
 })
 
-test('a throw fails all, and so does a list of the wrong length', async (t) => {
+test('a handler that throws, or returns a list of the wrong length, fails the whole batch', async (t) => {
   const { stream, outcomes } = await start(t, ([first]) =>
     first?.task.taskId === 'a' ? Promise.reject(new Error('down')) : [1],
   )

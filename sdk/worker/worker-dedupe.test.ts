@@ -15,7 +15,7 @@ function attempt(fencingToken: number, signal = new AbortController().signal): W
   return { ...context, log, progress() {}, signal, fencingToken, idempotencyKey: 'a' }
 }
 
-test('a result is that of all later attempts, whatever it is', async () => {
+test('later attempts get the stored result, whatever its type', async () => {
   const results: unknown[] = [
     { sent: [1, null] },
     'text',
@@ -52,7 +52,7 @@ test('a result that can not be remembered leaves a note; the work is done once (
   }
 })
 
-test('bytes of any kind are bytes for later attempts, too', async () => {
+test('a binary result is still binary for later attempts', async () => {
   const { buffer } = Uint8Array.from([1, 2, 3, 4])
   for (const result of [buffer, new Uint16Array(buffer), new DataView(buffer)]) {
     const handler = dedupe(() => result, memoryStore())
@@ -61,7 +61,7 @@ test('bytes of any kind are bytes for later attempts, too', async () => {
   }
 })
 
-test('what is thrown reaches the worker as it is, and the next attempt works', async () => {
+test('an exception reaches the worker unchanged, and the next attempt runs the handler again', async () => {
   const thrown = [new Snooze(5_000), new RetryAfter(1_000), new TypeError('x')]
   const handler = dedupe(({ payload }: WorkerTask<{ to: string }>) => {
     const error = thrown.shift()
@@ -74,7 +74,7 @@ test('what is thrown reaches the worker as it is, and the next attempt works', a
   assert.equal(await handler(task, attempt(9)), 'x')
 })
 
-test('an attempt that lost its lease ends at once; the next one waits until its turn', async () => {
+test('an attempt that lost its lease ends at once, and the next one waits for the lock in the store', async () => {
   const lost = new AbortController()
   const begun = Promise.withResolvers<AbortSignal>()
   let calls = 0

@@ -36,7 +36,7 @@ async function runStopped(
   return failed?.interrupted ? 'interrupted' : 'failed'
 }
 
-test('CLIENT-25: a return after the signal is a success only if the handler never looked', async () => {
+test('CLIENT-25: returning after an abort is a success only if the handler never accessed its signal', async () => {
   const aware: WorkerHandler = (_, { signal }) => nextTurn(signal.aborted)
   const unaware: WorkerHandler = (_, { attemptNumber }) => nextTurn(attemptNumber)
   const causes = ['TIMED_OUT', 'LEASE_LOST', 'WORKER_STOPPED', 'REPLACED'] as const
@@ -47,7 +47,7 @@ test('CLIENT-25: a return after the signal is a success only if the handler neve
   assert.equal(await runStopped(command, 'LEASE_LOST'), 'counts late')
 })
 
-test('CLIENT-25: a look at one signal of a batch counts for all its tasks', async () => {
+test('CLIENT-25: accessing one signal of a batch counts for all its tasks', async () => {
   for (const looks of [true, false]) {
     const handler = batched(([first]) => nextTurn([looks && first?.context.signal.aborted, 2]), {
       size: 2,

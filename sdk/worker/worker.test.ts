@@ -90,7 +90,7 @@ test("a handler's exception is logged with its stack, or goes to the hook", asyn
   assert.partialDeepStrictEqual(heard, [[bug, { taskId: 'a', handler: 'mail' }]])
 })
 
-test('a payload comes as what it is; what is returned is the result', async (t) => {
+test('a handler gets the decoded payload, and its return value becomes the result', async (t) => {
   const seen: unknown[] = []
   const { stream } = await start(t, ({ payload }) => {
     seen.push(payload)
@@ -106,7 +106,7 @@ test('a payload comes as what it is; what is returned is the result', async (t) 
   assert.equal(completed?.contentType, 'application/json')
 })
 
-test('what is thrown says what follows', async (t) => {
+test('the class of a thrown error decides between a retry, a snooze and a permanent failure', async (t) => {
   const thrown: Record<string, () => unknown> = {
     plain: () => new TypeError('x is no y'),
     later: () => new RetryAfter(90_000, 'busy'),
@@ -135,7 +135,7 @@ test('what is thrown says what follows', async (t) => {
   assert.equal(Number(stream.reports('snooze')[0]?.snoozed?.delay?.seconds), 5)
 })
 
-test('done is done: what was returned is kept, cut or left out with a note (CLIENT-13)', async (t) => {
+test('a task completes even if its result must be truncated or omitted (CLIENT-13)', async (t) => {
   const cycle: Record<string, unknown> = {}
   cycle['self'] = cycle
   const endless = new ReadableStream({ pull: (into) => into.enqueue(Buffer.alloc(40_000, 'y')) })
@@ -168,7 +168,7 @@ test('done is done: what was returned is kept, cut or left out with a note (CLIE
   }
 })
 
-test('an end that a node refuses is told plainly, and done stays done (CLIENT-13)', async (t) => {
+test('a success whose result the node refuses is reported again without it (CLIENT-13)', async (t) => {
   const { stream } = await start(t, () => 'x', { onError: () => {} })
   stream.refusal = { code: 3, message: 'completed.data: is odd', details: [] }
   stream.assign('a')
@@ -179,7 +179,7 @@ test('an end that a node refuses is told plainly, and done stays done (CLIENT-13
   await until(() => stream.credits === 3)
 })
 
-test('a wait that an older node refuses becomes its longest, and is logged (CLIENT-20)', async (t) => {
+test('a wait that an older node refuses is shortened to its maximum, and logged (CLIENT-20)', async (t) => {
   const warn = t.mock.method(console, 'warn', () => {})
   const decline = (): never => {
     throw new RetryAfter(14 * 86_400_000, 'declined')
@@ -194,7 +194,7 @@ test('a wait that an older node refuses becomes its longest, and is logged (CLIE
   assert.match(String(warn.mock.calls[0]?.arguments), /task a was refused .* waits 7 days/)
 })
 
-test('an end that a node fails to take is told again as it is (CLIENT-12)', async (t) => {
+test('an outcome that a node fails to record is reported again unchanged (CLIENT-12)', async (t) => {
   const { stream } = await start(t, () => 'x')
   stream.refusal = { code: 13, message: 'internal error: a disk is odd', details: [] }
   stream.assign('a')
@@ -204,14 +204,14 @@ test('an end that a node fails to take is told again as it is (CLIENT-12)', asyn
   await until(() => stream.credits === 3)
 })
 
-test('a task that names no handler is run by the only one', async (t) => {
+test('a worker with a single handler also runs tasks that name none', async (t) => {
   const { stream } = await start(t, () => 'by mail')
   stream.assign('a', { target: { worker: { handler: '' } } })
   await until(() => stream.reports('a').length > 0)
   assert.equal(Buffer.from(stream.reports('a')[0]?.completed?.data ?? []).toString(), 'by mail')
 })
 
-test('a lost node is tried again with pauses that grow, however long it was there', async (t) => {
+test('a worker reconnects with growing pauses, however long it was connected', async (t) => {
   let reportCount = 0
   const { gateway, worker } = await start(t, () => {}, { onError: () => (reportCount += 1) })
   // Simulate a stream that has been open for many hours.
@@ -307,7 +307,7 @@ test('a closed connection suggests TLS only until a node has answered', async (t
   await assert.rejects(callClosingNode(), /closed the connection, as a node does while it stops$/)
 })
 
-test('it asks for as much as it can do at the same time (CLIENT-11)', async (t) => {
+test('a worker asks for as many tasks as its concurrency allows (CLIENT-11)', async (t) => {
   const { handler, contexts, end } = held()
   const { stream } = await start(t, handler)
   await until(() => stream.credits === 2)
@@ -321,7 +321,7 @@ test('it asks for as much as it can do at the same time (CLIENT-11)', async (t) 
   await until(() => stream.credits === 4)
 })
 
-test('a cancelled task: its handler hears why, and its end is reported without a complaint', async (t) => {
+test('the handler of a cancelled task gets the reason, and its outcome is reported without an error', async (t) => {
   const { handler, contexts, end } = held()
   const { stream } = await start(t, handler, { onError: (error) => assert.fail(error) })
   assert.ok(stream.hello?.reportsStops)
@@ -340,7 +340,7 @@ test('a cancelled task: its handler hears why, and its end is reported without a
   assert.equal(stream.reports('a').length, 1)
 })
 
-test('a run that is to make room: its handler hears so, and its end is reported', async (t) => {
+test('the handler of a replaced run is aborted, and its success is still reported', async (t) => {
   const { handler, contexts, end } = held()
   const { stream } = await start(t, handler)
   stream.assign('a')
@@ -353,7 +353,7 @@ test('a run that is to make room: its handler hears so, and its end is reported'
   assert.ok(stream.reports('a')[0]?.completed)
 })
 
-test('trust ends before the lease does, counted from when it was renewed (CLIENT-10)', () => {
+test('a worker gives up a lease before it expires, counting from the last renewal (CLIENT-10)', () => {
   const trust = new LeaseDeadline()
   assert.ok(trust.leftMs(0) <= 0)
   trust.renewed(1_000, 10_000)
@@ -365,7 +365,7 @@ test('trust ends before the lease does, counted from when it was renewed (CLIENT
   assert.ok(trust.leftMs(10_000) <= 0)
 })
 
-test('without renewals its handlers are told to stop', async (t) => {
+test('handlers are aborted when their leases are not renewed', async (t) => {
   const { handler, contexts, end } = held()
   const errors: unknown[] = []
   const onError = (error: Error): void => void errors.push(error.message)
@@ -379,7 +379,7 @@ test('without renewals its handlers are told to stop', async (t) => {
   end(undefined)
 })
 
-test('a node goes: the next one hears what it holds, and has to tell (CLIENT-12)', async (t) => {
+test('after reconnecting, a worker lists its leases and resends unconfirmed outcomes (CLIENT-12)', async (t) => {
   const { handler, contexts, end } = held()
   const { gateway, stream } = await start(t, handler)
   stream.assign('a')
@@ -403,7 +403,7 @@ test('a node goes: the next one hears what it holds, and has to tell (CLIENT-12)
   assert.ok(third.reports('a')[0]?.completed)
 })
 
-test('it stops when what it runs has ended, and gives back what it has not begun', async (t) => {
+test('a stopping worker finishes its running tasks, and releases those it has not started', async (t) => {
   const { handler, contexts, end } = held()
   const { worker, stream } = await start(t, handler)
   stream.assign('a')
@@ -420,7 +420,7 @@ test('it stops when what it runs has ended, and gives back what it has not begun
   await until(() => stream.isOver)
 })
 
-test('what runs beyond the deadline of a stop is aborted, and reported', async (t) => {
+test('a handler that outlasts the deadline of a stop is aborted and reported', async (t) => {
   const { worker, stream } = await start(t, (_, { signal }) => {
     return new Promise((_, reject) => {
       signal.addEventListener('abort', () => reject(signal.reason as Error))

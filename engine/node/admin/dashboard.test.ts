@@ -60,7 +60,7 @@ test('a first visit stays within its budget', async (t) => {
   assert.ok(totalBytes <= budgetBytes, `${totalBytes} bytes`)
 })
 
-test('files are compressed only for those who accept it', async () => {
+test('files are compressed only for clients that accept compression', async () => {
   const plain = await read('/ui/main.js')
   const compressed = await read('/ui/main.js', 'br, gzip;q=0.5')
   assert.equal(compressed.headers['content-encoding'], 'gzip')
@@ -71,13 +71,13 @@ test('files are compressed only for those who accept it', async () => {
   }
 })
 
-test('the browser is told to run nothing else', async () => {
+test('the content security policy forbids other scripts', async () => {
   const policy = (await read('/')).headers['content-security-policy'] ?? ''
   assert.match(policy, /^default-src 'none'; script-src 'self'; /)
   assert.doesNotMatch(policy, /unsafe|\*/)
 })
 
-test('nothing but the page is given out', async () => {
+test('paths outside the dashboard are not served', async () => {
   const others = [
     '/ui/../package.json',
     '/ui/tsconfig.json',

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { backupSchema } from '#engine/kernel/backup-config'
 import { listBackupFileWarnings, listRecipientWarnings } from './backup-warnings.ts'
 
-test('keys that no restore opens, and keys that weaken others, are named', () => {
+test('hardware-only keys and a mix of classic and post-quantum keys cause warnings', () => {
   const of = (...encryptTo: string[]): string =>
     listRecipientWarnings({ ...backupSchema.parse({}), encryptTo }).join()
   assert.equal(of() + of('age1xy', 'age1tag1xy') + of('age1pq1xy', 'age1tagpq1xy'), '')
@@ -14,7 +14,7 @@ test('keys that no restore opens, and keys that weaken others, are named', () =>
   assert.match(of('age1pq1xy', 'age1xy'), /mixes post-quantum/)
 })
 
-test('a missing location or secret is named', () => {
+test('a missing backup location or secret causes a warning', () => {
   const of = (backup: object): string => listBackupFileWarnings(backupSchema.parse(backup)).join()
   const s3 = { accessKeyId: 'id', secretAccessKeyFile: import.meta.filename }
   assert.equal(of({ location: 's3://bucket', s3 }), '')

@@ -99,7 +99,7 @@ test('a part is read as it was written', async (t) => {
   assert.equal(summary.index, 72)
 })
 
-test('any flipped bit, and any missing or further byte, is found', async (t) => {
+test('any flipped bit, missing byte or extra byte in a part is detected', async (t) => {
   const { location, parts } = await backUp(t, await sourceOf(t))
   const path = join(location, backupId, partName(0))
   const good = readFileSync(path)
@@ -120,7 +120,7 @@ test('any flipped bit, and any missing or further byte, is found', async (t) => 
   }
 })
 
-test('a part that breaks off has no name, and leaves nothing (BACKUP-1)', async (t) => {
+test('a part whose write is interrupted leaves no file (BACKUP-1)', async (t) => {
   const location = temporaryDirectory(t)
   async function* broken(): AsyncGenerator<Uint8Array> {
     yield* await Promise.reject<Uint8Array[]>(new Error('the disk is full'))
@@ -131,7 +131,7 @@ test('a part that breaks off has no name, and leaves nothing (BACKUP-1)', async 
   assert.deepEqual(await readdir(join(location, backupId)), [])
 })
 
-test('a backup without manifest, or with a damaged one, is not whole (BACKUP-2, BACKUP-3)', async (t) => {
+test('a backup with a missing or damaged manifest is not valid (BACKUP-2, BACKUP-3)', async (t) => {
   const { location, parts } = await backUp(t, await sourceOf(t))
   assert.deepEqual(await listBackups(storeAt(location)), [backupId])
   assert.equal(await readManifest(storeAt(location), backupId), undefined)
@@ -143,7 +143,7 @@ test('a backup without manifest, or with a damaged one, is not whole (BACKUP-2, 
   await assert.rejects(restore(t, location), { code: 'BACKUP_DAMAGED' })
 })
 
-test('a part that is whole, but not the one of the manifest, is found', async (t) => {
+test('an intact part that does not match the manifest is detected', async (t) => {
   const { location, manifest } = await wholeBackup(t)
   const part = manifest.parts[1] as PartSummary
   await verifyPart(storeAt(location), manifest, part)
@@ -174,7 +174,7 @@ async function restore(t: TestContext, location: string, node = 1, more = {}): P
   return path
 }
 
-test('nodes restore the same, above all that was given out (BACKUP-6, BACKUP-7)', async (t) => {
+test('all nodes restore the same state, with an index and a term above any used before (BACKUP-6, BACKUP-7)', async (t) => {
   const { location } = await wholeBackup(t)
   const seen = new Map<number, string>()
   const holders = new Map<number, number>()
@@ -227,7 +227,7 @@ test('nodes restore the same, above all that was given out (BACKUP-6, BACKUP-7)'
   )
 })
 
-test('what does not fit is refused, and the data stays as it was', async (t) => {
+test('a restore refuses a wrong shard count, the old name, existing data and an unknown backup', async (t) => {
   const { location } = await wholeBackup(t)
   await assert.rejects(restore(t, location, 1, { shards: 3 }), /cluster.shards is 3, .* has 2/)
   await assert.rejects(restore(t, location, 1, { name: 'old' }), /another name/)
@@ -248,7 +248,7 @@ test('a node that is set to join is refused before its data directory is made', 
   assert.ok(!existsSync(path))
 })
 
-test('a restoration that did not end leaves nothing that starts (BACKUP-8)', async (t) => {
+test('a node does not start from an unfinished restore (BACKUP-8)', async (t) => {
   const { location } = await wholeBackup(t)
   truncateSync(join(location, backupId, partName(2)), 900)
   const path = join(temporaryDirectory(t), 'data')

@@ -63,7 +63,7 @@ async function verify(t: TestContext, head: Partial<ShardMeta>, row = encodeTask
   return await verifyByRestoring({ source, s3: { addressing: 'path' }, manifest, scratch })
 }
 
-test('what the scratch node holds is reported', async (t) => {
+test('verification reports the contents of the restored backup', async (t) => {
   const contents = await verify(t, {})
   assert.partialDeepStrictEqual(contents, { rows: 3, tasks: 1, tasksByState: { PENDING: 1 } })
 })

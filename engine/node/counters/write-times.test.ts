@@ -16,7 +16,7 @@ function isAbout(found: number | undefined, ms: number): void {
   assert.ok(found !== undefined && Math.abs(found - ms) <= ms / 50, `${found} is not about ${ms}`)
 }
 
-test('one slow write of a hundred does not count, two do', () => {
+test('the p99 ignores one slow write in a hundred, but not two', () => {
   const { times } = timesAt()
   assert.equal(times.p99Ms(), undefined)
   for (let i = 0; i < 99; i += 1) times.add(0.25)
@@ -26,7 +26,7 @@ test('one slow write of a hundred does not count, two do', () => {
   isAbout(times.p99Ms(), 80)
 })
 
-test('what is over a minute old is forgotten', () => {
+test('write times older than a minute are forgotten', () => {
   const { at, times } = timesAt()
   times.add(500)
   at.nowMs = 30_000

@@ -177,14 +177,14 @@ test('NODE-7: while clients call, schedules are stepped in batches too', () => {
   assert.deepEqual(gapsOf(steps), [12])
 })
 
-test('a full executor is refilled by eighths, and no free slot waits for long', () => {
+test('a full executor is refilled when an eighth of its slots are free, or after a short wait', () => {
   const last = (endsPerMs: number) => run({ shards: alike(4, 2), forMs: 500, endsPerMs }).slice(-9)
   assert.deepEqual([...new Set(last(5).map(({ count }) => count))], [50])
   assert.deepEqual(gapsOf(last(1)), [refillWaitMsMax])
   assert.deepEqual(gapsOf(last(15)), [stepMs])
 })
 
-test('a few grants wait for more only where hosts are full', () => {
+test('a small batch of grants waits to grow only if its hosts have no free connections', () => {
   const shards = [{ commitMs: 2, due: 5 }]
   assert.deepEqual(gapsOf(run({ shards, forMs: 200 })), [stepMs])
   assert.deepEqual(gapsOf(run({ shards, forMs: 200, areHostsFull: true })), [refillWaitMsMax])

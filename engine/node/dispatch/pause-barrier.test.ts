@@ -11,7 +11,7 @@ async function turns(): Promise<void> {
   for (let i = 0; i < 200; i += 1) await nextTurn()
 }
 
-test('PAUSE-1, PAUSE-2, PAUSE-3: it is on disk, what was planned and ordered before is over', async (t) => {
+test('PAUSE-1, PAUSE-2, PAUSE-3: a node confirms a pause only when it is on disk and all earlier grants have settled', async (t) => {
   const shard = await startSoloMatcher(t)
   const { clock, scheduler, log } = shard
   t.after(() => clock.pass(60_000))

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { SlowStart, slowStartMs, slowStartPerSecond } from './slow-start.ts'
 
-test('behind a pause attempts begin slowly, twice as many each second, then as they can', () => {
+test('after a pause, the rate of attempts doubles each second until it is unlimited', () => {
   const clock = new FrozenClock()
   let resumedMs = 0
   const rate = new SlowStart(clock, () => resumedMs)

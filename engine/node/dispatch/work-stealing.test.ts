@@ -224,7 +224,7 @@ async function createTasks(fixture: Fixture, ids: readonly string[], more = {}):
 
 const hear = ({ taker }: Fixture): void => taker.recordBacklogs([soloRaftGroup])
 
-test('what its leader has no room for is run elsewhere, and its result counts', async (t) => {
+test('another node runs a task for which the leader has no slot, and its result counts', async (t) => {
   const fixture = await start(t)
   const { elsewhere, taker, task } = fixture
   await createTasks(fixture, ['a', 'b'])
@@ -297,7 +297,7 @@ test('LEADER-10: the backoff of a remote failure starts at its report', async (t
   }
 })
 
-test('what waits for the scheduler is refused when it is late, or nobody leads', async (t) => {
+test('a queued report is refused when its deadline passes or the leader steps down', async (t) => {
   const { handle, clock } = await startSoloShard(t)
   const reports = new WaitReports({ handle, clock, pump: () => {} })
   const told = (deadlineMs: number): Promise<string | undefined> =>
@@ -311,7 +311,7 @@ test('what waits for the scheduler is refused when it is late, or nobody leads',
   assert.equal(reports.plan(), undefined)
 })
 
-test('nothing goes elsewhere while its leader has room (LEADER-8)', async (t) => {
+test('no task is stolen while its leader has free slots (LEADER-8)', async (t) => {
   const fixture = await start(t)
   const { own, elsewhere } = fixture
   own.slots = 1
@@ -340,7 +340,7 @@ test('no task is returned before its grant is committed (LEADER-2)', async (t) =
   await until(() => elsewhere.started.length === 1)
 })
 
-test('the order after a lost answer asks for the session’s leases (STEAL-2)', async (t) => {
+test('after a lost response, the next request asks for the leases of the session (STEAL-2)', async (t) => {
   const fixture = await start(t)
   const { orders } = fixture
   await createTasks(fixture, ['a'])
@@ -375,7 +375,7 @@ test('a grant whose answer was lost goes back, uncounted, and runs once (STEAL-2
   await until(() => task('a').state === 'COMPLETED')
 })
 
-test('trust counts from when the order left, not from its answer (STEAL-3)', async (t) => {
+test('a stolen lease is timed from the request, not from the response (STEAL-3)', async (t) => {
   const fixture = await start(t)
   const { clock, elsewhere, task } = fixture
   await createTasks(fixture, ['a'])
@@ -391,7 +391,7 @@ test('trust counts from when the order left, not from its answer (STEAL-3)', asy
   assert.equal(elsewhere.started.length, 0, 'the lease may be another one’s by then')
 })
 
-test('what this node found without a run while it led is not begun any more (STEAL-2)', async (t) => {
+test('a stolen task does not start if this node has released its lease meanwhile (STEAL-2)', async (t) => {
   const fixture = await start(t)
   const { elsewhere, session, task } = fixture
   await createTasks(fixture, ['a'])
@@ -428,7 +428,7 @@ test('own tasks come first, and some slots stay free for them (STEAL-4)', async 
   assert.equal(elsewhere.room, 1)
 })
 
-test('several nodes get parts as their room is', async (t) => {
+test('stolen tasks are divided among nodes in proportion to their free slots', async (t) => {
   const fixture = await start(t)
   const { source, order } = sourceOf(fixture)
   const { machine } = fixture.replica
@@ -449,7 +449,7 @@ test('several nodes get parts as their room is', async (t) => {
   assert.deepEqual(answers, [3, 1])
 })
 
-test('what its own node has room for stays, however much one entry leaves over (LEADER-8)', async (t) => {
+test('a leader with free slots keeps the tasks that did not fit into one entry (LEADER-8)', async (t) => {
   const fixture = await start(t)
   const { source, order } = sourceOf(fixture, { isFull: false })
   await createTasks(fixture, ['a'])
@@ -463,7 +463,7 @@ test('what its own node has room for stays, however much one entry leaves over (
   assert.equal(fixture.replica.machine.readyCount, 1)
 })
 
-test('an order that nobody waits for is not granted anything (STEAL-2)', async (t) => {
+test('a request for tasks gets none if a newer one replaces it or the leader steps down (STEAL-2)', async (t) => {
   const { source, order } = sourceOf(await start(t))
   const replaced = order(2, 100)
   const [second, third] = [order(2, 9), order(3, 3)]

@@ -43,7 +43,7 @@ class Fixture {
 
 describe('a wrong clock is noticed by its own node (CLOCK-4)', () => {
   for (const jumpMs of [clockOffsetMsMax * 2, -clockOffsetMsMax * 2, 3_600_000]) {
-    test(`a jump of ${jumpMs} ms, at once, until it is right again for a while`, () => {
+    test(`a jump of ${jumpMs} ms is noticed at once, and counts until the clock has been right for a while`, () => {
       const fixture = new Fixture(3)
       fixture.hear([0, 3])
       assert.equal(fixture.health.isWrong(), false)
@@ -58,7 +58,7 @@ describe('a wrong clock is noticed by its own node (CLOCK-4)', () => {
     })
   }
 
-  test('one peer that is wrong says nothing about ours; two that differ neither', () => {
+  test('neither one wrong peer nor two that disagree make our clock count as wrong', () => {
     const fixture = new Fixture(3)
     fixture.hear([60_000, 0])
     assert.equal(fixture.health.isWrong(), false)
@@ -67,7 +67,7 @@ describe('a wrong clock is noticed by its own node (CLOCK-4)', () => {
     assert.equal(between.health.isWrong(), false)
   })
 
-  test('a majority of all nodes has to say so, not of those that answer', () => {
+  test('it takes a majority of all nodes, not only of those that answer', () => {
     const fixture = new Fixture(5)
     fixture.hear([60_000, 60_000])
     assert.equal(fixture.health.isWrong(), false)
@@ -75,7 +75,7 @@ describe('a wrong clock is noticed by its own node (CLOCK-4)', () => {
     assert.equal(fixture.health.isWrong(), true)
   })
 
-  test('an answer that took long says less', () => {
+  test('an offset within the uncertainty of a slow response is ignored', () => {
     const fixture = new Fixture(3)
     fixture.hear([clockOffsetMsMax * 2, clockOffsetMsMax * 2], clockOffsetMsMax * 3)
     assert.equal(fixture.health.isWrong(), false)

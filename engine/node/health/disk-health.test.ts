@@ -84,7 +84,7 @@ describe('a disk', () => {
     assert.equal(writes, Math.ceil(slowMsMin / (slowWriteMs + 1)))
   })
 
-  test('that takes one write and does not return is slow', () => {
+  test('with one write that hangs is slow', () => {
     const disk = new HandDisk()
     disk.hang()
     disk.nowMs += slowMsMin - 1
@@ -93,7 +93,7 @@ describe('a disk', () => {
     assert.equal(disk.health.isSlow(), true)
   })
 
-  test('with a slow write now and then is not', async () => {
+  test('with an occasional slow write is healthy', async () => {
     const disk = new HandDisk()
     for (let i = 0; i < 20; i += 1) {
       await disk.write(slowWriteMs + 100)
@@ -116,7 +116,7 @@ describe('a disk', () => {
     assert.equal(disk.health.isSlow(), true)
   })
 
-  test('is well again when it has not been slow for a while', async () => {
+  test('is healthy again when it has not been slow for a while', async () => {
     const disk = new HandDisk()
     await disk.becomeSlow()
     disk.rest(restMsMin - 1_000)

@@ -52,7 +52,7 @@ test('an election and a short silence are no outage', () => {
   assert.deepEqual(pass(2 * remindEveryMs), [])
 })
 
-test('a lost peer is told with its address and error, again later, and when it is back', () => {
+test('an unreachable peer is reported with its address and error, again later, and on its return', () => {
   const { watch, down, pass } = watched()
   down.add(5)
   const peer = { peer: 5, address: 'host-5:1' }
@@ -63,7 +63,7 @@ test('a lost peer is told with its address and error, again later, and when it i
   assert.deepEqual(pass(remindEveryMs), [{ type: 'peerBack', ...peer, seconds: 64 }])
 })
 
-test('a node gives up serving when most shards are out of reach, and not for one', () => {
+test('a node stops serving when most shards are unreachable, but not when only one is', () => {
   const { watch, down, pass } = watched()
   const ofLeaders = (ms: number) => pass(ms).filter(({ type }) => type.startsWith('leaders'))
   // The node still believes that it leads the idle shard 2.

@@ -73,7 +73,7 @@ test('unread lines beyond the bound are dropped, counted and reported later', as
   )
 })
 
-test('a reader that is gone costs lines, not the node', () => {
+test('if the reader of the log is gone, lines are dropped and the node keeps running', () => {
   const { pipe, log } = start()
   pipe.emit('error', new Error('EPIPE'))
   assert.equal(log.droppedLines, 1)

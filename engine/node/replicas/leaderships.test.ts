@@ -50,7 +50,7 @@ test('a candidate waiting for a slow disk does not campaign again', () => {
   assert.deepEqual(campaigns([alone, { ...waiting, role: 'candidate' }, waiting]), [2])
 })
 
-test('where others decide too, nobody hurries', () => {
+test('a node does not campaign early if the metadata group or the shard has other voters', () => {
   assert.deepEqual(campaigns([{ ...shared, isLeader: true }, waiting]), [])
   assert.deepEqual(campaigns([shared, waiting]), [])
   assert.deepEqual(campaigns([alone, shared]), [])

@@ -89,7 +89,7 @@ test('a damaged segment is a gap, and nothing after it is restored (ARCHIVE-6)',
   assert.match(problems, /fails its checksum,the archive of shard 1 has a gap after entry 3/)
 })
 
-test('an archive that gives way to a newer backup made by hand is named', async (t) => {
+test('a restore that picks a newer manual backup reports the archive that it passed over', async (t) => {
   const { source } = await archiveOf(t, [span(0, 3), span(5, 9)])
   const scheduled = manifestAt(0)
   const { scheduleId: _, ...manual } = manifestAt(4_000)
@@ -105,7 +105,7 @@ test('an archive that gives way to a newer backup made by hand is named', async 
   assert.match(passedOver?.archive?.problems.join() ?? '', /shard 1 has a gap after entry 3/)
 })
 
-test('another history is found by an overlap or by a digest (ARCHIVE-7)', async (t) => {
+test('an archive of a different history is detected by overlapping entries or by the state hash (ARCHIVE-7)', async (t) => {
   const mixed = await archiveOf(t, [span(0, 3), { ...span(2, 4), prefix: 'm/' }])
   await assert.rejects(mixed.restore(), /entry 3 of group 1 differs/)
   const diverged = await archiveOf(t, [{ ...span(0, 3), digest: [1, 2] }])

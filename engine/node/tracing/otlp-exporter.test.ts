@@ -37,7 +37,7 @@ async function exportOne(t: TestContext, protocol: TracingSettings['protocol'], 
   return got
 }
 
-test('protobuf is sent when asked for, and its partial success is heard', async (t) => {
+test('spans are sent as protobuf if configured, and a partial success is reported', async (t) => {
   // partial_success { rejected_spans: 1, error_message: "old" }
   const answer = Buffer.from([0x0a, 7, 0x08, 1, 0x12, 3, ...Buffer.from('old')])
   const { type, body, rejected } = await exportOne(t, 'http/protobuf', answer)

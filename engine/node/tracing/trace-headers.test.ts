@@ -11,7 +11,7 @@ import { formatHeaders, parseHeaders } from './trace-headers.ts'
 const [traceId, spanId] = ['0af7651916cd43dd8448eb211c80319c', 'b7ad6b7169203331']
 const valid = `00-${traceId}-${spanId}-01`
 
-test('what the standard calls invalid is no parent', () => {
+test('an invalid traceparent header is ignored', () => {
   const parse = (traceparent: string) => parseHeaders({ traceparent, tracestate: '' })
   assert.partialDeepStrictEqual(parse(valid), { traceId, spanId, traceFlags: 1 })
   assert.partialDeepStrictEqual(parse(`07-${traceId}-${spanId}-00-more`), { traceFlags: 0 })
@@ -20,7 +20,7 @@ test('what the standard calls invalid is no parent', () => {
   for (const wrong of ['', ...zeros, ...others]) assert.equal(parse(wrong), undefined, wrong)
 })
 
-test('whatever is parsed is written as a context that the API takes', () => {
+test('every parsed header yields a trace context that the API accepts', () => {
   const noise = fc.string({ unit: 'binary', maxLength: 3 })
   const traceparent = fc
     .tuple(fc.nat(valid.length), fc.nat(2), noise)

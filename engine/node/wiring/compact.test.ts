@@ -23,7 +23,7 @@ function callsWith(cutSnapshot: () => Promise<object | undefined>, done: string[
   return new NodeCalls(self, {} as never, nodeCallHandlers(node as never))
 }
 
-test('the state is on disk before the log is let go of, and nothing is kept open', async () => {
+test('compaction flushes the state before it releases the log, and leaves nothing open', async () => {
   const done: string[] = []
   const calls = callsWith(async () => {
     done.push('state')
@@ -33,7 +33,7 @@ test('the state is on disk before the log is let go of, and nothing is kept open
   assert.deepEqual(done, ['state', 'closed', 'log', 'log', 'store'])
 })
 
-test('a replica that is being replaced is left alone, one that is elsewhere too', async () => {
+test('compaction refuses a replica that is being replaced or is on another node', async () => {
   const done: string[] = []
   const calls = callsWith(() => Promise.resolve(undefined), done)
   await assert.rejects(
