@@ -5,12 +5,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { app, dayMs, startRecordingCluster } from './testing/recorded-cluster.ts'
+import { app, dayMs, startShardedCluster } from './testing/recorded-cluster.ts'
 
 const taskIn = (queue: string) => ({ queue, webhook: app, delayMs: dayMs })
 
 test('CLIENT-19: a queue that refuses its tasks fails no others', async (t) => {
-  const { client } = await startRecordingCluster(t)
+  const { client } = await startShardedCluster(t)
   for (const queueId of ['old', 'older']) {
     await client.queues.create({ queueId })
     await client.queues.drain(queueId)
