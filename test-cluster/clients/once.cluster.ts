@@ -27,6 +27,7 @@ interface Setting {
   /** Starts a driver that is connected to the node. */
   readonly startDriver: () => Promise<DriverProcess>
   readonly databaseUrl: string
+  readonly namespace: string
   readonly client: SchedulerClient
   readonly pool: Pool
 }
@@ -89,6 +90,7 @@ test('outboxes and deduplication with PostgreSQL', { concurrency: true }, async 
     const pool = pools.adopt(new Pool({ connectionString: databaseUrl }), (one) => one.end())
     return {
       databaseUrl,
+      namespace,
       pool,
       client: clientFor(t, cluster, { namespace, deadlineMs: timeoutMs }),
     }
@@ -167,7 +169,7 @@ async function checkOutbox({ startDriver, databaseUrl, client, pool }: Setting):
     const input = expected[at] as TaskInput
     const definitionOf = async (id: string): Promise<object> => {
       const fields = Object.entries(await client.getTask(id))
-      const varies = /^(taskId|etag|version|state|blockedBy)$|Time$/
+      const varies = /^(taskId|shard|etag|version|state|blockedBy)$|Time$/
       const isKept = (name: string) => (name === 'scheduleTime' ? input.at : !varies.test(name))
       return Object.fromEntries(fields.filter(([name]) => isKept(name)))
     }
@@ -237,7 +239,10 @@ const quickly = { minBackoffMs: 100, maxBackoffMs: 100 }
  * Runs `body` while a Node.js worker is active. If that worker commits a task's effect itself, it
  * fails the attempt and delays the retry, as if its report had been lost.
  */
-async function whileNodeWorks({ client, pool }: Setting, body: () => Promise<void>): Promise<void> {
+async function whileNodeWorks(
+  { client, namespace, pool }: Setting,
+  body: () => Promise<void>,
+): Promise<void> {
   const charge = dedupe<PoolClient, string, { by: string }>(
     async ({ payload }, _, transaction) => {
       await transaction.query('insert into effects values ($1)', [payload])
@@ -251,7 +256,7 @@ async function whileNodeWorks({ client, pool }: Setting, body: () => Promise<voi
     if (result.by === 'Node') throw new RetryAfter(timeoutMs, 'the report is lost')
     return result
   }
-  const worker = new Worker({ client, handlers: { charge: failing } })
+  const worker = new Worker({ client, namespace, handlers: { charge: failing } })
   await worker.start()
   try {
     await body()

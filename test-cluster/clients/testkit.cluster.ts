@@ -114,9 +114,9 @@ async function tasksOf(client: SchedulerClient): Promise<readonly Task[]> {
   return (await client.listTasks({ pageSize: 100 })).tasks
 }
 
-/** Times and positions in the log differ from run to run; whether a record has them must not. */
+/** Times, shards and log positions differ from run to run; whether a record has them must not. */
 function withoutMoments(field: string, value: unknown): unknown {
-  if (['leaseToken', 'etag', 'version', 'eventId'].includes(field)) return typeof value
+  if (['leaseToken', 'etag', 'version', 'eventId', 'shard'].includes(field)) return typeof value
   if (value instanceof Uint8Array) {
     const text = Buffer.from(value).toString()
     return text.startsWith('{') ? JSON.parse(text) : text

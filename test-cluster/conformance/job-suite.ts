@@ -45,7 +45,9 @@ export async function runJobConformance(
     return started
   }
   const producers = programs.map((program) => new Producer(program, start(program)))
-  await t.test('producers', { concurrency: true }, async (group) => {
+  // These cases take turns. Together, their large groups would keep a slow node busy for longer
+  // than the clients' default deadline.
+  await t.test('producers', async (group) => {
     const cases = { ...producerCases, ...groupProducerCases }
     await Promise.all(producers.map((producer) => run(group, cases, { producer, admin })))
   })
