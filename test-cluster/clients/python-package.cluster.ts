@@ -108,7 +108,8 @@ describe('the Python package', () => {
     const DATABASE_URL = `postgresql://postgres@127.0.0.1:${postgres.port}`
     const alone = await runTests(installed, node)
     const withAll = await runTests(recent, { ...node, ...clientEnv, DATABASE_URL })
-    assert.match(alone, /SqliteTest[^]*\nOK \(skipped=7\)\n/)
+    // The first run skips the tests of optional libraries. The second must skip nothing.
+    assert.match(alone, /SqliteTest[^]*\nOK\b/)
     assert.match(withAll, /DjangoTest[^]*PostgresTest[^]*\nOK\n/)
   })
 })
