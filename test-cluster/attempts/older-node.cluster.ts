@@ -5,11 +5,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { run as runProgram } from '../clients/programs.ts'
-import { clientEnv } from '../clients/python-place.ts'
 import { lastBeforeLevel11, type Release, unpackReleased } from '../released/released-program.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
 import { orSkip } from '../servers/missing-tool.ts'
-import { pythonClient, pythonFor } from '../servers/python.ts'
+import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
 import { goPath, nodePath, pythonPaths } from './library-path.ts'
 import type { Row } from './row.ts'
 import { attemptTimeoutMs, stopDuring } from './stop-rows.ts'
@@ -69,7 +68,7 @@ test("Python's jobs and chains work on a node that does not store jobs", async (
   const of = () => ({ program: () => released })
   const cluster = await clusterFor(t, { nodes: 1, of })
   await cluster.start()
-  const env = { ...clientEnv, SCHEDD_ENDPOINTS: cluster.nodes[0]?.admin }
+  const env = { ...pythonEnv, SCHEDD_ENDPOINTS: cluster.nodes[0]?.admin }
   const said = await runProgram([python, 'tests/older_node.py'], { cwd: pythonClient, env })
   assert.match(said, /^8\nInvalidPayload PERMANENT_ERROR\n/)
 })

@@ -9,10 +9,9 @@ import type { DriverOptions } from '../conformance/driver-process.ts'
 import { debianPackages } from '../servers/debian-packages.ts'
 import { goFor } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
-import { pythonClient, pythonFor } from '../servers/python.ts'
+import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
 import { withFolderLock } from '../servers/tool-cache.ts'
 import { buildCache, createScratchFolder } from './programs.ts'
-import { clientEnv } from './python-place.ts'
 
 export const goModule = join(import.meta.dirname, '../../clients/go')
 
@@ -32,8 +31,8 @@ export async function findPythonDriver(
 ): Promise<DriverOptions | undefined> {
   const command = await pythonFor(t, version)
   if (command === undefined) return undefined
-  const PYTHONPATH = [clientEnv.PYTHONPATH, join(pythonClient, 'tests')].join(delimiter)
-  const env = { ...clientEnv, PYTHONPATH }
+  const PYTHONPATH = [pythonEnv.PYTHONPATH, join(pythonClient, 'tests')].join(delimiter)
+  const env = { ...pythonEnv, PYTHONPATH }
   return {
     command,
     args: ['-m', 'driver', client],
@@ -53,12 +52,9 @@ export async function buildGoDriver(
   // A build of the package ignores link_postgres.go, and a build of the listed files includes it.
   const sources = withPostgres ? './internal/driver/*.go' : './internal/driver'
   // Go leaves a program alone that is up to date. Without the lock, test files that start together
-  // on a new machine would each compile the standard library.
+  // would write the same program at once.
   await withFolderLock(goModule, async () => {
-    await go.run(`go build -ldflags=-w -o '${command}' ${sources}`, goModule, {
-      GOWORK,
-      GOGC: '400',
-    })
+    await go.run(`go build -o '${command}' ${sources}`, goModule, { GOWORK })
   })
   // A data race ends the driver, which fails the test.
   return { command, env: { ...go.env, GORACE: `${go.env['GORACE']} halt_on_error=1` } }

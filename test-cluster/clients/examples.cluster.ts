@@ -13,10 +13,9 @@ import type { SchedulerClient } from '#sdk'
 import { eventually, within } from '../rig/cluster-fixture.ts'
 import { shareCluster } from '../rig/shared-cluster.ts'
 import { startPostgres } from '../servers/postgresql.ts'
-import { pythonClient, pythonFor } from '../servers/python.ts'
+import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
 import { serverFor } from '../servers/server-for.ts'
 import { run, start } from './programs.ts'
-import { clientEnv } from './python-place.ts'
 
 const examples = join(pythonClient, 'examples')
 const timeoutMs = 90_000
@@ -114,7 +113,7 @@ test('the Python examples outlast the node that they talk to', async (t) => {
   const { cluster, client } = await joinCluster(t, options)
   const { secret } = await client.call('CreateWebhookSecret', { secretId: 'default' })
   const DATABASE_URL = `postgresql://postgres@127.0.0.1:${postgres.port}`
-  const env = { ...process.env, ...clientEnv, WEBHOOK_SECRET: secret, DATABASE_URL }
+  const env = { ...process.env, ...pythonEnv, WEBHOOK_SECRET: secret, DATABASE_URL }
   const setting = { t, python, client, env, cwd: mkdtempSync(join(cluster.directory, 'shop-')) }
   const endpoints = cluster.nodes.map(({ admin }) => admin)
 

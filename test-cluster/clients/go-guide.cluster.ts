@@ -107,8 +107,8 @@ async function runGuide(t: TestContext, project: Project): Promise<void> {
     writeFileSync(join(folder, 'rest', name), code.replace('func main()', 'func work()'))
   }
   writeFileSync(join(folder, 'rest/main.go'), buildProgram(snippets))
-  await go.run('go build -ldflags=-w -o bin/ ./shop ./rest', folder)
-  assert.match(await go.run('go test -vet=off -ldflags=-w -v ./shop', folder), /--- PASS/)
+  await go.run('go build -o bin/ ./shop ./rest', folder)
+  assert.match(await go.run('go test -vet=off -v ./shop', folder), /--- PASS/)
   const shop = start(t, project, 'shop')
   const schedctl = `schedctl() { '${process.execPath}' '${join(root, 'cli/main.ts')}' "$@"; }`
   for (const [at, { isRun, trigger, output }] of snippets.entries()) {
@@ -124,10 +124,7 @@ async function runGuide(t: TestContext, project: Project): Promise<void> {
 
 async function runExamples(t: TestContext, project: Project): Promise<void> {
   const { go, folder, cluster, client } = project
-  await go.run(
-    'go build -ldflags=-w -o bin/ schedd.invalid/schedd.git/clients/go/examples/...',
-    folder,
-  )
+  await go.run('go build -o bin/ schedd.invalid/schedd.git/clients/go/examples/...', folder)
   const worker = start(t, project, 'worker')
   const receiver = start(t, project, 'receiver', '127.0.0.1:0')
   await receiver.prints('http://…')

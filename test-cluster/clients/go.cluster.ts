@@ -21,7 +21,7 @@ import { createScratchFolder } from './programs.ts'
 const scratch = createScratchFolder()
 const SCHEDD_TESTING_BIN = writeTestServer(scratch)
 /** static-checks.cluster.ts runs `go vet`. */
-const goTest = 'go test -vet=off -ldflags=-w -p=1 -count=1 -v ./...'
+const goTest = 'go test -vet=off -p=1 -count=1 -v ./...'
 
 /**
  * Asserts from the verbose output that no Go test skipped itself, for example for lack of a server.

@@ -7,13 +7,13 @@ import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { firstSeed } from '#seeds'
-import { pythonClient, pythonFor } from '../servers/python.ts'
+import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
 import { run } from './programs.ts'
-import { clientEnv, createPythonPlace, pytest } from './python-place.ts'
+import { createPythonPlace, pytest } from './python-place.ts'
 
 const tests = join(pythonClient, 'tests')
 const scratch = createPythonPlace()
-const env = { ...scratch.env, ...clientEnv }
+const env = { ...scratch.env, ...pythonEnv }
 
 for (const file of globSync('clock_*.py', { cwd: tests })) {
   test(`${file} passes with the oldest Python`, async (t) => {

@@ -7,11 +7,11 @@ import { basename, dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import { packClientWheel } from '../../scripts/package-wheels.ts'
 import { startPostgres } from '../servers/postgresql.ts'
-import { pythonClient, pythonFor } from '../servers/python.ts'
+import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
 import { serverFor } from '../servers/server-for.ts'
 import { startGuardedNode } from './guarded-node.ts'
 import { type Place, run as runAt } from './programs.ts'
-import { clientEnv, createPythonPlace } from './python-place.ts'
+import { createPythonPlace } from './python-place.ts'
 
 const place = createPythonPlace()
 const scratch = place.cwd
@@ -107,7 +107,7 @@ describe('the Python package', () => {
     const node = await startGuardedNode(t, scratch)
     const DATABASE_URL = `postgresql://postgres@127.0.0.1:${postgres.port}`
     const alone = await runTests(installed, node)
-    const withAll = await runTests(recent, { ...node, ...clientEnv, DATABASE_URL })
+    const withAll = await runTests(recent, { ...node, ...pythonEnv, DATABASE_URL })
     // The first run skips the tests of optional libraries. The second must skip nothing.
     assert.match(alone, /SqliteTest[^]*\nOK\b/)
     assert.match(withAll, /DjangoTest[^]*PostgresTest[^]*\nOK\n/)

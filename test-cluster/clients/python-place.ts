@@ -1,13 +1,9 @@
 // The environments in which the tests run Python.
 
-import { join } from 'node:path'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
-import { bytecodeEnv, pythonClient } from '../servers/python.ts'
+import { bytecodeEnv } from '../servers/python.ts'
 import { writeTestServer } from '../servers/test-server.ts'
 import { createScratchFolder, type Place } from './programs.ts'
-
-/** Makes Python import the client from its sources. */
-export const clientEnv = { ...bytecodeEnv, PYTHONPATH: join(pythonClient, 'src') }
 
 export const pytest = ['-m', 'pytest', '-q', '-p', 'no:cacheprovider'] as const
 

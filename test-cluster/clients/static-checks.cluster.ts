@@ -8,12 +8,11 @@ import { test } from 'node:test'
 import { condaPackages } from '../servers/conda-packages.ts'
 import { goFor } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
-import { pythonClient, pythonFor } from '../servers/python.ts'
+import { pythonClient, pythonEnv, pythonFor } from '../servers/python.ts'
 import { goModule, writePostgresWorkspace } from './drivers.ts'
 import { run } from './programs.ts'
-import { clientEnv } from './python-place.ts'
 
-const place = { cwd: pythonClient, env: clientEnv }
+const place = { cwd: pythonClient, env: pythonEnv }
 
 test('ruff finds nothing, and the generated Python files are current', async (t) => {
   const python = await pythonFor(t, 'recent')
@@ -47,5 +46,5 @@ test('gofmt and go vet find nothing, and the client uses only the standard libra
   assert.equal(await go.run('git ls-files ":/*.go" | xargs gofmt -s -l', goModule), '')
   assert.equal(await go.run('go list -m all', goModule), 'schedd.invalid/schedd.git/clients/go\n')
   const vet = 'go vet ./... ./internal/pgtest; go vet ../../test-cluster/soak/worker.go'
-  await go.run(vet, goModule, { GOWORK, GOGC: '400' })
+  await go.run(vet, goModule, { GOWORK })
 })

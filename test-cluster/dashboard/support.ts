@@ -70,7 +70,8 @@ export async function runSteps<Scene extends { readonly page: Page }>(
     await t.test(name, async (one) => {
       one.after(() => showTabsIfFailed(one, scene.page.context()))
       // The step before may have left a dialog open.
-      if (await scene.page.getByRole('dialog').isVisible()) await scene.page.keyboard.press('Escape')
+      if (await scene.page.getByRole('dialog').isVisible())
+        await scene.page.keyboard.press('Escape')
       await step(scene)
     })
   }

@@ -300,10 +300,7 @@ async function longList({ page, namespace }: SharedDashboard): Promise<void> {
   })()`)
   assert.ok(Math.max(...rowCounts) <= 300, rowCounts.join())
   await page.evaluate('scrollTo(0, document.documentElement.scrollHeight)')
-  await page
-    .locator('tr[aria-rowindex="5001"]')
-    .getByRole('link', { name: /^t-/ })
-    .waitFor()
+  await page.locator('tr[aria-rowindex="5001"]').getByRole('link', { name: /^t-/ }).waitFor()
   await page.locator('tbody').nth(120).scrollIntoViewIfNeeded()
   const link = page.locator('tr[aria-rowindex="3010"] a')
   await link.scrollIntoViewIfNeeded()
