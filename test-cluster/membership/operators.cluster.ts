@@ -2,6 +2,7 @@
 // restarting nodes, and compacting and scrubbing a shard.
 
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'node:test'
@@ -46,9 +47,10 @@ function awaitHealth(client: SchedulerClient, wanted: RegExp): Promise<true> {
   return eventually(`the status matches ${wanted}`, ask, patiently)
 }
 
-async function createTasks(client: SchedulerClient, prefix: string): Promise<void> {
-  const inputs = Array.from({ length: 30 }, (_, i) => ({ taskId: `${prefix}-${i}`, worker: {} }))
-  for (const { error } of await client.batchCreateTasks(inputs)) assert.equal(error, undefined)
+async function createTasks(client: SchedulerClient, prefix: string, bytes = 10): Promise<void> {
+  const ids = Array.from({ length: 30 }, (_, i) => `${prefix}-${i}`)
+  const task = { worker: {}, payload: randomBytes(bytes) }
+  await Promise.all(ids.map((taskId) => client.createTask({ ...task, taskId })))
 }
 
 /** Where the log of shard 1 begins and ends on the disk of a node that does not run. */
@@ -157,11 +159,16 @@ test('moving leaders, draining and restarting nodes lose and repeat no attempt',
 
 test('a dead node is reported, and catches up by a snapshot after a compaction', async (t) => {
   const { cluster, client } = await joinCluster(t, options)
+  const countLosses = (): number => cluster.process(1).count('peerLost', ({ peer }) => peer === 3)
+  await awaitHealth(client, /HEALTH_OK/)
+  const before = countLosses()
   await cluster.process(3).kill()
   await awaitHealth(client, /HEALTH_DEGRADED.*^node 3 [^\n]*does not answer/ms)
   const unhealthy = await client.call('ListShards', { onlyUnhealthy: true })
   assert.equal(unhealthy.shards.length, shards + 1)
-  await createTasks(client, 'missed')
+  // A leader keeps the last MiB of its log in memory, and more for a follower that seems alive.
+  await eventually('node 3 is given up', async () => countLosses() > before || 'not yet')
+  await createTasks(client, 'missed', 240_000)
   for (const nodeId of [1, 2]) await client.call('CompactShard', { shardId: 1, nodeId })
   await cluster.restart(3)
   await createTasks(client, 'before')
