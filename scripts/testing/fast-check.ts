@@ -5,6 +5,7 @@
 import { configureGlobal } from 'fast-check'
 import { firstSeed } from './seeds.ts'
 
-configureGlobal({ seed: firstSeed })
+// By default, the library generates about ten items at most, even if a test sets `maxLength: 200`.
+configureGlobal({ seed: firstSeed, defaultSizeToMaxWhenMaxSpecified: true })
 
 export * from 'fast-check'
