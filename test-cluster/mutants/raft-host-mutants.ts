@@ -225,4 +225,20 @@ export const raftHostMutants: readonly Mutant[] = [
     replace: 'if (group.isAsleep && node < 0 && dependsOn(group, node)) this.wakeUp(group)',
     effect: 'the failover of a sleeping group waits for silence, though the connection is gone',
   },
+  {
+    id: 'proposal-expires-early',
+    rule: 'HOST-3',
+    file: 'raft/host/pending.ts',
+    find: 'proposal.deadlineMs > nowMs',
+    replace: 'false',
+    effect: 'a write is answered as unknown before its deadline',
+  },
+  {
+    id: 'read-waits-for-next-entry',
+    rule: 'HOST-3',
+    file: 'raft/host/pending.ts',
+    find: 'read.index > applied',
+    replace: 'read.index >= applied',
+    effect: 'a read on an idle shard waits until it times out',
+  },
 ]

@@ -343,4 +343,12 @@ export const storageMutants: readonly Mutant[] = [
     replace: 'if (found.clusterId === request.clusterId) return',
     effect: 'a node votes under two ids',
   },
+  {
+    id: 'lease-range-of-other-kind',
+    rule: 'STORAGE-2',
+    file: 'storage/keys.ts',
+    find: 'rangeOfKind(group, kinds.lease)',
+    replace: 'rangeOfKind(group, kinds.undo)',
+    effect: 'a restarted replica does not find its leases',
+  },
 ]
