@@ -7,7 +7,7 @@ import { compareBytes } from '#base/order'
 import * as fc from '#fast-check'
 import * as keys from './keys.ts'
 
-// Most keys share a few Raft groups. Otherwise the group alone would decide nearly every comparison.
+// Most keys share a few Raft groups. Otherwise the group alone would decide most comparisons.
 const group = fc
   .oneof({ weight: 4, arbitrary: fc.nat(1) }, fc.nat(keys.raftGroupMax))
   .map((value) => value as RaftGroupId)
