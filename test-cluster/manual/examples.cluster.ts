@@ -1,6 +1,6 @@
 // Runs the examples of the manual. A failure means that a reader who copies an example gets an
 // error, or other output than the page shows. README.md in this folder explains the markers.
-// Run: 4 parts
+// Run: 6 parts
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -24,7 +24,7 @@ const sharing = [
   inDocs('guides', ...imported.split(' ').map((source) => `import-${source}`)),
   inDocs('guides', 'resource-files', 'migrate', 'calendars', 'brokers', 'history', 'commands'),
   inDocs('guides', 'job-workers', 'python-values', 'python-testing', 'testing'),
-  inDocs('operate', 'monitoring', 'troubleshooting', 'problems', 'sizing'),
+  inDocs('operate', 'monitoring', 'troubleshooting'),
   inDocs('operate', 'notifications', 'backup', 'security', 'tracing'),
   inDocs('operate', 'recovery', 'scale'),
   [...inDocs('reference', 'methods'), ...inDocs('operate', 'access')],
