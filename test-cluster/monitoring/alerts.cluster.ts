@@ -182,7 +182,9 @@ async function alertsOfNeglect(
 }
 
 async function alertsOfBackups(monitor: Monitor, { cluster }: NeglectedNode): Promise<void> {
-  await monitor.awaitSeries('schedd_backup_last_success_timestamp_seconds > 0')
+  await monitor.awaitSeries(
+    `schedd_backup_last_success_timestamp_seconds{job="${neglectedJob}"} > 0`,
+  )
   await monitor.awaitNoAlerts({ alertname: 'ScheddBackupFailing' })
   // Simulate a lost mount.
   renameSync(join(cluster.directory, 'backups'), join(cluster.directory, 'gone'))
