@@ -109,7 +109,8 @@ export class Scene {
   async call<M extends MethodName>(name: M, request: RequestOf<M>): Promise<ResponseOf<M>> {
     const { path, hasRequestId } = methodOf(name)
     this.#callCount += 1
-    const sent = hasRequestId ? { requestId: `call-${this.#callCount}`, ...request } : request
+    const fields: object = request
+    const sent = hasRequestId ? { requestId: `call-${this.#callCount}`, ...fields } : fields
     const reply = await this.cluster.call(path.replace('/sched.v1.', '') as never, sent)
     const codec = apiCodec(`${name as MethodName}Response`)
     return codec.decode(codec.encode(reply as never)) as ResponseOf<M>

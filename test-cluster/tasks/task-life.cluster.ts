@@ -242,8 +242,9 @@ test('a schedule whose runs fail pauses itself, says why, and can still be run b
   const { explanations, nextTimes } = await client.schedules.explain('s')
   assert.match(explanations[0]?.message ?? '', /paused by itself: 2 runs failed in a row/)
   assert.deepEqual(nextTimes, [])
-  const occurrences = await Array.fromAsync(client.schedules.occurrences('s'))
-  assert.equal(occurrences.at(-1)?.state, 'FAILED')
+  const states: string[] = []
+  for await (const { state } of client.schedules.occurrences('s')) states.push(state)
+  assert.equal(states.at(-1), 'FAILED')
   const run = await client.schedules.trigger('s', { webhook: receiver.url })
   assert.equal((await client.waitTask(run.taskId)).state, 'COMPLETED')
 })
@@ -261,7 +262,9 @@ test('schedules are paused, resumed and deleted in bulk', async (t) => {
   const filter = { labelSelector: 'team=a' }
   assert.equal((await schedules.pauseAll(filter, { dryRun: true })).succeededCount, 2)
   assert.deepEqual(await countAfter(schedules.pauseAll(filter)), [1, 2])
-  assert.equal((await Array.fromAsync(schedules.all({ states: ['PAUSED'] }))).length, 2)
+  const paused: unknown[] = []
+  for await (const { labels } of schedules.all({ states: ['PAUSED'] })) paused.push(labels['team'])
+  assert.deepEqual(paused, ['a', 'a'])
   assert.deepEqual(await countAfter(schedules.resumeAll({ states: ['PAUSED'] })), [3, 0])
   assert.deepEqual(await countAfter(schedules.deleteAll(filter)), [1, 0])
 })
