@@ -100,7 +100,7 @@ function returnsAtMostOneRecord({ returnTasks, returnSchedules }: WriteRequest):
  */
 function isUnknownToFirstRelease(error: unknown): boolean {
   if (!(error instanceof SchedulerError) || error.code !== 'INTERNAL') return false
-  return error.message.startsWith("Cannot destructure property 'tasks' of 'answer'")
+  return error.message.startsWith("Cannot destructure property 'tasks' of")
 }
 
 /** Callers before 0.8.0 send no `bytesMax`, and need all records in one response. */
