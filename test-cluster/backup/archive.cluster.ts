@@ -1,5 +1,5 @@
-// Tests restoring from a continuous backup on a real S3 server: after the loss of every node and
-// disk under load, and after a mistaken bulk delete.
+// Tests restoring from a continuous backup: after the loss of every node and disk under load, and
+// from a real S3 server after a mistaken bulk delete.
 
 import assert from 'node:assert/strict'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,6 +8,7 @@ import { buffer } from 'node:stream/consumers'
 import test, { type TestContext } from 'node:test'
 import type { ClusterOptions } from '#cli/local-cluster'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
+import type { S3Config } from '#engine/kernel/backup-config'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import type { SchedulerClient, Task } from '#sdk'
 import { listAll } from '../checkers/records-check.ts'
@@ -31,14 +32,13 @@ import {
 
 const rootKey = 'root'.repeat(10)
 
-/**
- * Starts a cluster and waits for its first backup. Returns undefined if no S3 server is available.
- */
-async function startArchiving(t: TestContext, options: ClusterOptions) {
-  const server = await serverFor(t, startMinio)
-  if (server === undefined) return undefined
+/** Starts a cluster and waits for its first backup. */
+async function startArchiving(
+  t: TestContext,
+  options: ClusterOptions,
+  store: { location: string; s3: S3Config },
+) {
   const key = await createEncryptionKey(t)
-  const store = { location: `s3://${minioBucket}/schedd`, s3: buildS3Config(server) }
   const backup = { ...store, ...onlyOnce, continuous: true, encryptTo: [key.recipient] }
   const { cluster } = await startWith(t, options, backup)
   const asRoot = { deadlineMs: 60_000, ...(options.access && { apiKey: rootKey }) }
@@ -60,7 +60,7 @@ async function startArchiving(t: TestContext, options: ClusterOptions) {
     await restored.start()
     return { restored, reader: clientFor(t, restored, asRoot), texts }
   }
-  return { cluster, client, receiver, server, bucket, key, restore }
+  return { cluster, client, receiver, bucket, key, restore }
 }
 
 const isOnce = (taskId: string): boolean => Number(taskId.split('-')[1]) % 3 === 0
@@ -95,8 +95,11 @@ async function judgeDeliveries(
 
 // If this broke, a disaster would lose archived tasks, or run an at-most-once task twice.
 test('what was archived outlasts the loss of all nodes and disks under load', async (t) => {
-  const started = await startArchiving(t, { shards: 2 })
-  if (started === undefined) return
+  const started = await startArchiving(
+    t,
+    { shards: 2 },
+    { location: temporaryDirectory(t), s3: { addressing: 'path' } },
+  )
   const { cluster, client, receiver, bucket, restore } = started
   const load = new Load({
     client,
@@ -160,11 +163,13 @@ test('what was archived outlasts the loss of all nodes and disks under load', as
 
 // If this broke, a wrong bulk delete could not be undone, or undoing it would undo too much.
 test('a restore to a time undoes a bulk delete', async (t) => {
+  const server = await serverFor(t, startMinio)
+  if (server === undefined) return
+  const store = { location: `s3://${minioBucket}/schedd`, s3: buildS3Config(server) }
   const rootKeyFile = join(temporaryDirectory(t), 'root.key')
   writeFileSync(rootKeyFile, rootKey)
-  const started = await startArchiving(t, { nodes: 1, shards: 2, access: { rootKeyFile } })
-  if (started === undefined) return
-  const { cluster, client, receiver, server, key, restore } = started
+  const started = await startArchiving(t, { nodes: 1, shards: 2, access: { rootKeyFile } }, store)
+  const { cluster, client, receiver, key, restore } = started
   await client.queues.create({ queueId: 'later' })
   const task = { webhook: receiver.url, queue: 'later', delayMs: 86_400_000 }
   const ids = Array.from({ length: 30 }, (_, at) => `kept-${at}`)
@@ -175,7 +180,7 @@ test('a restore to a time undoes a bulk delete', async (t) => {
   const kept = await client.call('CreateApiKey', { apiKey })
   await t.test('a viewer can list backups only in the configured location', async () => {
     mkdirSync(join(server.folder, 'data', 'others'))
-    const own = `s3://${minioBucket}/schedd`
+    const own = store.location
     const viewer = clientFor(t, cluster, { apiKey: kept.key })
     for (const location of ['', own, `${own}/`, `${own}/weekly`]) {
       await viewer.call('ListBackups', { location })

@@ -66,7 +66,7 @@ async function createRig(
   const sdk = clientFor(t, cluster, { namespace, deadlineMs: 60_000 })
   await sdk.namespaces.create(namespace)
   const client: Pick<SchedulerClient, 'call' | 'cancelTask'> = {
-    call: (method, request) => sdk.call(method, { namespace, ...request }),
+    call: (method, request) => sdk.call(method, { namespace, ...request } as never),
     cancelTask: sdk.cancelTask.bind(sdk),
   }
   const receiver = await startReceiver()

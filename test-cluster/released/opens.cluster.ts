@@ -28,7 +28,7 @@ import {
   hasLevel11,
   type Release,
   recordedVersions,
-  releases,
+  lastRelease,
   unpackReleased,
 } from './released-program.ts'
 import { ask, type JsonObject, Refused, asString } from './rest.ts'
@@ -78,7 +78,7 @@ async function open(t: TestContext, release: Release): Promise<void> {
 
   let now = await startAt(recording.atMs)
   await t.test('gives the recorded answers', () => compare(now, recording.answers, release))
-  if (releases.includes(release)) {
+  if (release === lastRelease) {
     await t.test('gives them after a rollback, and after another upgrade', async (step) => {
       const released = await orSkip(step, unpackReleased(release))
       if (released === undefined) return

@@ -31,6 +31,7 @@ import {
   startReleased,
 } from './mixed-cluster.ts'
 import { askQueries, prepareQueries } from './newer-queries.ts'
+import { getList } from './questions.ts'
 import { firstRelease, lastRelease, type Release, releases } from './released-program.ts'
 import { ask, Refused } from './rest.ts'
 import { follow, readCommands, schedctl } from './upgrade-page.ts'
@@ -87,8 +88,15 @@ async function walk(t: TestContext, release: Release): Promise<void> {
   // The released version has to read the records of this backup.
   await follow(mixed, 1, readCommands('Prepare').slice(-1))
 
+  const countResources = async (): Promise<number> => {
+    const read = () => ask(admin, 'GET /v1/namespaces/default-mixed/resources').catch(String)
+    return getList(await eventually('the export', read), 'resources').length
+  }
+  const resourceCount = await countResources()
+  assert.ok(resourceCount > 20)
   await follow(mixed, 1, [...rollBack, ...checkHealth])
   await placeLeaders(client, [1, 1, 1])
+  assert.equal(await countResources(), resourceCount)
   await checks.rolledBack?.()
   await finishGracefulLoad([])
 
