@@ -66,7 +66,7 @@ async function createRig(
   const sdk = clientFor(t, cluster, { namespace, deadlineMs: 60_000 })
   await sdk.namespaces.create(namespace)
   const client: Pick<SchedulerClient, 'call' | 'cancelTask'> = {
-    call: (method, request) => sdk.call(method, { namespace, ...request } as never),
+    call: (method, request) => sdk.call(method, addNamespace(request, namespace) as never),
     cancelTask: sdk.cancelTask.bind(sdk),
   }
   const receiver = await startReceiver()
@@ -114,7 +114,7 @@ async function createRig(
         return Boolean(await client.call('FailTask', { report, failed: { permanent: true } }))
       }
       await client.call('CreateTask', { task: { taskId, target: { worker: { handler: taskId } } } })
-      await eventually('the task has failed', leaseAndFail, patiently)
+      await eventually('the task has failed', leaseAndFail)
     },
     /** Returns `result: detail` by id. */
     undelete: async (...args: string[]): Promise<Record<string, string>> => {
@@ -127,6 +127,16 @@ async function createRig(
       )
     },
   }
+}
+
+/** A raw call names its namespace either in the request or in the message that it carries. */
+function addNamespace(request: unknown, namespace: string): object {
+  const fields: Record<string, unknown> = { namespace, ...(request as object) }
+  for (const name of ['task', 'schedule', 'queue', 'report']) {
+    const message = fields[name]
+    if (typeof message === 'object') fields[name] = { namespace, ...message }
+  }
+  return fields
 }
 
 function assertResults(found: Record<string, string>, wanted: Record<string, RegExp>): void {

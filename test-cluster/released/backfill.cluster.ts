@@ -12,8 +12,8 @@ import { browserFor, open } from '../dashboard/tab.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { lastWithoutCreationIndex, unpackReleased } from './released-program.ts'
 
-/** This is more tasks than a shard sorts without an index. */
-const thousands = 11
+/** This is more tasks than a cluster sorts without an index. */
+const thousands = 22
 const deadlineMs = 120_000
 const refusal = /has no index yet .* "schedctl cluster finalize"/
 
@@ -25,7 +25,7 @@ test('tasks of 0.3.0 are listed newest first after the finalization and a kill -
   let program = released
   const cluster = await clusterFor(t, {
     nodes: 1,
-    shards: 1,
+    shards: 2,
     of: () => ({ program: () => program }),
   })
   await cluster.start()
