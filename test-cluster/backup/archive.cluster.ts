@@ -14,6 +14,7 @@ import type { SchedulerClient, Task } from '#sdk'
 import { listAll } from '../checkers/records-check.ts'
 import type { Arrival } from '../receiver/receiver-arrivals.ts'
 import { type Receiver, startReceiver } from '../receiver/receiver.ts'
+import { assertReplicasAgree } from '../released/mixed-cluster.ts'
 import { clientFor, clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
 import { Load } from '../rig/load.ts'
 import { minioBucket, buildS3Config, startMinio } from '../servers/minio.ts'
@@ -148,9 +149,7 @@ test('what was archived outlasts the loss of all nodes and disks under load', as
   assert.ok(inDoubt.length > 0)
   assert.match(texts[0] ?? '', new RegExp(`in doubt: +${inDoubt.length} at-most-once`))
   assert.ok(repeats.length <= Number(/may repeat: (\d+)/.exec(texts[0] ?? '')?.[1]))
-  for (const shardId of [1, 2]) {
-    assert.ok((await reader.call('CompareShardDigests', { shardId })).equal, `shard ${shardId}`)
-  }
+  await assertReplicasAgree(reader)
 
   const archives = (await bucket.folders()).filter((folder) => folder.startsWith('archive-'))
   assert.equal(new Set(archives.map((folder) => folder.split('-')[1])).size, 2, 'its own archive')

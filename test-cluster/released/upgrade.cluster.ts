@@ -94,7 +94,8 @@ async function walk(t: TestContext, release: Release): Promise<void> {
   }
   const resourceCount = await countResources()
   assert.ok(resourceCount > 20)
-  await follow(mixed, 1, [...rollBack, ...checkHealth])
+  await follow(mixed, 1, rollBack)
+  await cluster.ready()
   await placeLeaders(client, [1, 1, 1])
   assert.equal(await countResources(), resourceCount)
   await checks.rolledBack?.()
@@ -104,12 +105,12 @@ async function walk(t: TestContext, release: Release): Promise<void> {
   const kills: Kill[] = []
   if (release === lastRelease) {
     kills.push(await killLeader(mixed, 2))
-    // The release replays the log that the new version has left, and then has the majority again.
-    for (const next of ['released', 'new'] as const) {
-      await mixed.install(2, next)
-      await cluster.ready()
-      await assertReplicasAgree(client)
-    }
+    // The release replays the log that the new version has left, and then runs on all nodes again.
+    await mixed.install(2, 'released')
+    await cluster.ready()
+    await follow(mixed, 3, [...rollBack, ...checkHealth])
+    await assertReplicasAgree(client)
+    for (const id of [2, 3]) await follow(mixed, id, upgrade)
   }
   kills.push(await killLeader(mixed, 1))
   const data = join(cluster.process(1).directory, 'data')
