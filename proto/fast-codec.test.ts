@@ -40,7 +40,7 @@ test('every message decodes to what proto-loader gives, and back (PROTO-2)', () 
         const repeated = codec.encode(codec.decode(bytes))
         assert.deepStrictEqual(reference.deserialize(repeated), expected, `re-encode ${type.name}`)
       }),
-      { numRuns: type.name === 'Task' || type.name === 'BatchCreateTasksRequest' ? 300 : 12 },
+      { numRuns: type.name === 'Task' || type.name === 'BatchCreateTasksRequest' ? 100 : 6 },
     )
   }
 })

@@ -11,7 +11,6 @@ type Message = Record<string, unknown>
 const depthMax = 4
 /** The maximum number of entries in a list or map. */
 const countMax = 3
-/** All fields share this generator, because creating one is slow. */
 const text = fc.string({ unit: 'binary', maxLength: 8 })
 
 /** Generates valid encoder input: any field may be absent, and a oneof has at most one member. */
