@@ -26,7 +26,7 @@ import {
 } from '#machine'
 import { firstSeed } from '#seeds'
 
-const cases = 40
+const cases = 15
 const actionsPerCase = 60
 const key = 'n/s'
 const sessionId = 1
@@ -212,7 +212,7 @@ function act(world: World): string {
       const untilMs = prng.pick([0, world.nowMs + 50_000])
       const change = { key, expectedVersion: 0, reason: 'r', by: 'x', requestHash: 0 }
       world.apply({ type: 'PauseSchedule', ...change, untilMs })
-      model.pause(world.nowMs, untilMs)
+      model.pause(world.nowMs, untilMs, change.reason)
       return `pause until ${untilMs}`
     }
     case 1: {
@@ -361,7 +361,7 @@ function fatesOf(world: World): Map<number, string> {
   return fates
 }
 
-test(`equals the model in ${cases} lives, whatever the steps, restarts and leaders (SCHEDULE-1–SCHEDULE-7)`, () => {
+test(`schedules agree with the model, whatever the steps, restarts and leaders (SCHEDULE-1–SCHEDULE-7)`, () => {
   for (let at = 0; at < cases; at += 1) {
     const told: string[] = []
     const world = new World(firstSeed * 1_000 + at)

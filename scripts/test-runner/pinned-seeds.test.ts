@@ -17,6 +17,12 @@ const pins: readonly SeededRun[] = [
     seed: 3_000_046,
     test: 'new times repeat or drop no period without a warning, seed 3000046',
   },
+  // The model let a second pause shorten the first one.
+  {
+    file: 'engine/api/schedules/schedule-model.test.ts',
+    seed: 551_358_136,
+    test: 'a schedule is what the model says, seed 551358136',
+  },
 ]
 
 async function assertPasses(pin: SeededRun): Promise<void> {

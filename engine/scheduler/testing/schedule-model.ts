@@ -28,6 +28,7 @@ export class ScheduleModel {
   settledMs: number
   pausedAtMs: number | undefined
   resumesAtMs = 0
+  private pauseReason = ''
   pauses: { readonly fromMs: number; readonly untilMs: number }[] = []
   runs: ModelRun[] = []
   buffer: Waiting[] = []
@@ -368,7 +369,12 @@ export class ScheduleModel {
     }
   }
 
-  pause(nowMs: number, untilMs: number): void {
+  pause(nowMs: number, untilMs: number, reason = ''): void {
+    // Only a pause that repeats the current one's reason may shorten it.
+    const isSame = reason !== '' && reason === this.pauseReason
+    const isShorter = (untilMs || Infinity) < (this.resumesAtMs || Infinity)
+    if (this.pausedAtMs !== undefined && isShorter && !isSame) return
+    this.pauseReason = reason
     this.pausedAtMs ??= nowMs
     this.resumesAtMs = untilMs
   }
