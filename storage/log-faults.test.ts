@@ -204,7 +204,7 @@ describe('the log and a disk that refuses while it is opened', () => {
   // tail or an unnamed segment.
   it('the next start finds the same', async () => {
     let struck = 0
-    for (const seed of listSeeds(12)) {
+    for (const seed of listSeeds(24)) {
       const run = await record({ seed, rounds: 14 })
       const steps = run.disk.steps.length - (seed % 5)
       const policy = loseSectors(createPrng(seed))

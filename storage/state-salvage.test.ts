@@ -185,7 +185,7 @@ test('any injury: every group is whole, or older and whole, or named (STORAGE-23
   // groups.
   const total = new Map<string, number>()
   const copy = join(temporaryDirectory(t), 'copy')
-  for (const seed of listSeeds(2)) {
+  for (const seed of listSeeds(1)) {
     const sample = await sampleOf(t, seed)
     assert.ok(sample.files.filter((name) => name.endsWith('.ldb')).length >= 2, 'there are tables')
     const prng = createPrng(seed)

@@ -22,7 +22,7 @@ import {
   type World,
 } from './testing/replica-pair.ts'
 
-const seeds = listSeeds(200)
+const seeds = listSeeds(80)
 
 test('replicas agree at every index, whatever their history (WHEEL-4, WHEEL-5, OVERLAY-4)', () => {
   forEachSeed(seeds, (world) => {

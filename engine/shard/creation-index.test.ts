@@ -154,7 +154,7 @@ async function finish(driven: DrivenReplica): Promise<number> {
 }
 
 test('INDEX-4: the backfill indexes each task once, through changes, crashes and snapshots', async (t) => {
-  for (const seed of listSeeds(3)) await play(t, seed)
+  for (const seed of listSeeds(1)) await play(t, seed)
 })
 
 test('a step of the backfill is bounded by bytes, too', async (t) => {

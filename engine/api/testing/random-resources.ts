@@ -2,7 +2,7 @@
 // file might contain them. All are valid and refer only to each other. The caller passes fast-check
 // in, because it is not a dependency of the published package.
 
-import type * as FastCheck from 'fast-check'
+import type * as FastCheck from '#fast-check'
 import type { Arbitrary } from 'fast-check'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 
