@@ -16,6 +16,7 @@ import { debianPackages } from '../servers/debian-packages.ts'
 import { goFor } from '../servers/go.ts'
 import { installed } from '../servers/installed.ts'
 import { orSkip } from '../servers/missing-tool.ts'
+import { withColdCache } from '../servers/tool-cache.ts'
 
 const proto = join(import.meta.dirname, '../../proto')
 const page = fs.readFileSync(join(import.meta.dirname, '../../docs/reference/grpc.md'), 'utf8')
@@ -77,7 +78,7 @@ async function endpointFor(t: TestContext): Promise<string> {
   return (await joinCluster(t)).cluster.endpoints[0] ?? ''
 }
 
-test('Go: the generated code compiles and calls a node', async (t) => {
+test('Go: the generated code compiles and calls a node', withColdCache, async (t) => {
   const project = await projectFor(t)
   const go = project && (await goFor(t))
   if (project === undefined || go === undefined) return

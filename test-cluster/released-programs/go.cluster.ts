@@ -8,6 +8,7 @@ import { firstRelease, releases } from '../released/released-program.ts'
 import { shareCluster } from '../rig/shared-cluster.ts'
 import { goFor } from '../servers/go.ts'
 import { writeTestServer } from '../servers/test-server.ts'
+import { withColdCache } from '../servers/tool-cache.ts'
 import { assertGreets, checkout, run, projectFor, withEnv } from './project.ts'
 import { checkSuite, type Suite } from './suite.ts'
 
@@ -28,7 +29,7 @@ const joinCluster = shareCluster({ nodes: 1 })
 
 // The first release had no Go client.
 for (const release of releases.filter((one) => one !== firstRelease)) {
-  test(`the Go programs of ${release.version} still work`, async (t) => {
+  test(`the Go programs of ${release.version} still work`, withColdCache, async (t) => {
     const go = await goFor(t)
     const paths = copied.map((path) => `clients/go/${path}`)
     const copy = go && (await projectFor(t, release, paths))

@@ -28,6 +28,8 @@ export async function condaPackages(tool: string, specs: readonly string[]): Pro
     key: ['conda-forge', process.arch, ...specs],
     fetch: async (folder) => {
       const args = ['create', '-y', '-q', '-p', folder, '--override-channels', '-c', 'conda-forge']
+      // Python compiles the few modules that the tests import when it needs them.
+      args.push('--no-pyc')
       await promisify(execFile)('micromamba', [...args, ...specs], { timeout: fetchTimeoutMs })
     },
     checkFetcher: () => {

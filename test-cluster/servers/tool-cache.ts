@@ -22,6 +22,9 @@ export interface CacheEntry {
   readonly checkFetcher: () => void
 }
 
+/** Options for a test that on a new machine first waits minutes for downloads or compilations. */
+export const withColdCache = { timeout: 570_000 } as const
+
 const lockRetryMs = 200
 /** Failed downloads are remembered too, so that offline tests do not each wait for a timeout. */
 const fetches = new Map<string, Promise<void>>()
