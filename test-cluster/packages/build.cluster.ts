@@ -1,5 +1,5 @@
-// Tests the release build. A failure means that `npm run build` fails, one of its smoke tests does,
-// or it ships test code.
+// Tests the release build. A failure means that a new clone does not build, one of the smoke tests
+// fails, or the build ships test code.
 
 import assert from 'node:assert/strict'
 import { existsSync, globSync } from 'node:fs'
@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { builtProgram, withBuild } from './built.ts'
 
-test('the build passes its smoke tests, and holds no test code', withBuild, async () => {
+test('a new clone builds, and the result holds no test code', withBuild, async () => {
   const dist = await builtProgram()
   assert.ok(existsSync(join(dist, 'cli/local-cluster/index.js')))
   const ofTests = ['**/{test-cluster,bench,scripts,testing}', '**/*.{test,cluster}.js']

@@ -5,6 +5,7 @@
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { version } from '#engine/kernel/version'
@@ -30,10 +31,33 @@ export const withBuild = { timeout: 570_000 } as const
 
 type Variables = Readonly<Record<string, string>>
 
-/** Returns a folder with the contents of dist/, which have passed the build's smoke tests. */
+/**
+ * Returns a folder with the contents of dist/, which have passed the build's smoke tests. It builds
+ * them as npm does for a git URL: with the script `prepare`, in a clone that has only the installed
+ * packages and none of the other files that git ignores.
+ */
 export function builtProgram(): Promise<string> {
-  return buildOnce('dist', (folder) => runScript('build.ts', [], { SCHEDD_DIST: folder }))
+  return buildOnce('dist', async (folder) => {
+    const clone = fs.mkdtempSync(join(tmpdir(), 'schedd-clone-'))
+    try {
+      await run(['bash', '--norc', '-e', '-o', 'pipefail', '-c', prepareClone], { clone, folder })
+    } finally {
+      fs.rmSync(clone, { recursive: true })
+    }
+  })
 }
+
+/** The packages are linked, or copied if the clone is on another file system. */
+const prepareClone = `
+  git ls-files -z --cached --others --exclude-standard |
+    tar -c --null --ignore-failed-read -T - | tar -x -C "$clone"
+  mkdir "$clone/node_modules"
+  if ln node_modules/.package-lock.json "$clone/probe"; then link=-l; rm "$clone/probe"; fi
+  cp -a $link node_modules/{*,.bin} "$clone/node_modules"
+  cp node_modules/.package-lock.json "$clone/node_modules"
+  cd "$clone"
+  NODE_COMPILE_CACHE="$clone/node_modules/.cache" npm run prepare --prefix "$clone"
+  mv dist/* "$folder"`
 
 /** Returns the path of an npm package's tarball. Rejects with `MissingTool` without tar or gzip. */
 export async function tarball(name: 'schedd' | `schedd-${'client' | 'testing'}`): Promise<string> {
@@ -56,7 +80,8 @@ async function packageOnce(
   for (const tool of ['tar', 'gzip']) await installed(tool)
   return await buildOnce(part, async (folder) => {
     const folders = { SCHEDD_DIST: await builtProgram(), SCHEDD_PACKAGES: folder }
-    await runScript('package.ts', [option, '--quick', '--no-build'], { ...variables, ...folders })
+    const command = [process.execPath, 'scripts/package.ts', option, '--quick', '--no-build']
+    await run(command, { ...variables, ...folders })
   })
 }
 
@@ -72,13 +97,12 @@ function buildOnce(part: string, make: (folder: string) => Promise<void>): Promi
   })
 }
 
-async function runScript(name: string, args: readonly string[], env: Variables): Promise<void> {
-  const command = [join(root, 'scripts', name), ...args]
+async function run([file = '', ...args]: readonly string[], env: Variables): Promise<void> {
   try {
-    await promisify(execFile)(process.execPath, command, { env: { ...process.env, ...env } })
+    await promisify(execFile)(file, args, { cwd: root, env: { ...process.env, ...env } })
   } catch (error) {
     const { stdout, stderr } = error as { readonly stdout: string; readonly stderr: string }
-    throw new Error(`scripts/${name} failed:\n${stdout}${stderr}`, { cause: error })
+    throw new Error(`the build failed:\n${stdout}${stderr}`, { cause: error })
   }
 }
 

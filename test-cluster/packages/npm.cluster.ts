@@ -13,8 +13,8 @@ import { assertKeepsOwnNode, assertRunsTasks, assertTypeChecks, startDev } from 
 
 /**
  * Given a git URL, npm installs all our tools, runs the script `prepare` and packs the result. That
- * takes minutes, so it happens only with GIT_INSTALL=1. Otherwise npm packs the shared build by the
- * repository's manifest. Returns what the application must depend on.
+ * takes minutes, so it happens only with GIT_INSTALL=1. Otherwise npm packs the shared build, which
+ * `prepare` has made in a clone too. Returns what the application must depend on.
  */
 async function packRepository(t: TestContext): Promise<string> {
   if (process.env['GIT_INSTALL'] === '1') return `git+${pathToFileURL(root).href}`
