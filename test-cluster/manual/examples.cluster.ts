@@ -1,6 +1,6 @@
 // Runs the examples of the manual. A failure means that a reader who copies an example gets an
 // error, or other output than the page shows. README.md in this folder explains the markers.
-// Run: 6 parts
+// Run: 4 parts
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -24,6 +24,11 @@ const sharing = [
   inDocs('guides', ...imported.split(' ').map((source) => `import-${source}`)),
   inDocs('guides', 'resource-files', 'migrate', 'calendars', 'brokers', 'history', 'commands'),
   inDocs('guides', 'job-workers', 'python-values', 'python-testing', 'testing'),
+  inDocs('guides', 'tasks', 'groups', 'schedules'),
+  inDocs('guides', 'from-celery', 'python-workers'),
+  inDocs('guides', 'exactly-once', 'outbox'),
+  [...inDocs('guides', 'webhooks'), ...inDocs('reference', 'sdk'), 'README.md'],
+  [...inDocs('operate', 'problems', 'sizing'), 'docs/quickstart.md'],
   inDocs('operate', 'monitoring', 'troubleshooting'),
   inDocs('operate', 'notifications', 'backup', 'security', 'tracing'),
   inDocs('operate', 'recovery', 'scale'),

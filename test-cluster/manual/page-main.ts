@@ -2,7 +2,9 @@
 // program as the first process in new Linux namespaces, so everything that the examples start ends
 // with it. The arguments are an empty folder and the paths of the pages.
 
+import { execFileSync, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ProcessCluster } from '#cli/local-cluster'
@@ -28,9 +30,20 @@ writeFileSync(rootKeyFile, rootKey, { mode: 0o600 })
 if (needs.includes('access')) env['SCHEDCTL_API_KEY'] = rootKey
 if (needs.includes('redis')) await startRedisOnItsPort()
 
+const pipe = join(folder, 'schedctl')
+const variables = { ...process.env, ...env, SCHEDCTL_TIMEOUT: '60s', REUSED_SCHEDCTL: pipe }
+execFileSync('mkfifo', [pipe])
+const schedctl = spawn(process.execPath, [join(import.meta.dirname, 'schedctl-main.ts'), pipe], {
+  env: variables,
+  stdio: ['ignore', 'inherit', 'inherit'],
+})
+
+// The pages about queues and workers get the default number of shards. Two cost less.
+const needsAllShards = paths.some((path) => /(queues|workers|jobs|python)\.md$/.test(path))
 // The addresses are those of `npm start`, which are also the default of schedctl.
 const cluster = await ProcessCluster.create({
   nodes: needs.includes('three nodes') ? 3 : 1,
+  shards: needsAllShards ? 16 : 2,
   basePort: 7400,
   directory: join(folder, 'cluster'),
   env,
@@ -39,7 +52,6 @@ const cluster = await ProcessCluster.create({
 await cluster.start()
 
 for (const [at, { path, steps }] of pages.entries()) {
-  const variables = { ...process.env, ...env, SCHEDCTL_TIMEOUT: '60s' }
   const reader = new Reader(join(folder, `reader-${at}`), variables)
   reader.install()
   for (const step of steps) {
@@ -52,8 +64,9 @@ for (const [at, { path, steps }] of pages.entries()) {
       console.log(`line ${step.line}:\n${reader.output()}`)
   }
 }
-// The nodes would end with this process anyway, but the runner would not see their CPU time.
-await cluster.killAll()
+// These processes would end with this one anyway, but the runner would not see their CPU time.
+schedctl.kill('SIGKILL')
+await Promise.all([once(schedctl, 'exit'), cluster.killAll()])
 process.exit(0)
 
 async function startRedisOnItsPort(): Promise<void> {

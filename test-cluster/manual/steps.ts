@@ -27,6 +27,19 @@ if (readyFile === undefined) process.exit(0)
 writeFileSync(readyFile, '')
 `
 
+/**
+ * Hands a command to schedctl-main.ts, unless it has input or that process is busy. Like the real
+ * program, the script does not mind if its output is closed early.
+ */
+const reuseSchedctl = `pipe=$REUSED_SCHEDCTL
+if [[ $pipe && /dev/stdin -ef /dev/null ]] && mkdir "$pipe.busy" 2> /dev/null; then
+  { printf '%s\\0' $# "$@"; env -0; } > "$pipe"
+  answer=$(< "$pipe")
+  rmdir "$pipe.busy"
+  trap 'exit 0' PIPE
+  eval "$answer"
+fi`
+
 /** The smallest configuration; an example shows only the sections that it adds. */
 const baseConfig: Readonly<Record<string, object>> = {
   node: { id: 1, dataDirectory: 'data' },
@@ -53,9 +66,9 @@ export class Reader {
 
   /** Installs the commands and the SDK, from the sources. */
   install(): void {
-    const schedctl = `#!/bin/sh\nexec '${process.execPath}' '${join(root, 'cli/main.ts')}'`
-    this.write('home/bin/schedctl', `${schedctl} "$@"\n`)
-    this.write('home/bin/schedd', `${schedctl} serve "$@"\n`)
+    const schedctl = `exec '${process.execPath}' '${join(root, 'cli/main.ts')}'`
+    this.write('home/bin/schedctl', `#!/bin/bash\n${reuseSchedctl}\n${schedctl} "$@"\n`)
+    this.write('home/bin/schedd', `#!/bin/sh\n${schedctl} serve "$@"\n`)
     const sdk = 'home/node_modules/@schedd/client'
     const exports = { '.': './index.js', './receiver': './receiver.js' }
     this.write(`${sdk}/package.json`, JSON.stringify({ type: 'module', exports }))
@@ -108,7 +121,8 @@ export class Reader {
       return `node ~/host.mjs ${file} ${step.isBackground ? readyFile : ''}`
     }
     const keep = `trap '(export -p; echo "cd $PWD") > ${join(this.folder, 'variables')}' EXIT`
-    return step.isBackground ? step.code : `${keep}\n${step.code}`
+    // A command in the background needs its own process, so that it prints while it runs.
+    return `${step.isBackground ? 'unset REUSED_SCHEDCTL' : keep}\n${step.code}`
   }
 
   private start(step: Program, command: string): ChildProcess {
