@@ -56,7 +56,13 @@ export class Channel {
   }
 
   #releaseIfUnused(): void {
+    if (!this.#isClosed || this.#callCount > 0) return
     // The extra turn lets grpc-js say goodbye on a healthy connection.
-    if (this.#isClosed && this.#callCount === 0) setImmediate(() => this.#sockets.abort())
+    setImmediate(() => {
+      // grpc-js resolves an IP address one turn after the first call, even if the channel has been
+      // closed by then. That revives the channel, which would then reconnect for ever.
+      this.client.close()
+      this.#sockets.abort()
+    })
   }
 }
