@@ -33,7 +33,7 @@ import {
 import { askQueries, prepareQueries } from './newer-queries.ts'
 import { getList } from './questions.ts'
 import { firstRelease, lastRelease, type Release, releases } from './released-program.ts'
-import { ask, Refused } from './rest.ts'
+import { ask, askAll, Refused } from './rest.ts'
 import { follow, readCommands, schedctl } from './upgrade-page.ts'
 import { work } from './work.ts'
 
@@ -89,11 +89,11 @@ async function walk(t: TestContext, release: Release): Promise<void> {
   await follow(mixed, 1, readCommands('Prepare').slice(-1))
 
   const countResources = async (): Promise<number> => {
-    const read = () => ask(admin, 'GET /v1/namespaces/default-mixed/resources').catch(String)
+    const read = () => askAll(admin, 'GET /v1/namespaces/default-mixed/resources').catch(String)
     return getList(await eventually('the export', read), 'resources').length
   }
   const resourceCount = await countResources()
-  assert.ok(resourceCount > 20)
+  assert.ok(resourceCount > 20, `${resourceCount} resources`)
   await follow(mixed, 1, rollBack)
   await cluster.ready()
   await placeLeaders(client, [1, 1, 1])
