@@ -39,7 +39,7 @@ interface PackageJson {
 export function buildSteps(): Step[] {
   return [
     step('empty dist/', emptyDist),
-    // This does not check the types, which takes longer than the whole build. `npm test` does.
+    // This does not check the types, which takes longer than the build. `npm run check` does.
     commandStep('compile (tsc)', 'tsc', ['-p', 'tsconfig.build.json', '--outDir', dist]),
     step('leave out what only tests reach', removeTestTools),
     step('bundle the dashboard', bundleDashboard),

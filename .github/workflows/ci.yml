@@ -1,4 +1,4 @@
-# Every change runs all tests. Once a week, or on request, two other jobs try new seeds and check
+# Every change runs .ci/run. Once a week, or on request, two other jobs try new seeds and check
 # that the tests notice every mutant.
 name: CI
 

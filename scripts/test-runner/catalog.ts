@@ -1,5 +1,5 @@
 // Finds the test files, and reads from the opening comment of each how it is run:
-//   Run: [quick | slow][, alone][, own process][, <n> parts]
+//   Run: [quick | slow][, first][, own process][, <n> parts]
 // By default `*.test.ts` is quick and `*.cluster.ts` is slow, so every file belongs to a tier.
 
 import { globSync, readFileSync } from 'node:fs'
@@ -12,8 +12,8 @@ export interface TestFile {
   /** The path from the repository's root. */
   readonly path: string
   readonly tier: Tier
-  /** Whether the test measures timing, so that nothing else may run at the same time. */
-  readonly isAlone: boolean
+  /** Whether the test builds something for which other tests would have to wait. */
+  readonly isFirst: boolean
   /** Whether other unit test files may run in the same process, before and after this one. */
   readonly sharesProcess: boolean
   /**
@@ -44,10 +44,10 @@ export function describeFile(path: string, text: string): TestFile {
       ?.trim()
       .split(/\s*,\s*/) ?? []
   const unknown = words.find(
-    (word) => !/^(quick|slow|alone|own process|[1-9]\d* parts)$/.test(word),
+    (word) => !/^(quick|slow|first|own process|[1-9]\d* parts)$/.test(word),
   )
   if (unknown !== undefined) {
-    const form = `${tiers.join(' | ')}[, alone][, own process][, <n> parts]`
+    const form = `${tiers.join(' | ')}[, first][, own process][, <n> parts]`
     throw new Error(`${path}: "${unknown}" means nothing after "Run:"; write Run: ${form}`)
   }
   const tier =
@@ -58,7 +58,7 @@ export function describeFile(path: string, text: string): TestFile {
   return {
     path,
     tier,
-    isAlone: words.includes('alone'),
+    isFirst: words.includes('first'),
     sharesProcess: isPlainUnitTest && !setsEnvironment,
     partCount: Number.parseInt(parts ?? '1', 10),
   }

@@ -1,6 +1,5 @@
 // Reads and updates durations.json, which records how many seconds each test file took on two busy
-// cores. The runner plans with this table and not with live timings, so that a commit has the same
-// plan on every machine.
+// cores. The runner uses it to group files into jobs, and to start the longest jobs first.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

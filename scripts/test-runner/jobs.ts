@@ -11,7 +11,7 @@ export interface TestJob {
   /** The part to run, such as `2/6`, if the file is split into parts. */
   readonly part: string | undefined
   readonly seconds: number
-  readonly isAlone: boolean
+  readonly isFirst: boolean
 }
 
 /**
@@ -49,7 +49,7 @@ export function createSeparateJobs(files: readonly TestFile[], durations: Durati
       const name = part === undefined ? file.path : `${file.path} ${part}`
       const kind = file.tier === 'quick' && !isClusterTest(file.path) ? 'quick' : 'other'
       const seconds = durations[name] ?? unmeasuredSeconds[kind]
-      return { name, files: [file], part, seconds, isAlone: file.isAlone }
+      return { name, files: [file], part, seconds, isFirst: file.isFirst }
     }),
   )
 }
@@ -67,6 +67,6 @@ function merge(jobs: readonly TestJob[]): TestJob {
     files: jobs.flatMap(({ files }) => files),
     part: undefined,
     seconds: sumSeconds(jobs),
-    isAlone: false,
+    isFirst: false,
   }
 }

@@ -78,12 +78,13 @@ function listJobsOfTier(tier: Tier): Job[] {
   const checks = steps.map((step) => run.checkJob(step, durations[step.name] ?? 1))
   const ofTier = files.filter((file) => file.tier === tier)
   const tests = groupIntoJobs(ofTier, durations).map((job) => run.testJob(job))
-  return [...sortForPacking(checks), ...sortForPacking(tests)]
+  return sortForPacking([...checks, ...tests])
 }
 
 function listChosenJobs(): Job[] {
   const ofTiers = files.filter((file) => tiers.includes(file.tier))
-  const chosen = patterns.length === 0 ? ofTiers : selectMatchingFiles(files, patterns)
+  const chosen =
+    patterns.length === 0 ? ofTiers : selectMatchingFiles(options.slow ? ofTiers : files, patterns)
   const unmatched = patterns.find((pattern) => selectMatchingFiles(files, [pattern]).length === 0)
   if (unmatched !== undefined) refuse(`no test file's path contains or matches "${unmatched}"`)
   // With --name, each file gets its own process. In a shared process a file is a suite named after

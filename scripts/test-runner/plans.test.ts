@@ -18,8 +18,8 @@ describe('the opening comment of a test file', () => {
   })
 
   test('gives its tier and its parts', () => {
-    const file = describeFile('a.test.ts', '// Why.\n// Run: slow, alone, 3 parts\n')
-    assert.deepEqual([file.tier, file.isAlone], ['slow', true])
+    const file = describeFile('a.test.ts', '// Why.\n// Run: slow, first, 3 parts\n')
+    assert.deepEqual([file.tier, file.isFirst], ['slow', true])
     assert.deepEqual(namesOf(groupIntoJobs([file], {})), [
       'a.test.ts 1/3',
       'a.test.ts 2/3',

@@ -1,20 +1,18 @@
-// Tests running test jobs in parallel. A failure means that a timing-sensitive test does not run
-// alone.
+// Tests running test jobs in parallel. A failure means that a run overloads the machine, or leaves
+// it idle.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { type Job, runJobs } from './pool.ts'
+import { type Job, runJobs, sortForPacking } from './pool.ts'
 
-const usual = { seconds: 1, isAlone: false }
-
-test('jobs fill the lanes, but one that is alone has them all', async () => {
+test('jobs fill the lanes, beginning with those marked first and then the longest', async () => {
   const running = new Set<string>()
   const seen: string[] = []
   const job = (name: string): Job => ({
-    ...usual,
+    seconds: name === 'c' ? 2 : 1,
     name,
-    isAlone: name === 'X',
+    isFirst: name === 'X',
     run: async () => {
       seen.push([...running.add(name)].join(''))
       await setImmediate()
@@ -22,6 +20,6 @@ test('jobs fill the lanes, but one that is alone has them all', async () => {
     },
   })
   const jobs = ['a', 'b', 'c', 'X', 'd', 'e'].map(job)
-  await runJobs(jobs, 2)
-  assert.deepEqual(seen, ['a', 'ab', 'bc', 'X', 'd', 'de'])
+  await runJobs(sortForPacking(jobs), 2)
+  assert.deepEqual(seen, ['X', 'Xc', 'ca', 'ab', 'bd', 'de'])
 })

@@ -4,7 +4,6 @@
 
 import { relative } from 'node:path'
 import { formatSeconds, formatStepLine, root, type Step } from '../steps.ts'
-import { isClusterTest } from './catalog.ts'
 import type { TestJob } from './jobs.ts'
 import type { Job } from './pool.ts'
 import type { ReportLine } from './reporter.ts'
@@ -59,13 +58,14 @@ export class TestRun {
       this.#options.print(indent(result.output))
       this.failures.push({ name, again, details: indent(result.output) })
     }
-    return { name, seconds, isAlone: false, run }
+    // A contributor should see the result of a check early.
+    return { name, seconds, isFirst: true, run }
   }
 
   testJob(job: TestJob): Job {
-    const { name, seconds, isAlone } = job
+    const { name, seconds, isFirst } = job
     this.#plannedSeconds += seconds
-    return { name, seconds, isAlone, run: () => this.#runTests(job) }
+    return { name, seconds, isFirst, run: () => this.#runTests(job) }
   }
 
   async #runTests(job: TestJob): Promise<void> {
@@ -76,8 +76,9 @@ export class TestRun {
     const ended = await runTestProcess({
       paths,
       env: mayFetch ? env : { ...env, SCHEDD_FETCH: '0' },
-      testMsMax: (paths.some(isClusterTest) ? 5 : 2) * minute,
-      msMax: Math.max((isQuick ? 4 : 10) * minute, 3 * job.seconds * 1_000),
+      // On a new machine, a slow test may first have to wait for a download or a compiler.
+      testMsMax: (isQuick ? 3 : 9) * minute,
+      msMax: Math.max((isQuick ? 4 : 12) * minute, 3 * job.seconds * 1_000),
       namePattern,
     })
     const files = requiresTools ? ended.files.map(withToolsRequired) : ended.files

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { Client, credentials, status } from '@grpc/grpc-js'
 import { loadSchedV1 } from '#proto'
-import { shareCluster } from '../rig/shared-cluster.ts'
+import { shareCluster } from '../rig/reused-cluster.ts'
 
 const joinCluster = shareCluster({ nodes: 1 })
 

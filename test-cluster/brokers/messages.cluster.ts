@@ -14,7 +14,7 @@ import {
   startRabbitmqBroker,
   startRedisBroker,
 } from './brokers.ts'
-import { shareCluster } from '../rig/shared-cluster.ts'
+import { shareCluster } from '../rig/reused-cluster.ts'
 
 const joinCluster = shareCluster()
 const eachCount = 100

@@ -299,16 +299,16 @@ function chain(name: string, about: string, faults: readonly TimedFault[]): Scen
 }
 
 /**
- * The tests run these scenarios, which go through the kinds of fault briefly and under a light load.
- * A fault of six seconds outlasts an election and a session.
+ * The tests run these scenarios, which go through the kinds of fault briefly and under a light
+ * load. A fault of six seconds outlasts an election and a session.
  */
 export const chains: readonly Scenario[] = [
   {
     ...chain('crashes', 'processes die, power fails and receivers misbehave', [
       [{ type: 'churn', everyMs: 200 }, 3],
-      [{ type: 'power', who: 'leader', isRepeated: true }, 0],
+      [{ type: 'power', who: 'leader' }, 0],
       [{ type: 'restart', who: 'leader' }, 0],
-      [{ type: 'power', who: 'all' }, 0],
+      [{ type: 'power', who: 'all', isRepeated: true }, 0],
     ]),
     manners: badManners,
   },
@@ -345,6 +345,8 @@ export const chains: readonly Scenario[] = [
   ]),
   chain('disks', 'disks fail, and files are damaged or lost', [
     [{ type: 'brokenDisk', who: 'leader', syncError: 'EIO' }, 0],
+    [{ type: 'brokenDisk', who: 'other', writeError: 'EIO' }, 0],
+    [{ type: 'damage', who: 'leader', what: 'log end' }, 0],
     [{ type: 'damageApart', who: 'all' }, 0],
     [{ type: 'damage', who: 'leader', what: 'state block' }, 0],
     [{ type: 'lostDisk', who: 'leader' }, 0],

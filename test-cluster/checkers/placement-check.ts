@@ -30,13 +30,16 @@ export async function listReplicaNodes(client: SchedulerClient): Promise<readonl
   return shards.map(({ replicas }) => replicas.map(({ nodeId }) => nodeId).join(' '))
 }
 
-/** Waits until the three replicas of every shard have the same state hash. */
+/** Waits until the three replicas of every shard can be compared, and asserts that they agree. */
 export async function awaitEqualReplicas(client: SchedulerClient): Promise<void> {
   for (const { shardId } of (await client.shardMap()).shards) {
-    await eventually(`the replicas of shard ${shardId} agree`, async () => {
-      const { equal, replicas } = await client.call('CompareShardDigests', { shardId })
-      const hashes = replicas.map(({ digest }) => digest).filter((digest) => digest !== '')
-      return (equal && hashes.length === 3) || `their hashes are ${hashes.join(', ')}`
+    const hashes = await eventually(`three hashes of shard ${shardId}`, async () => {
+      // The call is refused while the replicas have no recent entry in common.
+      const answer = await client.call('CompareShardDigests', { shardId }).catch(String)
+      if (typeof answer === 'string') return answer
+      const known = answer.replicas.map(({ digest }) => digest).filter((digest) => digest !== '')
+      return known.length === 3 ? known : `${known.length} replicas have one`
     })
+    assert.equal(new Set(hashes).size, 1, `shard ${shardId} has the hashes ${hashes.join(', ')}`)
   }
 }

@@ -14,7 +14,7 @@ import { buildRowTask, parseRowDefaults } from '../../cli/task-file/row-task.ts'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { type Ran, setUpSchedctl } from '../../cli/testing/schedctl-process.ts'
-import { shareCluster } from '../rig/shared-cluster.ts'
+import { shareCluster } from '../rig/reused-cluster.ts'
 
 const main = join(import.meta.dirname, '../../cli/main.ts')
 const has = assert.partialDeepStrictEqual

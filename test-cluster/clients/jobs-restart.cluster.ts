@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { application, job } from '#sdk'
 import { DriverProcess, workCommand } from '../conformance/driver-process.ts'
 import { eventually, within } from '../rig/cluster-fixture.ts'
-import { shareCluster } from '../rig/shared-cluster.ts'
+import { shareCluster } from '../rig/reused-cluster.ts'
 import { buildGoDriver } from './drivers.ts'
 
 const joinCluster = shareCluster({ nodes: 1 })

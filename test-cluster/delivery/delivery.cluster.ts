@@ -9,7 +9,7 @@ import { type SchedulerClient, SchedulerError, type Task, type TaskInput } from 
 import { eventually, within } from '../rig/cluster-fixture.ts'
 import { checkDeliveries, summarizeList } from '../checkers/delivery-check.ts'
 import { headerOf, type ReceivedRequest } from '../receiver/receiver.ts'
-import { shareCluster } from '../rig/shared-cluster.ts'
+import { shareCluster } from '../rig/reused-cluster.ts'
 
 const joinCluster = shareCluster()
 const taskCount = 300

@@ -13,7 +13,7 @@ import {
   type FaultyReceivers,
   startFaultyReceivers,
 } from '../receiver/faulty-receivers.ts'
-import { shareCluster } from '../rig/shared-cluster.ts'
+import { shareCluster } from '../rig/reused-cluster.ts'
 import { setUpSchedctl } from '../../cli/testing/schedctl-process.ts'
 
 const joinCluster = shareCluster({ nodes: 1, env: { NODE_EXTRA_CA_CERTS: authoritiesPath } })

@@ -8,7 +8,7 @@ import { shardOf } from '#proto'
 import type { TaskInput } from '#sdk'
 import { eventually as answered } from '../rig/cluster-fixture.ts'
 import { type Assigned, RawWorker } from '../rig/raw-worker.ts'
-import { shareCluster, type SharedFixture } from '../rig/shared-cluster.ts'
+import { shareCluster, type SharedFixture } from '../rig/reused-cluster.ts'
 
 const joinCluster = shareCluster()
 

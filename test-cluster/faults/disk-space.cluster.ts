@@ -10,6 +10,7 @@ import test, { type TestContext } from 'node:test'
 import { measureDisk } from '#engine/cluster/metadata/node-status'
 import type { SchedulerClient } from '#sdk'
 import {
+  clientFor,
   eventually,
   type Fixture,
   retryWhileRefused,
@@ -62,7 +63,7 @@ test('a cluster survives the full disk of one node', async (t) => {
     fillWithTasks(t, fixture),
   )
   await t.test('a node whose disk is full stops, says why, and later catches up', (t) =>
-    fillUnderLoad(t, fixture),
+    fillUnderLoad(t, { ...fixture, client: clientFor(t, fixture.cluster, { deadlineMs: 60_000 }) }),
   )
 })
 

@@ -1,19 +1,19 @@
-// Kills a node in the middle of a large group. A failure means that a crash loses a child, counts
+// Kills nodes in the middle of a large group. A failure means that a crash loses a child, counts
 // one twice, or lets the parent run early or never. GROUP_SIZE=100000 tries a much larger group.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { headerOf } from '../receiver/receiver.ts'
-import { startFixture } from '../rig/cluster-fixture.ts'
+import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 
 const count = Number(process.env['GROUP_SIZE'] ?? 4_000)
 const perCall = 500
 const failingCount = count / perCall
 
-test(`a group of ${count} tasks completes although its node is killed twice`, async (t) => {
+test(`a group of ${count} tasks completes although its leader dies, and later all nodes`, async (t) => {
   const toParent: (string | undefined)[][] = []
   const { cluster, client, receiver } = await startFixture(t, {
-    cluster: { nodes: 1, timing: { sessionTtlMs: 3_000 } },
+    cluster: { shards: 1, timing: { sessionTtlMs: 3_000 } },
     client: { deadlineMs: 120_000 },
     receiver: {
       respond(request) {
@@ -41,11 +41,15 @@ test(`a group of ${count} tasks completes although its node is killed twice`, as
   })
   const ids = new Set<string>()
   const crashes = (async () => {
-    for (const share of [0.05, 0.5]) {
-      await receiver.waitForCount(count * share)
-      await cluster.killAll()
-      await cluster.start()
-    }
+    await receiver.waitForCount(count * 0.05)
+    const leader = await eventually<number>('a leader', async () => {
+      const [shard] = (await client.shardMap()).shards
+      return shard?.leaderNodeId || 'none is known'
+    })
+    await cluster.process(leader).kill()
+    await receiver.waitForCount(count * 0.5)
+    await cluster.killAll()
+    await cluster.start()
   })()
   for (let from = 0; from < count; from += perCall) {
     const children = Array.from({ length: perCall }, (_, at) => ({

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import test from 'node:test'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { eventually, within } from '../rig/cluster-fixture.ts'
-import { shareCluster } from '../rig/shared-cluster.ts'
+import { shareCluster } from '../rig/reused-cluster.ts'
 import { patiently, startLoad, steadyLeaders } from './background-load.ts'
 
 const shards = 3
@@ -62,12 +62,14 @@ test('a leader with a slow disk hands over, and leads nothing until it recovers'
   await awaitMetric(cluster, 1, 'shards_led', 1)
   const load = startLoad(t, fixture)
   const marker = join(node.directory, 'slow-disk')
+  // An earlier test may have left such warnings in the node's log.
+  const awaitNextWarning = (isSlow: boolean): Promise<unknown> => {
+    const countWarnings = (): number => node.count('warning', (line) => line['isSlow'] === isSlow)
+    const earlier = countWarnings()
+    return node.event('warning', () => countWarnings() > earlier)
+  }
   writeFileSync(marker, '')
-  await within(
-    60_000,
-    'the warning',
-    node.event('warning', ({ isSlow }) => isSlow === true),
-  )
+  await within(60_000, 'the warning', awaitNextWarning(true))
   await awaitMetric(cluster, 1, 'shards_led', 0)
   const countLeaderships = (): number => node.count('leader', ({ leading }) => leading === true)
   const before = countLeaderships()
@@ -75,7 +77,7 @@ test('a leader with a slow disk hands over, and leads nothing until it recovers'
 
   // A disk that has recovered still counts as slow for a while, and the peers know this.
   rmSync(marker)
-  const recovered = node.event('warning', ({ isSlow }) => isSlow === false).then(countLeaderships)
+  const recovered = awaitNextWarning(false).then(countLeaderships)
   await load.finish()
   assert.equal(await within(90_000, 'the recovery', recovered), before)
   await awaitMetric(cluster, 1, 'shards_led', 1)

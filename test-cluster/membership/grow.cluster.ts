@@ -1,5 +1,6 @@
-// Reshapes one cluster under load: it gets more replicas, a node joins, and another leaves. A failure
-// means that a cluster cannot grow, loses tasks on the way, or puts two replicas on one machine.
+// Reshapes one cluster under load: it gets more replicas, a node joins, and another leaves. A
+// failure means that a cluster cannot grow, loses tasks on the way, or puts two replicas on one
+// machine.
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

@@ -1,5 +1,5 @@
-// Tests what an operator does to a running cluster: reading its status, moving leaders, draining and
-// restarting nodes, and compacting and scrubbing a shard.
+// Tests what an operator does to a running cluster: reading its status, moving leaders, draining
+// and restarting nodes, and compacting and scrubbing a shard.
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
@@ -14,7 +14,7 @@ import { awaitEqualReplicas, awaitOperationSuccess } from '../checkers/placement
 import { listAll } from '../checkers/records-check.ts'
 import { patiently, startLoad, steadyLeaders } from '../faults/background-load.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { shareCluster } from '../rig/shared-cluster.ts'
+import { shareCluster } from '../rig/reused-cluster.ts'
 import { readStoredShards } from '../rig/stored-state.ts'
 
 const shards = 3

@@ -1,5 +1,6 @@
 // Tests the release build. A failure means that a new clone does not build, one of the smoke tests
 // fails, or the build ships test code.
+// Run: first
 
 import assert from 'node:assert/strict'
 import { existsSync, globSync } from 'node:fs'

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { type SchedulerClient, SchedulerError } from '#sdk'
 import { eventually, within } from '../rig/cluster-fixture.ts'
-import { shareCluster } from '../rig/shared-cluster.ts'
+import { shareCluster } from '../rig/reused-cluster.ts'
 
 const joinCluster = shareCluster({ nodes: 1 })
 

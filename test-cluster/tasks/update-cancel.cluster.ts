@@ -10,7 +10,7 @@ import { eventually, type Fixture } from '../rig/cluster-fixture.ts'
 import { summarizeList } from '../checkers/delivery-check.ts'
 import type { Arrival } from '../receiver/receiver.ts'
 import { listAll } from '../checkers/records-check.ts'
-import { shareCluster } from '../rig/shared-cluster.ts'
+import { shareCluster } from '../rig/reused-cluster.ts'
 
 const joinCluster = shareCluster({ nodes: 1 })
 const raceCount = 120
