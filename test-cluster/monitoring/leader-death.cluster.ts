@@ -40,9 +40,17 @@ test('monitoring goes on when a leader dies', { concurrency: true }, async (t) =
     check,
     ready: Promise.withResolvers<void>(),
   }))
-  const death = Promise.all(cases.map(({ ready }) => ready.promise)).then(() =>
-    fixture.cluster.process(victim).kill(),
-  )
+  const death = Promise.all(cases.map(({ ready }) => ready.promise)).then(async () => {
+    // The leadership may have moved while the checks got ready.
+    await eventually('the victim leads', async () => {
+      const { shard } = await fixture.client.call('GetShard', { shardId: 0 })
+      if (shard?.leaderNodeId === victim) return true
+      return await fixture.client
+        .call('TransferLeader', { shardId: 0, targetNodeId: victim })
+        .catch(String)
+    })
+    await fixture.cluster.process(victim).kill()
+  })
   await Promise.all(
     cases.map(async ({ title, check, ready }, at) => {
       const namespace = `check-${at}`

@@ -30,7 +30,7 @@ async function createSchedule(
 
 /**
  * Returns the state or skip reason of each occurrence, oldest first. Checks that every second has
- * one record, and that exactly the completed runs arrived.
+ * one record, and that exactly the completed runs arrived, neither early nor needlessly twice.
  */
 async function awaitOutcomes(scene: Scene, scheduleId: string, startMs: number): Promise<string[]> {
   let runs: MessageOutputs['Task'][] = []
@@ -47,6 +47,20 @@ async function awaitOutcomes(scene: Scene, scheduleId: string, startMs: number):
     new Set(scene.requests(`${scheduleId}@`).map(({ taskId }) => taskId)),
     new Set(runs.filter(({ state }) => state === 'TASK_STATE_COMPLETED').map((run) => run.taskId)),
   )
+  for (const { taskId, nominalTime } of runs) {
+    const requests = scene.requests(taskId)
+    const dueMs = timestampMs(nominalTime) ?? Infinity
+    assert.ok(
+      requests.every(({ fromMs }) => fromMs >= dueMs),
+      `${taskId} was early`,
+    )
+    for (const { node, fromMs } of requests.slice(0, -1)) {
+      const hasDied = scene.deaths.some(
+        (death) => death.node === node && death.atMs >= fromMs && death.atMs < fromMs + 1_000,
+      )
+      assert.ok(hasDied, `${taskId} was repeated, although node ${node} could report its result`)
+    }
+  }
   return runs.map(({ state, skipReason }) => (state === 'TASK_STATE_SKIPPED' ? skipReason : state))
 }
 
@@ -154,7 +168,10 @@ test("a queue without limits is about as late as the cluster's measured capacity
     await scene.createTasks('tonight', 5_000, { queue, delay: { seconds: 3_600 } })
     const { delaySeconds, limits } = await scene.forecast()
     assert.equal(limits[0]?.basis, 'FORECAST_BASIS_MEASURED')
-    await assertBurstTakes(scene, 'first', 5_000, Math.max(...delaySeconds.slice(30)) * 1_000)
+    await scene.createTasks('second', 5_000, { queue })
+    await assertBurstTakes(scene, 'second', 5_000, Math.max(...delaySeconds.slice(30)) * 1_000)
+    // Wait for a flush. Otherwise the node would measure the burst again as it replays its log.
+    await scene.pass(10)
     scene.kill(1)
     await scene.start()
     const restarted = await scene.forecast()

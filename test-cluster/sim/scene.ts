@@ -81,6 +81,7 @@ export async function playScene(
 
 export class Scene {
   readonly cluster: VirtualCluster
+  readonly deaths: { readonly node: number; readonly atMs: number }[] = []
   readonly #requests: SceneRequest[] = []
   readonly #options: SceneOptions
   #callCount = 0
@@ -161,6 +162,7 @@ export class Scene {
 
   kill(...nodeIds: number[]): void {
     for (const id of nodeIds) defined(this.cluster.machines[id - 1], 'a node').end('killed')
+    this.deaths.push(...nodeIds.map((node) => ({ node, atMs: this.nowMs })))
   }
 
   /** Starts the nodes that are down, and waits until all are ready. */

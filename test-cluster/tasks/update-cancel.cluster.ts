@@ -12,7 +12,8 @@ import type { Arrival } from '../receiver/receiver.ts'
 import { listAll } from '../checkers/records-check.ts'
 import { shareCluster } from '../rig/reused-cluster.ts'
 
-const joinCluster = shareCluster({ nodes: 1 })
+// With three nodes, a change can arrive while the grant of a lease is still being replicated.
+const joinCluster = shareCluster({ shards: 2 })
 const raceCount = 120
 /** Tasks fall due in bunches of this size, `bunchGapMs` apart, so that they share log entries. */
 const bunchCount = 20
