@@ -70,7 +70,7 @@ test('one node reports the measurements of all, and lists the shards in pages', 
   await awaitLeaders(
     client,
     'each node leads a shard',
-    (all) => all.slice(1).sort().join() === '1,2,3',
+    (all) => all.slice(1).map(String).sort().join() === '1,2,3',
   )
   await awaitHealth(client, /HEALTH_OK/)
   const { nodes } = await client.call('ListNodes', {})
