@@ -128,8 +128,8 @@ test('a restore to a time lists the later tasks, and which had run', async (t) =
   await a.run('task wait paid')
   await a.run(`task create --id waiting ${farTask}`)
   const file = saveRecoveryFile(t, a)
-  // A graceful stop archives the last entries.
-  await a.processes[0]?.stop()
+  await untilRestorable(a, file, Date.now())
+  await a.kill()
 
   await assert.rejects(b.setUp(init), /has backups of a cluster named prod/)
   const restore = `restore ${file} ${here} --stopped-at ${new Date().toISOString()} --to`

@@ -90,7 +90,9 @@ async function walk(t: TestContext, release: Release): Promise<void> {
 
   const countResources = async (): Promise<number> => {
     const read = () => askAll(admin, 'GET /v1/namespaces/default-mixed/resources').catch(String)
-    return getList(await eventually('the export', read), 'resources').length
+    const resources = getList(await eventually('the export', read), 'resources')
+    // The first release exports only these kinds.
+    return resources.filter(({ queue, schedule, calendar }) => queue ?? schedule ?? calendar).length
   }
   const resourceCount = await countResources()
   assert.ok(resourceCount > 20, `${resourceCount} resources`)
