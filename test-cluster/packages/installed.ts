@@ -1,7 +1,7 @@
 // Checks for an application that has installed our npm packages, from whatever source.
 
 import assert from 'node:assert/strict'
-import { freePorts } from '#engine/kernel/free-ports'
+import { freePortRange } from '../rig/port-range.ts'
 import type { Application, NodeMajor, Started } from './application.ts'
 
 const subpaths = ['receiver', 'hono', 'nestjs', 'next']
@@ -13,8 +13,7 @@ export interface DevCluster extends Started {
 /** Starts `npx schedd dev` on Node 20, and checks that it serves the dashboard and openapi.json. */
 export async function startDev(application: Application): Promise<DevCluster> {
   // A node needs three consecutive ports, which `freePorts` returns unless one of them is in use.
-  let ports = await freePorts(3)
-  while (ports[2] !== (ports[0] ?? 0) + 2) ports = await freePorts(3)
+  const ports = await freePortRange(3)
   const command = ['npx', '--no', 'schedd', 'dev', '--nodes', '1', '--port', `${ports[0]}`]
   const started = await application.start(command)
   const output = await started.says(/Ctrl-C stops everything/)

@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { NodeProcess } from '#cli/local-cluster'
 import { setupTools } from '#engine'
-import { freePorts } from '#engine/kernel/free-ports'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { eventually } from './cluster-fixture.ts'
+import { freePortRange } from './port-range.ts'
 import { runSchedctl } from './reused-schedctl.ts'
 
 const checkout = join(import.meta.dirname, '..', '..')
@@ -29,7 +29,7 @@ export async function machineFor(
   const main = join(program, 'cli', 'main.ts')
   const root = fs.mkdtempSync(join(tmpdir(), `schedd-join-${name}-`))
   const [etc, data] = [join(root, 'etc'), join(root, 'data')]
-  const [port = 0] = await freePorts(portCount)
+  const [port = 0] = await freePortRange(portCount)
   const processes: NodeProcess[] = []
   t.after(async () => {
     await Promise.all(processes.map((each) => each.kill()))
