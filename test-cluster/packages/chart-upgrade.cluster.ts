@@ -1,13 +1,15 @@
-// Tests rolling upgrades with the Helm chart. A failure means that `helm upgrade` stops a node
-// while another is down, drained or behind, and so takes the majority away; or it fails halfway on
-// a value that cannot change.
+// Tests a restore and then a rolling upgrade with the Helm chart. A failure means that its pods do
+// not restore a backup exactly once, stop without handing over, or stay drained; or that `helm
+// upgrade` takes the majority away, or fails halfway on a value that cannot change.
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { test, type TestContext } from 'node:test'
 import { z } from 'zod'
-import { eventually } from '../rig/cluster-fixture.ts'
+import { eventually, startFixture } from '../rig/cluster-fixture.ts'
 import { startKubernetes } from '../servers/kubernetes.ts'
 import { orSkip } from '../servers/missing-tool.ts'
+import { withColdCache } from '../servers/tool-cache.ts'
 import { chart, podsFor, secure, toolFor } from './chart.ts'
 import { Kubelet } from './kubelet.ts'
 
@@ -22,15 +24,43 @@ const setStatus = z.object({
 })
 const values = `${secure},cluster.shards=2,storage.size=1.5Gi,upgradeCheck.waitSeconds=5`
 
-test('an upgrade stops a node only while all others are healthy', {
-  timeout: 280_000,
-}, async (t) => {
+const patient = { timeoutMs: 150_000, everyMs: 250 }
+
+/** Backs up a cluster that has the task `kept`, and returns the values that restore it. */
+async function makeBackup(t: TestContext): Promise<string> {
+  const { client, cluster } = await startFixture(t, { cluster: { nodes: 1, shards: 2 } })
+  // Avoid /tmp, because each pod has its own.
+  const location = mkdtempSync('/var/tmp/schedd-backups-')
+  t.after(() => rmSync(location, { recursive: true }))
+  await client.createTask({ taskId: 'kept', worker: {} })
+  await client.call('CreateBackup', { location })
+  await cluster.process(1).event('backupCompleted')
+  await cluster.killAll()
+  return `restore.enabled=true,restore.location=${location}`
+}
+
+test('pods restore a backup, and are upgraded one at a time', withColdCache, async (t) => {
   const tool = await toolFor(t, 'helm')
   const kubernetes = tool && (await orSkip(t, startKubernetes(t)))
   if (tool === undefined || kubernetes === undefined) return
   const helm = (verb: string, more = '') =>
     tool(verb, 'prod', chart, '--kubeconfig', kubernetes.kubeconfig, '--set', `${values},${more}`)
-  const { pods, client } = await podsFor(t, await helm('template'))
+  const restore = await makeBackup(t)
+  await t.test('a dry run reports on the backup, and restores nothing', async (t) => {
+    const [trial] = (await podsFor(t, await helm('template', `${restore},restore.dryRun=true`)))
+      .pods
+    trial.startInitializing()
+    await eventually('the report', async () => /no node starts/.test(trial.output) || 'no', patient)
+    assert.match(trial.output, /overdue: +1 tasks\n[^]*nothing was restored/)
+    assert.equal(await trial.exec('ls', '-A', '/var/lib/schedd'), '')
+    assert.equal(await trial.terminate(), 1)
+  })
+
+  const { pods, client } = await podsFor(t, await helm('template', restore))
+  const [first, second, third] = pods
+  for (const printed of await Promise.all(pods.map((pod) => pod.initialize()))) {
+    assert.match(printed, /restored for cluster prod/)
+  }
   const readSet = async () => setStatus.parse(await kubernetes.call('GET', setPath))
   const settlesAt = (readyCount: number) =>
     eventually(
@@ -41,7 +71,7 @@ test('an upgrade stops a node only while all others are healthy', {
         const isThere = status.updatedReplicas === 3 && status.readyReplicas === readyCount
         return (isUpdated && isThere) || JSON.stringify(status)
       },
-      { timeoutMs: 150_000, everyMs: 250 },
+      patient,
     )
   const stopped: string[] = []
   const onDeleted = async (ordinal: number): Promise<void> => {
@@ -49,12 +79,25 @@ test('an upgrade stops a node only while all others are healthy', {
     const unwell = nodes.filter(({ alive, state }) => !alive || state !== 'NODE_STATE_ACTIVE')
     stopped.push([ordinal, ...unwell.map(({ nodeId }) => `while ${nodeId} is unwell`)].join(' '))
   }
+  const isDrained = async (node: number): Promise<boolean> => {
+    const json = await pods[node - 1]?.exec('schedctl', 'node', 'get', `${node}`, '-o', 'json')
+    return /"state": *"NODE_STATE_DRAINED"/.test(json ?? '')
+  }
+  const onStopping = async (node: number): Promise<void> =>
+    assert.ok(await isDrained(node), `node ${node} stops before it is drained`)
   const change = 'podAnnotations.changed=yes'
-  const kubelet = new Kubelet({ kubernetes, pods, onDeleted })
+  const kubelet = new Kubelet({ kubernetes, pods, onDeleted, onStopping })
 
   await kubelet.during(async () => {
     await helm('install')
     await settlesAt(3)
+    await t.test('the restored cluster is paused, has the task, and demands its key', async () => {
+      assert.ok((await client.call('GetClusterStatus', {})).paused)
+      assert.equal((await client.getTask('kept')).taskId, 'kept')
+      await assert.rejects(first.exec('env', 'SCHEDCTL_API_KEY=wrong', 'schedctl', 'node', 'list'))
+    })
+    await client.cancelTask('kept')
+    await client.call('ResumeCluster', {})
     await t.test(
       'a change to a fixed value is refused, and the error says what to do',
       async () => {
@@ -70,13 +113,25 @@ test('an upgrade stops a node only while all others are healthy', {
       await settlesAt(3)
       await client.call('DrainNode', { nodeId: 2 })
       await assert.rejects(helm('upgrade', change), /pre-upgrade hooks failed/)
-      await client.call('UndrainNode', { nodeId: 2 })
       assert.deepEqual([(await readSet()).metadata.generation, stopped], [1, []])
     })
+    await t.test("a pod does not take an operator's drain for its own", async () => {
+      await eventually('the drain', async () => (await isDrained(2)) || 'no', patient)
+      await second.preStop()
+      assert.equal(await second.exec('ls', '/var/lib/schedd'), 'data\n')
+    })
+    await client.call('UndrainNode', { nodeId: 2 })
     await t.test('each pod stops only when the one before is back and undrained', async () => {
       await helm('upgrade', `${change},upgradeCheck.waitSeconds=60`)
       await settlesAt(3)
       assert.deepEqual(stopped, ['3', '2', '1'])
     })
+  })
+
+  await t.test('a pod does not restore again, even if it has lost its data', async () => {
+    await third.terminate()
+    assert.match(await third.initialize(), /has data: nothing is restored/)
+    await third.exec('rm', '-r', '/var/lib/schedd/data')
+    assert.match(await third.initialize(), /the cluster runs: nothing is restored/)
   })
 })

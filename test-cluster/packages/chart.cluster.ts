@@ -1,42 +1,22 @@
-// Tests the container deployments. A failure means that pods of the Helm chart never form a
-// cluster, stop without handing over, or stay drained; or the compose file does not start one.
+// Tests the container deployments. A failure means that the Helm chart renders wrong objects, its
+// probes do not tell when a node serves, or the compose file does not start a cluster.
 
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { loadConfig } from '#engine/kernel/config'
 import { version } from '#engine/kernel/version'
-import { eventually, startFixture } from '../rig/cluster-fixture.ts'
+import { eventually } from '../rig/cluster-fixture.ts'
 import { debianProgram } from '../servers/debian-packages.ts'
 import { orSkip } from '../servers/missing-tool.ts'
-import { chart, deploy, type LocalPods, podsFor, secure, toolFor } from './chart.ts'
+import { chart, deploy, podsFor, secure, toolFor } from './chart.ts'
 import { parseObjects, type Pod } from './pod.ts'
 
-const patient = { timeoutMs: 90_000, everyMs: 200 }
+const patient = { timeoutMs: 90_000, everyMs: 1_000 }
 
 const becomesReady = (pod: Pod): Promise<true> =>
   eventually('readiness', async () => (await pod.passes('readinessProbe')) || pod.output, patient)
-
-async function stateOf(pod: Pod, node: string): Promise<string> {
-  const json = await pod.exec('schedctl', 'node', 'get', node, '-o', 'json')
-  return (JSON.parse(json) as { readonly state: string }).state.replace('NODE_STATE_', '')
-}
-
-async function assertDrainsWhileStopped([first, second, third]: LocalPods['pods']): Promise<void> {
-  await second.preStop()
-  assert.equal(await stateOf(second, '2'), 'DRAINED')
-  assert.equal(await second.terminate(), 0)
-  second.start()
-  await becomesReady(second)
-  assert.equal(await stateOf(first, '2'), 'ACTIVE')
-
-  await first.exec('schedctl', 'node', 'drain', '3', '--wait')
-  await eventually('the drain', async () => (await stateOf(third, '3')) === 'DRAINED' || 'no')
-  await third.preStop()
-  const marks = await third.exec('ls', '/var/lib/schedd')
-  assert.equal(marks, 'data\n', "an operator's drain is not the pod's to undo")
-}
 
 test('pods start together, and can find each other before they are ready', async (t) => {
   const helm = await toolFor(t, 'helm')
@@ -91,7 +71,7 @@ test('the chart can be set up for one node, for OpenShift and for the Prometheus
 async function assertProbed(t: TestContext, security: string): Promise<void> {
   const helm = await toolFor(t, 'helm')
   if (helm === undefined) return
-  const values = `${security},replicas=1,resources.limits.memory=4Gi`
+  const values = `${security},replicas=1,cluster.shards=2,resources.limits.memory=4Gi`
   const [only] = (await podsFor(t, await helm('template', 'prod', chart, '--set', values))).pods
   assert.ok(!(await only.passes('readinessProbe')))
   only.start()
@@ -112,47 +92,6 @@ test("without TLS, the image's BusyBox probes whether the node serves", async (t
   const PATH = `${process.env['PATH']}:${dirname(busybox.path)}`
   t.mock.property(process, 'env', { ...process.env, PATH })
   await assertProbed(t, 'image.repository=schedd,insecure=true')
-})
-
-test('new pods restore a backup once, and form a paused cluster with TLS', async (t) => {
-  const helm = await toolFor(t, 'helm')
-  if (helm === undefined) return
-  const old = await startFixture(t, { cluster: { nodes: 1, shards: 3 } })
-  // Avoid /tmp, because each pod has its own.
-  const location = mkdtempSync('/var/tmp/schedd-backups-')
-  t.after(() => rmSync(location, { recursive: true }))
-  await old.client.createTask({ taskId: 'kept', worker: {} })
-  await old.client.call('CreateBackup', { location })
-  await old.cluster.process(1).event('backupCompleted')
-  await old.cluster.killAll()
-
-  const values = `${secure},cluster.shards=3,restore.enabled=true,restore.location=${location}`
-  const dry = await helm('template', 'prod', chart, '--set', `${values},restore.dryRun=true`)
-  const [trial] = (await podsFor(t, dry)).pods
-  trial.startInitializing()
-  await eventually('the report', async () => /no node starts/.test(trial.output) || 'no', patient)
-  assert.match(trial.output, /overdue: +1 tasks\n[^]*nothing was restored/)
-  assert.equal(await trial.exec('ls', '-A', '/var/lib/schedd'), '')
-  assert.equal(await trial.terminate(), 1)
-
-  const { pods, client } = await podsFor(t, await helm('template', 'prod', chart, '--set', values))
-  for (const printed of await Promise.all(pods.map((pod) => pod.initialize()))) {
-    assert.match(printed, /restored for cluster prod/)
-  }
-  for (const pod of pods) pod.start()
-  for (const pod of pods) await becomesReady(pod)
-  assert.equal((await client.getTask('kept')).taskId, 'kept')
-  assert.ok((await client.call('GetClusterStatus', {})).paused)
-
-  const [first, , third] = pods
-  assert.ok(await first.passes('livenessProbe'))
-  await assert.rejects(first.exec('env', 'SCHEDCTL_API_KEY=wrong', 'schedctl', 'node', 'list'))
-  await t.test('a pod that stops is drained until it is back', () => assertDrainsWhileStopped(pods))
-
-  await third.terminate()
-  assert.match(await third.initialize(), /has data: nothing is restored/)
-  await third.exec('rm', '-r', '/var/lib/schedd/data')
-  assert.match(await third.initialize(), /the cluster runs: nothing is restored/)
 })
 
 test('only the restore gets the key of an encrypted backup', async (t) => {

@@ -1,6 +1,7 @@
 // Stands in for the scheduler and the kubelet: runs the pods that the controllers create as local
 // processes (pod.ts), reports their probes and exit codes as their status, and stops deleted ones.
 
+import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
 import { z } from 'zod'
 import type { Kubernetes } from '../servers/kubernetes.ts'
@@ -34,6 +35,8 @@ export interface KubeletOptions {
   readonly pods: readonly Pod[]
   /** Called when the controller has deleted a node's pod, before its process is stopped. */
   readonly onDeleted: (ordinal: number) => Promise<void>
+  /** Called after the pod's preStop hook, before its process gets SIGTERM. */
+  readonly onStopping: (ordinal: number) => Promise<void>
 }
 
 export class Kubelet {
@@ -88,7 +91,7 @@ export class Kubelet {
   }
 
   async #runNode({ metadata: { name, uid } }: PodObject, ordinal: number): Promise<void> {
-    const { kubernetes, pods, onDeleted } = this.#options
+    const { kubernetes, pods, onDeleted, onStopping } = this.#options
     const pod = pods[ordinal - 1] as Pod
     pod.mount()
     let wasReady: boolean | undefined
@@ -96,8 +99,11 @@ export class Kubelet {
       if (this.#isStopped) return
       if (this.broken.has(ordinal)) pod.kill()
       else if (!pod.isStarted) pod.start()
-      // A probe starts processes, so one that passes is repeated less often.
-      const isReady: boolean = (wasReady && turn % 8 !== 0) || (await pod.passes('readinessProbe'))
+      // The readiness probe starts processes. It therefore waits for the node to listen, as it
+      // waits for the startup probe in Kubernetes, and is repeated less often once it passes.
+      const isReady: boolean =
+        (wasReady && pod.isStarted && turn % 40 !== 0) ||
+        ((await pod.passes('livenessProbe')) && (await pod.passes('readinessProbe')))
       const conditions = [
         { type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime: new Date() },
       ]
@@ -107,7 +113,8 @@ export class Kubelet {
     }
     await onDeleted(ordinal)
     await pod.preStop()
-    await pod.terminate()
+    await onStopping(ordinal)
+    assert.equal(await pod.terminate(), 0)
     await kubernetes.call('DELETE', `${podsPath}/${name}`, { gracePeriodSeconds: 0 })
   }
 
