@@ -103,6 +103,16 @@ export class Application {
     await this.run(['npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', ...packages])
   }
 
+  /** Puts packages into a folder without their dependencies, which is faster than `install`. */
+  async unpack(modules: string, ...releases: readonly string[]): Promise<void> {
+    const printed = await this.run(['npm', 'pack', '--silent', '--prefer-offline', ...releases])
+    for (const [at, archive] of printed.trim().split('\n').entries()) {
+      const folder = join(this.folder, modules, releases[at]?.replace(/@[^@]+$/, '') ?? '')
+      fs.mkdirSync(folder, { recursive: true })
+      await this.run(['tar', '-xzf', archive, '--strip-components=1', '-C', folder])
+    }
+  }
+
   /** Compiles TypeScript files strictly, by default with our version of the compiler. */
   async compile(files: readonly string[], options: object = {}, tsc = ownTsc): Promise<void> {
     const usual = { strict: true, target: 'es2022', module: 'nodenext', types: ['node'] }

@@ -29,8 +29,26 @@ const nest = ['common', 'core', 'platform-express', 'platform-fastify']
 const packages = [
   ...['hono@5.0.3', '@hono/node-server@2.1.13', 'reflect-metadata@0.2.2', 'rxjs@7.8.2'],
   ...nest.map((name) => `@nestjs/${name}@12.6.3`),
-  ...['next@16.5.3', 'react@19.2.0', 'react-dom@19.2.0', 'typescript@5.9.3', '@types/react@19.2.2'],
+  ...['react@19.2.0', 'react-dom@19.2.0', '@types/react@19.2.2'],
 ]
+
+/**
+ * Unpacks Next.js, and returns the packages that it needs. npm would also look up its compiler and
+ * its image library for every platform.
+ */
+async function unpackNext(application: Application): Promise<string[]> {
+  const releases = ['next@16.5.3', '@next/swc-linux-x64-gnu@16.5.3', 'typescript@5.9.3']
+  await application.unpack('site/node_modules', ...releases)
+  const manifest = join(application.folder, 'site/node_modules/next/package.json')
+  const { dependencies } = JSON.parse(readFileSync(manifest, 'utf8')) as { dependencies: object }
+  return Object.entries(dependencies).map((entry) => entry.join('@'))
+}
+
+/** Our compiler checks the routes' types faster than the one that Next.js would run. */
+const nextConfig = {
+  typescript: { ignoreBuildErrors: true },
+  experimental: { turbopackSourceMaps: false, turbopackFileSystemCacheForBuild: false },
+}
 
 const compilerOptions = {
   skipLibCheck: true,
@@ -81,7 +99,7 @@ const variants = {
 
 /** Starts a node. `serve` starts a server with its variables, and waits until it listens. */
 async function startNode(t: TestContext, application: Application) {
-  const cluster = await clusterFor(t, { nodes: 1 })
+  const cluster = await clusterFor(t, { nodes: 1, shards: 2 })
   await cluster.start()
   const client = clientFor(t, cluster, { deadlineMs: patient.timeoutMs })
   const { secret } = await client.secrets.create()
@@ -133,9 +151,9 @@ test("the guide's applications work in their frameworks", withBuild, async (t) =
   const files = ['hono.ts', 'orders.ts', 'nest.ts']
   const application = new Application(t, { type: 'module' })
   for (const name of files) application.write(name, guideFile(name))
-  // The frameworks come first, because another job may still be building the tarball.
-  await application.install('@types/node@20.19.9', ...packages)
-  await application.install(await tarball('schedd-client'))
+  const ofNext = await unpackNext(application)
+  const ours = await tarball('schedd-client')
+  await application.install(ours, '@types/node@20.19.9', ...packages, ...ofNext)
   for (const [name, text] of Object.entries(variants)) application.write(name, text)
   await application.compile([...files, ...Object.keys(variants)], compilerOptions)
   const { client, serve } = await startNode(t, application)
@@ -178,8 +196,11 @@ test("the guide's applications work in their frameworks", withBuild, async (t) =
       for (const name of ['app/hooks/reminder/route.ts', 'app/orders/route.ts']) {
         application.write(`site/${name}`, guideFile(name))
       }
-      const [next, env] = ['node_modules/.bin/next', { NEXT_TELEMETRY_DISABLED: '1' }]
+      application.write('site/next.config.mjs', `export default ${JSON.stringify(nextConfig)}`)
+      const [next, env] = ['site/node_modules/next/dist/bin/next', { NEXT_TELEMETRY_DISABLED: '1' }]
       await application.run([next, 'build', 'site'], { node: 22, env })
+      const options = { module: 'preserve', skipLibCheck: true, noEmit: true }
+      await application.compile(['site/.next/types/validator.ts'], options)
       const server = await serve([next, 'start', 'site', '--hostname', '127.0.0.1'])
       await assertCreatesTasks(client, server)
       await assertReceivesTasks(client, server)
