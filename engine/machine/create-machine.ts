@@ -153,6 +153,10 @@ class ShardMachine implements Machine {
     return this.#state.leases.listBySession(sessionId)
   }
 
+  sessionsWithLeases(): number[] {
+    return this.#state.leases.listSessions()
+  }
+
   leases(): Iterable<LeasedTask> {
     return this.#state.leases.unordered()
   }
@@ -244,8 +248,20 @@ class ShardMachine implements Machine {
     leader.putBackReady(this.#state, key)
   }
 
-  holdReady(key: string, waitList: string): void {
-    leader.holdReady(this.#state, key, waitList)
+  holdReady(key: string, waitList: string, isFirst?: boolean): void {
+    leader.holdReady(this.#state, key, waitList, isFirst)
+  }
+
+  takeHeldTask(key: string, asOfMs: number): TaskRecord | undefined {
+    return leader.takeHeldTask(this.#state, key, asOfMs)
+  }
+
+  releaseHeldTask(key: string, priority: number): void {
+    this.#state.ready.releaseKey(key, priority)
+  }
+
+  setUnholdListener(listener: (key: string) => void): void {
+    this.#state.ready.onUnhold = listener
   }
 
   heldAt(key: string): string | undefined {

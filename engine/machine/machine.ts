@@ -206,6 +206,8 @@ export interface Machine {
   readReservation(key: string): ReservationRecord | undefined
   stateOf(task: TaskRecord): VisibleTaskState
   leasesOf(sessionId: number): LeasedTask[]
+  /** The ids of the sessions that hold at least one lease, in no fixed order. */
+  sessionsWithLeases(): number[]
   /** All leases in force, in no fixed order. */
   leases(): Iterable<LeasedTask>
   /** Returns the lease token of the task with this number, or undefined if it has no lease. */
@@ -262,7 +264,13 @@ export interface Machine {
   takeWork(limit: number, asOfMs?: number): TaskRecord[]
   putBackReady(key: string): void
   /** Moves a taken task to a wait list, until it is released from there. */
-  holdReady(key: string, waitList: string): void
+  holdReady(key: string, waitList: string, isFirst?: boolean): void
+  /** Takes a task from its wait list. Returns undefined if it is not held, or not ready after all. */
+  takeHeldTask(key: string, asOfMs: number): TaskRecord | undefined
+  /** Moves a task of this priority from its wait list back to the ready lanes. */
+  releaseHeldTask(key: string, priority: number): void
+  /** Sets the function that is told of each task that leaves a wait list, for whatever reason. */
+  setUnholdListener(listener: (key: string) => void): void
   /** The wait list that holds a task, if any. */
   heldAt(key: string): string | undefined
   /** The key of the task with the same ordering key that blocks this one. */

@@ -118,6 +118,10 @@ export class LeaseIndex {
     }
   }
 
+  listSessions(): number[] {
+    return [...this.#bySession.keys()]
+  }
+
   countOf(sessionId: number): number {
     return this.#bySession.get(sessionId)?.size ?? 0
   }

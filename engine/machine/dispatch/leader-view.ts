@@ -178,10 +178,19 @@ export function putBackReady(state: State, key: string): void {
   }
 }
 
-export function holdReady(state: State, key: string, waitList: string): void {
+export function holdReady(state: State, key: string, waitList: string, isFirst = false): void {
   const task = state.tasks.read(key)
   if (task === undefined) state.ready.forget(key)
-  else state.ready.hold(key, waitList, computeHeldPosition(task))
+  else state.ready.hold(key, waitList, { ...computeHeldPosition(task), isFirst })
+}
+
+export function takeHeldTask(state: State, key: string, asOfMs: number): TaskRecord | undefined {
+  if (!state.ready.takeKey(key)) return undefined
+  const task = state.tasks.read(key)
+  if (task === undefined || !isReady(task, asOfMs)) dropHeld(state, key, task)
+  else if (isOutOfTurn(state, task, asOfMs)) holdForTurn(state, task)
+  else return task
+  return undefined
 }
 
 export function takeHeld(

@@ -57,6 +57,8 @@ export interface QueuePosition {
   readonly share: Share
   /** The ready lane to which a held key returns. It defaults to `lane`. */
   readonly home?: number
+  /** Whether the key goes to the front of its flow. */
+  readonly isFirst?: boolean
 }
 
 export class ReadyLanes {
@@ -74,6 +76,8 @@ export class ReadyLanes {
   #awaitingWorkerCount = 0
   /** Returns the operator's override of a fairness key's weight, or 0 if there is none. */
   weightOf: (among: string, key: string) => number = () => 0
+  /** Called for each key that leaves a wait list. */
+  onUnhold: (key: string) => void = () => {}
 
   constructor(laneCount: number) {
     this.#laneCount = laneCount
@@ -172,7 +176,7 @@ export class ReadyLanes {
   }
 
   /** Moves a taken key to the wait list `name`. */
-  hold(key: string, name: string, { lane, share, home = lane }: QueuePosition): void {
+  hold(key: string, name: string, { lane, share, home = lane, isFirst }: QueuePosition): void {
     const origin = this.#taken.get(key)
     assert(origin !== undefined, 'READY-1: only a taken key is held', () => key)
     this.#taken.delete(key)
@@ -187,7 +191,7 @@ export class ReadyLanes {
     const heldAs =
       atWork && origin !== '' ? { ...share, among: buildReleasedGroupName(origin) } : share
     // A key that returns to the same wait list has waited longest, so it goes first.
-    this.#held.set(key, waitList.queue(lane).add(key, heldAs, origin === name))
+    this.#held.set(key, waitList.queue(lane).add(key, heldAs, isFirst || origin === name))
     if (home !== lane) this.#homes.set(key, home)
   }
 
@@ -227,12 +231,27 @@ export class ReadyLanes {
       const queue = this.#waitLists.get(waitList)?.queue(lane)
       const key = queue?.take()
       if (key === undefined) return released
-      const { name, weight } = this.#held.get(key) as Flow
-      const home = this.#homes.get(key) ?? lane
-      this.unhold(key)
-      this.add(key, home, { among: buildReleasedGroupName(waitList), key: name, weight })
+      this.releaseKey(key, lane)
     }
     return limit
+  }
+
+  /** Moves a key from the given lane of its wait list to the ready lanes, if it is held. */
+  releaseKey(key: string, lane: number): void {
+    const flow = this.#held.get(key)
+    if (flow === undefined) return
+    const home = this.#homes.get(key) ?? lane
+    const among = buildReleasedGroupName(flow.group.queue.waitList)
+    this.unhold(key)
+    this.add(key, home, { among, key: flow.name, weight: flow.weight })
+  }
+
+  /** Takes a key from its wait list; returns whether it was on one. */
+  takeKey(key: string): boolean {
+    const origin = originOf(this.#held.get(key))
+    if (!this.unhold(key)) return false
+    this.#taken.set(key, origin)
+    return true
   }
 
   /** Takes the first key from one lane of a wait list. */
@@ -253,6 +272,7 @@ export class ReadyLanes {
     const { waitList } = flow.group.queue
     if (isWaitList(waitList, 'work')) this.#awaitingWorkerCount -= 1
     if (this.heldCount(waitList) === 0) this.#waitLists.delete(waitList)
+    this.onUnhold(key)
     return true
   }
 

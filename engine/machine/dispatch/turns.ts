@@ -1,0 +1,142 @@
+// The rule that decides which waiting task goes next. A queue's tasks are spread over all shards,
+// so each shard describes its most urgent ones as "heads". Whoever holds a scarce thing, such as a
+// worker's slot or a limit's token, compares the heads with this rule.
+//   TURN-1. The highest priority goes first.
+//   TURN-2. A task gains one level for each aging interval that it waits. Tasks that are ahead only
+//       because of that get one start in five.
+//   TURN-3. Within a priority, queues take turns. Within a queue, fairness keys take turns of as
+//       many starts as their weight.
+//   TURN-4. Within a fairness key, the task that was due first goes first.
+//
+// The rule reads no clock. Its time is the latest of the shards' clocks, which a majority has
+// approved, so one node's wrong clock cannot change the order.
+
+/** Describes the first of some waiting tasks that are alike. It is sent between nodes. */
+export interface Head {
+  /** The tasks' `namespace/queue`. */
+  readonly queue: string
+  readonly priority: number
+  /** The tasks' fairness key, which is '' if they have none. */
+  readonly key: string
+  readonly weight: number
+  /** When the first task was due. */
+  readonly dueMs: number
+  /**
+   * This is set if the head stands for so many fairness keys that they are not named one by one.
+   * Their owner then lets them take turns, and this is when the next one began to wait for its own.
+   */
+  readonly turnMs?: number | undefined
+  /** The wait after which a task of this queue has gained one level. */
+  readonly agingMs: number
+  /** The shard's clock when it described the tasks. */
+  readonly clockMs: number
+}
+
+/** Aged tasks get one of this many starts (TURN-2). */
+export const agedShareOneIn = 5
+/** The number of queues, and of each queue's keys, whose last turn is remembered. */
+const rememberedMax = 2_000
+/** Keeps apart the turns that end within one millisecond. */
+const tickMs = 0.001
+
+interface KeyTurn {
+  /** When the key's last turn ended. It then went behind all keys that were waiting. */
+  endedMs: number
+  /** The starts that the key has had in its current turn. */
+  startCount: number
+}
+
+interface QueueTurn {
+  endedMs: number
+  readonly keys: Map<string, KeyTurn>
+}
+
+/** Remembers whose turn it is at one scarce thing. */
+export class Turns {
+  /** For each priority, the queues that have had a turn. */
+  readonly #levels: Map<string, QueueTurn>[] = []
+  /** The number of starts that have passed aged tasks since one of those started. */
+  #passedCount = 0
+  #latestMs = 0
+
+  /** Returns the head whose task goes next. Call `charge` if that task gets the start. */
+  choose<H extends Head>(heads: readonly H[]): H | undefined {
+    if (heads.length < 2) return heads[0]
+    const aged = this.#passedCount >= agedShareOneIn - 1 ? findAged(heads) : []
+    return (aged.length > 0 ? aged : heads).reduce((best, head) =>
+      this.#compare(head, best) < 0 ? head : best,
+    )
+  }
+
+  /** Records that a task of `head`, which is one of `heads`, has got a start. */
+  charge(head: Head, heads: readonly Head[]): void {
+    if (heads.some(({ priority }) => priority > head.priority)) this.#passedCount = 0
+    else if (findAged(heads).length > 0) this.#passedCount += 1
+    this.#latestMs = Math.max(this.#latestMs, findLatestMs(heads)) + tickMs
+    const queues = (this.#levels[head.priority] ??= new Map())
+    const queue = remember(queues, head.queue, () => ({ endedMs: 0, keys: new Map() }))
+    queue.endedMs = this.#latestMs
+    if (head.turnMs !== undefined) return
+    const key = remember(queue.keys, head.key, () => ({ endedMs: 0, startCount: 0 }))
+    key.startCount += 1
+    if (key.startCount < head.weight) return
+    key.startCount = 0
+    key.endedMs = this.#latestMs
+  }
+
+  /** Returns a negative number if `a` goes before `b` (TURN-1, TURN-3 and TURN-4). */
+  #compare(a: Head, b: Head): number {
+    if (a.priority !== b.priority) return b.priority - a.priority
+    const queueOfA = this.#levels[a.priority]?.get(a.queue)
+    const queueOfB = this.#levels[b.priority]?.get(b.queue)
+    return (
+      (queueOfA?.endedMs ?? 0) - (queueOfB?.endedMs ?? 0) ||
+      findTurnMs(a, queueOfA) - findTurnMs(b, queueOfB) ||
+      a.dueMs - b.dueMs
+    )
+  }
+}
+
+/** Returns when the head's fairness key began to wait for its turn. */
+function findTurnMs(head: Head, queue: QueueTurn | undefined): number {
+  return head.turnMs ?? Math.max(head.dueMs, queue?.keys.get(head.key)?.endedMs ?? 0)
+}
+
+function findLatestMs(heads: readonly Head[]): number {
+  return heads.reduce((latest, { clockMs, dueMs }) => Math.max(latest, clockMs, dueMs), 0)
+}
+
+/**
+ * Returns the heads that have caught up with the highest priority by aging. If those have several
+ * priorities, only the priority that is furthest ahead counts. The highest priority ages too, or
+ * else a task could pass older and more urgent ones by having a lower priority.
+ */
+function findAged<H extends Head>(heads: readonly H[]): H[] {
+  const top = heads.reduce((highest, { priority }) => Math.max(highest, priority), 0)
+  if (heads.every(({ priority }) => priority === top)) return []
+  const nowMs = findLatestMs(heads)
+  const levelOf = ({ priority, dueMs, agingMs }: Head): number =>
+    priority + Math.floor((nowMs - dueMs) / agingMs)
+  let topLevel = top
+  for (const head of heads) if (head.priority === top) topLevel = Math.max(topLevel, levelOf(head))
+  const aged = heads.filter((head) => head.priority < top && levelOf(head) >= topLevel)
+  const [first] = aged.toSorted((a, b) => levelOf(b) - levelOf(a) || a.dueMs - b.dueMs)
+  return aged.filter(({ priority }) => priority === first?.priority)
+}
+
+/** Finds or creates an entry. A full map first forgets the half whose turns are longest ago. */
+function remember<T extends { endedMs: number }>(
+  turns: Map<string, T>,
+  name: string,
+  create: () => T,
+): T {
+  const known = turns.get(name)
+  if (known !== undefined) return known
+  if (turns.size >= rememberedMax) {
+    const byAge = [...turns].sort(([, a], [, b]) => a.endedMs - b.endedMs)
+    for (const [old] of byAge.slice(0, rememberedMax / 2)) turns.delete(old)
+  }
+  const created = create()
+  turns.set(name, created)
+  return created
+}
