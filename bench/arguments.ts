@@ -61,6 +61,9 @@ const comparableWithVersions = [
   'single',
   'single-schedules',
   'queries',
+  'pollers-200',
+  'pollers-1000',
+  'limits',
 ]
 
 export const usage = `npm run bench -- [name…] [options]

@@ -10,7 +10,9 @@ import { failover } from './scenarios/failover.ts'
 import { group } from './scenarios/group.ts'
 import { ingest } from './scenarios/ingest.ts'
 import { jobs } from './scenarios/jobs.ts'
+import { limits } from './scenarios/limits.ts'
 import { midnight } from './scenarios/midnight.ts'
+import { pollers } from './scenarios/pollers.ts'
 import { precision } from './scenarios/precision.ts'
 import { queries } from './scenarios/queries.ts'
 import { reads } from './scenarios/reads.ts'
@@ -28,6 +30,8 @@ export const scenarios: readonly Scenario[] = [
   precision,
   steady,
   workers,
+  ...pollers,
+  limits,
   jobs,
   group,
   changes,
