@@ -91,14 +91,18 @@ export class VirtualCluster {
     return new Promise((resolve) => void this.queue.at(seconds * 1_000, resolve))
   }
 
-  /** Resolves with the reply, or with the refusal. A call to a node that dies times out. */
+  /**
+   * Calls the first of `machines` that is ready, and resolves with the reply or the refusal. A call
+   * to a node that dies times out.
+   */
   tryCall<M extends MethodName>(
     method: `${string}/${M}`,
     request: object,
     hasHungUp = (): boolean => false,
+    machines = this.machines,
   ): Promise<Reply<M> | SchedulerError> {
     return new Promise((resolve, reject) => {
-      const { process } = this.machines.find((one) => one.process?.node?.isReady === true) ?? {}
+      const { process } = machines.find((one) => one.process?.node?.isReady === true) ?? {}
       const handler = process?.handlers?.[method]
       const gone = (): void => resolve(new SchedulerError('STOPPING', 'no node answers'))
       const timer = this.queue.after(handler === undefined ? 200 : callTimeoutMs + 100, gone)

@@ -27,7 +27,14 @@ export class Jobs implements ExtraWorkload {
     const { api, openStream } = this.#sim
     const handler = (lease: HeldLease): Promise<void> => this.#handle(lease)
     const streaming = ['a', 'b', 'c'].map((workerId) =>
-      new StreamingWorker({ api, workerId, queue, openStream, handler }).run(),
+      new StreamingWorker({
+        api,
+        workerId,
+        queues: [queue],
+        capacity: 8,
+        openStream,
+        handler,
+      }).run(),
     )
     await Promise.all([...streaming, this.#poll(), this.#createAll(isOver)])
   }

@@ -6,7 +6,6 @@ import type { StreamListener, VirtualStream } from '../virtual-stream.ts'
 import type { RecordingClient } from './recording-client.ts'
 import { duration } from './wire.ts'
 
-const capacity = 8
 const ttlMs = 15_000
 /** The worker tries another node if its own has been silent for this long. */
 const silentMsMax = 0.6 * ttlMs
@@ -22,9 +21,14 @@ interface Attempt {
 }
 
 interface Options {
-  readonly api: RecordingClient
+  readonly api: Pick<RecordingClient, 'nowMs' | 'prng'> & {
+    readonly sim: Pick<RecordingClient['sim'], 'pause'>
+  }
   readonly workerId: string
-  readonly queue: string
+  readonly queues: string[]
+  /** By default the worker accepts every handler. */
+  readonly handlers?: string[]
+  readonly capacity: number
   readonly openStream: (listener: StreamListener) => VirtualStream
   readonly handler: (lease: HeldLease) => Promise<void>
 }
@@ -53,7 +57,7 @@ export class StreamingWorker {
   }
 
   async #reconnect(): Promise<void> {
-    const { api, workerId, queue, openStream } = this.#options
+    const { api, workerId, queues, handlers = [], capacity, openStream } = this.#options
     this.#stream?.close()
     this.#stream = undefined
     await api.sim.pause(api.prng.pick([0, 10, 50]))
@@ -65,7 +69,8 @@ export class StreamingWorker {
     this.#stream.write({
       hello: {
         workerId,
-        queues: [queue],
+        queues,
+        handlers,
         capacity,
         leaseTtl: duration(ttlMs),
         reportsTimeouts: true,
@@ -78,7 +83,7 @@ export class StreamingWorker {
     const { welcome, assignment, revocation, reportResult } = message
     if (welcome || message.keepaliveResult) this.#heardMs = this.#options.api.nowMs
     if (welcome) {
-      const count = capacity - this.#attempts.size
+      const count = this.#options.capacity - this.#attempts.size
       if (count > 0) this.#stream?.write({ credit: { count } })
       for (const lease of welcome.lostLeases) this.#abort(lease)
       for (const sequence of this.#attempts.keys()) this.#report(sequence)
