@@ -49,8 +49,10 @@ function formatTimeline({ starts }: History, atMs: number): string {
         task.change?.type === 'update'
           ? ` (${task.change.priority} from ${task.change.untilMs})`
           : ''
-      const facts = `${task.queue}/${task.key}, priority ${task.priority}${update}, due ${task.dueMs}`
-      return `  ${fromMs > atMs ? '+' : ' '} ${fromMs}..${untilMs} ${task.id} at ${worker?.id ?? task.target}: ${facts}`
+      const { id, queue, key, priority, dueMs, target } = task
+      const when = `${fromMs > atMs ? '+' : ' '} ${fromMs}..${untilMs}`
+      const facts = `${queue}/${key}, priority ${priority}${update}, due ${dueMs}`
+      return `  ${when} ${id} at ${worker?.id ?? target}: ${facts}`
     })
   return lines.join('\n')
 }
