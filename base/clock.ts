@@ -73,3 +73,15 @@ export function nextTurn(clock: Clock): Promise<void> {
     clock.soon(resolve)
   })
 }
+
+/** Settles as `promise` does, or resolves with undefined once `delayMs` has passed. */
+export function waitAtMost<T>(
+  clock: Clock,
+  delayMs: number,
+  promise: Promise<T>,
+): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.after(delayMs, () => resolve(undefined))
+    promise.finally(() => timer.cancel()).then(resolve, reject)
+  })
+}

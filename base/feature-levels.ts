@@ -138,6 +138,8 @@ export const shardsSince = {
   cancelAllBufferedRuns: 12,
   /** Bulk cancels and deletes name their operation, and can be undone (UNDO-1). */
   undo: 12,
+  /** One coordinator hands out the permits for all limits of a namespace (LIMIT-21). */
+  permits: 12,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -1,6 +1,6 @@
 // Holds back the tasks of a queue that is missing from this node's copy of the catalog.
 //   LIMIT-19. A node that does not know a queue yet starts none of its tasks, and issues no
-//       allowance for it. Otherwise it would ignore the queue's limits and its pause.
+//       permit for it. Otherwise it would ignore the queue's limits and its pause.
 //
 // That happens when a shard works while the node's metadata is behind, for example after a restart
 // at a time when the metadata group has no leader. The queue may also have been deleted, so its

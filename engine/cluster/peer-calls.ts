@@ -4,7 +4,12 @@
 import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
-import type { LocalShard, ShardCallName, WriteRequest } from '#engine/scheduler/local-shard'
+import type {
+  LocalShard,
+  RequestOf,
+  ShardCallName,
+  WriteRequest,
+} from '#engine/scheduler/local-shard'
 import { serveCheckIn } from './membership/admission-handler.ts'
 import type { MetadataClient } from './metadata/metadata-client.ts'
 import { type NodeCalls, createUnknownCallError } from './node-calls.ts'
@@ -33,6 +38,8 @@ const wireNames: Readonly<Record<ShardCallName, string>> = {
   retained: 'kept',
   forecast: 'forecast',
   events: 'events',
+  permits: 'permits',
+  requestReport: 'requestReport',
   allowances: 'allowances',
   awaitWork: 'awaitWork',
   leaseWork: 'leaseWork',
@@ -76,7 +83,7 @@ export function createRemoteShardCaller(transport: PeerNetwork, from: NodeId): R
     const send = ({ name, request }: ShardRequest): Promise<Uint8Array> => {
       const kind = wireNames[name]
       const body = pack({ type: kind, [kind]: request, bytesMax: answerBytesMax })
-      const isBrief = name === 'write' && returnsAtMostOneRecord(request as WriteRequest)
+      const isBrief = hasSmallAnswer({ name, request })
       return callPeer(transport, { kind, from, to, shard, body, timeoutMs, isBrief })
     }
     try {
@@ -90,8 +97,21 @@ export function createRemoteShardCaller(transport: PeerNetwork, from: NodeId): R
   }
 }
 
-function returnsAtMostOneRecord({ returnTasks, returnSchedules }: WriteRequest): boolean {
-  return returnTasks.length + returnSchedules.length <= 1
+/** Returns whether the answer contains one record at most. */
+function hasSmallAnswer({ name, request }: ShardRequest): boolean {
+  if (name === 'write') {
+    const { returnTasks, returnSchedules } = request as WriteRequest
+    return returnTasks.length + returnSchedules.length <= 1
+  }
+  if (name === 'leaseWork') {
+    const { orders } = request as RequestOf<'leaseWork'>
+    return orders.length === 1 && orders[0]?.count === 1
+  }
+  if (name === 'touchWork') {
+    const { sessions, touches, results } = request as RequestOf<'touchWork'>
+    return sessions.length === 0 && touches.length + results.length === 1
+  }
+  return name === 'awaitWork' || name === 'permits' || name === 'requestReport'
 }
 
 /**

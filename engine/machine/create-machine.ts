@@ -169,6 +169,10 @@ class ShardMachine implements Machine {
     return this.#state.leases.get(task)?.sessionId === noSession
   }
 
+  leasesByScope(): ReadonlyMap<string, number> {
+    return this.#state.leases.byScope
+  }
+
   leasesAt(scope: string): number {
     return this.#state.leases.countAt(scope)
   }
@@ -290,15 +294,6 @@ class ShardMachine implements Machine {
 
   setWeightOverrides(weightOf: (queue: string, key: string) => number): void {
     this.#state.ready.weightOf = weightOf
-  }
-
-  firstHeld(waitList: string): TaskRecord | undefined {
-    const [lane] = this.#state.ready.lanes(waitList)
-    return lane === undefined ? undefined : leader.peekLane(this.#state, lane, waitList)
-  }
-
-  takeHeld(waitList: string, limit: number, asOfMs?: number): TaskRecord[] {
-    return leader.takeHeld(this.#state, waitList, limit, asOfMs)
   }
 
   releaseHeld(waitList: string, limit: number, agingMsOf?: (task: TaskRecord) => number): number {

@@ -214,9 +214,9 @@ export interface Machine {
   leaseTokenOf(task: number): number | undefined
   /** Returns whether a webhook's receiver has taken the lease over, to report later (LEASE-6). */
   isTakenOver(task: number): boolean
-  /**
-   * Counts the leases in a limit's scope: `namespace/`, `namespace/queue` or `namespace/queue/key`.
-   */
+  /** The number of leases in each `namespace/`, `namespace/queue` and `namespace/queue/key`. */
+  leasesByScope(): ReadonlyMap<string, number>
+  /** Counts the leases in one of those scopes. */
   leasesAt(scope: string): number
   /** Counts each lease in one more scope, until the next call. Reads every leased task. */
   setLeaseScope(scopeOf: (task: TaskRecord) => string | undefined): void
@@ -287,10 +287,6 @@ export interface Machine {
    * `namespace/queue`, or 0 if there is no override.
    */
   setWeightOverrides(weightOf: (queue: string, key: string) => number): void
-  /** The task that `takeHeld` would look at first. */
-  firstHeld(waitList: string): TaskRecord | undefined
-  /** Takes up to `limit` ready tasks from a wait list. */
-  takeHeld(waitList: string, limit: number, asOfMs?: number): TaskRecord[]
   /** Moves up to `limit` tasks from a wait list back to the ready lanes; returns how many. */
   releaseHeld(waitList: string, limit: number, agingMsOf?: (task: TaskRecord) => number): number
   /** Takes up to `limit` schedules whose next occurrence is due by `clockMs`. */

@@ -10,6 +10,7 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { nextTurn, soloRaftGroup, soloNode } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
+import { createSoloLimits } from '#engine/testing/solo-limits'
 import type { TaskDefinition, TaskRecord } from '#machine'
 import { ClockQuorum } from './clock-quorum.ts'
 import { ExecutorSession } from './executor-session.ts'
@@ -94,17 +95,7 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
       isHeld: () => false,
       nextEndMs: Number.POSITIVE_INFINITY,
     },
-    limits: {
-      reset: () => {},
-      begin: () => {},
-      scopesOf: () => [],
-      hostScopeOf: () => undefined,
-      findBlockingLimit: () => undefined,
-      weightOf: () => 1,
-      take: () => {},
-      roomAt: () => Number.POSITIVE_INFINITY,
-      requestAllowances: () => Number.POSITIVE_INFINITY,
-    },
+    limits: createSoloLimits({ clock, replica }),
     hosts: hostQueues,
     keys,
     agingMsOf: () => 60_000,

@@ -8,7 +8,7 @@ import type { RaftGroupHandle } from '#raft/host'
 import type { ClockQuorum } from './clock-quorum.ts'
 import type { ExecutorSession } from './executor-session.ts'
 import type { ShardArchive } from './limits/archive-wait.ts'
-import type { GrantLimits } from './limits/grant-limits.ts'
+import type { ShardLimits } from './limits/shard-limits.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
 import type { Proposer } from './proposer.ts'
 import type { ScheduleCache } from './schedules/schedule-times.ts'
@@ -48,7 +48,7 @@ export interface LeaderSchedulerOptions {
   /** The pauses in force. */
   readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld' | 'nextEndMs'>
   /** Rate and concurrency limits. */
-  readonly limits: Omit<GrantLimits, 'waitReasonAt'>
+  readonly limits: ShardLimits
   /** The hosts' connection limits and circuit breakers. If this is absent, there are none. */
   readonly hosts?: ResourceQueues
   /**

@@ -264,7 +264,7 @@ test('each fairness key gets its share, also where a limit holds the queue back'
   for (let at = 0; at < 300; at += 1) await createFor(`a-${at}`, 'a')
   for (let at = 0; at < 3; at += 1) await createFor(`b-${at}`, 'b')
   const first = (count: number): string[] => started.slice(0, count).map(({ taskId }) => taskId)
-  fixture.limit = { ratePerSecond: 1_000, burst: 2, concurrentMax: 1_000, slowStartMs: 0 }
+  fixture.setLimit({ maxDispatchesPerSecond: 1_000, maxBurstSize: 2 })
   while (started.length < 20) {
     scheduler.pump()
     await someTurns()
@@ -284,7 +284,7 @@ test('each fairness key gets its share, also where a limit holds the queue back'
 test('a new task queues behind those that wait for a limit', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, started, clock } = fixture
-  fixture.limit = { ratePerSecond: 50, burst: 5, concurrentMax: 1_000, slowStartMs: 0 }
+  fixture.setLimit({ maxDispatchesPerSecond: 50, maxBurstSize: 5 })
   const ids = Array.from({ length: 24 }, (_, at) => `t-${at}`)
   for (const [at, id] of ids.entries()) {
     await create(fixture, `default/${id}`)
@@ -329,9 +329,7 @@ test('what is due is READY though it may not start: the clock comes so far', asy
 test('a limit holds tasks back, and lets one start when another ends', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, started, clock, session } = fixture
-  const slowStartMs = 0
-  const ratePerSecond = Number.POSITIVE_INFINITY
-  fixture.limit = { ratePerSecond, burst: 1, concurrentMax: 2, slowStartMs }
+  fixture.setLimit({ maxConcurrentDispatches: 2 })
   for (const key of ['default/a', 'default/b', 'default/c']) await create(fixture, key)
   const pumped = async (): Promise<void> => {
     for (let turn = 0; turn < 20; turn += 1) {
@@ -341,8 +339,6 @@ test('a limit holds tasks back, and lets one start when another ends', async (t)
     }
   }
   await pumped()
-  assert.equal(started.length, 0, 'a home that is new gives no share yet (LIMIT-3)')
-  await pumped()
   assert.deepEqual(
     started.map(({ taskId }) => taskId),
     ['a', 'b'],
@@ -350,10 +346,10 @@ test('a limit holds tasks back, and lets one start when another ends', async (t)
   const [lease] = fixture.replica.machine.leasesOf(session.sessionId)
   assert.ok(lease !== undefined)
   session.releaseLease(lease.number, lease.token)
-  fixture.limit = { ...fixture.limit, concurrentMax: 1 }
+  fixture.setLimit({ maxConcurrentDispatches: 1 })
   await pumped()
   assert.equal(started.length, 2, 'the limit was lowered meanwhile')
-  fixture.limit = undefined
+  fixture.setLimit({})
   await pumped()
   assert.equal(started.length, 4, 'without a limit all that waits starts')
 })

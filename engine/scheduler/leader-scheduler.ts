@@ -32,12 +32,7 @@ import type { LeaderSchedulerOptions } from './leader-options.ts'
 import { planLevel } from './level-plan.ts'
 import { ArchiveWait } from './limits/archive-wait.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
-import {
-  externalWaitLists,
-  limitCondition,
-  pauseCondition,
-  StartConditions,
-} from './limits/start-conditions.ts'
+import { externalWaitLists, pauseCondition, StartConditions } from './limits/start-conditions.ts'
 import { computeRemovalLimit } from './removal-pace.ts'
 import { ScheduleDriver, scheduleDriverLimits } from './schedules/schedule-driver.ts'
 import { StallWatch } from './stall-watch.ts'
@@ -132,7 +127,7 @@ export class LeaderScheduler {
       ...(this.archiveWait ? [this.archiveWait] : []),
       externalWaitLists,
       ...this.resources.map((queues) => queues.condition(machine)),
-      limitCondition(limits, machine),
+      limits.condition,
     ])
   }
 
@@ -145,15 +140,14 @@ export class LeaderScheduler {
     this.inheritedTtlMs = 0
     this.stalls.lead()
     const { limits, replica, work, stealing } = this.options
-    limits.reset()
-    replica.machine.setWeightOverrides((queue, key) => limits.weightOf(queue, key))
+    replica.machine.setWeightOverrides((queue, key) => limits.view.weightOf(queue, key))
     work?.lead(term)
     stealing?.lead()
   }
 
   follow(): void {
     this.leading = false
-    this.options.limits.reset()
+    this.options.limits.follow()
     for (const queues of this.resources) queues.reset()
     this.options.work?.follow()
     this.options.stealing?.follow()
@@ -189,6 +183,7 @@ export class LeaderScheduler {
   pump(): void {
     if (!this.active || this.inFlight !== undefined) return
     for (const queues of this.resources) queues.begin(this.options.replica.machine)
+    this.options.limits.begin(this.term)
     const startedMs = this.options.clock.monotonicMs()
     const oldSessions = this.reconcile ? this.planOldSessions() : undefined
     const nowMs = this.options.clocks.approvedMs(this.options.handle.voters.map(nodeOf))
@@ -199,7 +194,6 @@ export class LeaderScheduler {
     const due = nowMs === undefined ? undefined : this.planDue(nowMs, startedMs)
     const report = this.shouldDeferReport(due, startedMs) ? undefined : this.planReport(nowMs)
     if (report !== undefined) this.reportedAtMs = startedMs
-    this.requestAllowances()
     const plan = this.addClockAdvance(mergePlans([oldSessions, report, due]), nowMs, startedMs)
     if (plan === undefined || plan.commands.length === 0) {
       // Callers that requested work still get an empty answer.
@@ -215,6 +209,7 @@ export class LeaderScheduler {
       if (error !== undefined) this.reconcile = true
       if (error !== undefined) this.stalls.noteFailure()
       plan.settle(error, outcomes)
+      this.options.limits.permits?.settle()
       for (const queues of this.resources) queues.settleGrants(this.options.replica.machine)
       // An applied entry triggers the next step by itself. After an error, wait briefly, because an
       // immediate retry would be refused again.
@@ -427,7 +422,6 @@ export class LeaderScheduler {
       const mayRelease = this.waitsForResources || this.archiveWait?.isInUse === true
       if (machine.readyCount === 0 && !mayRelease) return undefined
     }
-    this.options.limits.begin()
     this.archiveWait?.expire(asOfMs)
     this.releaseHeld()
     this.lanes.fill(asOfMs)
@@ -485,7 +479,8 @@ export class LeaderScheduler {
   }
 
   private hold(task: TaskRecord, waitList: string): void {
-    this.options.replica.machine.holdReady(task.key, waitList)
+    const { limits, hosts } = this.options
+    limits.hold(task, waitList, () => hosts?.describeOpenBreaker(waitList) === '')
     this.heldDueMs = Math.max(this.heldDueMs, task.nextAttemptAtMs)
   }
 
@@ -541,7 +536,9 @@ export class LeaderScheduler {
       const held =
         holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
         this.archiveWait?.waitListFor(task, asOfMs)
-      this.hold(task, held ?? work.waitListFor(task))
+      this.heldDueMs = Math.max(this.heldDueMs, task.nextAttemptAtMs)
+      if (held === undefined) work.hold(task)
+      else this.hold(task, held)
       if (held !== undefined) this.waitTimeouts?.note(task, held, asOfMs)
     }
     this.options.wakeAt(clock.wallMs() + 1)
@@ -565,13 +562,6 @@ export class LeaderScheduler {
     const tryInMs = Math.min(...this.resources.map((queues) => queues.nextTryInMs(machine)))
     if (tryInMs !== Number.POSITIVE_INFINITY)
       this.options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
-  }
-
-  private requestAllowances(): void {
-    const { limits, clock, wakeAt } = this.options
-    const againMs = limits.requestAllowances()
-    if (againMs === Number.POSITIVE_INFINITY) return
-    wakeAt(clock.wallMs() + Math.max(1, againMs - clock.monotonicMs()))
   }
 }
 

@@ -46,7 +46,7 @@ import {
   ShardForecaster,
 } from './forecast/shard-forecast.ts'
 import type { LimitView } from './limits/limit-view.ts'
-import { type Allowance, type AllowanceRequest, RateLimiterHome } from './limits/rate-limiter.ts'
+import type { LimitCalls, ShardLimits } from './limits/shard-limits.ts'
 import type { ReceiverStats } from './limits/receiver-stats.ts'
 import type { Proposer } from './proposer.ts'
 import type { TimeSources } from './schedules/schedule-times.ts'
@@ -93,7 +93,7 @@ export interface Call<Request, Answer> {
 }
 
 /** Every call to a shard's leader. The property names of requests and answers are a wire format. */
-export interface ShardCalls {
+export interface ShardCalls extends LimitCalls {
   write: Call<WriteRequest, WriteAnswer>
   read: Call<ReadRequest, WriteAnswer>
   list: Call<ListRequest, ListAnswer>
@@ -113,11 +113,6 @@ export interface ShardCalls {
   retained: Call<RetainedRequest, RetainedTasks>
   forecast: Call<ForecastQuery, ShardForecast>
   events: Call<EventsRequest, EventsAnswer>
-  /**
-   * Asks for rate limit tokens and concurrency shares of the limits that this shard manages. The
-   * response has one allowance per requested scope, in order.
-   */
-  allowances: Call<AllowanceRequest, { readonly allowances: readonly Allowance[] }>
   awaitWork: Call<AwaitWorkRequest, AwaitWorkAnswer>
   leaseWork: Call<LeaseWorkRequest, LeaseWorkAnswer>
   touchWork: Call<TouchWorkRequest, TouchWorkAnswer>
@@ -224,7 +219,8 @@ export interface EventsAnswer extends FoundEvents {
 }
 
 const noReasons: WaitReasons = {
-  limitKindAt: () => undefined,
+  limitWaitOf: () => undefined,
+  limitWaits: () => [],
   throttledUntilMs: () => 0,
   hostReasonAt: () => 'BUSY',
   hostDelaysOf: () => [],
@@ -239,6 +235,7 @@ interface LocalShardOptions {
   readonly clock: Clock
   /** The configured rate and concurrency limits. By default nothing is limited. */
   readonly limits?: Pick<LimitView, 'limitOf'>
+  readonly limiter?: ShardLimits
   readonly work?: WorkerMatcher
   readonly bounds?: RetentionCounts
   readonly stealing?: WorkStealingSource
@@ -261,7 +258,6 @@ export class LocalShard implements ShardHandlers {
   private readonly conditionReader: ConditionReader
   private readonly forecaster: ShardForecaster
   private readonly scheduleIndex: ScheduleIndex
-  private readonly limiter: RateLimiterHome
   private readonly retainedScan: RetainedScan | undefined
   private readonly reasons: WaitReasons
 
@@ -273,7 +269,6 @@ export class LocalShard implements ShardHandlers {
     this.replica = replica
     this.waits = new TaskWaits(() => replica.machine, clock.forCallers ?? clock)
     this.reasons = options.reasons ?? noReasons
-    this.limiter = new RateLimiterHome(options.limits ?? { limitOf: () => undefined }, clock)
     this.retainedScan = bounds && new RetainedScan(bounds, replica.endedRuns)
     this.dueTally = new DueTally(() => replica.machine, clock.forCallers ?? clock)
     this.conditionReader = new ConditionReader(clock, this.dueTally)
@@ -416,13 +411,25 @@ export class LocalShard implements ShardHandlers {
   }
 
   leadershipChanged(): void {
-    this.limiter.reset()
     this.conditionReader.reset()
   }
 
-  async allowances(request: AllowanceRequest): Promise<AnswerOf<'allowances'>> {
+  async permits(report: RequestOf<'permits'>): Promise<AnswerOf<'permits'>> {
+    return this.limiter().answerReport(report)
+  }
+
+  async requestReport({ home }: RequestOf<'requestReport'>): Promise<object> {
+    this.limiter().reportTo(home)
+    return {}
+  }
+
+  async allowances(request: RequestOf<'allowances'>): Promise<AnswerOf<'allowances'>> {
+    return { allowances: this.limiter().answerAllowances(request) }
+  }
+
+  private limiter(): ShardLimits {
     this.assertIsLeader()
-    return { allowances: this.limiter.answer(request) }
+    return defined(this.options.limiter, 'a served shard has limits')
   }
 
   async usage(request: RequestOf<'usage'>, timeoutMs: number): Promise<Usage> {

@@ -6,11 +6,10 @@ import { test } from 'node:test'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
+import { createSoloLimits } from '#engine/testing/solo-limits'
 import { ClockQuorum } from './clock-quorum.ts'
 import { ExecutorSession } from './executor-session.ts'
 import { LeaderScheduler } from './leader-scheduler.ts'
-import { GrantLimits } from './limits/grant-limits.ts'
-import type { LimitView } from './limits/limit-view.ts'
 import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
 
 const taskCount = 10_000
@@ -27,8 +26,6 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
   await new Promise<void>((resolve) => {
     proposer.propose(creations, { bytes: 100, deadlineMs }, () => resolve())
   })
-  const none = { limitOf: () => undefined, scopesOf: () => [], weightOf: () => 0 }
-  const limitView = { ...none, limitedHosts: () => new Set() }
   let isWoken = true
   const scheduler = new LeaderScheduler({
     handle,
@@ -55,15 +52,7 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
       isHeld: () => false,
       nextEndMs: Number.POSITIVE_INFINITY,
     },
-    limits: new GrantLimits({
-      view: limitView as unknown as LimitView,
-      clock,
-      used: () => 0,
-      waiting: () => 0,
-      homeOf: () => soloRaftGroup,
-      request: async () => assert.fail(),
-      onAllowance: () => {},
-    }),
+    limits: createSoloLimits({ clock, replica }),
     agingMsOf: () => 60_000,
     wakeAt: () => {
       isWoken = true

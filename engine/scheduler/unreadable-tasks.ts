@@ -6,7 +6,6 @@
 // The refusals are kept in the leader's memory only. A new leader offers the task to each version
 // once more, which costs a little time and nothing else.
 
-import type { Clock, Timer } from '#base/clock'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import type { TaskRecord } from '#machine'
 import type { WorkerVersions } from './work-calls.ts'
@@ -36,13 +35,6 @@ interface Refusals {
 export class UnreadableTasks {
   /** The refusals by task number, with the least recently refused task first. */
   readonly #refusals = new Map<number, Refusals>()
-  /** The timers that end a head start, by wait list. */
-  readonly #timers = new Map<string, Timer>()
-  readonly #clock: Clock
-
-  constructor(clock: Clock) {
-    this.#clock = clock
-  }
 
   /** Returns the report to record: a snooze, or the worker's own permanent failure (JOB-4). */
   decide(
@@ -71,19 +63,7 @@ export class UnreadableTasks {
     return this.#refusals.get(task.number)?.versions.has(version) === true
   }
 
-  /** Calls `offer` when the head start has ended, since gateways ask only when told of work. */
-  offerAgainLater(waitList: string, offer: () => void): void {
-    if (this.#timers.has(waitList)) return
-    const timer = this.#clock.after(unreadableLimits.headStartMs, () => {
-      this.#timers.delete(waitList)
-      offer()
-    })
-    this.#timers.set(waitList, timer)
-  }
-
   clear(): void {
-    for (const timer of this.#timers.values()) timer.cancel()
-    this.#timers.clear()
     this.#refusals.clear()
   }
 

@@ -4,13 +4,16 @@
 // format.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
-import type { AttemptOutput, TaskRecord } from '#machine'
+import type { AttemptOutput, Head, TaskRecord } from '#machine'
 
 /**
  * The lowest session id of a worker. All session ids of node processes are lower, so a worker's
  * session is never mistaken for that of a node's earlier process.
  */
 export const workerSessionsFrom: number = 2 ** 52
+
+/** The maximum number of tasks that one call leases. */
+export const tasksPerLeaseMax = 256
 
 export function isWorkerSession(sessionId: number): boolean {
   return sessionId >= workerSessionsFrom
@@ -35,19 +38,40 @@ export interface HeldTask {
   readonly isAsked?: boolean
 }
 
-/** A gateway's position in the work that has arrived: a count of arrivals in one leader's term. */
+/** The age of an announcement. `arrivals` counts the changes of waiting work under one leader. */
 export interface WorkMark {
   readonly term: number
   readonly arrivals: number
 }
 
-/** A long poll. It returns when work arrives after `after`, or when one of the leases ends. */
+/** The most urgent tasks of one priority and fairness key that a shard has for an interest. */
+export interface Offer extends Head {
+  readonly count: number
+  /** The size of the first task. */
+  readonly bytes: number
+  /** True if that task has yet to ask for a permit, which its limits may refuse. */
+  readonly isLimited: boolean
+}
+
+/** What a shard has for workers. A leader before 0.8.0 sends at most the mark. */
+export interface Announcement {
+  readonly mark: WorkMark
+  /** All offers for some of the request's interests, each of which is named by its position. */
+  readonly offers: readonly (readonly [number, readonly Offer[]])[]
+  /** The worker sessions that hold leases, or are about to. */
+  readonly sessions: readonly number[]
+}
+
+/** A long poll. It returns when the work has changed since `after`, or one of the leases ends. */
 export interface AwaitWorkRequest {
+  /** The gateway's node. A gateway before 0.8.0 leaves it out. */
+  readonly nodeId?: number
   readonly interests: readonly Interest[]
   /** The leases that the gateway's workers hold. */
   readonly leases: readonly HeldTask[]
   /** The mark from the previous response. If it is undefined, all waiting work counts as new. */
   readonly after: WorkMark | undefined
+  /** With 0, the answer includes every task that was due when the call began. */
   readonly waitMs: number
 }
 
@@ -61,11 +85,24 @@ export interface Stop {
   readonly isHeld?: boolean
 }
 
-export interface AwaitWorkAnswer {
+export interface AwaitWorkAnswer extends Partial<Announcement> {
+  /** The number of gateways that are told of these tasks at the same time. */
+  readonly gatewayCount?: number
   /** Indexes of the requested interests that have waiting work. */
   readonly waiting: readonly number[]
   readonly gone: readonly (HeldTask & Stop)[]
   readonly mark: WorkMark
+}
+
+/** Names the offer from which one task of an order comes. */
+export interface WorkPick {
+  /** A position in the order's `interests`. */
+  readonly interest: number
+  readonly priority: number
+  /** The fairness key. It is undefined if the offer stood for all keys. */
+  readonly key: string | undefined
+  /** A larger task is not leased. */
+  readonly bytesMax: number | undefined
 }
 
 /** A request for up to `count` tasks for one worker. */
@@ -76,6 +113,10 @@ export interface WorkOrder {
   readonly worker: string
   readonly interests: readonly Interest[]
   readonly count: number
+  /** One pick for each task. Without them, the shard chooses among its own tasks. */
+  readonly picks?: readonly WorkPick[]
+  /** True if the order is for a polling worker. */
+  readonly isPoll?: boolean
   /**
    * True if the worker reports a handler's end even after its timeout. The lease is then kept past
    * the timeout, so that the next attempt does not overlap it (LEASE-10).
@@ -87,11 +128,15 @@ export interface WorkOrder {
 
 export interface LeaseWorkRequest {
   readonly orders: readonly WorkOrder[]
+  /** The interests whose remaining offers the answer announces. */
+  readonly interests?: readonly Interest[]
   /** Lowers the approximate size limit of the response. The last task may exceed it. */
   readonly bytesMax?: number
 }
 
-export interface LeaseWorkAnswer {
+export interface LeaseWorkAnswer extends Partial<Announcement> {
+  /** The sessions that were refused a task, because it is kept for workers of another version. */
+  readonly passedOver?: readonly number[]
   /** The leased tasks. The session in each task's lease shows which worker it is for. */
   readonly tasks: readonly TaskRecord[]
   /** True if a size or count limit was reached, so more tasks may be waiting. */

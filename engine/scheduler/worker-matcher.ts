@@ -10,21 +10,24 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import { readTaskView } from '#engine/shard/task-view'
 import {
   type Command,
-  contentBytes,
-  levelsGained,
   hasMissedStartDeadline,
-  namespaceOf,
+  isWaitList,
+  siblingKey,
   type TaskRecord,
   timeoutAtMs,
+  Turns,
+  waitListKey,
 } from '#machine'
 import { AttemptTimeouts, buildTimeoutReport } from './attempt-timeouts.ts'
 import { CallQueue, buildRedirectError, type PendingCall } from './call-queue.ts'
-import type { GrantLimits } from './limits/grant-limits.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
-import { limitCondition, pauseCondition, StartConditions } from './limits/start-conditions.ts'
+import type { ShardLimits } from './limits/shard-limits.ts'
+import { pauseCondition, StartConditions } from './limits/start-conditions.ts'
 import { MissedStarts } from './missed-starts.ts'
-import { findStopReason } from './stop-reasons.ts'
-import { unreadableLimits, UnreadableTasks } from './unreadable-tasks.ts'
+import { TaskPicker } from './task-picker.ts'
+import { UnreadableTasks } from './unreadable-tasks.ts'
+import type { TaskLine, WaitingTask } from './waiting/waiting-tasks.ts'
+import { WorkAnnouncer } from './work-announcer.ts'
 import {
   type AwaitWorkAnswer,
   type AwaitWorkRequest,
@@ -32,6 +35,7 @@ import {
   isWorkerSession,
   type LeaseWorkAnswer,
   type LeaseWorkRequest,
+  tasksPerLeaseMax,
   type TouchWorkAnswer,
   type TouchWorkRequest,
   type WorkOrder,
@@ -44,30 +48,23 @@ import {
   type WorkPlan,
 } from './work-plan.ts'
 import { planTouch } from './worker-updates.ts'
-import { workerWaitListOf, WorkerWaitLists } from './worker-wait-lists.ts'
 
 export const workLimits = {
-  /** The maximum number of tasks that one log entry grants to workers. */
-  grantsPerEntryMax: 256,
   /** The approximate size limit for the tasks in one response. The last task may exceed it. */
   answerBytesMax: 4 << 20,
-  /** The maximum number of tasks examined for one worker, including those that are held back. */
-  looksPerOrderMax: 1_000,
+  /** The maximum number of tasks that one step moves aside behind those that it finds held back. */
+  holdsPerStepMax: 1_000,
   /** The maximum number of calls that wait for an entry. Beyond it, gateways are refused. */
   callsWaitingMax: 10_000,
   /** The approximate size limit for the reports in one log entry. */
   reportBytesPerEntryMax: 1 << 20,
-  /** The maximum number of waiting long polls. Beyond it, the oldest is answered early. */
-  pollsMax: 1_000,
+  /** A poll fails if it needs a step of the scheduler, and that does not come in this time. */
+  stepWaitMsMax: 2_000,
 } as const
 
 export interface WorkerMatcherOptions extends LeaderContext {
   readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>
-  /** The rate and concurrency limits of queues and keys. */
-  readonly limits: Pick<
-    GrantLimits,
-    'scopesOf' | 'hostScopeOf' | 'findBlockingLimit' | 'take' | 'roomAt'
-  >
+  readonly limits: ShardLimits
   /**
    * Holds back the tasks of a concurrency key (such as one customer's tasks) after an attempt with
    * that key has signalled overload. If this is absent, such signals do not delay other tasks.
@@ -75,41 +72,32 @@ export interface WorkerMatcherOptions extends LeaderContext {
   readonly keys?: ResourceQueues
   /** Returns a uniform random number in [0, 65536), which is used as the jitter of a retry. */
   readonly random: () => number
-  readonly agingMsOf: (namespace: string, queue: string) => number
 }
 
-type LeaseCall = PendingCall<LeaseWorkRequest, LeaseWorkAnswer>
+/** The tasks that have been taken out of their lines for one order. */
+interface Reservation {
+  readonly order: WorkOrder
+  readonly tasks: readonly WaitingTask[]
+}
+
+type LeaseCall = PendingCall<readonly Reservation[], TaskRecord[]>
 type TouchCall = PendingCall<TouchWorkRequest, TouchWorkAnswer>
 
-/** The state of planning one lease call. */
-interface Matching {
-  readonly waitLists: WorkerWaitLists
-  readonly asOfMs: number
-  /** How many more tasks fit into the entry. `bytesLeft` is the room in the call's response. */
-  tasksLeft: number
-  bytesLeft: number
-}
-
-interface Poll {
-  readonly request: AwaitWorkRequest
-  readonly finish: (answer: AwaitWorkAnswer) => void
-}
-
 export class WorkerMatcher {
+  readonly announcer: WorkAnnouncer
   private readonly options: WorkerMatcherOptions
   private readonly leases: CallQueue<LeaseCall>
   private readonly touches: CallQueue<TouchCall>
-  private readonly polls = new Set<Poll>()
-  /** For each wait list, the value of `arrivals` when a task last entered it. */
-  private readonly arrivedAt = new Map<string, number>()
-  private arrivals = 0
-  private term = 0
-  private waking = false
+  /** The calls that wait until the next step has sorted the due tasks into their lines. */
+  private readonly steps: CallQueue<PendingCall<undefined, void>>
+  private readonly turns = new Turns()
+  /** The approved time of the last step, or 0 before the first step of this leadership. */
+  private asOfMs = 0
+  private holdsLeft = 0
   private readonly starts: MissedStarts
   private readonly timeouts: AttemptTimeouts
   private readonly conditions: StartConditions
   private readonly unreadable: UnreadableTasks
-  private rotation = 0
   /**
    * The longest TTL of a worker session opened here in this term. The scheduler needs it to protect
    * sessions from clock jumps (LEADER-5).
@@ -120,24 +108,21 @@ export class WorkerMatcher {
     this.options = options
     this.leases = new CallQueue(options)
     this.touches = new CallQueue(options)
+    this.steps = new CallQueue(options)
+    this.announcer = new WorkAnnouncer(options)
     this.starts = new MissedStarts(options)
     this.timeouts = new AttemptTimeouts(options)
-    this.unreadable = new UnreadableTasks(options.clock)
+    this.unreadable = new UnreadableTasks()
     const { holds, limits, keys, machine } = options
     const ofKeys = keys === undefined ? [] : [keys.condition(machine)]
-    this.conditions = new StartConditions([
-      pauseCondition(holds),
-      ...ofKeys,
-      limitCondition(limits, machine),
-    ])
+    this.conditions = new StartConditions([pauseCondition(holds), ...ofKeys, limits.condition])
   }
 
   // ---- called by the leader scheduler
 
   lead(term: number): void {
-    this.term = term
-    this.arrivals = 0
-    this.arrivedAt.clear()
+    this.announcer.lead(term)
+    this.asOfMs = 0
     this.longestTtlMs = 0
     this.postponeTimeouts()
   }
@@ -153,27 +138,28 @@ export class WorkerMatcher {
   follow(): void {
     this.leases.follow()
     this.touches.follow()
+    this.steps.follow()
+    this.asOfMs = 0
     this.unreadable.clear()
-    this.finishPolls()
+    this.announcer.finishPolls()
   }
 
-  /**
-   * Wakes the long polls for a due task, and returns the list in which it waits for a worker.
-   * Limits are checked later, when a worker takes it.
-   */
-  waitListFor(task: TaskRecord): string {
-    const waitList = workerWaitListOf(task)
+  /** Lets a due task wait for a worker. Its limits are checked later, when a worker wants it. */
+  hold(task: TaskRecord): void {
+    const { queue, priority, extra } = task.definition
+    const list = { queue: siblingKey(task.key, queue), handler: extra?.handler ?? '', priority }
     this.starts.note(task)
-    this.announce(waitList)
-    return waitList
+    this.options.limits.waiting.hold(task, waitListKey({ type: 'work', ...list }))
   }
 
   /** Notifies gateways that these sessions have lost leases. */
   notifyRevoked(sessionIds: readonly number[]): void {
-    if (sessionIds.some(isWorkerSession)) this.finishPolls()
+    if (sessionIds.some(isWorkerSession)) this.announcer.finishPolls()
   }
 
   plan(asOfMs: number): WorkPlan | undefined {
+    this.asOfMs = asOfMs
+    if (this.steps.size > 0) for (const { resolve } of this.steps.takeAll()) resolve()
     const missed = this.starts.plan(asOfMs)
     const touches = this.touches.plan(workLimits.reportBytesPerEntryMax, (call) =>
       this.planTouch(call, asOfMs),
@@ -184,36 +170,39 @@ export class WorkerMatcher {
 
   // ---- called by gateways
 
-  lease(request: LeaseWorkRequest, timeoutMs: number): Promise<LeaseWorkAnswer> {
-    return this.enqueue(this.leases, request, timeoutMs)
+  async lease(request: LeaseWorkRequest, timeoutMs: number): Promise<LeaseWorkAnswer> {
+    const { machine, limits } = this.options
+    const { announcer, unreadable, turns } = this
+    const { orders, interests = [] } = request
+    if (this.asOfMs === 0 || orders.some(({ picks }) => picks === undefined))
+      await this.enqueue(this.steps, undefined, timeoutMs)
+    const bytesMax = Math.min(request.bytesMax ?? Infinity, workLimits.answerBytesMax)
+    const parts = { machine: machine(), limits, unreadable, turns }
+    const picker = new TaskPicker({ ...parts, asOfMs: this.asOfMs, bytesMax })
+    announcer.isPassingOver = true
+    const reservations = orders.map((order) => ({ order, tasks: picker.reserve(order) }))
+    announcer.isPassingOver = false
+    const tasks = await this.leaseReserved(reservations, timeoutMs)
+    const { isCut, passedOver } = picker
+    return {
+      ...announcer.announce(interests),
+      tasks,
+      isCut,
+      passedOver,
+      clockMs: machine().clockMs,
+    }
   }
 
   touch(request: TouchWorkRequest, timeoutMs: number): Promise<TouchWorkAnswer> {
     return this.enqueue(this.touches, request, timeoutMs)
   }
 
-  await(request: AwaitWorkRequest): Promise<AwaitWorkAnswer> {
-    if (!this.options.handle.isLeader)
-      return Promise.reject(buildRedirectError(this.options.handle))
-    const now = this.buildPollAnswer(request)
-    if (now.waiting.length > 0 || now.gone.length > 0) return Promise.resolve(now)
-    return new Promise((resolve) => {
-      const poll: Poll = {
-        request,
-        finish: (answer) => {
-          timer.cancel()
-          this.polls.delete(poll)
-          resolve(answer)
-        },
-      }
-      const timer = this.options.clock.after(request.waitMs, () =>
-        poll.finish(this.buildPollAnswer(request)),
-      )
-      this.polls.add(poll)
-      const [oldest] = this.polls
-      if (this.polls.size > workLimits.pollsMax)
-        oldest?.finish(this.buildPollAnswer(oldest.request))
-    })
+  async await(request: AwaitWorkRequest): Promise<AwaitWorkAnswer> {
+    const { handle } = this.options
+    if (!handle.isLeader) throw buildRedirectError(handle)
+    if (this.asOfMs === 0 || request.waitMs === 0)
+      await this.enqueue(this.steps, undefined, workLimits.stepWaitMsMax)
+    return await this.announcer.await(request)
   }
 
   private enqueue<Q, A>(
@@ -232,87 +221,55 @@ export class WorkerMatcher {
     if (isWorkerSession(session)) this.longestTtlMs = Math.max(this.longestTtlMs, ttlMs)
   }
 
-  // ---- long polls
-
-  private announce(waitList: string): void {
-    this.arrivals += 1
-    this.arrivedAt.set(waitList, this.arrivals)
-    this.wakePolls()
-  }
-
-  private finishPolls(): void {
-    for (const poll of this.polls) poll.finish(this.buildPollAnswer(poll.request))
-  }
-
-  /** Answers the polls that have work, once for all tasks that arrive in this event-loop turn. */
-  private wakePolls(): void {
-    if (this.waking || this.polls.size === 0) return
-    this.waking = true
-    this.options.clock.soon(() => {
-      this.waking = false
-      const waitLists = new WorkerWaitLists(this.options.machine().waitLists())
-      for (const poll of this.polls) {
-        const waiting = this.findInterestsWithWork(poll.request, waitLists)
-        if (waiting.length > 0) poll.finish({ ...this.emptyAnswer(), waiting })
-      }
-    })
-  }
-
-  private emptyAnswer(): AwaitWorkAnswer {
-    const mark = { term: this.term, arrivals: this.arrivals }
-    return { waiting: [], gone: [], mark }
-  }
-
-  private buildPollAnswer(request: AwaitWorkRequest): AwaitWorkAnswer {
-    const machine = this.options.machine()
-    const waitLists = new WorkerWaitLists(machine.waitLists())
-    const gone = request.leases.flatMap(({ key, token, isAsked }) => {
-      // A token is the log index of its grant. A new leader may not have applied it yet, and
-      // a deposed one may never have seen it. Neither knows anything about the lease (WORKER-9).
-      if (token > machine.appliedIndex) return []
-      const stop = findStopReason(machine.readTask(key), token)
-      const isKnown = stop?.isHeld === true && isAsked === true
-      return stop === undefined || isKnown ? [] : [{ key, token, ...stop }]
-    })
-    return { ...this.emptyAnswer(), gone, waiting: this.findInterestsWithWork(request, waitLists) }
-  }
-
-  /**
-   * An interest is a queue and the handlers that a worker serves in it. Returns the positions in
-   * `interests` of those for which a task has arrived since `after`, the mark of the gateway's
-   * previous poll. Without a mark from this Raft term, every waiting task counts as new.
-   */
-  private findInterestsWithWork(
-    { interests, after }: AwaitWorkRequest,
-    waitLists: WorkerWaitLists,
-  ): number[] {
-    const known = after?.term === this.term ? after.arrivals : -1
-    return interests.flatMap((interest, at) => {
-      const hasArrivals = (name: string): boolean => (this.arrivedAt.get(name) ?? 0) > known
-      return waitLists.findKeys([interest]).some(hasArrivals) ? [at] : []
-    })
-  }
-
   // ---- grants, renewals and reports
+
+  /** Gets the permits of the reserved tasks, and leases those that have them. */
+  private async leaseReserved(
+    all: readonly Reservation[],
+    timeoutMs: number,
+  ): Promise<TaskRecord[]> {
+    const { limits } = this.options
+    const needsPermit = (task: WaitingTask): boolean => limits.needsPermit(task)
+    const asking = all.flatMap(({ tasks }) => tasks.filter(needsPermit))
+    if (asking.length > 0) await limits.permits?.ask(asking)
+    const refused = new Set(asking.filter(needsPermit))
+    for (const task of refused) this.putBack(task)
+    const reservations = all
+      .map(({ order, tasks }) => ({ order, tasks: tasks.filter((task) => !refused.has(task)) }))
+      .filter(({ tasks }) => tasks.length > 0)
+    if (reservations.length === 0) return []
+    for (const { order, tasks } of reservations) {
+      this.announcer.pendingOrders.add(order)
+      if (order.isPoll)
+        for (const { line } of tasks) this.announcer.notePolled(line.queue, order.nodeId)
+    }
+    try {
+      return await this.enqueue(this.leases, reservations, timeoutMs)
+    } catch (error) {
+      for (const { tasks } of reservations) for (const task of tasks) this.putBack(task)
+      throw error
+    } finally {
+      for (const { order } of reservations) this.announcer.pendingOrders.delete(order)
+    }
+  }
+
+  private putBack(task: WaitingTask): void {
+    const { permits, waiting } = this.options.limits
+    permits?.release(task.key)
+    waiting.putBack(task)
+  }
 
   private planLeases(asOfMs: number): WorkPlan[] {
     if (this.leases.size === 0) return []
-    const waitLists = new WorkerWaitLists(this.options.machine().waitLists())
-    return this.leases.plan(workLimits.grantsPerEntryMax * itemBytes, (call, entryBytesLeft) => {
-      const tasksLeft = entryBytesLeft / itemBytes
-      const bytesLeft = Math.min(call.request.bytesMax ?? Infinity, workLimits.answerBytesMax)
-      return this.planLease(call, { waitLists, asOfMs, tasksLeft, bytesLeft })
-    })
+    this.holdsLeft = workLimits.holdsPerStepMax
+    return this.leases.plan(tasksPerLeaseMax * itemBytes, (call) => this.planLease(call, asOfMs))
   }
 
-  private planLease({ request, resolve, reject }: LeaseCall, matching: Matching): WorkPlan {
+  private planLease({ request, resolve, reject }: LeaseCall, asOfMs: number): WorkPlan {
     const commands: Command[] = []
     const granted: { at: number; tasks: TaskRecord[] }[] = []
-    const before = matching.tasksLeft
-    let isCut = false
-    for (const order of request.orders) {
-      const { tasks, ...found } = this.takeTasksFor(order, matching)
-      isCut ||= found.isCut
+    for (const { order, tasks: reserved } of request) {
+      const tasks = reserved.flatMap((task) => this.admit(task, asOfMs) ?? [])
       if (tasks.length === 0) continue
       const { sessionId, nodeId, ttlMs, worker, mayOverrun } = order
       this.noteTtl(sessionId, ttlMs)
@@ -323,7 +280,7 @@ export class WorkerMatcher {
     }
     return {
       commands: commands.map(commandToFields),
-      bytes: (before - matching.tasksLeft) * itemBytes,
+      bytes: granted.reduce((sum, { tasks }) => sum + tasks.length * itemBytes, 0),
       settle: (error, outcomes) => {
         const tasks = granted.flatMap((grant) =>
           settleGrant(this.options.machine(), grant.tasks, outcomes[grant.at], readTaskView),
@@ -332,65 +289,38 @@ export class WorkerMatcher {
         // The entry may have been applied despite the error, so scan for timeouts of its leases.
         if (error !== undefined) this.timeouts.scheduleScan(0)
         if (error !== undefined) reject(error)
-        else resolve({ tasks, isCut, clockMs: this.options.machine().clockMs })
+        else resolve(tasks)
       },
     }
   }
 
-  /** Takes tasks for one worker. `isCut` is true if a limit was reached and more may be waiting. */
-  private takeTasksFor(
-    order: WorkOrder,
-    matching: Matching,
-  ): { tasks: TaskRecord[]; isCut: boolean } {
-    const { waitLists, asOfMs } = matching
+  /** Takes a reserved task for its lease, unless it has changed or is held back by now. */
+  private admit(reserved: WaitingTask, asOfMs: number): TaskRecord | undefined {
+    const { key, line } = reserved
+    const { waiting, permits } = this.options.limits
     const machine = this.options.machine()
-    const tasks: TaskRecord[] = []
-    const missed: { key: string; waitList: string }[] = []
-    let examined = 0
-    let isCut = false
-    this.rotation += 1
-    const gainedAt = (waitList: string): number => this.computePriorityBoost(waitList, asOfMs)
-    for (const waitList of waitLists.sortByUrgency(order.interests, this.rotation, gainedAt)) {
-      while (tasks.length < order.count) {
-        const { tasksLeft, bytesLeft } = matching
-        isCut = tasksLeft <= 0 || bytesLeft <= 0 || examined === workLimits.looksPerOrderMax
-        if (isCut) break
-        const [task] = machine.takeHeld(waitList, 1, asOfMs)
-        if (task === undefined) break
-        examined += 1
-        if (hasMissedStartDeadline(task, asOfMs)) {
-          missed.push({ key: task.key, waitList })
-          this.starts.note(task)
-          continue
-        }
-        const mayPass = missed.length < unreadableLimits.passedOverMax
-        if (mayPass && this.unreadable.isKeptFrom(order.version, task, asOfMs)) {
-          missed.push({ key: task.key, waitList })
-          this.unreadable.offerAgainLater(waitList, () => this.announce(waitList))
-          continue
-        }
-        // A pause or a limit may hold the task back although a worker is free.
-        const elsewhere = this.conditions.admit(task, asOfMs)
-        if (elsewhere !== undefined) {
-          machine.holdReady(task.key, elsewhere)
-          continue
-        }
-        tasks.push(task)
-        matching.tasksLeft -= 1
-        matching.bytesLeft -= contentBytes(task) + itemBytes
+    const task = waiting.find(key) === reserved ? machine.takeHeldTask(key, asOfMs) : undefined
+    if (task !== undefined && hasMissedStartDeadline(task, asOfMs)) this.hold(task)
+    else if (task !== undefined) {
+      const waitList = this.conditions.admit(task, asOfMs)
+      if (waitList === undefined) return task
+      if (isWaitList(waitList, 'limit')) this.hold(task)
+      else {
+        machine.holdReady(key, waitList)
+        this.holdLine(line, waitList, asOfMs)
       }
     }
-    // Tasks past their start deadline stay in their wait list until MissedStarts expires them, and
-    // so do those that are kept for workers of another version.
-    for (const { key, waitList } of missed) machine.holdReady(key, waitList)
-    return { tasks, isCut }
+    permits?.release(key)
+    return undefined
   }
 
-  private computePriorityBoost(waitList: string, asOfMs: number): number {
-    const task = this.options.machine().firstHeld(waitList)
-    if (task === undefined) return 0
-    const agingMs = this.options.agingMsOf(namespaceOf(task.key), task.definition.queue)
-    return levelsGained(task, asOfMs, agingMs)
+  /** A pause or a throttled key applies to a whole line, so no worker need try its other tasks. */
+  private holdLine(line: TaskLine, waitList: string, asOfMs: number): void {
+    const machine = this.options.machine()
+    for (let next = line.tasks.first(); next && this.holdsLeft > 0; next = line.tasks.first()) {
+      this.holdsLeft -= 1
+      if (machine.takeHeldTask(next.key, asOfMs)) machine.holdReady(next.key, waitList)
+    }
   }
 
   /**
@@ -414,7 +344,7 @@ export class WorkerMatcher {
         .map((held) => ({ ...held, started: false, hasTimedOut: true })),
       results: over.filter((held) => !mayOverrun(held)).map((held) => ({ ...held, report })),
     }
-    const call = { request, resolve: () => this.finishPolls(), reject: () => {} }
+    const call = { request, resolve: () => this.announcer.finishPolls(), reject: () => {} }
     return this.planTouch(call, asOfMs)
   }
 

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseTaskDefinition } from '#engine/api/tasks/task-input'
-import { buildAssignment } from '#engine/api/workers/gateway'
+import { buildAssignment } from '#engine/api/workers/assignment'
 import { buildFailureReport } from '#engine/api/workers/worker-reports'
 import { Violations } from '#engine/kernel/violations'
 import { type AttemptRecord, type CallbackCause, plainTask, type TaskRecord } from '#machine'

@@ -12,6 +12,7 @@ import { WorkerMatcher } from '#engine/scheduler/worker-matcher'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { type Command, plainDefinition, type TaskDefinition } from '#machine'
+import { createSoloLimits } from './solo-limits.ts'
 import { soloRaftGroup, soloNode } from './solo-raft-group.ts'
 import { anyDefinition, type SoloShard, startSoloShard } from './solo-shard.ts'
 
@@ -19,17 +20,6 @@ const noPauses: LeaderSchedulerOptions['holds'] = {
   pausedScopeOf: () => undefined,
   isHeld: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,
-}
-const unlimited: LeaderSchedulerOptions['limits'] = {
-  reset: () => {},
-  begin: () => {},
-  scopesOf: () => [],
-  hostScopeOf: () => undefined,
-  weightOf: () => 0,
-  findBlockingLimit: () => undefined,
-  take: () => undefined,
-  roomAt: () => Number.POSITIVE_INFINITY,
-  requestAllowances: () => Number.POSITIVE_INFINITY,
 }
 
 export interface SoloMatcher extends SoloShard {
@@ -52,16 +42,16 @@ export async function startSoloMatcher(
   const { clock, handle, replica, proposer, store } = shard
   const machine = (): typeof replica.machine => replica.machine
   const pump = (): void => void setImmediate(() => scheduler.pump())
+  const limits = createSoloLimits(shard)
   const matcher = new WorkerMatcher({
     handle,
     machine,
     clock,
     holds: noPauses,
-    limits: unlimited,
+    limits,
     pump,
     random: () => 0,
     wakeAt: () => {},
-    agingMsOf: () => 60_000,
   })
   const session = new ExecutorSession({
     group: soloRaftGroup,
@@ -92,7 +82,7 @@ export async function startSoloMatcher(
     clock,
     work: matcher,
     holds: noPauses,
-    limits: unlimited,
+    limits,
     clocks: new ClockQuorum(soloNode, clock),
     slots,
     stepGapMsMax,

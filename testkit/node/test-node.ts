@@ -114,7 +114,8 @@ export class TestNode {
     }
     const api = buildApiHandlers(forCallers(node, clock))
     const { attemptWaitMs, time } = this.settings
-    const workers = new WorkerWatch({ gateway: api.gateway, machines, attemptWaitMs })
+    const announcers = shards.map(({ work }) => work.announcer)
+    const workers = new WorkerWatch({ gateway: api.gateway, machines, announcers, attemptWaitMs })
     this.driver = new TimeDriver({
       clock,
       machines,

@@ -1,13 +1,13 @@
 // Decides whether the clock of a test cluster has to wait for a worker, because the worker is
 // running a task or is about to take a due one. Workers run in real time, and connect by a stream
-// or by long polls. Due tasks that need a worker are kept in wait lists.
+// or by long polls.
 
 import { systemClock } from '#base/clock'
 import type { Handler } from '#engine/api/request/methods'
 import type { WorkerGateway } from '#engine/api/workers/gateway'
 import { durationMs } from '#engine/kernel/wire-time'
+import type { WorkAnnouncer } from '#engine/scheduler/work-announcer'
 import type { Interest } from '#engine/scheduler/work-calls'
-import { WorkerWaitLists } from '#engine/scheduler/worker-wait-lists'
 import type { Machine } from '#machine'
 import type { MessageOutputs } from '#proto'
 
@@ -28,13 +28,14 @@ interface Poller {
 export interface WorkerWatchOptions {
   readonly gateway: WorkerGateway
   readonly machines: () => readonly Machine[]
+  readonly announcers: readonly WorkAnnouncer[]
   readonly attemptWaitMs: number
 }
 
 export class WorkerWatch {
   private readonly options: WorkerWatchOptions
   private readonly pollers = new Map<string, Poller>()
-  /** The real time at which the clock began to wait for each lease and each wait list. */
+  /** The real time at which the clock began to wait for each lease and each offer. */
   private awaited = new Map<string, number>()
 
   constructor(options: WorkerWatchOptions) {
@@ -124,13 +125,14 @@ export class WorkerWatch {
   }
 
   /**
-   * Returns a name for each wait list that matches `interests`. The name includes the list's
-   * length, so the wait starts again whenever a worker makes progress.
+   * Returns a name for each offer that matches `interests`. The name includes the number of tasks,
+   * so the wait starts again whenever a worker makes progress.
    */
   private listDueWork(interests: readonly Interest[]): string[] {
-    return this.options.machines().flatMap((machine, shard) => {
-      const waitLists = new WorkerWaitLists(machine.waitLists()).findKeys(interests)
-      return waitLists.map((waitList) => `${shard} ${waitList} ${machine.heldCount(waitList)}`)
-    })
+    return this.options.announcers.flatMap((announcer, shard) =>
+      interests
+        .flatMap((interest) => announcer.listOffers(interest))
+        .map(({ queue, priority, key, count }) => `${shard} ${queue} ${priority} ${key} ${count}`),
+    )
   }
 }

@@ -247,14 +247,12 @@ test('WORKER-8: a poll whose caller has hung up leases nothing', async (t) => {
   assert.equal(shard.task('a').version, 1)
 })
 
-test('waiting raises the priority of a task for a worker', async (t) => {
+test("a task that has aged gets a worker's fifth start", async (t) => {
   const shard = await start(t)
   const { lease, clock } = shard
   await createWork(shard, 'old', { priority: 0, fireAtMs: clock.wallMs() - 150_000 })
-  await createWork(shard, 'urgent', { priority: 1 })
-  await createWork(shard, 'most-urgent', { priority: 3 })
-  const order = [await lease(), await lease(), await lease()].map(({ taskId }) => taskId)
-  assert.deepEqual(order, ['most-urgent', 'old', 'urgent'])
+  for (const id of 'abcde') await createWork(shard, id, { priority: 1 })
+  for (const id of [...'abcd', 'old', 'e']) assert.equal((await lease()).taskId, id)
 })
 
 test('LEASE-10: a task waits for a handler that overruns, up to the limit', async (t) => {

@@ -167,7 +167,7 @@ test('what was granted too long ago goes back, and no worker begins it (WORKER-3
   worker.addCredits(1)
   const last = replica.appliedIndex
   await until(() => {
-    gateway.dispatchAll()
+    gateway.dispatcher.dispatch()
     return fixture.core.lastIndex > last
   })
   const tooOld = fixture.core.lastIndex
@@ -223,6 +223,6 @@ test('a worker that does not read is given nothing more', async (t) => {
   await looked(fixture, 3)
   assert.equal(sent.length, 0)
   fixture.isBacklogged = false
-  gateway.dispatchAll()
+  gateway.dispatcher.dispatch()
   await until(() => sent.length === 1)
 })

@@ -1,7 +1,7 @@
-// The worker gateway leases tasks from the shard leaders and assigns them to the workers that are
-// connected to this node. It also revokes their leases and renews their sessions. A session keeps
-// all of one worker's leases on a shard alive. The shards own the leases, so the gateway's state
-// can safely be lost.
+// The worker gateway serves the workers that are connected to this node. Its dispatcher leases their
+// tasks from the shard leaders. This file revokes the leases of streaming workers and renews their
+// sessions. A session keeps all of one worker's leases on a shard alive. The shards own the leases,
+// so the gateway's state can safely be lost.
 //   WORKER-3. A worker stops trusting its leases before its sessions expire. The worker counts its
 //       TTL from sending a keepalive. The sessions are renewed later than that, and for longer than
 //       the TTL (see session-life.ts and LEADER-3).
@@ -12,41 +12,27 @@
 //       closed, the worker may have got them through another node.
 
 import type { RaftGroupId } from '#base/brand'
-import type { Clock, Timer } from '#base/clock'
+import { type Clock, type Timer, waitAtMost } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import type { Router } from '#engine/cluster/router'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toDuration } from '#engine/kernel/wire-time'
-import type { Output } from '#engine/kernel/wire-types'
-import type {
-  AwaitWorkAnswer,
-  HeldTask,
-  Interest,
-  Stop,
-  WorkerVersions,
-  WorkOrder,
-} from '#engine/scheduler/work-calls'
-import { progressToWire } from '#engine/shard/family-output'
-import { leaseToWire, taskToWire } from '#engine/shard/task-output'
+import type { AwaitWorkAnswer, HeldTask, Stop, WorkerVersions } from '#engine/scheduler/work-calls'
 import type { TaskTracer } from '#engine/shard/task-tracer'
-import { countedAttempts, idOf, joinKey, limits, splitKey, type TaskRecord } from '#machine'
+import { idOf, splitKey } from '#machine'
 import { shardOf } from '#proto'
-import { findReportedWait } from '../tasks/awaited-tasks.ts'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
+import { Dispatcher } from './dispatcher.ts'
 import { PollingWorkers } from './polling-workers.ts'
 import { sessionLifeMs } from './session-life.ts'
 import { linkLimits, ShardLink, type Touch, type Touched } from './shard-link.ts'
+import { StreamTaker } from './stream-taker.ts'
+import type { WaitingPoll } from './waiting-poll.ts'
 import { buildNotStartedReport, buildLostLeaseReport } from './worker-reports.ts'
 import { formatVersion } from './worker-versions.ts'
 
-/**
- * A grant that took longer than this fraction of the worker's TTL to arrive is released instead of
- * assigned. A session lasts only about a quarter longer than the TTL, so it could otherwise expire
- * while the worker still trusts the lease (WORKER-3).
- */
-const lateShare = 0.25
 /** The time between two checks for silent workers. */
 const checkIntervalMs = 500
 
@@ -65,27 +51,27 @@ export interface GatewayOptions {
   readonly findVersions?: (held: HeldTask) => Promise<WorkerVersions>
 }
 
-type Order = { worker: ConnectedWorker; order: WorkOrder; names: string[] }
-
 export class WorkerGateway {
   readonly options: GatewayOptions
   readonly workers = new Map<string, ConnectedWorker>()
   readonly pollers: PollingWorkers
-  /**
-   * The links to the shards. A shard moves to the end whenever it is asked for tasks, so that a
-   * busy shard cannot starve the others.
-   */
+  readonly dispatcher: Dispatcher
+  readonly polls: Set<WaitingPoll> = new Set()
+  private readonly takers = new Map<ConnectedWorker, StreamTaker>()
   private readonly links = new Map<RaftGroupId, ShardLink>()
+  private linkList: readonly ShardLink[] = []
   private timer: Timer | undefined
-  private turn = 0
   private stopGraceMs = 0
-  private grantsInFlight = 0
-  private readonly grantsSettled = Promise.withResolvers<void>()
   isStopping = false
 
   constructor(options: GatewayOptions) {
     this.options = options
     this.pollers = new PollingWorkers(options.clock)
+    this.dispatcher = new Dispatcher({
+      clock: options.clock,
+      links: () => this.allLinks(),
+      link: (shard) => this.link(shard),
+    })
   }
 
   shardOf(key: string): RaftGroupId {
@@ -93,21 +79,25 @@ export class WorkerGateway {
     return shardOf(namespace, id, this.options.shardCount()) as RaftGroupId
   }
 
-  allShards(): RaftGroupId[] {
-    return Array.from({ length: this.options.shardCount() }, (_, at) => (at + 1) as RaftGroupId)
+  allLinks(): readonly ShardLink[] {
+    const length = this.options.shardCount()
+    if (this.linkList.length !== length)
+      this.linkList = Array.from({ length }, (_, at) => this.link((at + 1) as RaftGroupId))
+    return this.linkList
   }
 
   link(raftGroup: RaftGroupId): ShardLink {
     const known = this.links.get(raftGroup)
     if (known !== undefined) return known
-    const { router, clock } = this.options
+    const { router, clock, nodeId } = this.options
     const link: ShardLink = new ShardLink({
       group: raftGroup,
+      nodeId,
       router,
       clock,
-      interests: () => this.interests(),
+      interests: () => this.dispatcher.listInterests(),
       leases: () => this.leasesAt(raftGroup),
-      onWork: (one) => this.dispatch(one),
+      onWork: () => this.dispatcher.dispatch(),
       onGone: (gone) => this.revokeGone(link, gone),
     })
     this.links.set(raftGroup, link)
@@ -124,21 +114,34 @@ export class WorkerGateway {
       const reason = 'another connection has the same worker_id'
       before.stream.send({ goAway: { reason, grace: toDuration(0) } })
       before.stream.end()
+      this.remove(before)
     }
-    const names = worker.interests.map(toInterestKey)
-    for (const raftGroup of this.allShards()) this.link(raftGroup).start(names)
+    const pool = this.dispatcher.openPool(worker.interests, formatVersion(worker.info.labels))
+    const onSettled = (): void => {
+      if (this.isStopping) this.sendAwayIfSettled(worker)
+    }
+    const taker = new StreamTaker(worker, pool, { ...this.options, onSettled })
+    this.takers.set(worker, taker)
+    this.dispatcher.add(taker, pool)
     this.scheduleCheck()
   }
 
   remove(worker: ConnectedWorker): void {
     worker.isClosed = true
     if (this.workers.get(worker.name) === worker) this.workers.delete(worker.name)
+    const taker = this.takers.get(worker)
+    if (taker === undefined) return
+    this.takers.delete(worker)
+    this.dispatcher.remove(taker)
+    this.dispatcher.closePool(taker.pool)
   }
 
   /** Asks workers to reconnect to another node. They keep their leases. */
   stop(graceMs: number): void {
     this.isStopping = true
     this.stopGraceMs = graceMs
+    this.dispatcher.stop()
+    for (const poll of this.polls) poll.end()
     for (const worker of this.workers.values()) this.sendAwayIfSettled(worker)
   }
 
@@ -155,27 +158,9 @@ export class WorkerGateway {
     })
   }
 
-  /** Runs `lease`, which asks shards for tasks, and lets `waitForGrants` wait for it. */
-  async trackGrants<T>(lease: () => Promise<T>): Promise<T> {
-    this.grantsInFlight += 1
-    try {
-      return await lease()
-    } finally {
-      this.grantsInFlight -= 1
-      if (this.isStopping && this.grantsInFlight === 0) this.grantsSettled.resolve()
-    }
-  }
-
-  /**
-   * Waits for the grants on their way to streams and polls, for one lease timeout at most. Call it
-   * after `stop` and before closing the connections, since a lost grant costs an attempt.
-   */
-  async waitForGrants(): Promise<void> {
-    if (this.grantsInFlight === 0) return
-    const { promise, resolve } = this.grantsSettled
-    const timer = this.options.clock.after(linkLimits.leaseTimeoutMs, resolve)
-    await promise
-    timer.cancel()
+  /** Call this after `stop` and before closing the connections, since a lost grant costs an attempt. */
+  waitForGrants(): Promise<void> {
+    return this.dispatcher.waitForGrants()
   }
 
   /** Throws the error that makes a worker try another node, if this one is stopping. */
@@ -185,17 +170,11 @@ export class WorkerGateway {
 
   close(): void {
     this.timer?.cancel()
+    this.dispatcher.stop()
+    for (const poll of this.polls) poll.end()
     for (const link of this.links.values()) link.stop()
     for (const worker of this.workers.values()) worker.stream.end()
     this.workers.clear()
-  }
-
-  private interests(): Map<string, Interest> {
-    const all = new Map<string, Interest>()
-    for (const worker of this.workers.values()) {
-      for (const interest of worker.interests) all.set(toInterestKey(interest), interest)
-    }
-    return all
   }
 
   private leasesAt(raftGroup: RaftGroupId): WorkerLease[] {
@@ -208,109 +187,6 @@ export class WorkerGateway {
       }
     }
     return found
-  }
-
-  // ---- assignments
-
-  /** Requests tasks from all shards that have some waiting. Call it when a worker gains credits. */
-  dispatchAll(): void {
-    for (const link of [...this.links.values()]) this.dispatch(link)
-  }
-
-  private dispatch(link: ShardLink): void {
-    if (link.isLeasing) return
-    link.isLeasing = true
-    const done = (): void => {
-      link.isLeasing = false
-    }
-    this.leaseAll(link).then(done, done)
-  }
-
-  private async leaseAll(link: ShardLink): Promise<void> {
-    while (!this.isStopping) {
-      const orders = this.buildOrders(link)
-      if (orders.length === 0) return
-      this.links.delete(link.group)
-      this.links.set(link.group, link)
-      await this.trackGrants(() => this.lease(link, orders))
-    }
-  }
-
-  /**
-   * Builds a lease request ("order") for each worker that can take tasks from the shard. The first
-   * worker rotates, so that none is always preferred.
-   */
-  private buildOrders(link: ShardLink): Order[] {
-    const all = [...this.workers.values()]
-    const orders: Order[] = []
-    this.turn += 1
-    for (let i = 0; i < all.length && orders.length < linkLimits.ordersPerCallMax; i += 1) {
-      const worker = all[(this.turn + i) % all.length] as ConnectedWorker
-      if (worker.room === 0) continue
-      const interests = worker.interests.filter((one) => link.hasWorkFor(toInterestKey(one)))
-      if (interests.length === 0) continue
-      const { sessionId, workerId, ttlMs } = worker.info
-      const count = Math.min(worker.room, linkLimits.orderMax)
-      const order = {
-        sessionId,
-        nodeId: this.options.nodeId,
-        ttlMs: sessionLifeMs(ttlMs),
-        worker: workerId,
-        interests,
-        count,
-        version: formatVersion(worker.info.labels),
-        ...(worker.info.reportsTimeouts && { mayOverrun: true }),
-      }
-      orders.push({ worker, order, names: interests.map(toInterestKey) })
-    }
-    return orders
-  }
-
-  private async lease(link: ShardLink, orders: readonly Order[]): Promise<void> {
-    const { clock } = this.options
-    const requestedAtMs = clock.monotonicMs()
-    for (const { worker, order } of orders) worker.reservedCredits += order.count
-    try {
-      const { tasks, clockMs } = await link.lease(orders)
-      const lateMs = clock.monotonicMs() - requestedAtMs
-      for (const task of tasks) {
-        const found = orders.find(({ order }) => order.sessionId === task.lease?.sessionId)
-        if (found !== undefined) this.assign(found.worker, task, { link, clockMs, lateMs })
-      }
-    } catch (error) {
-      // The shard may have granted the leases despite the error. Mark it, so that session renewals
-      // find and release them (WORKER-2).
-      for (const { worker } of orders) worker.shardsWithUnknownLeases.add(link.group)
-      throw error
-    } finally {
-      for (const { worker, order } of orders) worker.reservedCredits -= order.count
-      if (this.isStopping) for (const { worker } of orders) this.sendAwayIfSettled(worker)
-    }
-  }
-
-  private assign(
-    worker: ConnectedWorker,
-    task: TaskRecord,
-    of: { readonly link: ShardLink; readonly clockMs: number; readonly lateMs: number },
-  ): void {
-    const { link, clockMs, lateMs } = of
-    const { lease, key } = task
-    if (lease === undefined) return
-    const { token } = lease
-    const isHere = this.workers.get(worker.name) === worker && !worker.isDraining
-    if (!isHere || lateMs > worker.info.ttlMs * lateShare) {
-      const report = buildNotStartedReport(
-        this.options.clock.wallMs(),
-        'its worker had gone, or it came too late',
-      )
-      link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
-      return
-    }
-    worker.credits -= 1
-    worker.hold({ key, token, shard: link.group })
-    worker.stream.send({
-      assignment: buildAssignment(task, link.group, clockMs, this.options.tracer),
-    })
   }
 
   // ---- results and renewals
@@ -341,10 +217,18 @@ export class WorkerGateway {
     }
   }
 
-  /** Renews the worker's session at each of its shards. Rejects if an outcome is unknown. */
+  /**
+   * Renews the worker's session at each of its shards. Rejects if that fails where the worker holds
+   * a lease. Any other shard may be down without costing the worker its leases.
+   */
   async renew(worker: ConnectedWorker): Promise<void> {
-    const shards = [...worker.shards()]
-    await Promise.all(shards.map((shard) => this.renewAt(worker, this.link(shard))))
+    const holding = new Set([...worker.leases.values()].map(({ shard }) => shard))
+    const renewals = [...worker.shards()].map((shard) => {
+      const renewal = this.renewAt(worker, this.link(shard))
+      if (holding.has(shard)) return renewal
+      return waitAtMost(this.options.clock, linkLimits.overdueMs, renewal).catch(() => {})
+    })
+    await Promise.all(renewals)
   }
 
   private async renewAt(worker: ConnectedWorker, link: ShardLink): Promise<void> {
@@ -387,7 +271,7 @@ export class WorkerGateway {
    */
   async resume(worker: ConnectedWorker, held: readonly HeldTask[]): Promise<HeldTask[]> {
     const byShard = new Map<RaftGroupId, Map<string, number>>()
-    for (const raftGroup of this.allShards()) byShard.set(raftGroup, new Map())
+    for (const { group } of this.allLinks()) byShard.set(group, new Map())
     for (const { key, token } of held) byShard.get(this.shardOf(key))?.set(key, token)
     const lost = [...byShard].map(([shard, own]) => this.resumeAt(worker, this.link(shard), own))
     return (await Promise.all(lost)).flat()
@@ -399,14 +283,16 @@ export class WorkerGateway {
     held: ReadonlyMap<string, number>,
   ): Promise<HeldTask[]> {
     const shard = link.group
-    let session: Touched
-    try {
-      session = await link.touch(this.buildRenewal(worker))
-    } catch (error) {
+    const renewal = link.touch(this.buildRenewal(worker))
+    // A shard that is down delays only the workers that hold its leases.
+    const session =
+      held.size > 0
+        ? await renewal
+        : await waitAtMost(this.options.clock, linkLimits.pollMs, renewal).catch(() => undefined)
+    if (session === undefined) {
       // The shard's leases are unknown for now. A later renewal reconciles them.
       worker.unreconciledShards.add(shard)
-      if (held.size === 0) return []
-      throw error
+      return []
     }
     // The worker has given up on this hello, so its list of leases is out of date (WORKER-10).
     if (worker.isClosed) return []
@@ -496,33 +382,6 @@ export class WorkerGateway {
       this.remove(worker)
       worker.stream.end()
     }
-    this.dispatchAll()
-  }
-}
-
-function toInterestKey({ namespace, queue, handlers }: Interest): string {
-  return `${joinKey(namespace, queue)}/${[...handlers].sort().join(',')}`
-}
-
-export function buildAssignment(
-  task: TaskRecord,
-  shard: number,
-  clockMs: number,
-  tracer?: TaskTracer,
-): Output<'WorkerAssignment'> {
-  const { lease, definition, key } = task
-  const { maxAttempts } = definition.retry
-  const isOnce = definition.guarantee === 'AT_MOST_ONCE'
-  const own = taskToWire(task, { shard, clockMs, full: true, isForReceiver: true })
-  const reported = findReportedWait(task)
-  const wire = reported ? { ...own, awaited: progressToWire(reported.task, reported.stage) } : own
-  const traceContext = tracer?.headersOf(task)
-  return {
-    task: traceContext === undefined ? wire : { ...wire, traceContext },
-    attempt: lease === undefined ? null : { ...leaseToWire(lease), cancelRequested: false },
-    // For a schedule's run, the task id consists of the schedule's id and the scheduled time.
-    idempotencyKey: idOf(key),
-    lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
-    overrunLimit: lease?.overrun === undefined ? null : toDuration(limits.overrunMsMax),
+    this.dispatcher.dispatch()
   }
 }

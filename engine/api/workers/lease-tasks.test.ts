@@ -5,10 +5,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeId } from '#base/brand'
-import { Router } from '#engine/cluster/router'
+import { nextTurn } from '#base/clock'
+import { answerLocally, Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { soloRaftGroup, soloNode } from '#engine/testing/solo-raft-group'
+import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { createWork, propose, startSoloMatcher } from '#engine/testing/solo-matcher'
 import { apiCodec, apiLimits } from '#proto'
 import { WorkerGateway } from './gateway.ts'
@@ -26,10 +27,13 @@ test('PAUSE-3: what one call leases of several shards is one order until it is a
     clock,
     shards: new Map([[soloRaftGroup, local]]),
     replicasOf: (raftGroup) => [raftGroup === soloRaftGroup ? soloNode : otherNode],
-    remote: async () => {
-      // By now the first shard has given its task.
+    remote: async (_node, _shard, call, timeoutMs) => {
+      // The second shard offers what the first does, but never grants it.
+      if (call.name === 'awaitWork') return await answerLocally(local, call, timeoutMs)
+      await until(() => local.replica.machine.leaseCount === 1)
+      await nextTurn(clock)
       ordered.push([...router.leaseRequests][0])
-      clock.pass(100)
+      clock.pass(2_000)
       throw new SchedulerError('NO_LEADER', 'it has none at the moment')
     },
   })

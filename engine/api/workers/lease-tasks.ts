@@ -1,30 +1,29 @@
 // Implements LeaseTasks, a long poll for workers that do not keep a stream open. Each task is
-// leased under its own session (the shard's record that keeps leases alive), so this node needs no
-// state.
+// leased under its own session (the shard's record that keeps leases alive), so the worker may send
+// its next call to any node.
 //   WORKER-6. Session ids are derived from the request id, so a retry finds the tasks that an
-//       earlier attempt of the request leased.
-//   WORKER-7. The leased tasks fit into one message. If the worker could not read the response,
-//       each of those tasks would lose an attempt.
-//   WORKER-8. Nothing is leased once the caller has hung up.
+//       earlier attempt of the request leased. Shards announce their sessions, so only a retry has
+//       to ask for those tasks.
 
-import type { RaftGroupId } from '#base/brand'
-import { pause } from '#base/clock'
+import { waitAtMost } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
-import type { HeldTask, Interest, WorkMark } from '#engine/scheduler/work-calls'
-import { itemBytes } from '#engine/scheduler/work-plan'
-import { contentBytes, joinKey, namespaceOf, type TaskRecord } from '#machine'
+import type { HeldTask, Interest } from '#engine/scheduler/work-calls'
+import { joinKey, namespaceOf, type TaskRecord } from '#machine'
 import { apiLimits, type MessageOutputs } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
 import { responseMarginMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
-import { buildAssignment, type WorkerGateway } from './gateway.ts'
+import { buildAssignment } from './assignment.ts'
+import type { WorkerGateway } from './gateway.ts'
 import type { PollingWorker } from './polling-workers.ts'
 import { sessionLifeMs } from './session-life.ts'
-import { linkLimits } from './shard-link.ts'
+import { linkLimits, type ShardLink } from './shard-link.ts'
+import { WaitingPoll } from './waiting-poll.ts'
 import { checkInterests, checkWorkerId, deriveSessionId } from './worker-hello.ts'
+import type { WorkerPool } from './worker-pool.ts'
 import { buildNotStartedReport } from './worker-reports.ts'
 import { formatVersion } from './worker-versions.ts'
 
@@ -38,6 +37,8 @@ export const leaseTtlSpan = {
 
 /** A worker without a free slot sends this value as `max_tasks`. */
 const noTasks = -1
+/** A poll with a shorter wait could end before a task that is already due has been announced. */
+const announcedWithinMs = 500
 
 interface LeaseQuery {
   readonly worker: PollingWorker
@@ -50,13 +51,6 @@ interface LeaseQuery {
   readonly deadlineMs: number
   readonly hasHungUp: () => boolean
 }
-
-/**
- * For each shard, the arrivals that a call has tried to lease. A task may wait without being
- * available to this worker, for example because it is kept for another version. Without a mark, the
- * shard would announce it at once in every round, and the call would be a busy loop (WORKER-11).
- */
-type Marks = Map<RaftGroupId, WorkMark>
 
 interface Leased extends HeldTask {
   readonly assignment: Output<'WorkerAssignment'>
@@ -86,20 +80,65 @@ async function poll(
   call: CallContext,
 ): Promise<Leased[]> {
   if (wanted.sessions.length === 0) return []
-  const found = wanted.isRepeatable ? await findEarlierLeases(gateway, wanted) : []
-  if (found.length > 0) return found
-  const { clock } = gateway.options
-  const marks: Marks = new Map()
-  while (!gateway.isStopping) {
-    const leased = await gateway.options.router.trackLeaseRequest(async () => {
-      call.assertStillMay?.()
-      return await gateway.trackGrants(() => leaseNow(gateway, wanted, marks))
-    })
-    const leftMs = wanted.untilMs - clock.monotonicMs()
-    if (leased.length > 0 || leftMs <= 0 || gateway.isStopping || wanted.hasHungUp()) return leased
-    await waitForWork(gateway, wanted, leftMs, marks)
+  const { dispatcher, options } = gateway
+  const { clock } = options
+  const pool = dispatcher.openPool(wanted.interests, formatVersion(wanted.worker.labels))
+  try {
+    const nowMs = clock.monotonicMs()
+    const isShort = wanted.untilMs - nowMs < announcedWithinMs
+    if (isShort || !pool.isReady) {
+      const offers = Promise.all([pool.watching, isShort ? dispatcher.refresh(pool) : undefined])
+      await waitAtMost(clock, (wanted.deadlineMs - nowMs) / 2, offers)
+    }
+    const found = await findEarlierLeases(gateway, wanted)
+    if (found.length > 0 || gateway.isStopping) return found
+    const leased = await waitForLeases(gateway, pool, wanted, call)
+    if (leased.length > 0 || gateway.isStopping) return leased
+    // A node that is cut off from all shards says so, and the worker then tries another.
+    const failures = gateway.allLinks().map(({ failure }) => failure)
+    if (failures.length > 0 && !failures.includes(undefined)) throw failures[0]
+    // A shard may have got a new leader meanwhile, which has announced the earlier leases.
+    return await findEarlierLeases(gateway, wanted)
+  } finally {
+    dispatcher.closePool(pool)
   }
-  return []
+}
+
+async function waitForLeases(
+  gateway: WorkerGateway,
+  pool: WorkerPool,
+  wanted: LeaseQuery,
+  call: CallContext,
+): Promise<Leased[]> {
+  const { dispatcher, options } = gateway
+  const { clock, nodeId } = options
+  const { sessions, untilMs, deadlineMs, mayOverrun, hasHungUp } = wanted
+  const { interests, version } = pool
+  const [worker, ttlMs] = [wanted.worker.workerId, sessionLifeMs(wanted.ttlMs)]
+  call.assertStillMay?.()
+  const waiting = new WaitingPoll({
+    clock,
+    order: { nodeId, ttlMs, worker, interests, mayOverrun, version, isPoll: true },
+    sessions,
+    untilMs,
+    latestMs: (Math.max(untilMs, clock.monotonicMs()) + deadlineMs) / 2,
+    hasWork: () => dispatcher.hasWork(pool),
+    mayLease: () => {
+      call.assertStillMay?.()
+      return !hasHungUp()
+    },
+  })
+  gateway.polls.add(waiting)
+  dispatcher.add(waiting, pool)
+  if (clock.monotonicMs() >= untilMs) waiting.endIfIdle()
+  try {
+    return (await waiting.result).flatMap(({ tasks, link, clockMs }) =>
+      tasks.map((task) => toLeased(gateway, task, link.group, clockMs)),
+    )
+  } finally {
+    gateway.polls.delete(waiting)
+    dispatcher.remove(waiting)
+  }
 }
 
 function parseLeaseRequest(
@@ -152,70 +191,6 @@ function parseLeaseRequest(
   }
 }
 
-/** The byte budget of one response. It leaves room for the last task to overshoot (WORKER-7). */
-const answerBytesMax = apiLimits.pageBytesMax - apiLimits.payloadBytesMax
-
-/**
- * Leases tasks from one shard after another, starting at a random shard, until there are enough.
- */
-async function leaseNow(
-  gateway: WorkerGateway,
-  wanted: LeaseQuery,
-  marks: Marks,
-): Promise<Leased[]> {
-  const { router, random, nodeId } = gateway.options
-  const shards = gateway.allShards()
-  const first = random(0, shards.length)
-  const left = [...wanted.sessions]
-  const spend = (sessionId: number): void => {
-    const at = left.indexOf(sessionId)
-    if (at >= 0) left.splice(at, 1)
-  }
-  const assignments: Leased[] = []
-  let failure: unknown
-  let bytesMax = answerBytesMax
-  for (const raftGroup of [...shards.slice(first), ...shards.slice(0, first)]) {
-    if (gateway.isStopping) break
-    const { interests, deadlineMs, mayOverrun } = wanted
-    const [worker, lifeMs] = [wanted.worker.workerId, sessionLifeMs(wanted.ttlMs)]
-    const version = formatVersion(wanted.worker.labels)
-    const orders = left.slice(0, linkLimits.orderMax).map((sessionId) => ({
-      sessionId,
-      nodeId,
-      ttlMs: lifeMs,
-      worker,
-      interests,
-      count: 1,
-      mayOverrun,
-      version,
-    }))
-    if (orders.length === 0 || bytesMax <= 0 || wanted.hasHungUp()) break
-    try {
-      const { tasks, clockMs, isCut } = await router.call(
-        raftGroup,
-        'leaseWork',
-        { orders, bytesMax },
-        deadlineMs,
-      )
-      // The shard has not looked at all waiting tasks, and will not announce them again.
-      if (isCut) marks.delete(raftGroup)
-      for (const task of tasks) {
-        spend(task.lease?.sessionId ?? 0)
-        assignments.push(toLeased(gateway, task, raftGroup, clockMs))
-        bytesMax -= contentBytes(task) + itemBytes
-      }
-    } catch (error) {
-      if (!(error instanceof SchedulerError)) throw error
-      failure = error
-      // These sessions may now exist at this shard, so they must not be used at another.
-      if (error.tryAgain === 'sameRequestId') left.splice(0, orders.length)
-    }
-  }
-  // One failing shard must not lose the leases that the others granted.
-  if (assignments.length === 0 && failure !== undefined) throw failure
-  return assignments
-}
-
 function toLeased(
   gateway: WorkerGateway,
   task: TaskRecord,
@@ -227,65 +202,48 @@ function toLeased(
 }
 
 async function findEarlierLeases(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Leased[]> {
-  const { router } = gateway.options
-  const sessions = wanted.sessions.map((id) => ({ id }))
-  const found = await Promise.all(
-    gateway.allShards().map(async (raftGroup: RaftGroupId) => {
-      const request = { sessions, touches: [], results: [] }
-      const answer = await router.call(raftGroup, 'touchWork', request, wanted.deadlineMs)
-      const held = answer.sessions.flatMap(({ isAlive, leases }) => (isAlive ? leases : []))
-      if (held.length === 0) return []
-      const tasks = held.map(({ key }) => key)
-      const read = { tasks, schedules: [], stale: false }
-      const { tasks: records, clockMs } = await router.call(
-        raftGroup,
-        'read',
-        read,
-        wanted.deadlineMs,
-      )
-      // Session ids are hashes, and may collide with those of another namespace.
-      const isOwn = ({ key }: TaskRecord): boolean =>
-        wanted.interests.some(({ namespace }) => namespace === namespaceOf(key))
-      // Between the two calls a lease may have ended, and another worker may have got the task.
-      const isStillHeld = ({ lease, state }: TaskRecord): boolean =>
-        lease !== undefined && state !== 'CANCELLED' && wanted.sessions.includes(lease.sessionId)
-      return records.flatMap((task) =>
-        task !== undefined && isStillHeld(task) && isOwn(task)
-          ? [toLeased(gateway, task, raftGroup, clockMs)]
-          : [],
-      )
-    }),
-  )
-  return found.flat()
+  const { sessions, isRepeatable } = wanted
+  if (!isRepeatable) return []
+  const isNamed = ({ offers }: ShardLink): boolean =>
+    sessions.some((id) => offers.mayHoldLeases(id))
+  const found = gateway
+    .allLinks()
+    .filter(isNamed)
+    .map(async (link) => {
+      try {
+        return await readLeases(gateway, wanted, link)
+      } catch (error) {
+        // Workers repeat a failed poll with the same request id. If the shard stays down, the next
+        // try must serve them from the other shards.
+        if (error instanceof SchedulerError)
+          for (const id of sessions) link.offers.forgetSession(id)
+        throw error
+      }
+    })
+  return (await Promise.all(found)).flat().slice(0, sessions.length)
 }
 
-/** Resolves when any shard has matching tasks waiting, or when one poll interval has passed. */
-async function waitForWork(
+async function readLeases(
   gateway: WorkerGateway,
   wanted: LeaseQuery,
-  leftMs: number,
-  marks: Marks,
-): Promise<void> {
+  { group }: ShardLink,
+): Promise<Leased[]> {
   const { router, clock } = gateway.options
-  const waitMs = Math.max(1, Math.min(leftMs, linkLimits.pollMs))
-  const { interests } = wanted
-  const first = await Promise.race(
-    gateway.allShards().map(async (raftGroup) => {
-      const request = { interests, leases: [], after: marks.get(raftGroup), waitMs }
-      try {
-        const { mark } = await router.call(
-          raftGroup,
-          'awaitWork',
-          request,
-          clock.monotonicMs() + waitMs + linkLimits.retryDelayMs,
-        )
-        return { raftGroup, mark }
-      } catch {
-        await pause(clock, waitMs)
-        return undefined
-      }
-    }),
+  const deadlineMs = Math.min(wanted.deadlineMs, clock.monotonicMs() + linkLimits.leaseTimeoutMs)
+  const request = { sessions: wanted.sessions.map((id) => ({ id })), touches: [], results: [] }
+  const answer = await router.call(group, 'touchWork', request, deadlineMs)
+  const held = answer.sessions.flatMap(({ isAlive, leases }) => (isAlive ? leases : []))
+  if (held.length === 0) return []
+  const read = { tasks: held.map(({ key }) => key), schedules: [], stale: false }
+  const { tasks, clockMs } = await router.call(group, 'read', read, deadlineMs)
+  // Session ids are hashes, and may collide with those of another namespace.
+  const isOwn = ({ key }: TaskRecord): boolean => wanted.worker.namespace === namespaceOf(key)
+  // Between the two calls a lease may have ended, and another worker may have got the task.
+  const isStillHeld = ({ lease, state }: TaskRecord): boolean =>
+    lease !== undefined && state !== 'CANCELLED' && wanted.sessions.includes(lease.sessionId)
+  return tasks.flatMap((task) =>
+    task !== undefined && isStillHeld(task) && isOwn(task)
+      ? [toLeased(gateway, task, group, clockMs)]
+      : [],
   )
-  // Only the first answer is sure to be followed by a lease request to its shard.
-  if (first !== undefined) marks.set(first.raftGroup, first.mark)
 }

@@ -118,7 +118,7 @@ export class PollStream {
     const end = (): void => this.finish()
     const isBacklogged = (): boolean => this.call.writableNeedDrain
     const worker = new ConnectedWorker(info, { send: this.send, end, isBacklogged, nowMs })
-    this.call.on('drain', () => this.gateway.dispatchAll())
+    this.call.on('drain', () => this.gateway.dispatcher.dispatch())
     this.worker = worker
     const lost = await this.gateway.resume(worker, held)
     if (this.isOver) return
@@ -142,7 +142,7 @@ export class PollStream {
   private credit(worker: ConnectedWorker, count: number): void {
     if (!Number.isInteger(count) || count < 1) throw invalid('credit.count', 'must be at least 1')
     worker.addCredits(count)
-    this.gateway.dispatchAll()
+    this.gateway.dispatcher.dispatch()
   }
 
   private keepalive(worker: ConnectedWorker, sequence: string): void {

@@ -14,6 +14,7 @@ import { type Clock, pause } from '#base/clock'
 import type { Router } from '#engine/cluster/router'
 import type {
   AwaitWorkAnswer,
+  AwaitWorkRequest,
   HeldTask,
   Interest,
   LeaseWorkAnswer,
@@ -24,15 +25,14 @@ import type {
   WorkMark,
   WorkOrder,
 } from '#engine/scheduler/work-calls'
-import { logBytes, type TaskRecord } from '#machine'
+import { joinKey, logBytes, type TaskRecord } from '#machine'
+import { ShardOffers } from './shard-offers.ts'
 
 export const linkLimits = {
   /** How long a poll waits for work. It must be below the timeout of calls between nodes. */
   pollMs: 2_000,
-  /** The maximum number of tasks in one order. */
-  orderMax: 100,
-  /** The maximum number of orders in one call. */
-  ordersPerCallMax: 64,
+  /** Free slots wait this long for a shard's lease call, and then go to the other shards. */
+  overdueMs: 500,
   /** The maximum number of touches in one call. */
   itemsPerCallMax: 256,
   /** The approximate maximum size of the results and log lines in one call. */
@@ -67,125 +67,187 @@ interface Waiting {
 
 export interface ShardLinkOptions {
   readonly group: RaftGroupId
+  readonly nodeId: number
   readonly router: Router
   readonly clock: Clock
   /** The queues and handlers that connected workers serve, by name. */
   readonly interests: () => ReadonlyMap<string, Interest>
   /** The leases of this shard that connected workers hold. */
   readonly leases: () => readonly HeldTask[]
-  readonly onWork: (link: ShardLink) => void
+  readonly onWork: () => void
   readonly onGone: (gone: AwaitWorkAnswer['gone']) => Promise<void>
+}
+
+export function toInterestKey({ namespace, queue, handlers }: Interest): string {
+  return `${joinKey(namespace, queue)}/${handlers.toSorted().join(',')}`
 }
 
 export class ShardLink {
   readonly group: RaftGroupId
-  private readonly options: ShardLinkOptions
+  readonly offers: ShardOffers
   /**
-   * Maps each interest that has waiting tasks to the value of `noticeCount` when the shard last
-   * reported it. That lets `lease` recognise a notice that arrived during its call.
+   * The pools of workers for which the shard had only tasks that it keeps for another version. They
+   * do not ask again before its next announcement (WORKER-11).
    */
-  private readonly waiting = new Map<string, number>()
-  private noticeCount = 0
+  readonly keptFrom: Set<object> = new Set()
+  /** Why the shard could not be reached. Its next announcement clears this. */
+  failure: unknown
+  private readonly options: ShardLinkOptions
   private queue: Waiting[] = []
   private touching = false
   private scheduled = false
   private run = 0
+  private isStopped = false
   /** The names of the interests that the current poll covers. */
   private polled: ReadonlySet<string> = new Set()
-  isLeasing = false
+  /** The monotonic time at which the lease call in flight began. */
+  private leasesSinceMs: number | undefined
 
   constructor(options: ShardLinkOptions) {
     this.group = options.group
+    this.offers = new ShardOffers(options.group)
     this.options = options
   }
 
-  hasWorkFor(name: string): boolean {
-    return this.waiting.has(name)
+  get isLeasing(): boolean {
+    return this.leasesSinceMs !== undefined
+  }
+
+  get isOverdue(): boolean {
+    const sinceMs = this.leasesSinceMs
+    return (
+      sinceMs !== undefined && this.options.clock.monotonicMs() - sinceMs > linkLimits.overdueMs
+    )
   }
 
   // ---- work
 
   /** Starts a poll, unless the running one covers these interests. */
   start(names: readonly string[]): void {
-    if (this.run > 0 && names.every((name) => this.polled.has(name))) return
-    this.run += 1
-    this.poll(this.run).catch(() => {})
+    if (!names.every((name) => this.polled.has(name))) this.restart(0)
   }
 
   stop(): void {
+    this.isStopped = true
     this.run += 1
-    this.polled = new Set()
   }
 
-  private async poll(run: number): Promise<void> {
-    const { router, clock, group } = this.options
+  /** Fetches the offers as they are now, unless the shard is known to be down. */
+  async refresh(interests: readonly Interest[]): Promise<void> {
+    if (this.failure !== undefined) return
+    const request = { interests, leases: [], after: undefined, waitMs: 0 }
+    try {
+      this.takeAnnouncement(await this.awaitWork(request), interests.map(toInterestKey))
+    } catch (error) {
+      if (this.failure === undefined) this.fail(error)
+    }
+  }
+
+  private restart(delayMs: number): void {
+    if (this.isStopped) return
+    this.run += 1
+    const { run } = this
+    this.poll(run, delayMs).catch((error: unknown) => {
+      if (run === this.run) this.fail(error)
+    })
+  }
+
+  /** Withdraws the shard's offers, so that no worker waits for it, until it answers a poll. */
+  private fail(error: unknown): void {
+    this.failure = error
+    this.offers.keepOnly(() => false)
+    this.restart(linkLimits.retryDelayMs)
+  }
+
+  private async poll(run: number, delayMs: number): Promise<void> {
+    if (delayMs > 0) await pause(this.options.clock, delayMs)
     let after: WorkMark | undefined
-    for (;;) {
+    while (run === this.run) {
       const interests = this.options.interests()
-      if (run !== this.run) return
+      const names = [...interests.keys()]
+      this.polled = new Set(names)
+      this.offers.keepOnly((name) => interests.has(name))
       if (interests.size === 0) {
-        this.run = 0
-        this.polled = new Set()
+        this.failure = undefined
         return
       }
-      const names = [...interests.keys()]
-      // Reset the poll's position, since a new interest may already have tasks waiting.
-      if (names.some((name) => !this.polled.has(name))) after = undefined
-      this.polled = new Set(names)
-      try {
-        const { pollMs: waitMs } = linkLimits
-        const leases = this.options.leases()
-        const request = { interests: [...interests.values()], leases, after, waitMs }
-        const answer = await router.call(
-          group,
-          'awaitWork',
-          request,
-          clock.monotonicMs() + waitMs * 2,
-        )
-        if (run !== this.run) return
-        after = answer.mark
-        await this.onPolled(answer, names)
-      } catch {
-        after = undefined
-        await pause(clock, linkLimits.retryDelayMs)
-      }
+      const [leases, waitMs] = [this.options.leases(), linkLimits.pollMs]
+      const answer = await this.awaitWork({
+        interests: [...interests.values()],
+        leases,
+        after,
+        waitMs,
+      })
+      if (run !== this.run) return
+      after = answer.mark
+      this.takeAnnouncement(answer, names)
+      if (answer.gone.length > 0) await this.options.onGone(answer.gone)
     }
   }
 
-  private async onPolled(
-    { waiting, gone }: AwaitWorkAnswer,
-    names: readonly string[],
-  ): Promise<void> {
-    for (const at of waiting) {
-      this.noticeCount += 1
-      this.waiting.set(names[at] ?? '', this.noticeCount)
+  private awaitWork(request: AwaitWorkRequest): Promise<AwaitWorkAnswer> {
+    const { router, clock, group, nodeId } = this.options
+    const deadlineMs = clock.monotonicMs() + request.waitMs + linkLimits.pollMs
+    return router.call(group, 'awaitWork', { ...request, nodeId }, deadlineMs)
+  }
+
+  private takeAnnouncement(answer: AwaitWorkAnswer, names: readonly string[]): void {
+    const { mark, offers, sessions = [], waiting, gatewayCount } = answer
+    if (offers !== undefined) this.offers.update({ mark, offers, sessions }, names, gatewayCount)
+    else
+      this.offers.updateFromOlderLeader(
+        mark,
+        waiting.map((at) => names[at] ?? ''),
+      )
+    if (waiting.length > 0 || this.keptFrom.size > 0) this.options.onWork()
+    this.failure = undefined
+    this.keptFrom.clear()
+  }
+
+  /** Leases tasks. The answer says what the shard has left for the same interests. */
+  async lease(orders: readonly WorkOrder[]): Promise<LeaseWorkAnswer> {
+    const { router, clock, group } = this.options
+    const interests = [...new Set(orders.flatMap((order) => order.interests))]
+    const before = this.offers.mark
+    this.leasesSinceMs = clock.monotonicMs()
+    const deadlineMs = this.leasesSinceMs + linkLimits.leaseTimeoutMs
+    for (const { sessionId } of orders) this.offers.addSession(sessionId)
+    try {
+      // A poll may hold other shards' grants until this call ends, so a pause of the cluster waits
+      // for all of its tries (PAUSE-3).
+      const answer = await router.trackLeaseRequest(() =>
+        router.call(group, 'leaseWork', { orders, interests }, deadlineMs),
+      )
+      const { mark, offers, sessions = [] } = answer
+      if (mark && offers)
+        this.offers.update({ mark, offers, sessions }, interests.map(toInterestKey))
+      else this.guessOffers(orders, answer, before)
+      return answer
+    } catch (error) {
+      this.fail(error)
+      throw error
+    } finally {
+      this.leasesSinceMs = undefined
     }
-    if (waiting.length > 0) this.options.onWork(this)
-    if (gone.length > 0) await this.options.onGone(gone)
   }
 
   /**
-   * Leases tasks. If an order is not filled, its interests are assumed to have no more tasks until
-   * the shard reports otherwise.
+   * A leader before 0.8.0 does not say what it has left. It has nothing for an order that it did
+   * not fill, unless it has announced more since the call began.
    */
-  async lease(
-    orders: readonly { readonly order: WorkOrder; readonly names: readonly string[] }[],
-  ): Promise<LeaseWorkAnswer> {
-    const { router, clock, group } = this.options
-    const { noticeCount } = this
-    const leaseWork = { orders: orders.map(({ order }) => order) }
-    const deadlineMs = clock.monotonicMs() + linkLimits.leaseTimeoutMs
-    const answer = await router.call(group, 'leaseWork', leaseWork, deadlineMs)
-    // A truncated response leaves tasks waiting, and the shard will not announce them again. Keep
-    // the interests marked as having work.
-    if (answer.isCut) return answer
-    for (const { order, names } of orders) {
-      const got = answer.tasks.filter(({ lease }) => lease?.sessionId === order.sessionId).length
-      if (got === order.count) continue
-      for (const name of names)
-        if ((this.waiting.get(name) ?? 0) <= noticeCount) this.waiting.delete(name)
-    }
-    return answer
+  private guessOffers(
+    orders: readonly WorkOrder[],
+    answer: LeaseWorkAnswer,
+    before: WorkMark,
+  ): void {
+    const { offers } = this
+    const namesOf = ({ interests }: WorkOrder): string[] => interests.map(toInterestKey)
+    const isShort = ({ sessionId, count }: WorkOrder): boolean =>
+      answer.tasks.filter(({ lease }) => lease?.sessionId === sessionId).length < count
+    offers.updateFromOlderLeader(offers.mark, orders.flatMap(namesOf))
+    if (answer.isCut || offers.mark !== before) return
+    const empty = new Set(orders.filter(isShort).flatMap(namesOf))
+    offers.keepOnly((name) => !empty.has(name))
   }
 
   // ---- touches

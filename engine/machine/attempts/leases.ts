@@ -55,6 +55,10 @@ export class LeaseIndex {
   readonly #extraScopeByTask = new Map<number, string>()
   readonly #queues = new QueueNamer()
 
+  get byScope(): ReadonlyMap<string, number> {
+    return this.#byScope
+  }
+
   get size(): number {
     return this.#byTask.size
   }

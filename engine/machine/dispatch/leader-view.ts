@@ -193,26 +193,6 @@ export function takeHeldTask(state: State, key: string, asOfMs: number): TaskRec
   return undefined
 }
 
-export function takeHeld(
-  state: State,
-  waitList: string,
-  limit: number,
-  asOfMs = state.clockMs,
-): TaskRecord[] {
-  const taken: TaskRecord[] = []
-  for (const lane of state.ready.lanes(waitList)) {
-    while (taken.length < limit) {
-      const key = state.ready.takeHeld(waitList, lane)
-      if (key === undefined) break
-      const task = state.tasks.read(key)
-      if (task === undefined || !isReady(task, asOfMs)) dropHeld(state, key, task)
-      else if (isOutOfTurn(state, task, asOfMs)) holdForTurn(state, task)
-      else taken.push(task)
-    }
-  }
-  return taken
-}
-
 /** Drops a key that a stale timer brought onto a wait list, although its task is not ready. */
 function dropHeld(state: State, key: string, task: TaskRecord | undefined): void {
   state.ready.forget(key)

@@ -254,16 +254,6 @@ export class ReadyLanes {
     return true
   }
 
-  /** Takes the first key from one lane of a wait list. */
-  takeHeld(waitList: string, lane: number): string | undefined {
-    const key = this.#waitLists.get(waitList)?.queue(lane).take()
-    if (key === undefined) return undefined
-    const origin = originOf(this.#held.get(key))
-    this.unhold(key)
-    this.#taken.set(key, origin)
-    return key
-  }
-
   /** Removes a key from its wait list; returns whether it was on one. */
   unhold(key: string): boolean {
     const flow = leave(this.#held, key)

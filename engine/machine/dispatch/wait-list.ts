@@ -9,7 +9,7 @@
 export type WaitList =
   /** The cluster, a namespace, a queue or a concurrency key is paused. */
   | { readonly type: 'pause'; readonly scope: string }
-  /** A rate or concurrency limit is reached. */
+  /** The tasks of the queue `scope` wait for permits of their rate and concurrency limits. */
   | { readonly type: 'limit'; readonly scope: string }
   | BreakerWaitList
   | WorkerWaitList

@@ -20,6 +20,7 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { nextTurn, soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
+import { createSoloLimits } from '#engine/testing/solo-limits'
 import type { Command, TaskRecord } from '#machine'
 import { NodeExecutor } from './node-executor.ts'
 import { SlowStart } from './slow-start.ts'
@@ -40,17 +41,6 @@ const unheld = {
   pausedScopeOf: () => undefined,
   isHeld: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,
-}
-const unlimited = {
-  reset: () => {},
-  begin: () => {},
-  scopesOf: () => [],
-  hostScopeOf: () => undefined,
-  weightOf: () => 0,
-  findBlockingLimit: () => undefined,
-  take: () => undefined,
-  roomAt: () => Number.POSITIVE_INFINITY,
-  requestAllowances: () => Number.POSITIVE_INFINITY,
 }
 const success: AttemptReport = {
   outcome: 'SUCCEEDED',
@@ -133,7 +123,7 @@ async function start(t: TestContext): Promise<Fixture> {
     clock,
     stealing,
     holds: unheld,
-    limits: unlimited,
+    limits: createSoloLimits({ clock, replica }),
     session: new ExecutorSession({
       group: soloRaftGroup,
       sessionId: leaderSession,

@@ -15,9 +15,8 @@ import { durationMs } from '#engine/kernel/wire-time'
 import type { ExecutorSession } from '#engine/scheduler/executor-session'
 import { NodeHistory } from '#engine/shard/history/node-history'
 import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
-import { GrantLimits } from '#engine/scheduler/limits/grant-limits'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
-import { allowanceLimits } from '#engine/scheduler/limits/rate-limiter'
+import { ShardLimits } from '#engine/scheduler/limits/shard-limits'
 import {
   concurrencyKeys,
   type LimitedResource,
@@ -34,8 +33,8 @@ import { WorkStealingSource } from '#engine/scheduler/work-stealing'
 import { WorkerMatcher, type WorkerMatcherOptions } from '#engine/scheduler/worker-matcher'
 import { FlushScheduler } from '#engine/shard/flush-scheduler'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
-import { type RevokedLease, type TaskRecord, waitListKey } from '#machine'
-import { apiLimits, shardOf } from '#proto'
+import type { RevokedLease, TaskRecord } from '#machine'
+import { apiLimits } from '#proto'
 import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { BurstPace } from '../dispatch/burst-pace.ts'
@@ -66,6 +65,8 @@ export interface RunningShard {
   readonly scheduler: LeaderScheduler
   readonly session: ExecutorSession
   readonly stealing: WorkStealingSource
+  readonly work: WorkerMatcher
+  readonly limits: ShardLimits
 }
 
 export class ShardSet {
@@ -217,10 +218,10 @@ export class ShardSet {
     })
     const proposer = this.createProposer(handle, replica)
     const session = this.executing.sessionWith(raftGroup)
-    const grants = this.createGrantLimits(raftGroup, replica, pump)
+    const limits = this.createLimits(raftGroup, replica, pump)
     const hosts = this.createResourceQueues(this.hostBreakers)
     const keys = this.createResourceQueues(this.keyBreakers, concurrencyKeys)
-    const sources = this.createWorkSources(handle, replica, { pump, limits: grants, keys })
+    const sources = this.createWorkSources(handle, replica, { pump, limits, keys })
     const scheduler = new LeaderScheduler({
       ...sources,
       handle,
@@ -233,7 +234,7 @@ export class ShardSet {
       scheduleSteps: this.pace.scheduleSteps,
       currentSession: (node) => options.peers.sessionOf(node),
       holds: this.holds,
-      limits: grants,
+      limits,
       hosts,
       keys,
       archive: options.archiver.ofRaftGroup(raftGroup),
@@ -257,15 +258,16 @@ export class ShardSet {
       clock,
       ...sources,
       limits: this.limits,
+      limiter: limits,
       timeSources: createTimeSources(() => this.queues, options.environment.random),
       isSlowStart: (atMs) => this.slowStart.rateAt(atMs) < Infinity,
       hostRateOf: (host) => this.connections.estimateRateMax(host),
       nodeId: options.self,
       bounds: new RetentionCounts(this.queues),
-      reasons: this.createWaitReasons(replica, grants, hosts),
+      reasons: this.createWaitReasons(replica, limits, hosts),
     })
     this.locals.set(raftGroup, local)
-    this.shards.set(raftGroup, { local, scheduler, session, stealing: sources.stealing })
+    this.shards.set(raftGroup, { local, scheduler, session, limits, ...sources })
     const isFirst = restored.hardState.term === 0 && bootstrap.voters.length > 0
     if (isFirst && nodes[0] === options.self) handle.campaign()
   }
@@ -331,26 +333,25 @@ export class ShardSet {
     return true
   }
 
-  private createGrantLimits(
+  private createLimits(
     raftGroup: RaftGroupId,
     replica: ShardReplica,
     pump: () => void,
-  ): GrantLimits {
+  ): ShardLimits {
     const { options } = this
     const { clock } = options
-    return new GrantLimits({
+    return new ShardLimits({
+      shard: raftGroup,
+      shardCount: () => options.topology.shards,
       view: this.limits,
+      isViewCurrent: () => options.metadata.isCurrent,
+      allowsPermits: () => options.allows('permits'),
+      agingMsOf: this.agingMsOf,
       clock,
-      homeOf: (scope) => shardOf('', scope, options.topology.shards) as RaftGroupId,
-      used: (scope) => replica.machine.leasesAt(scope),
-      waiting: (scope) => replica.machine.heldCount(waitListKey({ type: 'limit', scope })),
-      setLeaseScope: (scopeOf) => replica.machine.setLeaseScope(scopeOf),
-      request: async (home, asks) => {
-        const deadlineMs = clock.monotonicMs() + allowanceLimits.timeoutMs
-        const request = { shard: raftGroup, asks }
-        return (await options.router.call(home, 'allowances', request, deadlineMs)).allowances
-      },
-      onAllowance: pump,
+      machine: () => replica.machine,
+      pump,
+      call: (shard, name, request, timeoutMs) =>
+        options.router.call(shard, name, request, clock.monotonicMs() + timeoutMs),
     })
   }
 
@@ -371,7 +372,6 @@ export class ShardSet {
       clock,
       holds: this.holds,
       random: this.jitter,
-      agingMsOf: this.agingMsOf,
       ...of,
       wakeAt: (wallMs) => wakeups.wakeAt(wallMs),
     })
@@ -473,7 +473,7 @@ export class ShardSet {
 
   private createWaitReasons(
     replica: ShardReplica,
-    limits: GrantLimits,
+    limits: ShardLimits,
     hosts: ResourceQueues,
   ): WaitReasons {
     return {
@@ -482,7 +482,8 @@ export class ShardSet {
         const untilMs = this.keyBreakers.openUntilMs(key)
         return untilMs <= nowMs ? 0 : this.options.clock.wallMs() + Math.ceil(untilMs - nowMs)
       },
-      limitKindAt: (scope) => limits.waitReasonAt(scope),
+      limitWaitOf: (key) => limits.permits?.findWait(limits.waiting.find(key)?.line),
+      limitWaits: (queue) => limits.permits?.listWaits(queue) ?? [],
       connectionsAt: (host) => this.connections.describeUse(host),
       hostReasonAt: (host) => hosts.reasonAt(host),
       receiversOf: (name) =>
@@ -513,7 +514,10 @@ export class ShardSet {
    * resumed.
    */
   resourcesChanged(): void {
-    for (const { scheduler } of this.shards.values()) this.options.wakeups.soon(scheduler)
+    for (const { scheduler, limits } of this.shards.values()) {
+      limits.resourcesChanged()
+      this.options.wakeups.soon(scheduler)
+    }
   }
 
   /**

@@ -12,7 +12,7 @@ import {
   parseWorkerWaitLists,
 } from '#machine'
 import { type HostDelay, mergeHostDelays } from '../limits/host-delays.ts'
-import { type HoldReason, toHoldReason, type WaitReasons } from './task-hold.ts'
+import { type HoldReason, toHoldReason, toLimitReason, type WaitReasons } from './task-hold.ts'
 
 export interface QueueStatsQuery {
   readonly namespace: string
@@ -61,7 +61,7 @@ export function computeShardQueueStats(
  * does not know whether workers are connected.
  */
 export function limitedBy(machine: Machine, queue: string, reasons: WaitReasons): HoldReason[] {
-  const found = new Set<HoldReason>()
+  const found = new Set(reasons.limitWaits(queue).map(toLimitReason))
   for (const waitList of machine.waitLists()) {
     if (isWaitList(waitList, 'work') || machine.heldCount(waitList, queue) === 0) continue
     const reason = toHoldReason(waitList, reasons)

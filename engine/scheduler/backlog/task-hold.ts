@@ -13,9 +13,8 @@ import {
   type VisibleTaskState,
 } from '#machine'
 import type { MessageOutputs } from '#proto'
-import type { LimitKind } from '../limits/grant-limits.ts'
 import type { HostDelay } from '../limits/host-delays.ts'
-import type { LimitScope } from '../limits/limit-view.ts'
+import type { LimitWait } from '../limits/permits.ts'
 import type { ReceiverStats } from '../limits/receiver-stats.ts'
 
 type Unprefixed<Name> = Name extends `BLOCK_REASON_${infer Reason}` ? Reason : never
@@ -26,8 +25,10 @@ export type HoldReason = Exclude<BlockReason, 'UNSPECIFIED' | 'CAPACITY' | 'OVER
 
 /** The state of limits and circuit breakers, which only the leader knows. */
 export interface WaitReasons {
-  /** Returns whether the tasks of a limited scope wait for its rate or its concurrency limit. */
-  readonly limitKindAt: (scope: LimitScope) => LimitKind | undefined
+  /** Returns the rate or concurrency limit that holds back the task with this key, if any. */
+  readonly limitWaitOf: (key: string) => LimitWait | undefined
+  /** Returns the lines that such limits hold back, optionally in one `namespace/queue`. */
+  readonly limitWaits: (queue?: string) => readonly LimitWait[]
   /** Returns the wall-clock time until which `namespace/queue/key` is throttled, or 0. */
   readonly throttledUntilMs: (key: string) => number
   /** Returns why tasks wait for `namespace/host`. */
@@ -53,7 +54,14 @@ export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
   BUSY: 'HOST_BUSY',
 }
 
-export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason {
+export function toLimitReason({ scope, kind }: LimitWait): HoldReason {
+  const what = classifyScope(scope)
+  if (what === 'NAMESPACE') return what
+  return kind === 'concurrency' ? `${what}_CONCURRENCY` : `${what}_RATE`
+}
+
+/** Returns undefined for the tasks that wait for permits, whose reasons differ from line to line. */
+export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason | undefined {
   const list = parseWaitList(waitList)
   switch (list.type) {
     case 'order':
@@ -72,22 +80,22 @@ export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason
       if (what === 'NAMESPACE') return what
       return what === 'QUEUE' ? 'QUEUE_PAUSED' : 'KEY_PAUSED'
     }
-    case 'limit': {
-      const what = classifyScope(list.scope)
-      if (what === 'NAMESPACE') return what
-      // If no limit blocks at this instant, the tasks are waiting for the next token.
-      const isFull = reasons.limitKindAt(list.scope) === 'concurrency'
-      return isFull ? `${what}_CONCURRENCY` : `${what}_RATE`
-    }
+    case 'limit':
+      return undefined
   }
 }
 
 /** Counts the due tasks that are held back, by reason. */
 export function countHeldByReason(machine: Machine, reasons: WaitReasons): Map<HoldReason, number> {
   const found = new Map<HoldReason, number>()
-  for (const waitList of machine.waitLists()) {
-    const reason = toHoldReason(waitList, reasons)
-    found.set(reason, (found.get(reason) ?? 0) + machine.heldCount(waitList))
+  const add = (reason: HoldReason | undefined, count: number): void => {
+    if (reason !== undefined) found.set(reason, (found.get(reason) ?? 0) + count)
+  }
+  for (const list of machine.waitLists()) add(toHoldReason(list, reasons), machine.heldCount(list))
+  for (const wait of reasons.limitWaits()) {
+    add(toLimitReason(wait), wait.count)
+    // Tasks for workers stay on their wait list while a limit holds them back.
+    if (wait.line.handler !== undefined) add('NO_WORKER', -wait.count)
   }
   return found
 }
@@ -127,6 +135,8 @@ export function findHold(
   reasons: WaitReasons,
 ): TaskHold | undefined {
   if (machine.stateOf(task) !== 'READY') return undefined
+  const limit = reasons.limitWaitOf(task.key)
+  if (limit !== undefined) return { reason: toLimitReason(limit) }
   const waitList = machine.heldAt(task.key)
   const reason = waitList === undefined ? undefined : toHoldReason(waitList, reasons)
   // Check the host even for a task in no wait list, because most of a busy host's backlog has not

@@ -7,7 +7,8 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { LimitView, toHostScope } from './limit-view.ts'
-import { RateLimiterHome } from './rate-limiter.ts'
+import { AllowanceServer } from './allowances/allowance-server.ts'
+import { Ledger } from './ledger.ts'
 
 const messages = {
   queue: 'Queue',
@@ -65,7 +66,7 @@ test('quotas of attempts hold for every task of a namespace, and for no other', 
   assert.deepEqual(view.scopesOf('n/t', 'other'), [])
 })
 
-test('hosts have limits beside those of queues; the set changes only with its members', () => {
+test('hosts have limits beside those of queues', () => {
   const store = new SoloTable()
   const view = new LimitView({ table: () => store.table })
   assert.equal(view.limitedHosts().size, 0)
@@ -77,17 +78,20 @@ test('hosts have limits beside those of queues; the set changes only with its me
   put(store, 'hostLimit', place, { limit: { maxConcurrentDispatches: 5 } })
   put(store, 'queue', 'n/mail', { rateLimit: { maxConcurrentDispatches: 1 } })
   assert.equal(view.limitOf(place)?.concurrentMax, 5)
-  assert.equal(view.limitedHosts(), hosts, 'attempts in flight need not be counted anew')
   assert.deepEqual(view.scopesOf('n/t', 'mail'), ['n/mail'], 'no queue has the name of a host')
 })
 
-test('a home issues nothing for a queue that it does not know yet (LIMIT-19)', () => {
-  const store = new SoloTable()
-  const home = new RateLimiterHome(new LimitView({ table: () => store.table }), new FrozenClock())
-  const places = ['n/mail', 'n/mail/key', 'n/default', 'n/', 'n//host']
-  const asks = places.map((place) => ({ place, wanted: 5, used: 0, share: 0 }))
-  const askForShares = (): number[] => home.answer({ shard: 1, asks }).map(({ share }) => share)
-  assert.deepEqual(askForShares(), [0, 0, -1, -1, -1])
-  put(store, 'queue', 'n/mail', {})
-  assert.deepEqual(askForShares(), [-1, -1, -1, -1, -1])
+test('a home issues nothing for a limit that it does not know yet (LIMIT-19)', () => {
+  const [store, clock] = [new SoloTable(), new FrozenClock()]
+  const view = new LimitView({ table: () => store.table })
+  const ledger = new Ledger({ view, clock, sinceMs: 0, isComplete: () => true })
+  const server = new AllowanceServer(view, clock)
+  const asks = [{ place: 'n/mail', wanted: 1, used: 0, share: 0 }]
+  const ask = () => [
+    ledger.findBlockingLimit('n/mail'),
+    server.answer({ shard: 1, asks })[0]?.tokens,
+  ]
+  assert.deepEqual(ask(), ['concurrency', 0])
+  put(store, 'queue', 'n/mail', { rateLimit: { maxDispatchesPerSecond: 5 } })
+  assert.deepEqual(ask(), [undefined, 1])
 })

@@ -4,13 +4,16 @@
 
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import type { ConnectionSetting } from '#engine/delivery/host-connections'
-import { defaultQueue } from '#engine/kernel/default-names'
 import { durationMs } from '#engine/kernel/wire-time'
-import { childKey, joinKey, keyPrefix, siblingKey } from '#machine'
+import { hostOfTask } from '#engine/shard/task-host'
+import { childKey, joinKey, keyPrefix, namespaceOf, siblingKey, type TaskRecord } from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
+import type { TaskLine } from '../waiting/waiting-tasks.ts'
 
 /** What a limit applies to: `namespace/`, `namespace/queue[/key]` or `namespace//host`. */
 export type LimitScope = string
+
+export type LimitKind = 'rate' | 'concurrency'
 
 export interface ScopeLimit {
   /** The maximum number of starts per second, or Infinity. */
@@ -35,6 +38,10 @@ interface QueueLimits {
 export class LimitView {
   private readonly table: () => ResourceReader
   private generation = -1
+  private changeCount = 0
+  /** All limits and weights as text, by which a change is recognised. */
+  private summary = ''
+  private limited: ReadonlySet<string> = new Set()
   private queues: ReadonlyMap<string, QueueLimits> = new Map()
   private keys: ReadonlyMap<LimitScope, ScopeLimit | undefined> = new Map()
   private weights: ReadonlyMap<LimitScope, number> = new Map()
@@ -45,7 +52,40 @@ export class LimitView {
     this.table = source.table
   }
 
+  /** This number changes whenever a limit or a weight does. */
+  get version(): number {
+    this.refresh()
+    return this.changeCount
+  }
+
+  /** The namespaces in which anything is limited. */
+  get namespaces(): ReadonlySet<string> {
+    this.refresh()
+    return this.limited
+  }
+
   /** Returns the scopes whose limits apply to a task, the narrowest first. */
+  scopesOfTask(task: TaskRecord): readonly LimitScope[] {
+    if (this.namespaces.size === 0) return none
+    const { key, definition } = task
+    const scopes = this.scopesOf(key, definition.queue, definition.extra?.concurrencyKey)
+    const host = this.hostScopeOf(task)
+    return host === undefined ? scopes : [host, ...scopes]
+  }
+
+  scopesOfLine({ queue, queueId, concurrencyKey, host }: TaskLine): readonly LimitScope[] {
+    const scopes = this.scopesOf(queue, queueId, concurrencyKey)
+    return this.hosts.has(toHostScope(host)) ? [toHostScope(host), ...scopes] : scopes
+  }
+
+  /** Returns the scope of the task's host, or undefined if the host has no limit. */
+  hostScopeOf(task: TaskRecord): LimitScope | undefined {
+    if (this.limitedHosts().size === 0) return undefined
+    const scope = toHostScope(hostOfTask(task))
+    return this.hosts.has(scope) ? scope : undefined
+  }
+
+  /** Returns the limited scopes of a task, except for that of its host. */
   scopesOf(taskKey: string, queue: string, concurrencyKey?: string): readonly LimitScope[] {
     this.refresh()
     if (this.queues.size === 0 && this.keys.size === 0) return none
@@ -61,10 +101,7 @@ export class LimitView {
     return scopes
   }
 
-  /**
-   * Returns the scopes of the hosts that have a limit. The object stays the same until the set
-   * changes, so callers can compare it by identity.
-   */
+  /** Returns the scopes of the hosts that have a limit. */
   limitedHosts(): ReadonlySet<LimitScope> {
     this.refresh()
     return this.hosts
@@ -74,13 +111,6 @@ export class LimitView {
   connectionsOf(host: string): ConnectionSetting | undefined {
     this.refresh()
     return this.connections.get(host)
-  }
-
-  /** Returns whether the scope belongs to a queue that is missing from this node's catalog. */
-  lacksQueue(scope: LimitScope): boolean {
-    const [namespace = '', queue = ''] = scope.split('/', 2)
-    if (queue === '' || queue === defaultQueue) return false
-    return this.table().get('queue', joinKey(namespace, queue)) === undefined
   }
 
   limitOf(scope: LimitScope): ScopeLimit | undefined {
@@ -136,13 +166,17 @@ export class LimitView {
         const max = connections.maxPerNode || apiLimits.hostConnectionsMax
         settings.set(joinKey(namespace, host), { max, isAdaptive: connections.adaptive })
       }
-      if (limit === null) continue
-      keys.set(key, toScopeLimit(limit, 0))
+      const own = toScopeLimit(limit, 0)
+      if (own === undefined) continue
+      keys.set(key, own)
       hosts.push(key)
     }
     this.connections = settings
-    const isSame = hosts.length === this.hosts.size && hosts.every((key) => this.hosts.has(key))
-    if (!isSame) this.hosts = new Set(hosts)
+    const summary = JSON.stringify([...queues, ...keys, ...weights])
+    if (summary !== this.summary) this.changeCount += 1
+    this.summary = summary
+    this.limited = new Set([...queues.keys(), ...keys.keys()].map(namespaceOf))
+    this.hosts = new Set(hosts)
     this.queues = queues
     this.keys = keys
     this.weights = weights

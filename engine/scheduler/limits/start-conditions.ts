@@ -5,16 +5,7 @@
 //   LEADER-9. A task acquires tokens and permits only when no start condition holds it back.
 
 import type { Holds } from '#engine/catalog/holds'
-import {
-  type Machine,
-  hasMissedStartDeadline,
-  parseWaitList,
-  type TaskRecord,
-  waitListKey,
-  type WaitListType,
-  waitListTypeOf,
-} from '#machine'
-import type { GrantLimits } from './grant-limits.ts'
+import { type TaskRecord, type WaitListType, waitListTypeOf } from '#machine'
 
 export interface StartCondition {
   /** The types of the wait lists that this condition releases. */
@@ -75,46 +66,4 @@ export const externalWaitLists: StartCondition = {
   types: ['work', 'order'],
   waitListFor: () => undefined,
   roomAt: () => 0,
-}
-
-/**
- * Creates the condition for rate and concurrency limits. A task past its start deadline is exempt,
- * because it makes no attempt.
- */
-export function limitCondition(
-  limits: Pick<GrantLimits, 'scopesOf' | 'hostScopeOf' | 'findBlockingLimit' | 'take' | 'roomAt'>,
-  machine: () => Pick<Machine, 'heldCount' | 'releasedCount' | 'wasReleased'>,
-): StartCondition {
-  const scopesOf = (task: TaskRecord): readonly string[] => {
-    const { key, definition } = task
-    const scopes = limits.scopesOf(key, definition.queue, definition.extra?.concurrencyKey)
-    const host = limits.hostScopeOf(task)
-    return host === undefined ? scopes : [host, ...scopes]
-  }
-  /** Returns whether a new task must queue behind waiting ones, so that the order stays fair. */
-  const isBehind = ({ key }: TaskRecord, waiting: string): boolean => {
-    const shard = machine()
-    if (shard.wasReleased(key)) return false
-    return shard.heldCount(waiting) > 0 || shard.releasedCount(waiting) > 0
-  }
-  return {
-    types: ['limit'],
-    waitListFor: (task, asOfMs) => {
-      if (hasMissedStartDeadline(task, asOfMs)) return undefined
-      for (const scope of scopesOf(task)) {
-        const waiting = waitListKey({ type: 'limit', scope })
-        if (limits.findBlockingLimit(scope) !== undefined || isBehind(task, waiting)) return waiting
-      }
-      return undefined
-    },
-    acquire: (task, asOfMs) => {
-      if (!hasMissedStartDeadline(task, asOfMs)) limits.take(scopesOf(task))
-    },
-    roomAt: (waiting) => {
-      const list = parseWaitList(waiting)
-      return list.type === 'limit'
-        ? limits.roomAt(list.scope) - machine().releasedCount(waiting)
-        : 0
-    },
-  }
 }

@@ -2,19 +2,18 @@
 // runs each step of the scheduler itself, by calling `pump`.
 
 import type { TestContext } from 'node:test'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
 import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { soloRaftGroup, soloNode } from '#engine/testing/solo-raft-group'
 import { propose } from '#engine/testing/solo-matcher'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
-import { waitListKey } from '#machine'
+import { createSoloLimits } from '#engine/testing/solo-limits'
+import { apiCodec, type MessageInputs } from '#proto'
 import { ClockQuorum } from '../clock-quorum.ts'
 import { ExecutorSession } from '../executor-session.ts'
 import type { LeaderSchedulerOptions } from '../leader-options.ts'
 import { LeaderScheduler } from '../leader-scheduler.ts'
-import { GrantLimits } from '../limits/grant-limits.ts'
-import type { LimitView, ScopeLimit } from '../limits/limit-view.ts'
-import { RateLimiterHome } from '../limits/rate-limiter.ts'
 import { plainSources, ScheduleCache } from '../schedules/schedule-times.ts'
 
 export const ttlMs = 3_000
@@ -43,33 +42,8 @@ export interface Fixture extends SoloShard {
   current: number | undefined
   /** The name of a queue that counts as paused, or '' for none. */
   heldQueue: string
-  /** The rate and concurrency limit that applies to all tasks. */
-  limit: ScopeLimit | undefined
-}
-
-/** Creates the shard's limits, with a local rate limiter that answers its requests directly. */
-function createLimits(
-  { clock, replica }: SoloShard,
-  limit: () => ScopeLimit | undefined,
-): GrantLimits {
-  const limitOf = limit
-  const scopesOf = (): string[] => (limit() === undefined ? [] : ['default/default'])
-  const limiterHome = new RateLimiterHome({ limitOf }, clock)
-  const { machine } = replica
-  return new GrantLimits({
-    view: {
-      limitOf,
-      scopesOf,
-      weightOf: () => 0,
-      limitedHosts: () => new Set(),
-    } as unknown as LimitView,
-    clock,
-    used: (place) => machine.leasesAt(place),
-    waiting: (scope) => machine.heldCount(waitListKey({ type: 'limit', scope })),
-    homeOf: () => soloRaftGroup,
-    request: async (shard, asks) => limiterHome.answer({ shard, asks }),
-    onAllowance: () => {},
-  })
+  /** Sets the limit of the default queue. */
+  readonly setLimit: (limit: MessageInputs['RateLimit']) => void
 }
 
 /** Starts a leading shard and its scheduler. `own` overrides the scheduler's options. */
@@ -91,6 +65,7 @@ export async function startScheduler(
     random: () => 0,
     onResult: () => {},
   })
+  const catalog = new SoloTable()
   let taken = 0
   const asked: number[] = []
   const reserve = (wanted: number): number => {
@@ -117,7 +92,7 @@ export async function startScheduler(
       isHeld: (place) => place === fixture.heldQueue,
       nextEndMs: Number.POSITIVE_INFINITY,
     },
-    limits: createLimits(shard, () => fixture.limit),
+    limits: createSoloLimits(shard, catalog),
     agingMsOf: () => 60_000,
     wakeAt: () => {},
     ...own,
@@ -132,7 +107,12 @@ export async function startScheduler(
     succeed: (position) => ends[position]?.(success),
     current: ownSession,
     heldQueue: '',
-    limit: undefined,
+    setLimit: (rateLimit) => {
+      const [kind, key] = ['queue', 'default/default'] as const
+      const value = apiCodec('Queue').encode({ rateLimit, slowStart: { seconds: '0' } })
+      const expected = catalog.table.get(kind, key)?.version ?? 'absent'
+      catalog.table.apply({ changes: [{ kind, key, expected, value }], requestHash: 0, atMs: 1 })
+    },
   }
   scheduler.lead(replica.appliedTerm)
   scheduler.pump()

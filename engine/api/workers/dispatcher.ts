@@ -1,0 +1,226 @@
+// Gives the free slots of this node's workers to the most urgent tasks of all shards. Streams and
+// polls wait here alike. Each round hands out the slots one at a time, going around the workers so
+// that they share a burst, and then makes one lease call to each shard that was chosen.
+//   WORKER-12. A worker that waits causes no call to a shard. A shard is asked for leases only if it
+//       has offered tasks that the worker can take.
+
+import type { RaftGroupId } from '#base/brand'
+import { type Clock, type Timer, waitAtMost } from '#base/clock'
+import {
+  type Interest,
+  tasksPerLeaseMax,
+  type WorkOrder,
+  type WorkPick,
+} from '#engine/scheduler/work-calls'
+import type { TaskRecord } from '#machine'
+import { linkLimits, type ShardLink, toInterestKey } from './shard-link.ts'
+import type { KnownOffer } from './shard-offers.ts'
+import { headStartMs, WorkerPool } from './worker-pool.ts'
+
+/** The shards keep announcing a pool's work this long after its last poll, for its next one. */
+const lingerMs = 60_000
+/** Above this number, pools without workers forget whose turn it is. */
+const poolsMax = 1_000
+
+export interface Leases {
+  readonly link: ShardLink
+  readonly tasks: readonly TaskRecord[]
+  /** The shard's clock at its answer. */
+  readonly clockMs: number
+  readonly tookMs: number
+  /** This is set if the call has failed. The shard may have granted leases all the same. */
+  readonly error?: unknown
+}
+
+/** A stream or a poll. */
+export interface Taker {
+  hasRoom(): boolean
+  /** Reserves a slot for a task of about this size. Returns the largest size that fits, if any. */
+  reserve(bytes: number): number | undefined
+  buildOrders(picks: readonly WorkPick[]): WorkOrder[]
+  /** Takes the tasks that its orders have got, and frees the other slots. */
+  settle(orders: readonly WorkOrder[], leases: Leases): void
+}
+
+export interface DispatcherOptions {
+  readonly clock: Clock
+  readonly links: () => readonly ShardLink[]
+  readonly link: (shard: RaftGroupId) => ShardLink
+}
+
+/** One shard's part of a round. */
+type Call = { readonly taker: Taker; readonly pick: WorkPick }[]
+
+export class Dispatcher {
+  readonly #options: DispatcherOptions
+  readonly #pools = new Map<string, WorkerPool>()
+  /** The taker that has gone longest without a task comes first. */
+  readonly #takers = new Map<Taker, WorkerPool>()
+  readonly #calls = new Set<Promise<void>>()
+  #isPlanned = false
+  #isStopped = false
+  #retry: Timer | undefined
+
+  constructor(options: DispatcherOptions) {
+    this.#options = options
+  }
+
+  /** Returns the pool of a worker, whose work the shards announce until `closePool` is called. */
+  openPool(interests: readonly Interest[], version: string): WorkerPool {
+    const name = [version, ...interests.map(toInterestKey)].join('\n')
+    const pool = this.#pools.get(name) ?? new WorkerPool(interests, version)
+    this.#pools.set(name, pool)
+    pool.openCount += 1
+    if (pool.watching !== undefined) return pool
+    // Until all shards have answered, the first answer would pass for the most urgent work.
+    pool.watching = this.refresh(pool).then(() => {
+      pool.isReady = true
+      this.dispatch()
+    })
+    for (const link of this.#options.links()) link.start(pool.names)
+    return pool
+  }
+
+  closePool(pool: WorkerPool): void {
+    pool.openCount -= 1
+    pool.usedAtMs = this.#options.clock.monotonicMs()
+  }
+
+  /** Fetches the current offers of all shards that answer. */
+  async refresh({ interests }: WorkerPool): Promise<void> {
+    const { clock, links } = this.#options
+    const answers = links().map((link) => link.refresh(interests))
+    await waitAtMost(clock, linkLimits.pollMs, Promise.all(answers))
+  }
+
+  /** Returns the interests that the shards have to announce, by name. */
+  listInterests(): Map<string, Interest> {
+    const nowMs = this.#options.clock.monotonicMs()
+    const all = new Map<string, Interest>()
+    for (const [name, pool] of this.#pools) {
+      if (pool.openCount > 0 || nowMs - pool.usedAtMs < lingerMs) {
+        for (const [at, one] of pool.interests.entries()) all.set(pool.names[at] ?? '', one)
+        continue
+      }
+      pool.watching = undefined
+      pool.isReady = false
+      if (this.#pools.size > poolsMax) this.#pools.delete(name)
+    }
+    return all
+  }
+
+  hasWork(pool: WorkerPool): boolean {
+    return pool.listOffers(this.#options.links()).some(({ count }) => count > 0)
+  }
+
+  add(taker: Taker, pool: WorkerPool): void {
+    this.#takers.set(taker, pool)
+    if (this.hasWork(pool)) this.dispatch()
+  }
+
+  remove(taker: Taker): void {
+    this.#takers.delete(taker)
+  }
+
+  /** Plans a round. Call it when a worker has gained room, or a shard has announced tasks. */
+  dispatch(): void {
+    if (this.#isPlanned) return
+    this.#isPlanned = true
+    this.#options.clock.soon(() => {
+      this.#isPlanned = false
+      if (!this.#isStopped) this.#runRound()
+    })
+  }
+
+  /** Orders no more tasks. */
+  stop(): void {
+    this.#isStopped = true
+    this.#retry?.cancel()
+  }
+
+  /** Waits for the grants on their way to streams and polls, for one lease timeout at most. */
+  async waitForGrants(): Promise<void> {
+    await waitAtMost(this.#options.clock, linkLimits.leaseTimeoutMs, Promise.all(this.#calls))
+  }
+
+  #runRound(): void {
+    const { clock, links, link } = this.#options
+    const offers = new Map<WorkerPool, KnownOffer[]>()
+    for (const pool of this.#pools.values()) {
+      const found = pool.isReady ? pool.listOffers(links()) : []
+      if (found.some(({ count }) => count > 0)) offers.set(pool, found)
+    }
+    const all = [...offers.values()]
+    const calls = new Map<number, Call>()
+    const nowMs = clock.monotonicMs()
+    const canAsk = ({ shard }: KnownOffer): boolean =>
+      !link(shard as RaftGroupId).isLeasing && (calls.get(shard)?.length ?? 0) < tasksPerLeaseMax
+    // A taker that gets a task moves to the end of the map, where this loop comes to it again.
+    for (const [taker, pool] of this.#takers) {
+      if (offers.size === 0) break
+      const own = offers.get(pool)
+      if (own === undefined || !taker.hasRoom()) continue
+      const offer = pool.take(own, canAsk, nowMs)
+      if (offer === undefined) {
+        offers.delete(pool)
+        if (own.some(({ count }) => count > 0)) this.#planRetry()
+        continue
+      }
+      const { shard, interest, priority, key, turnMs, bytes } = offer
+      const call = calls.get(shard) ?? []
+      const flow = { priority, key: turnMs === undefined ? key : undefined }
+      const pick = {
+        interest: pool.names.indexOf(interest),
+        ...flow,
+        bytesMax: taker.reserve(bytes),
+      }
+      call.push({ taker, pick })
+      calls.set(shard, call)
+      this.#takers.delete(taker)
+      this.#takers.set(taker, pool)
+    }
+    for (const some of all) for (const offer of some) offer.share = offer.count
+    for (const [shard, call] of calls) this.#lease(link(shard as RaftGroupId), call)
+  }
+
+  /** A slot that waits for a shard is looked at again, since the shard may never answer. */
+  #planRetry(): void {
+    this.#retry ??= this.#options.clock.after(headStartMs, () => {
+      this.#retry = undefined
+      this.dispatch()
+    })
+  }
+
+  #lease(link: ShardLink, call: Call): void {
+    const { clock } = this.#options
+    const sentMs = clock.monotonicMs()
+    const parts = [...Map.groupBy(call, ({ taker }) => taker)].map(([taker, own]) => {
+      const orders = taker.buildOrders(own.map(({ pick }) => pick))
+      return { taker, orders, pool: this.#takers.get(taker) }
+    })
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#calls.add(promise)
+    const settle = (
+      answer: Omit<Leases, 'link' | 'tookMs'>,
+      passedOver: readonly number[] = [],
+    ): void => {
+      const bySession = Map.groupBy(answer.tasks, ({ lease }) => lease?.sessionId)
+      const tookMs = clock.monotonicMs() - sentMs
+      for (const { taker, orders, pool } of parts) {
+        const tasks = orders.flatMap(({ sessionId }) => bySession.get(sessionId) ?? [])
+        // A retried poll has the sessions of its first try, and only one of them gets each task.
+        for (const { sessionId } of orders) bySession.delete(sessionId)
+        const isKept = orders.some(({ sessionId }) => passedOver.includes(sessionId))
+        if (pool !== undefined && isKept && tasks.length === 0) link.keptFrom.add(pool)
+        taker.settle(orders, { ...answer, link, tasks, tookMs })
+      }
+      this.#calls.delete(promise)
+      resolve()
+      this.dispatch()
+    }
+    link.lease(parts.flatMap(({ orders }) => orders)).then(
+      ({ tasks, clockMs, passedOver }) => settle({ tasks, clockMs }, passedOver),
+      (error: unknown) => settle({ tasks: [], clockMs: 0, error }),
+    )
+  }
+}

@@ -1,0 +1,102 @@
+// A gateway's copy of what one shard has announced: its offers for each interest, and the worker
+// sessions that hold its leases. Announcements arrive with polls and with leases, in any order.
+
+import type { Announcement, Offer, WorkMark } from '#engine/scheduler/work-calls'
+import { apiLimits } from '#proto'
+
+export interface KnownOffer extends Offer {
+  readonly shard: number
+  /** The name of the interest. */
+  readonly interest: string
+  /** The number of its tasks that this gateway has not ordered yet. */
+  count: number
+  /** How many of them the next order may take, so that other gateways' workers get some too. */
+  share: number
+}
+
+interface Entry {
+  readonly mark: WorkMark
+  readonly offers: readonly KnownOffer[]
+}
+
+const beforeAll: WorkMark = { term: 0, arrivals: 0 }
+
+export class ShardOffers {
+  /** The mark of the latest announcement. */
+  mark: WorkMark = beforeAll
+  readonly #shard: number
+  readonly #byInterest = new Map<string, Entry>()
+  /** This is undefined while the leader is older than 0.8.0, and does not name its sessions. */
+  #sessions: Set<number> | undefined = new Set()
+
+  constructor(shard: number) {
+    this.#shard = shard
+  }
+
+  list(interest: string): readonly KnownOffer[] {
+    return this.#byInterest.get(interest)?.offers ?? []
+  }
+
+  mayHoldLeases(sessionId: number): boolean {
+    return this.#sessions?.has(sessionId) ?? true
+  }
+
+  addSession(sessionId: number): void {
+    this.#sessions?.add(sessionId)
+  }
+
+  forgetSession(sessionId: number): void {
+    if (this.#sessions === undefined) this.#sessions = new Set()
+    else this.#sessions.delete(sessionId)
+  }
+
+  /** `names` are the interests of the request, and `gatewayCount` those who were told at once. */
+  update(
+    { mark, offers, sessions }: Announcement,
+    names: readonly string[],
+    gatewayCount = 1,
+  ): void {
+    const shard = this.#shard
+    for (const [at, some] of offers) {
+      const interest = names[at] ?? ''
+      if (isBefore(mark, this.#byInterest.get(interest)?.mark ?? beforeAll)) continue
+      const known = some.map((offer) => {
+        return { ...offer, shard, interest, share: Math.ceil(offer.count / gatewayCount) }
+      })
+      this.#byInterest.set(interest, { mark, offers: known })
+    }
+    if (isBefore(mark, this.mark)) return
+    this.mark = mark
+    this.#sessions = new Set(sessions)
+  }
+
+  /**
+   * A leader before 0.8.0 says only which interests have tasks. Those count as an old queue of
+   * their own, so that they get turns beside any other work.
+   */
+  updateFromOlderLeader(mark: WorkMark, names: readonly string[]): void {
+    const [shard, count] = [this.#shard, apiLimits.leaseTasksMax]
+    const head = {
+      queue: `${shard}`,
+      priority: 0,
+      key: '',
+      weight: 1,
+      dueMs: 0,
+      agingMs: 1,
+      clockMs: 0,
+    }
+    const size = { count, share: count, bytes: apiLimits.payloadBytesMax, isLimited: false }
+    for (const interest of names)
+      this.#byInterest.set(interest, { mark, offers: [{ ...head, ...size, shard, interest }] })
+    this.mark = mark
+    this.#sessions = undefined
+  }
+
+  keepOnly(isKept: (interest: string) => boolean): void {
+    for (const name of this.#byInterest.keys()) if (!isKept(name)) this.#byInterest.delete(name)
+  }
+}
+
+function isBefore(a: WorkMark, b: WorkMark): boolean {
+  return (a.term - b.term || a.arrivals - b.arrivals) < 0
+}

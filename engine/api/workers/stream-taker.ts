@@ -1,0 +1,83 @@
+// Turns a streaming worker's credits into orders, and the leased tasks into assignments.
+
+import type { Clock } from '#base/clock'
+import type { WorkOrder, WorkPick } from '#engine/scheduler/work-calls'
+import type { TaskTracer } from '#engine/shard/task-tracer'
+import type { TaskRecord } from '#machine'
+import { buildAssignment } from './assignment.ts'
+import type { ConnectedWorker } from './connected-worker.ts'
+import type { Leases, Taker } from './dispatcher.ts'
+import { sessionLifeMs } from './session-life.ts'
+import type { WorkerPool } from './worker-pool.ts'
+import { buildNotStartedReport } from './worker-reports.ts'
+
+/**
+ * A grant that took longer than this fraction of the worker's TTL to arrive is released instead of
+ * assigned. A session lasts only about a quarter longer than the TTL, so it could otherwise expire
+ * while the worker still trusts the lease (WORKER-3).
+ */
+const lateShare = 0.25
+
+export interface StreamTakerOptions {
+  readonly nodeId: number
+  readonly clock: Clock
+  readonly tracer?: TaskTracer | undefined
+  readonly onSettled: () => void
+}
+
+export class StreamTaker implements Taker {
+  readonly pool: WorkerPool
+  readonly #worker: ConnectedWorker
+  readonly #options: StreamTakerOptions
+
+  constructor(worker: ConnectedWorker, pool: WorkerPool, options: StreamTakerOptions) {
+    this.pool = pool
+    this.#worker = worker
+    this.#options = options
+  }
+
+  hasRoom(): boolean {
+    return this.#worker.room > 0
+  }
+
+  reserve(): undefined {
+    this.#worker.reservedCredits += 1
+  }
+
+  buildOrders(picks: readonly WorkPick[]): WorkOrder[] {
+    const { sessionId, workerId, ttlMs, reportsTimeouts } = this.#worker.info
+    const { interests, version } = this.pool
+    const session = { sessionId, nodeId: this.#options.nodeId, ttlMs: sessionLifeMs(ttlMs) }
+    const worker = { worker: workerId, version, mayOverrun: reportsTimeouts || undefined }
+    return [{ ...session, ...worker, interests, picks, count: picks.length }]
+  }
+
+  settle(orders: readonly WorkOrder[], leases: Leases): void {
+    const worker = this.#worker
+    for (const { count } of orders) worker.reservedCredits -= count
+    for (const task of leases.tasks) this.#assign(task, leases)
+    // The shard may have granted the leases despite the error. Mark it, so that session renewals
+    // find and release them (WORKER-2).
+    if (leases.error !== undefined) worker.shardsWithUnknownLeases.add(leases.link.group)
+    this.#options.onSettled()
+  }
+
+  #assign(task: TaskRecord, { link, clockMs, tookMs }: Leases): void {
+    const worker = this.#worker
+    const { clock, tracer } = this.#options
+    const { lease, key } = task
+    if (lease === undefined) return
+    const { token } = lease
+    if (worker.isClosed || worker.isDraining || tookMs > worker.info.ttlMs * lateShare) {
+      const report = buildNotStartedReport(
+        clock.wallMs(),
+        'its worker had gone, or it came too late',
+      )
+      link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
+      return
+    }
+    worker.credits -= 1
+    worker.hold({ key, token, shard: link.group })
+    worker.stream.send({ assignment: buildAssignment(task, link.group, clockMs, tracer) })
+  }
+}

@@ -1,0 +1,74 @@
+// The workers at one gateway that take the same tasks. A pool remembers whose turn it is, and
+// chooses the offer that its next free slot goes to (machine/dispatch/turns.ts).
+
+import type { Interest } from '#engine/scheduler/work-calls'
+import { Turns } from '#machine'
+import { type ShardLink, toInterestKey } from './shard-link.ts'
+import type { KnownOffer } from './shard-offers.ts'
+
+/** How long a lower priority waits behind tasks that are ordered, but may not start after all. */
+export const headStartMs = 20
+
+export class WorkerPool {
+  readonly interests: readonly Interest[]
+  readonly names: readonly string[]
+  readonly version: string
+  /** The number of its streams and polls that are open. */
+  openCount = 0
+  /** The monotonic time at which one of them last began or ended. */
+  usedAtMs = 0
+  /** Resolves when the shards have been asked for offers. It is undefined while they are not. */
+  watching: Promise<void> | undefined
+  isReady = false
+  readonly #turns = new Turns()
+  #defersUntilMs: number | undefined
+
+  constructor(interests: readonly Interest[], version: string) {
+    this.interests = interests
+    this.names = interests.map(toInterestKey)
+    this.version = version
+  }
+
+  /** Returns the offers of the shards that answer, including those that are all ordered. */
+  listOffers(links: Iterable<ShardLink>): KnownOffer[] {
+    const found: KnownOffer[] = []
+    for (const link of links) {
+      if (link.isOverdue || link.keptFrom.has(this)) continue
+      for (const name of this.names) found.push(...link.offers.list(name))
+    }
+    return found
+  }
+
+  /**
+   * Orders the task that goes next. If its shard cannot be asked yet, the slot waits for it, and
+   * does not go to a less urgent task.
+   */
+  take(
+    offers: readonly KnownOffer[],
+    canAsk: (offer: KnownOffer) => boolean,
+    nowMs: number,
+  ): KnownOffer | undefined {
+    const open = offers.filter(({ share }) => share > 0)
+    const offer = this.#turns.choose(open)
+    if (offer === undefined || !canAsk(offer) || this.#defers(offer, offers, nowMs))
+      return undefined
+    this.#turns.charge(offer, open)
+    offer.count -= 1
+    offer.share -= 1
+    return offer
+  }
+
+  /**
+   * More urgent tasks may still need their permits, for which this one would race them. Or they may
+   * have been left to other gateways, whose workers could all be busy.
+   */
+  #defers({ priority }: KnownOffer, offers: readonly KnownOffer[], nowMs: number): boolean {
+    const isAhead = (other: KnownOffer): boolean =>
+      other.priority > priority && other.share === 0 && (other.isLimited || other.count > 0)
+    if (!offers.some(isAhead)) return false
+    // Each wait is followed by a time without one, so that it cannot starve anything.
+    if (this.#defersUntilMs === undefined || nowMs > this.#defersUntilMs + 2 * headStartMs)
+      this.#defersUntilMs = nowMs + headStartMs
+    return nowMs < this.#defersUntilMs
+  }
+}

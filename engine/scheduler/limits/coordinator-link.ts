@@ -1,0 +1,205 @@
+// Sends a shard's reports to one coordinator (permit-calls.ts). It remembers what the coordinator
+// knows, so that a report contains only the changes. After any failure it sends everything again.
+//   LIMIT-5. An answer counts only if it comes in time, within the same leadership of the shard, and
+//       not from an earlier coordinator than the last answer.
+
+import type { Clock, Timer } from '#base/clock'
+import type { LimitScope } from './limit-view.ts'
+import {
+  type LineReport,
+  type PermitAnswer,
+  type PermitReport,
+  permitLimits,
+  type ScopeUse,
+} from './permit-calls.ts'
+import { idleMs } from './token-bucket.ts'
+
+/** A heartbeat repeats this many lines, to learn which limit holds them back by now. */
+const linesPerHeartbeat = 50
+
+/** A line that needs permits. */
+export interface Demand {
+  readonly id: number
+  describe(): LineReport
+}
+
+export interface CoordinatorLinkOptions {
+  readonly clock: Clock
+  /** Adds the shard's identity and clock to a report, and sends it. */
+  readonly send: (report: Omit<PermitReport, 'shard' | 'term' | 'clockMs'>) => Promise<PermitAnswer>
+  readonly onAnswer: (answer: PermitAnswer) => void
+  /** Asks for a call of `report`. */
+  readonly wake: () => void
+}
+
+export class CoordinatorLink<D extends Demand> {
+  /** The lines that wait at the coordinator, or are about to. */
+  readonly demands: Map<number, D> = new Map()
+  /** The lines that have changed since they were last reported. */
+  readonly changed: Set<D> = new Set()
+  readonly refunds: Map<LimitScope, number> = new Map()
+  readonly unclaimed: Set<string> = new Set()
+  unspentCount = 0
+  roundTripMs = 0
+  /** Set this to send a report even if nothing has changed. */
+  isReportDue = false
+  needsFullReport = true
+  readonly #options: CoordinatorLinkOptions
+  /** The shard's use of each scope, as the coordinator counts it. */
+  #knownUses = new Map<LimitScope, ScopeUse>()
+  #knownUnspentCount = 0
+  /** When each scope's slow start began, and when the coordinator last said so. */
+  readonly #ramps = new Map<LimitScope, { readonly fromMs: number; readonly toldMs: number }>()
+  /** The callers that wait for the answer to a line's next report. */
+  readonly #askers = new Map<D, (() => void)[]>()
+  #sequence = 0
+  #coordinatorTerm = 0
+  /** When the oldest report without an answer was sent. */
+  #waitsSinceMs = Infinity
+  #isSending = false
+  #isStopped = false
+  #heartbeat: Timer | undefined
+
+  constructor(options: CoordinatorLinkOptions) {
+    this.#options = options
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#heartbeat?.cancel()
+  }
+
+  /** Resolves when the line's next report is answered, or at once if the coordinator is away. */
+  async ask(demand: D): Promise<void> {
+    if (this.#options.clock.monotonicMs() - this.#waitsSinceMs > permitLimits.askMs) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#askers.set(demand, [...(this.#askers.get(demand) ?? []), resolve])
+    await promise
+  }
+
+  /** Sends a report if there is something to say. `uses` is the shard's use of each scope now. */
+  report(uses: Map<LimitScope, ScopeUse>): void {
+    if (this.#isSending) return
+    const isFull = this.needsFullReport
+    if (isFull) for (const demand of this.demands.values()) this.changed.add(demand)
+    const changes = listChanges(isFull ? new Map() : this.#knownUses, uses)
+    const count = changes.length + this.changed.size + this.refunds.size + this.#askers.size
+    const hasSpent = this.#knownUnspentCount - this.unspentCount > permitLimits.unspentMax / 4
+    if (count === 0 && !isFull && !this.isReportDue && !hasSpent) return
+    const askers = [...this.#askers]
+    this.#sequence += 1
+    const report = {
+      sequence: this.#sequence,
+      isFull,
+      uses: changes,
+      refunds: [...this.refunds],
+      lines: this.#takeChangedLines(),
+      unclaimed: [...this.unclaimed],
+      unspentCount: this.unspentCount,
+      ramps: isFull ? this.#listRamps() : [],
+    }
+    for (const sent of [this.#askers, this.refunds, this.unclaimed]) sent.clear()
+    this.#knownUses = uses
+    this.#knownUnspentCount = this.unspentCount
+    this.needsFullReport = false
+    this.isReportDue = false
+    void this.#send(report).then(() => {
+      for (const [, resolvers] of askers) for (const resolve of resolvers) resolve()
+    })
+  }
+
+  async #send(report: Parameters<CoordinatorLinkOptions['send']>[0]): Promise<void> {
+    const { clock, send, wake } = this.#options
+    const sentMs = clock.monotonicMs()
+    this.#isSending = true
+    this.#waitsSinceMs = Math.min(this.#waitsSinceMs, sentMs)
+    const answer = await send(report).catch(() => undefined)
+    if (this.#isStopped) return
+    const tookMs = clock.monotonicMs() - sentMs
+    const isValid = answer?.isAccepted === true && answer.term >= this.#coordinatorTerm
+    const resume = (): void => {
+      this.#isSending = false
+      wake()
+    }
+    if (!isValid || tookMs > permitLimits.timeoutMs) {
+      this.needsFullReport = true
+      if (report.isFull) clock.after(permitLimits.retryMs, resume)
+      else resume()
+      return
+    }
+    this.roundTripMs = tookMs
+    this.#takeAnswer(answer)
+    resume()
+  }
+
+  #takeAnswer(answer: PermitAnswer): void {
+    const { clock, onAnswer } = this.#options
+    const toldMs = clock.monotonicMs()
+    this.#coordinatorTerm = answer.term
+    this.#waitsSinceMs = Infinity
+    for (const { scopes, count } of answer.grants) {
+      this.#knownUnspentCount += count
+      for (const scope of scopes) {
+        const { used = 0, unspent = 0 } = this.#knownUses.get(scope) ?? {}
+        this.#knownUses.set(scope, { used: used + count, unspent: unspent + count })
+      }
+    }
+    for (const [scope, ms] of answer.ramps) this.#ramps.set(scope, { fromMs: toldMs - ms, toldMs })
+    onAnswer(answer)
+    if (this.demands.size + this.#knownUses.size === 0) return
+    this.#heartbeat ??= clock.after(permitLimits.heartbeatMs, () => this.#beat())
+  }
+
+  #beat(): void {
+    this.#heartbeat = undefined
+    this.isReportDue = true
+    this.#forgetOldRamps()
+    let leftCount = Math.min(linesPerHeartbeat, this.demands.size)
+    for (const [id, demand] of this.demands) {
+      if (leftCount === 0) break
+      leftCount -= 1
+      this.changed.add(demand)
+      this.demands.delete(id)
+      this.demands.set(id, demand)
+    }
+    this.#options.wake()
+  }
+
+  /** The lines for which a worker is waiting go first. */
+  #takeChangedLines(): LineReport[] {
+    const taken = new Set(this.#askers.keys())
+    for (const demand of this.changed) {
+      if (taken.size >= permitLimits.linesPerReportMax) break
+      taken.add(demand)
+    }
+    for (const demand of taken) this.changed.delete(demand)
+    return [...taken].map((demand) => demand.describe())
+  }
+
+  #listRamps(): PermitReport['ramps'] {
+    const nowMs = this.#options.clock.monotonicMs()
+    this.#forgetOldRamps()
+    return [...this.#ramps].map(([scope, { fromMs }]) => [scope, nowMs - fromMs])
+  }
+
+  /** A scope that has not been heard of for long may have gone idle. */
+  #forgetOldRamps(): void {
+    const oldestMs = this.#options.clock.monotonicMs() - idleMs
+    for (const [scope, { toldMs }] of this.#ramps) if (toldMs < oldestMs) this.#ramps.delete(scope)
+  }
+}
+
+function listChanges(
+  before: ReadonlyMap<LimitScope, ScopeUse>,
+  now: ReadonlyMap<LimitScope, ScopeUse>,
+): [LimitScope, ScopeUse][] {
+  const changes: [LimitScope, ScopeUse][] = []
+  for (const scope of before.keys()) {
+    if (!now.has(scope)) changes.push([scope, { used: 0, unspent: 0 }])
+  }
+  for (const [scope, use] of now) {
+    const known = before.get(scope)
+    if (known?.used !== use.used || known.unspent !== use.unspent) changes.push([scope, use])
+  }
+  return changes
+}

@@ -1,0 +1,208 @@
+// Counts the tokens and slots of a coordinator's scopes, and wakes whatever waits for one of them.
+//   LIMIT-2. A scope's attempts in flight and unspent permits add up to at most `concurrentMax`,
+//       except for attempts that began before the limit was set or lowered.
+//   LIMIT-14. A slow start continues under a new coordinator, because shards remember its progress.
+
+import type { Clock } from '#base/clock'
+import { Heap, type HeapItem } from '#base/heap'
+import type { AllowanceClient } from './allowances/allowance-client.ts'
+import type { LimitKind, LimitScope, LimitView } from './limit-view.ts'
+import type { ScopeUse } from './permit-calls.ts'
+import { idleMs, TokenBucket } from './token-bucket.ts'
+
+/** Tokens are handed out at most this often, so that a high rate costs few messages. */
+const refillMsMin = 10
+/** Scopes at rest are forgotten above this count, and then whenever the count has doubled. */
+const sweepFrom = 1_000
+
+export interface Waiter {
+  /** The number of tasks that wait. */
+  readonly count: number
+  wake(): void
+}
+
+interface Balance extends ScopeUse, HeapItem {
+  readonly scope: LimitScope
+  readonly bucket: TokenBucket
+  /** This is set while something waits. Nothing else may pass it until it has been woken. */
+  wait: { kind: LimitKind; readonly waiters: Set<Waiter> } | undefined
+  refillAtMs: number
+}
+
+export interface LedgerOptions {
+  readonly view: Pick<LimitView, 'limitOf'>
+  readonly clock: Clock
+  /** The monotonic time since which no other ledger has issued anything. */
+  readonly sinceMs: number
+  /** Returns whether the attempts of all shards are known (LIMIT-3). */
+  readonly isComplete: () => boolean
+}
+
+export class Ledger {
+  /** This is set if the ledger has only one shard's part of each limit, during an upgrade. */
+  allowances: AllowanceClient | undefined
+  readonly #options: LedgerOptions
+  readonly #balances = new Map<LimitScope, Balance>()
+  readonly #refills = new Heap<Balance>((a, b) => a.refillAtMs - b.refillAtMs)
+  #sweepAt = sweepFrom
+
+  constructor(options: LedgerOptions) {
+    this.#options = options
+  }
+
+  /** The monotonic time at which `wakeRefilled` has to be called. */
+  get nextRefillMs(): number {
+    return this.#refills.first()?.refillAtMs ?? Infinity
+  }
+
+  /** Returns the kind of limit that forbids another start in the scope, if any. */
+  findBlockingLimit(scope: LimitScope): LimitKind | undefined {
+    const balance = this.#balanceOf(scope)
+    return balance.wait?.kind ?? this.#check(balance)
+  }
+
+  /** Returns true if the scope has no room, and then wakes the waiter once it has. */
+  waitIfBlocked(scope: LimitScope, waiter: Waiter): boolean {
+    const kind = this.findBlockingLimit(scope)
+    if (kind === undefined) return false
+    const balance = this.#balanceOf(scope)
+    if (balance.wait === undefined) {
+      balance.wait = { kind, waiters: new Set() }
+      this.#planRefill(balance)
+    }
+    balance.wait.waiters.add(waiter)
+    return true
+  }
+
+  stopWaiting(scope: LimitScope, waiter: Waiter): void {
+    const balance = this.#balances.get(scope)
+    if (balance?.wait?.waiters.delete(waiter) !== true || balance.wait.waiters.size > 0) return
+    balance.wait = undefined
+    this.#refills.remove(balance)
+  }
+
+  /** Takes a token and a slot for one permit. */
+  take(scope: LimitScope): void {
+    const balance = this.#balanceOf(scope)
+    balance.used += 1
+    balance.unspent += 1
+    this.#addTokens(balance, -1)
+  }
+
+  /** Returns the tokens of unspent permits. `changeUse` must have freed their slots before. */
+  refund(scope: LimitScope, count: number): void {
+    const balance = this.#balanceOf(scope)
+    this.#addTokens(balance, count)
+    this.#wake(balance)
+  }
+
+  changeUse(scope: LimitScope, change: ScopeUse): void {
+    const balance = this.#balanceOf(scope)
+    const limit = this.#options.view.limitOf(scope)
+    if (limit !== undefined && limit.ratePerSecond < Infinity)
+      balance.bucket.refill(limit, this.#options.clock.monotonicMs(), balance.unspent)
+    balance.used += change.used
+    balance.unspent += change.unspent
+    this.allowances?.track(scope)
+    if (balance.wait?.kind === 'concurrency') this.#wake(balance)
+  }
+
+  wakeRefilled(): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    while (this.nextRefillMs <= nowMs) this.#wake(this.#refills.first() as Balance)
+  }
+
+  /** Checks these scopes again, or all of them. */
+  wakeAll(scopes: Iterable<LimitScope> = this.#balances.keys()): void {
+    for (const scope of scopes) this.#wake(this.#balanceOf(scope))
+  }
+
+  countUsed(scope: LimitScope): number {
+    return this.#balances.get(scope)?.used ?? 0
+  }
+
+  countWaiting(scope: LimitScope): number {
+    const waiters = [...(this.#balances.get(scope)?.wait?.waiters ?? [])]
+    return waiters.reduce((sum, { count }) => sum + count, 0)
+  }
+
+  measureRampMs(scope: LimitScope): number {
+    return this.#balanceOf(scope).bucket.measureRampMs(this.#options.clock.monotonicMs())
+  }
+
+  /** This applies only shortly after a change of leader, since the scope may later go idle. */
+  resumeRamp(scope: LimitScope, rampMs: number): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs - this.#options.sinceMs >= idleMs) return
+    const balance = this.#balanceOf(scope)
+    balance.bucket.resumeRamp(rampMs, nowMs)
+    this.#wake(balance)
+  }
+
+  #check({ scope, used, unspent, bucket }: Balance): LimitKind | undefined {
+    const { view, clock, isComplete } = this.#options
+    const limit = view.limitOf(scope)
+    // Either this node or the asking shard's has yet to learn of a changed limit (LIMIT-19).
+    if (limit === undefined) return 'concurrency'
+    if (this.allowances !== undefined) return this.allowances.findBlockingLimit(scope, limit)
+    if (limit.concurrentMax < Infinity && (used >= limit.concurrentMax || !isComplete()))
+      return 'concurrency'
+    if (limit.ratePerSecond === Infinity) return undefined
+    bucket.refill(limit, clock.monotonicMs(), unspent)
+    bucket.noteDemand(limit, clock.monotonicMs())
+    return bucket.tokens < 1 ? 'rate' : undefined
+  }
+
+  #wake(balance: Balance): void {
+    const { wait } = balance
+    if (wait === undefined) return
+    const kind = this.#check(balance)
+    if (kind === undefined) balance.wait = undefined
+    else wait.kind = kind
+    this.#planRefill(balance)
+    if (kind === undefined) for (const waiter of wait.waiters) waiter.wake()
+  }
+
+  #planRefill(balance: Balance): void {
+    const limit = this.#options.view.limitOf(balance.scope)
+    if (balance.wait?.kind !== 'rate' || limit === undefined || this.allowances !== undefined) {
+      this.#refills.remove(balance)
+      return
+    }
+    const nowMs = this.#options.clock.monotonicMs()
+    balance.refillAtMs = nowMs + Math.max(refillMsMin, balance.bucket.estimateWaitMs(limit, nowMs))
+    this.#refills.put(balance)
+  }
+
+  #addTokens({ scope, bucket }: Balance, count: number): void {
+    if (this.allowances !== undefined) this.allowances.addTokens(scope, count)
+    else if (this.#options.view.limitOf(scope)?.ratePerSecond !== Infinity) bucket.tokens += count
+  }
+
+  #balanceOf(scope: LimitScope): Balance {
+    const known = this.#balances.get(scope)
+    if (known !== undefined) return known
+    if (this.#balances.size >= this.#sweepAt) this.#sweep()
+    const bucket = new TokenBucket(this.#options.sinceMs)
+    const balance = {
+      scope,
+      bucket,
+      used: 0,
+      unspent: 0,
+      wait: undefined,
+      refillAtMs: 0,
+      heapIndex: -1,
+    }
+    this.#balances.set(scope, balance)
+    return balance
+  }
+
+  #sweep(): void {
+    const { view, clock } = this.#options
+    for (const { scope, used, wait, bucket } of this.#balances.values()) {
+      if (used > 0 || wait !== undefined) continue
+      if (bucket.isAtRest(view.limitOf(scope), clock.monotonicMs())) this.#balances.delete(scope)
+    }
+    this.#sweepAt = Math.max(sweepFrom, 2 * this.#balances.size)
+  }
+}

@@ -1,0 +1,155 @@
+// The lines of all shards that wait at a coordinator, and the choice of the one that gets the next
+// permit. Lines with the same target wait in one room. A room is set aside while its queue, host or
+// namespace is at its limit, and a single line while its concurrency key is. Blocked work therefore
+// costs nothing until the ledger wakes it.
+//   LIMIT-21. A permit takes from all of its scopes at once. A task that waits for one limit holds
+//       nothing of another.
+
+import { Turns } from '#machine'
+import { type Line, WaitingRoom } from '../waiting/waiting-room.ts'
+import type { Ledger, Waiter } from './ledger.ts'
+import type { LimitScope } from './limit-view.ts'
+import type { LineReport } from './permit-calls.ts'
+
+/** The shard that a line belongs to. */
+export interface LineOwner {
+  /** True if the shard holds as many unspent permits as it may. */
+  readonly isFull: boolean
+  /** The lines that are set aside until it has spent some. */
+  readonly waiters: Set<Waiter>
+  grant(line: QueuedLine): void
+  dismiss(line: QueuedLine): void
+}
+
+export interface QueuedLine extends Line, Omit<LineReport, 'count'>, Waiter {
+  count: number
+  readonly owner: LineOwner
+  readonly room: Room
+  readonly keyScope: LimitScope | undefined
+}
+
+interface Room extends Waiter {
+  readonly name: string
+  readonly target: string
+  /** The scopes that all of its lines have. */
+  readonly scopes: readonly LimitScope[]
+  readonly lines: WaitingRoom<QueuedLine>
+  count: number
+}
+
+export class PermitQueue {
+  readonly #ledger: Ledger
+  readonly #turns = new Turns()
+  readonly #rooms = new Map<string, Room>()
+  /** The rooms that may have a line which can start. */
+  readonly #open = new Set<Room>()
+
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger
+  }
+
+  /** Queues a line. `servedMs` is that of the line's previous report. */
+  add(report: LineReport, owner: LineOwner, servedMs: number): QueuedLine {
+    const { id, target, scopes, count, queue, priority, key, weight, dueMs, agingMs } = report
+    const keyScope = scopes.find((scope) => scope.startsWith(`${queue}/`))
+    const shared = scopes.filter((scope) => scope !== keyScope)
+    const room = this.#findOrCreateRoom(target, shared)
+    const wake = (): void => {
+      room.lines.set(line, line.count)
+      room.wake()
+    }
+    const line: QueuedLine = {
+      id,
+      target,
+      scopes,
+      count,
+      queue,
+      priority,
+      key,
+      weight,
+      dueMs,
+      agingMs,
+      owner,
+      room,
+      keyScope,
+      wake,
+      servedMs,
+      countInRoom: 0,
+      heapIndex: -1,
+    }
+    room.count += count
+    wake()
+    return line
+  }
+
+  remove(line: QueuedLine): void {
+    if (line.keyScope !== undefined) this.#ledger.stopWaiting(line.keyScope, line)
+    line.owner.waiters.delete(line)
+    this.#shorten(line, line.count)
+  }
+
+  /**
+   * Sends away the lines of a target that could start, because its workers are all busy. Otherwise
+   * a permit would go from one line to the next, and a worker that became free would get whichever
+   * task had it just then.
+   */
+  dismiss(target: string): void {
+    for (const room of this.#open) {
+      if (room.target !== target) continue
+      for (let line = room.lines.findAnyLine(); line; line = room.lines.findAnyLine()) {
+        this.remove(line)
+        line.owner.dismiss(line)
+      }
+    }
+  }
+
+  /** Hands out permits, the most urgent first, until no line can get one. */
+  grantAll(clockMs: number): void {
+    const ledger = this.#ledger
+    for (;;) {
+      for (const room of this.#open) {
+        const isBlocked = (scope: LimitScope): boolean => ledger.waitIfBlocked(scope, room)
+        if (room.lines.isEmpty || room.scopes.some(isBlocked)) this.#open.delete(room)
+      }
+      const heads = [...this.#open].flatMap(({ lines }) => lines.listHeads(clockMs))
+      const head = this.#turns.choose(heads)
+      if (head === undefined) return
+      const { line } = head
+      if (this.#setAsideIfBlocked(line)) continue
+      this.#turns.charge(head, heads)
+      line.room.lines.charge(line, clockMs)
+      for (const scope of line.scopes) ledger.take(scope)
+      this.#shorten(line, 1)
+      line.owner.grant(line)
+    }
+  }
+
+  #setAsideIfBlocked(line: QueuedLine): boolean {
+    const { owner, keyScope, room } = line
+    if (owner.isFull) owner.waiters.add(line)
+    else if (keyScope === undefined || !this.#ledger.waitIfBlocked(keyScope, line)) return false
+    room.lines.set(line, 0)
+    return true
+  }
+
+  #shorten(line: QueuedLine, count: number): void {
+    const { room } = line
+    line.count -= count
+    room.count -= count
+    room.lines.set(line, line.count)
+    if (room.count > 0 || count === 0) return
+    this.#rooms.delete(room.name)
+    this.#open.delete(room)
+    for (const scope of room.scopes) this.#ledger.stopWaiting(scope, room)
+  }
+
+  #findOrCreateRoom(target: string, scopes: readonly LimitScope[]): Room {
+    const name = [target, ...scopes].join('\n')
+    const known = this.#rooms.get(name)
+    if (known !== undefined) return known
+    const wake = (): void => void this.#open.add(room)
+    const room: Room = { name, target, scopes, lines: new WaitingRoom(), count: 0, wake }
+    this.#rooms.set(name, room)
+    return room
+  }
+}

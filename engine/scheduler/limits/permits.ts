@@ -1,0 +1,333 @@
+// Gets the permits that a shard's limited tasks need, and gives back those that it cannot spend.
+//   LIMIT-4. A task in a limited scope starts only with a permit for exactly its scopes.
+//
+// A line of webhooks or messages always queues at the coordinator, and each permit makes one of its
+// tasks ready again. A line for workers asks only once a worker wants one of its tasks, so tasks
+// without a free worker take nothing from a limit. If the line is refused, it queues too, and then
+// offers workers only as many tasks as it has permits.
+
+import type { RaftGroupId } from '#base/brand'
+import { type Clock, type Timer, waitAtMost } from '#base/clock'
+import { type Machine, namespaceOf } from '#machine'
+import type { TaskLine, WaitingTask, WaitingTasks } from '../waiting/waiting-tasks.ts'
+import { CoordinatorLink } from './coordinator-link.ts'
+import { LineDemand, type Permit } from './line-demand.ts'
+import type { LimitScope, LimitView } from './limit-view.ts'
+import {
+  type Blocker,
+  type PermitAnswer,
+  type PermitGrant,
+  type PermitReport,
+  permitLimits,
+  type ScopeUse,
+} from './permit-calls.ts'
+
+/** How often unspent permits are checked for their age. */
+const expiryCheckMs = 25
+
+export interface PermitsOptions {
+  readonly shard: RaftGroupId
+  readonly term: number
+  readonly view: LimitView
+  readonly clock: Clock
+  readonly machine: Machine
+  readonly waiting: WaitingTasks
+  readonly homeOf: (namespace: string) => RaftGroupId
+  readonly send: (home: RaftGroupId, report: PermitReport) => Promise<PermitAnswer>
+  /** Runs the leader scheduler soon. */
+  readonly pump: () => void
+}
+
+/** Some tasks of one line that a limit holds back. */
+export interface LimitWait extends Blocker {
+  readonly line: TaskLine
+  readonly count: number
+}
+
+type Link = CoordinatorLink<LineDemand>
+
+/** An instance serves one leadership of the shard. */
+export class Permits {
+  readonly #options: PermitsOptions
+  readonly #links = new Map<RaftGroupId, Link>()
+  readonly #demands = new Map<TaskLine, LineDemand>()
+  readonly #unspent = new Set<Permit>()
+  /** The unspent permits that have been given to a task, by its key. */
+  readonly #byTask = new Map<string, Permit>()
+  /** The permits whose leases are in the log entry in flight. */
+  #planned: Permit[] = []
+  #lineCount = 0
+  #viewVersion = -1
+  #isReportPlanned = false
+  #isStopped = false
+  #expiry: Timer | undefined
+
+  constructor(options: PermitsOptions) {
+    this.#options = options
+    for (const line of options.waiting.listLines()) this.noteChange(line)
+    this.planReports()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#expiry?.cancel()
+    for (const link of this.#links.values()) link.stop()
+    for (const line of this.#demands.keys()) {
+      line.offeredMax = Infinity
+      this.#options.waiting.update(line)
+    }
+  }
+
+  /** Called whenever a line has changed. */
+  noteChange(line: TaskLine): void {
+    if (this.#isStopped) return
+    const demand = line.handler === undefined ? this.#demandOf(line) : this.#demands.get(line)
+    if (demand === undefined) return
+    if (demand.hasChanged) demand.link.changed.add(demand)
+    if (demand.isOver) {
+      this.#demands.delete(line)
+      demand.link.demands.delete(demand.id)
+      for (const permit of demand.offered.splice(0)) this.#giveBack(permit)
+    }
+    this.planReports()
+  }
+
+  /** Called when a coordinator asks for a report. */
+  reportTo(home: RaftGroupId): void {
+    this.#linkTo(home).isReportDue = true
+    this.planReports()
+  }
+
+  /** Sends each coordinator what has changed, once for all changes in this turn of the event loop. */
+  planReports(): void {
+    const { view, clock } = this.#options
+    if (this.#isReportPlanned || (this.#links.size === 0 && view.namespaces.size === 0)) return
+    this.#isReportPlanned = true
+    clock.soon(() => {
+      if (!this.#isStopped) this.#report()
+      this.#isReportPlanned = false
+    })
+  }
+
+  // ---- starting tasks
+
+  /** Gives a task that is being reserved for a worker one of its line's permits, if there is one. */
+  claim({ key, line }: WaitingTask): void {
+    const demand = this.#demands.get(line)
+    const permit = demand?.offered.shift()
+    if (demand === undefined || permit === undefined) return
+    this.#assign(permit, key)
+    this.#update(demand)
+  }
+
+  /** Asks for the permits that these reserved tasks lack. The lines of refused tasks then queue. */
+  async ask(tasks: readonly WaitingTask[]): Promise<void> {
+    const asked = [...Map.groupBy(tasks, ({ line }) => this.#demandOf(line))]
+    for (const [demand, some] of asked) for (const task of some) demand.asking.add(task)
+    const answers = Promise.all(asked.map(([demand]) => demand.link.ask(demand)))
+    this.planReports()
+    await waitAtMost(this.#options.clock, permitLimits.askMs, answers)
+    if (this.#isStopped) return
+    for (const [demand, some] of asked) {
+      const refused = some.filter((task) => demand.asking.delete(task))
+      if (refused.length === 0) continue
+      demand.isQueued = true
+      this.#update(demand)
+    }
+  }
+
+  /** Returns whether the task has a valid permit for these scopes (LIMIT-4). */
+  has(key: string, scopes: readonly LimitScope[]): boolean {
+    const permit = this.#byTask.get(key)
+    if (permit === undefined || this.#options.clock.monotonicMs() >= permit.untilMs) return false
+    return scopes.length === permit.scopes.length && scopes.every((s, i) => s === permit.scopes[i])
+  }
+
+  /** Returns the line from which a task came with its permit, if it has one. */
+  findLine(key: string): TaskLine | undefined {
+    return this.#byTask.get(key)?.demand.line
+  }
+
+  /** Spends the task's permit, if it has one, on a lease in the entry that is being planned. */
+  spend(key: string): void {
+    const permit = this.#byTask.size === 0 ? undefined : this.#byTask.get(key)
+    if (permit === undefined) return
+    this.#drop(permit)
+    this.#planned.push(permit)
+  }
+
+  /** Called when that entry is applied or has failed. Its leases now count by themselves. */
+  settle(): void {
+    if (this.#planned.length > 0) this.#planned = []
+    this.planReports()
+  }
+
+  /** Gives back the permit of a task that does not start after all. */
+  release(key: string): void {
+    const permit = this.#byTask.get(key)
+    if (permit !== undefined) this.#giveBack(permit)
+  }
+
+  // ---- explanations
+
+  findWait(line: TaskLine | undefined): LimitWait | undefined {
+    const demand = line && this.#demands.get(line)
+    const blocker = demand?.findBlocker()
+    return demand && blocker && { ...blocker, line: demand.line, count: demand.queuedCount }
+  }
+
+  listWaits(queue?: string): LimitWait[] {
+    const lines = [...this.#demands.keys()].filter((line) => line.queue === (queue ?? line.queue))
+    return lines.flatMap((line) => this.findWait(line) ?? [])
+  }
+
+  // ---- reports and answers
+
+  #report(): void {
+    const { view, machine, homeOf } = this.#options
+    if (view.version !== this.#viewVersion) this.#followView()
+    const uses = new Map<Link, Map<LimitScope, ScopeUse>>()
+    const count = (link: Link, scope: LimitScope, more: ScopeUse): void => {
+      const ofLink = uses.get(link) ?? new Map<LimitScope, ScopeUse>()
+      const { used = 0, unspent = 0 } = ofLink.get(scope) ?? {}
+      uses.set(link, ofLink.set(scope, { used: used + more.used, unspent: unspent + more.unspent }))
+    }
+    // The leases are counted and not the spent permits, since an earlier leader granted some.
+    for (const [scope, used] of machine.leasesByScope()) {
+      if ((view.limitOf(scope)?.concurrentMax ?? Infinity) === Infinity) continue
+      count(this.#linkTo(homeOf(namespaceOf(scope))), scope, { used, unspent: 0 })
+    }
+    for (const { demand, scopes } of [...this.#unspent, ...this.#planned]) {
+      for (const scope of scopes) count(demand.link, scope, { used: 1, unspent: 1 })
+    }
+    for (const link of this.#links.values()) link.report(uses.get(link) ?? new Map())
+  }
+
+  /** Reports everything again, because the limits have changed or this leader is new. */
+  #followView(): void {
+    const { view, machine, homeOf } = this.#options
+    this.#viewVersion = view.version
+    machine.setLeaseScope((task) => view.hostScopeOf(task))
+    for (const namespace of view.namespaces) this.#linkTo(homeOf(namespace))
+    for (const link of this.#links.values()) link.needsFullReport = true
+    for (const demand of this.#demands.values()) {
+      if (view.scopesOfLine(demand.line).length === 0) this.#leaveQueue(demand)
+    }
+  }
+
+  #takeAnswer(link: Link, { grants, dismissed, blockers }: PermitAnswer): void {
+    for (const grant of grants) this.#takeGrant(link, grant)
+    for (const [id, blocker] of blockers) {
+      const demand = link.demands.get(id)
+      if (demand !== undefined) demand.blocker = blocker
+    }
+    for (const demand of dismissed.flatMap((id) => link.demands.get(id) ?? [])) {
+      link.changed.add(demand)
+      this.#leaveQueue(demand)
+    }
+    this.#planExpiry()
+  }
+
+  #takeGrant(link: Link, { id, scopes, count }: PermitGrant): void {
+    const { clock, waiting, pump } = this.#options
+    const demand = link.demands.get(id)
+    const neededCount = Math.min(count, demand?.count ?? 0)
+    refund(link, scopes, count - neededCount)
+    if (demand === undefined) return
+    demand.noteGranted(count)
+    const { offeredMs, validMs } = permitLimits
+    const untilMs = clock.monotonicMs() + Math.min(offeredMs + 4 * link.roundTripMs, validMs)
+    for (let i = 0; i < neededCount; i += 1) {
+      const permit: Permit = { demand, scopes, untilMs, key: undefined }
+      const [asking] = demand.asking
+      this.#unspent.add(permit)
+      link.unspentCount += 1
+      if (asking !== undefined) demand.asking.delete(asking)
+      const key =
+        demand.line.handler === undefined ? waiting.releaseFirst(demand.line) : asking?.key
+      if (key === undefined) demand.offered.push(permit)
+      else this.#assign(permit, key)
+    }
+    if (demand.line.handler === undefined) pump()
+    else this.#update(demand)
+  }
+
+  #planExpiry(): void {
+    if (this.#unspent.size === 0) return
+    const { clock } = this.#options
+    this.#expiry ??= clock.after(expiryCheckMs, () => {
+      const nowMs = clock.monotonicMs()
+      this.#expiry = undefined
+      for (const permit of this.#unspent) {
+        if (permit.untilMs > nowMs) continue
+        const { demand, key } = permit
+        if (key === undefined) {
+          demand.link.unclaimed.add(demand.target)
+          this.#leaveQueue(demand)
+        } else this.#giveBack(permit)
+      }
+      this.#planExpiry()
+    })
+  }
+
+  /** Makes a line offer all of its tasks again, and ask when a worker wants one. */
+  #leaveQueue(demand: LineDemand): void {
+    if (demand.line.handler === undefined) return
+    demand.isQueued = false
+    for (const permit of demand.offered.splice(0)) this.#giveBack(permit)
+    this.#update(demand)
+  }
+
+  #update({ line, isQueued, offered }: LineDemand): void {
+    line.offeredMax = isQueued ? offered.length : Infinity
+    this.#options.waiting.update(line)
+  }
+
+  #assign(permit: Permit, key: string): void {
+    this.release(key)
+    permit.key = key
+    permit.untilMs = this.#options.clock.monotonicMs() + permitLimits.validMs
+    this.#byTask.set(key, permit)
+  }
+
+  #giveBack(permit: Permit): void {
+    this.#drop(permit)
+    refund(permit.demand.link, permit.scopes, 1)
+    this.planReports()
+  }
+
+  #drop(permit: Permit): void {
+    this.#unspent.delete(permit)
+    permit.demand.link.unspentCount -= 1
+    if (permit.key !== undefined) this.#byTask.delete(permit.key)
+  }
+
+  #demandOf(line: TaskLine): LineDemand {
+    const known = this.#demands.get(line)
+    if (known !== undefined) return known
+    const link = this.#linkTo(this.#options.homeOf(line.namespace))
+    this.#lineCount += 1
+    const demand = new LineDemand(this.#lineCount, line, link, this.#options.view)
+    this.#demands.set(line, demand)
+    link.demands.set(demand.id, demand)
+    return demand
+  }
+
+  #linkTo(home: RaftGroupId): Link {
+    const known = this.#links.get(home)
+    if (known !== undefined) return known
+    const { shard, term, clock, machine, send } = this.#options
+    const link: Link = new CoordinatorLink({
+      clock,
+      send: (report) => send(home, { ...report, shard, term, clockMs: machine.clockMs }),
+      onAnswer: (answer) => this.#takeAnswer(link, answer),
+      wake: () => this.planReports(),
+    })
+    this.#links.set(home, link)
+    return link
+  }
+}
+
+function refund({ refunds }: Link, scopes: readonly LimitScope[], count: number): void {
+  if (count > 0) for (const scope of scopes) refunds.set(scope, (refunds.get(scope) ?? 0) + count)
+}

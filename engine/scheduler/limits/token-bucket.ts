@@ -1,0 +1,84 @@
+// The token bucket of one rate limit. After an idle period the rate rises gradually ("slow start").
+// All times are on a monotonic clock.
+//   LIMIT-1. The tokens issued in any interval are at most the rate times the interval, plus one
+//       full bucket.
+//   LIMIT-20. Unspent tokens count towards the bucket, so a shard that cannot start its tasks does
+//       not save up the rate.
+
+import type { ScopeLimit } from './limit-view.ts'
+
+/** A scope without demand for this long begins a new slow start. */
+export const idleMs = 10_000
+/** A bucket holds at least the tokens of this time, and as many may be on their way to a start. */
+const transitMs = 100
+/** Even a bucket of one token loses nothing if that token is taken this much too late. */
+const latenessMs = 20
+const never = Number.NEGATIVE_INFINITY
+
+export class TokenBucket {
+  tokens = 1
+  #filledMs: number
+  #rampFromMs: number
+  #wantedMs = never
+
+  /** Nothing must have been issued for the scope since `sinceMs`, from when the bucket fills. */
+  constructor(sinceMs: number) {
+    this.#filledMs = sinceMs
+    this.#rampFromMs = sinceMs
+  }
+
+  refill(limit: ScopeLimit, nowMs: number, unspent = 0): void {
+    const sinceMs = nowMs - this.#filledMs
+    const accrued = this.#findTokensPerMs(limit, nowMs - sinceMs / 2) * sinceMs
+    const stuck = Math.max(0, unspent - (limit.ratePerSecond * transitMs) / 1_000)
+    this.tokens = Math.min(Math.max(0, capacityOf(limit) - stuck), this.tokens + accrued)
+    this.#filledMs = nowMs
+  }
+
+  /** Records that a task wants a token. After an idle period, this begins a slow start. */
+  noteDemand({ burst, slowStartMs }: ScopeLimit, nowMs: number): void {
+    if (slowStartMs > 0 && nowMs - this.#wantedMs >= idleMs) {
+      this.#rampFromMs = nowMs
+      this.tokens = Math.min(this.tokens, Math.max(1, burst / 10))
+    }
+    this.#wantedMs = nowMs
+  }
+
+  /** Returns how long ago the slow start began, or 0 if the scope is idle. */
+  measureRampMs(nowMs: number): number {
+    return nowMs - this.#wantedMs >= idleMs ? 0 : nowMs - this.#rampFromMs
+  }
+
+  /** Continues the slow start of an earlier leader's bucket, which was in use (LIMIT-14). */
+  resumeRamp(rampMs: number, nowMs: number): void {
+    if (this.#wantedMs === never) this.tokens = 0
+    this.#rampFromMs = Math.min(this.#rampFromMs, nowMs - rampMs)
+    this.#wantedMs = nowMs
+  }
+
+  /** Returns how long a task should wait before it asks for a token again. */
+  estimateWaitMs(limit: ScopeLimit, nowMs: number): number {
+    // The rate may rise meanwhile, so this assumes the rate at the end of the longest wait.
+    const lacking = 1 - this.tokens
+    const longestMs = lacking / this.#findTokensPerMs(limit, nowMs)
+    return Math.min(lacking / this.#findTokensPerMs(limit, nowMs + longestMs), idleMs / 2)
+  }
+
+  /** Returns whether the bucket is idle and full, so that a new one could take its place. */
+  isAtRest(limit: ScopeLimit | undefined, nowMs: number): boolean {
+    if (limit === undefined || limit.ratePerSecond === Infinity) return true
+    this.refill(limit, nowMs)
+    return nowMs - this.#wantedMs >= idleMs && this.tokens >= capacityOf(limit)
+  }
+
+  #findTokensPerMs({ ratePerSecond, slowStartMs }: ScopeLimit, atMs: number): number {
+    const rampMs = Math.max(0, atMs - this.#rampFromMs)
+    const grown = slowStartMs === 0 ? 1 : Math.min(1, 0.1 + (0.9 * rampMs) / slowStartMs)
+    return (ratePerSecond * grown) / 1_000
+  }
+}
+
+function capacityOf({ burst, ratePerSecond }: ScopeLimit): number {
+  const perMs = ratePerSecond / 1_000
+  return Math.max(burst, perMs * transitMs, 1 + perMs * latenessMs)
+}

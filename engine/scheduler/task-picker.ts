@@ -1,0 +1,105 @@
+// Reserves the waiting tasks that one lease call of a gateway asks for. The gateway has compared the
+// offers of all shards, so its orders say which priority and fairness key each task comes from.
+
+import { hasMissedStartDeadline, joinKey, type Machine, type Turns } from '#machine'
+import type { ShardLimits } from './limits/shard-limits.ts'
+import { unreadableLimits, type UnreadableTasks } from './unreadable-tasks.ts'
+import type { RoomHead, WaitingRoom } from './waiting/waiting-room.ts'
+import type { TaskLine, WaitingTask } from './waiting/waiting-tasks.ts'
+import { type Interest, tasksPerLeaseMax, type WorkOrder, type WorkPick } from './work-calls.ts'
+import { itemBytes } from './work-plan.ts'
+
+/** The maximum number of tasks examined for one call, including those that cannot start. */
+const looksMax = 1_000
+
+export interface TaskPickerOptions {
+  readonly machine: Machine
+  readonly limits: Pick<ShardLimits, 'waiting' | 'permits'>
+  readonly unreadable: UnreadableTasks
+  /** The shard's own turns, for the gateways before 0.8.0, which leave the choice to it. */
+  readonly turns: Turns
+  readonly asOfMs: number
+  /** The approximate size limit for the tasks in the response. The last task may exceed it. */
+  readonly bytesMax: number
+}
+
+export class TaskPicker {
+  /** The sessions that were refused a task, because it is kept for workers of another version. */
+  readonly passedOver: number[] = []
+  readonly #options: TaskPickerOptions
+  #kept: WaitingTask[] = []
+  #lookCount = 0
+  #taskCount = 0
+  #bytes = 0
+
+  constructor(options: TaskPickerOptions) {
+    this.#options = options
+  }
+
+  /** True if the call has reached one of its limits, so that more tasks may be waiting. */
+  get isCut(): boolean {
+    const isFull = this.#taskCount >= tasksPerLeaseMax || this.#bytes >= this.#options.bytesMax
+    return isFull || this.#lookCount >= looksMax
+  }
+
+  reserve(order: WorkOrder): WaitingTask[] {
+    const picks = order.picks ?? Array.from({ length: order.count }, () => undefined)
+    const tasks = picks.flatMap((pick) => this.#reserveOne(order, pick) ?? [])
+    if (this.#kept.length > 0) this.passedOver.push(order.sessionId)
+    for (const task of this.#kept.splice(0)) this.#options.limits.waiting.putBack(task)
+    return tasks
+  }
+
+  #reserveOne(order: WorkOrder, pick: WorkPick | undefined): WaitingTask | undefined {
+    const { machine, limits, unreadable, asOfMs } = this.#options
+    for (; !this.isCut; this.#lookCount += 1) {
+      const head = pick === undefined ? this.#chooseHead(order) : this.#findHead(order, pick)
+      const task = head?.line.tasks.first()
+      if (task === undefined) return undefined
+      const record = machine.readTask(task.key)
+      if (record === undefined || hasMissedStartDeadline(record, asOfMs)) {
+        // The task stays on its wait list until MissedStarts expires it.
+        limits.waiting.remove(task.key)
+        continue
+      }
+      if (task.bytes > (pick?.bytesMax ?? Infinity)) return undefined
+      limits.waiting.reserve(task)
+      const mayPass = this.#kept.length < unreadableLimits.passedOverMax
+      if (mayPass && unreadable.isKeptFrom(order.version, record, asOfMs)) {
+        this.#kept.push(task)
+        continue
+      }
+      limits.permits?.claim(task)
+      this.#taskCount += 1
+      this.#bytes += task.bytes + itemBytes
+      return task
+    }
+    return undefined
+  }
+
+  #findHead({ interests }: WorkOrder, pick: WorkPick): RoomHead<TaskLine> | undefined {
+    const { interest, priority, key } = pick
+    return this.#findRooms(interests.slice(interest, interest + 1))
+      .flatMap((room) => room.findHead(priority, key, 0) ?? [])
+      .sort((a, b) => (a.turnMs ?? a.dueMs) - (b.turnMs ?? b.dueMs) || numberOf(a) - numberOf(b))[0]
+  }
+
+  #chooseHead({ interests }: WorkOrder): RoomHead<TaskLine> | undefined {
+    const { turns, asOfMs } = this.#options
+    const heads = this.#findRooms(interests).flatMap((room) => room.listHeads(asOfMs))
+    const head = turns.choose(heads)
+    if (head !== undefined) turns.charge(head, heads)
+    return head
+  }
+
+  #findRooms(interests: readonly Interest[]): WaitingRoom<TaskLine>[] {
+    return interests.flatMap(({ namespace, queue, handlers }) =>
+      this.#options.limits.waiting.findRooms(joinKey(namespace, queue), handlers),
+    )
+  }
+}
+
+/** Tasks are numbered in the order of their creation. */
+function numberOf({ line }: RoomHead<TaskLine>): number {
+  return line.tasks.first()?.number ?? 0
+}

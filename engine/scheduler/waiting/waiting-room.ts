@@ -1,0 +1,142 @@
+// Sorts the tasks that wait for one thing, and describes them as heads for the rule in
+// machine/dispatch/turns.ts. The unit is a "line": tasks that differ only in their due times, so
+// that whatever holds back one of them holds back all. A line enters or leaves a room in
+// logarithmic time, however long it is. A shard's leader has a room for each queue and handler, and
+// the coordinator of limits has rooms with the lines of all shards.
+
+import { defined } from '#base/assert'
+import { Heap, type HeapItem } from '#base/heap'
+import type { Head } from '#machine'
+
+/** If more fairness keys of one priority wait in a room, a single head stands for all of them. */
+export const namedKeysMax = 32
+/** Keeps apart the turns that end within one millisecond. */
+const tickMs = 0.001
+
+export interface Line extends HeapItem, Omit<Head, 'clockMs' | 'turnMs'> {
+  /** The number of tasks with which the line waits in its room. Only the room changes it. */
+  countInRoom: number
+  /** When the line last ended its key's turn. It keeps this time while it is out of the room. */
+  servedMs: number
+}
+
+export interface RoomHead<L> extends Head {
+  /** The number of tasks that the head stands for. */
+  readonly count: number
+  /** The line with the first of them. */
+  readonly line: L
+}
+
+/** The lines of one priority and fairness key. */
+interface Flow<L extends Line> extends HeapItem {
+  readonly lines: Heap<L>
+  count: number
+  servedMs: number
+  /** When the key began to wait for its turn. */
+  turnMs: number
+  /** The starts that the key has had in its current turn. */
+  startCount: number
+}
+
+interface Level<L extends Line> {
+  readonly flows: Map<string, Flow<L>>
+  readonly byTurn: Heap<Flow<L>>
+  count: number
+}
+
+const byDueTime = (a: Line, b: Line): number => a.dueMs - b.dueMs
+
+export class WaitingRoom<L extends Line> {
+  readonly #levels = new Map<number, Level<L>>()
+  #latestMs = 0
+
+  get isEmpty(): boolean {
+    return this.#levels.size === 0
+  }
+
+  /** Sets how many tasks of the line wait here. Call it again whenever its due time changes. */
+  set(line: L, count: number): void {
+    if (count === 0 && line.countInRoom === 0) return
+    const level = this.#findOrCreateLevel(line.priority)
+    const flow = findOrCreateFlow(level, line.key)
+    level.count += count - line.countInRoom
+    flow.count += count - line.countInRoom
+    line.countInRoom = count
+    if (count > 0) flow.lines.put(line)
+    else flow.lines.remove(line)
+    const first = flow.lines.first()
+    if (first === undefined) {
+      level.byTurn.remove(flow)
+      level.flows.delete(line.key)
+      if (level.count === 0) this.#levels.delete(line.priority)
+      return
+    }
+    flow.servedMs = Math.max(flow.servedMs, line.servedMs)
+    flow.turnMs = Math.max(flow.servedMs, first.dueMs)
+    level.byTurn.put(flow)
+  }
+
+  /** Counts a start towards the turn of the line's key. Call `set` with the new count afterwards. */
+  charge(line: L, clockMs: number): void {
+    const flow = this.#levels.get(line.priority)?.flows.get(line.key)
+    if (flow === undefined) return
+    flow.startCount += 1
+    if (flow.startCount < line.weight) return
+    flow.startCount = 0
+    this.#latestMs = Math.max(this.#latestMs, clockMs, line.dueMs) + tickMs
+    line.servedMs = this.#latestMs
+  }
+
+  listHeads(clockMs: number): RoomHead<L>[] {
+    const heads: RoomHead<L>[] = []
+    for (const level of this.#levels.values()) {
+      if (level.flows.size > namedKeysMax) heads.push(describeLevel(level, clockMs))
+      else for (const flow of level.flows.values()) heads.push(describeFlow(flow, clockMs))
+    }
+    return heads
+  }
+
+  /** Returns the head of one fairness key or, if `key` is undefined, that of all keys. */
+  findHead(priority: number, key: string | undefined, clockMs: number): RoomHead<L> | undefined {
+    const level = this.#levels.get(priority)
+    if (key === undefined) return level && describeLevel(level, clockMs)
+    const flow = level?.flows.get(key)
+    return flow && describeFlow(flow, clockMs)
+  }
+
+  /** Returns some line of the room, or undefined if it is empty. */
+  findAnyLine(): L | undefined {
+    const [level] = this.#levels.values()
+    return level?.byTurn.first()?.lines.first()
+  }
+
+  #findOrCreateLevel(priority: number): Level<L> {
+    let level = this.#levels.get(priority)
+    if (level === undefined) {
+      level = { flows: new Map(), byTurn: new Heap((a, b) => a.turnMs - b.turnMs), count: 0 }
+      this.#levels.set(priority, level)
+    }
+    return level
+  }
+}
+
+function findOrCreateFlow<L extends Line>({ flows }: Level<L>, key: string): Flow<L> {
+  let flow = flows.get(key)
+  if (flow === undefined) {
+    const lines = new Heap<L>(byDueTime)
+    flow = { lines, count: 0, servedMs: 0, turnMs: 0, startCount: 0, heapIndex: -1 }
+    flows.set(key, flow)
+  }
+  return flow
+}
+
+function describeFlow<L extends Line>({ lines, count }: Flow<L>, clockMs: number): RoomHead<L> {
+  const line = defined(lines.first(), 'an empty flow is removed')
+  const { queue, priority, key, weight, dueMs, agingMs } = line
+  return { queue, priority, key, weight, dueMs, turnMs: undefined, agingMs, clockMs, count, line }
+}
+
+function describeLevel<L extends Line>({ byTurn, count }: Level<L>, clockMs: number): RoomHead<L> {
+  const flow = defined(byTurn.first(), 'an empty level is removed')
+  return { ...describeFlow(flow, clockMs), turnMs: flow.turnMs, count }
+}

@@ -1,0 +1,32 @@
+// A test fixture: the limits of a single shard, which is its own coordinator.
+
+import type { Clock } from '#base/clock'
+import { SoloTable } from '#engine/catalog/testing/solo-table'
+import { LimitView } from '#engine/scheduler/limits/limit-view'
+import type { PermitReport } from '#engine/scheduler/limits/permit-calls'
+import { ShardLimits } from '#engine/scheduler/limits/shard-limits'
+import type { ShardReplica } from '#engine/shard/replica'
+import { soloRaftGroup } from './solo-raft-group.ts'
+
+/** By default the catalog is empty, and nothing is limited. */
+export function createSoloLimits(
+  { clock, replica }: { readonly clock: Clock; readonly replica: ShardReplica },
+  { table }: SoloTable = new SoloTable(),
+): ShardLimits {
+  const limits: ShardLimits = new ShardLimits({
+    shard: soloRaftGroup,
+    shardCount: () => 1,
+    view: new LimitView({ table: () => table }),
+    isViewCurrent: () => true,
+    allowsPermits: () => true,
+    agingMsOf: () => 60_000,
+    clock,
+    machine: () => replica.machine,
+    pump: () => {},
+    call: async (shard, name, request) =>
+      (name === 'permits'
+        ? limits.answerReport(request as PermitReport)
+        : limits.reportTo(shard)) as never,
+  })
+  return limits
+}
