@@ -77,11 +77,15 @@ export class NaiveQueue {
     if (known !== undefined) return known
     const { namespace, bank } = this.setup.limits
     const queue = this.setup.queues.find(({ id }) => id === task.queue)
+    const split = (scope: string, limit = noLimit): Resource[] => [
+      this.#findOrAdd(`the rate limit of ${scope}`, { ...limit, concurrency: 0 }),
+      this.#findOrAdd(`the concurrency limit of ${scope}`, { ...limit, rate: 0 }),
+    ]
     const limits = [
-      this.#findOrAdd('the namespace', { ...namespace, burst: namespace.rate }),
-      this.#findOrAdd(task.queue, queue?.limit),
-      this.#findOrAdd(`${task.queue}/${task.key}`, task.key === '' ? noLimit : queue?.keyLimit),
-      this.#findOrAdd(task.target, task.target === 'bank' ? bank : noLimit),
+      ...split('the namespace', { ...namespace, burst: namespace.rate }),
+      ...split(task.queue, queue?.limit),
+      ...split(`${task.queue}/${task.key}`, task.key === '' ? noLimit : queue?.keyLimit),
+      ...split(task.target, task.target === 'bank' ? bank : noLimit),
     ].filter(({ rate, concurrency }) => rate + concurrency > 0)
     const workers = this.setup.workers
       .filter(
