@@ -16,8 +16,7 @@ async function lease(client: SchedulerClient): Promise<{ taskId: string; leaseTo
 }
 
 test('LEASE-9: a dead letter that succeeded says so, and a bulk redrive leaves it out', async (t) => {
-  // One shard, because a queue does not yet behave as one across shards.
-  const { client, clock } = await startShardedCluster(t, { shards: 1 })
+  const { client, clock } = await startShardedCluster(t)
   const once = { worker: {}, deliveryGuarantee: 'AT_MOST_ONCE' } as const
   await client.createTask({ taskId: 'done', ...once })
   const report = await lease(client)

@@ -29,9 +29,5 @@ test('attempts end alike on every path', async (t) => {
   // The rows of `schedctl worker exec` wait longest, so they start first.
   const workers = [execPath(t), ...rawPaths, nodePath(t), ...python, go]
   const paths = [...workers, webhookPath, redisPath(redis.port)]
-  const priorityRows = rows.filter(({ name }) => name.includes('priorities'))
-  const otherRows = rows.filter((row) => !priorityRows.includes(row))
-  await runTable(t, paths, otherRows)
-  // One shard, because a queue does not yet behave as one across shards.
-  await runTable(t, paths, priorityRows, { shards: 1 })
+  await runTable(t, paths, rows)
 })

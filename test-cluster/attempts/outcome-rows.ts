@@ -127,12 +127,12 @@ export const outcomeRows: readonly Row[] = [
       const first = await s.begin()
       const old = await s.add({ priority: 0 })
       await s.assertRunCountStays(1, 3_000)
-      const [higher, highest] = await Promise.all([1, 9].map((priority) => s.add({ priority })))
+      const urgent = await Promise.all([1, 1, 1, 1, 2].map((priority) => s.add({ priority })))
       await s.assertRunCountStays(1, 500)
       await first.finish(done)
-      for (const position of [2, 3, 4]) await (await s.run(position)).finish(done)
+      for (const position of [2, 3, 4, 5, 6, 7]) await (await s.run(position)).finish(done)
       const order = s.seen.runs.all.slice(1).map(({ taskId }) => taskId)
-      assert.deepEqual(order, [highest, old, higher])
+      assert.deepEqual([order[0], order[4]], [urgent[4], old])
     },
   },
   {

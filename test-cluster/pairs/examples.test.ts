@@ -12,8 +12,7 @@ import { findBrokenPromises, completeCase, formatTimeline, promises } from './ve
 
 /** Sixteen shards cost three times as much, so only the examples of queues and workers get them. */
 function chooseShardCount(title: string, { limit, target, event }: Partial<Case>): number {
-  // One shard, because a queue does not yet behave as one across shards.
-  if (limit !== undefined) return 1
+  if (limit !== undefined) return 16
   const isOfQueue = title === 'order' || queuePromises.some(({ name }) => name === title)
   return isOfQueue || event === 'queue pause' || target === 'worker' ? 16 : 1
 }

@@ -132,8 +132,7 @@ async function assertBurstTakes(
 }
 
 test('limited queues are about as late as forecast, and measurements outlive a node', () =>
-  // One shard, because a queue does not yet behave as one across shards.
-  playScene({ shards: 1, answer: () => ({ delayMs: 300 }) }, async (scene) => {
+  playScene({ answer: () => ({ delayMs: 300 }) }, async (scene) => {
     const limits = { rated: { maxDispatchesPerSecond: 20 }, narrow: { maxConcurrentDispatches: 4 } }
     const scheduleTime = toTimestamp(Math.ceil(scene.nowMs / 10_000) * 10_000 + 3_600_000)
     for (const [queue, rateLimit] of Object.entries(limits)) {

@@ -55,23 +55,29 @@ interface QueueTurn {
 export class Turns {
   /** For each priority, the queues that have had a turn. */
   readonly #levels: Map<string, QueueTurn>[] = []
-  /** The number of starts that have passed aged tasks since one of those started. */
-  #passedCount = 0
+  /**
+   * The number of starts that have passed a queue's aged tasks since one of those started. With a
+   * single count, five queues that never compete could leave every fifth start to the same one.
+   */
+  readonly #passedCounts = new Map<string, number>()
   #latestMs = 0
 
   /** Returns the head whose task goes next. Call `charge` if that task gets the start. */
   choose<H extends Head>(heads: readonly H[]): H | undefined {
     if (heads.length < 2) return heads[0]
-    const aged = this.#passedCount >= agedShareOneIn - 1 ? findAged(heads) : []
-    return (aged.length > 0 ? aged : heads).reduce((best, head) =>
+    const aged = findAged(heads)
+    const passedCount = this.#passedCounts.get(aged[0]?.queue ?? '') ?? 0
+    const isTurnOfAged = aged.length > 0 && passedCount >= agedShareOneIn - 1
+    return (isTurnOfAged ? aged : heads).reduce((best, head) =>
       this.#compare(head, best) < 0 ? head : best,
     )
   }
 
   /** Records that a task of `head`, which is one of `heads`, has got a start. */
   charge(head: Head, heads: readonly Head[]): void {
-    if (heads.some(({ priority }) => priority > head.priority)) this.#passedCount = 0
-    else if (findAged(heads).length > 0) this.#passedCount += 1
+    const [aged] = findAged(heads)
+    if (aged?.priority === head.priority) this.#passedCounts.delete(aged.queue)
+    else if (aged) this.#passedCounts.set(aged.queue, (this.#passedCounts.get(aged.queue) ?? 0) + 1)
     this.#latestMs = Math.max(this.#latestMs, findLatestMs(heads)) + tickMs
     const queues = (this.#levels[head.priority] ??= new Map())
     const queue = remember(queues, head.queue, () => ({ endedMs: 0, keys: new Map() }))
@@ -120,7 +126,7 @@ function findAged<H extends Head>(heads: readonly H[]): H[] {
   let topLevel = top
   for (const head of heads) if (head.priority === top) topLevel = Math.max(topLevel, levelOf(head))
   const aged = heads.filter((head) => head.priority < top && levelOf(head) >= topLevel)
-  const [first] = aged.toSorted((a, b) => levelOf(b) - levelOf(a) || a.dueMs - b.dueMs)
+  const [first] = aged.sort((a, b) => levelOf(b) - levelOf(a) || a.dueMs - b.dueMs)
   return aged.filter(({ priority }) => priority === first?.priority)
 }
 
