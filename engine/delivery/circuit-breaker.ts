@@ -12,12 +12,14 @@
 //   LIMIT-7. A host without recent responses gets at most a quarter of the free capacity, so some
 //       remains however many hosts hang.
 //   LIMIT-8. Enough consecutive failures open the breaker. After each pause, longer every time, it
-//       is half-open and admits one probe. A response closes it.
+//       is half-open and admits one probe. A response closes it. If attempts hang, each route
+//       of the host is probed separately (suspect-routes.ts).
 //   LIMIT-9. Throttling halves a host's concurrency; each round of responses adds one (AIMD).
 //   LIMIT-18. If a host's connection limit is raised above the node's default, the additional
 //       attempts never take the last quarter of the node's capacity.
 
 import { assert } from '#base/assert'
+import { type SuspectRoute, SuspectRoutes } from './suspect-routes.ts'
 
 /** The health signal that an attempt's outcome gives about its host. */
 export type HostSignal =
@@ -48,6 +50,8 @@ export interface HostPermit {
   readonly isProbe: boolean
   /** Another node runs the attempt, so it uses none of this node's capacity. */
   isElsewhere: boolean
+  /** The attempt's route, if that was suspect when the attempt began. */
+  readonly suspect: SuspectRoute | undefined
 }
 
 /** Information about the connection pool of one host. */
@@ -128,6 +132,8 @@ interface Host {
   failures: number
   /** Undefined while the breaker is closed. */
   open: OpenState | undefined
+  /** Undefined while no route is suspect. */
+  routes: SuspectRoutes | undefined
 }
 
 interface OpenState {
@@ -155,20 +161,22 @@ export class CircuitBreakers {
 
   /**
    * Admits an attempt and returns its permit, or returns undefined if the host has no capacity now.
+   * Here and below, `route` is needed only while the host has suspect routes.
    */
-  enter(name: string, nowMs: number): HostPermit | undefined {
+  enter(name: string, nowMs: number, route = ''): HostPermit | undefined {
     const known = this.hosts.get(name)
-    if (this.computeRoom(name, known, nowMs) < 1) return undefined
+    if (this.computeRoom(name, known, nowMs, route) < 1) return undefined
     const host = known ?? this.addHost(name, nowMs)
     if (host.inFlight === 0) host.busySinceMs = nowMs
     host.inFlight += 1
     this.inFlight += 1
     const { open } = host
+    const suspect = route === '' ? undefined : host.routes?.enter(route, isSilent(host), nowMs)
     if (open !== undefined) {
       open.isProbing = true
       this.probes += 1
     }
-    return { host: name, atMs: nowMs, isProbe: open !== undefined, isElsewhere: false }
+    return { host: name, atMs: nowMs, isProbe: open !== undefined, isElsewhere: false, suspect }
   }
 
   /**
@@ -182,8 +190,33 @@ export class CircuitBreakers {
   }
 
   /** Returns the number of attempts to the host that could be admitted now. */
-  roomAt(name: string, nowMs: number): number {
-    return this.computeRoom(name, this.hosts.get(name), nowMs)
+  roomAt(name: string, nowMs: number, route = ''): number {
+    return this.computeRoom(name, this.hosts.get(name), nowMs, route)
+  }
+
+  /** Returns the host's suspect routes, or undefined if it has none. */
+  suspectsOf(name: string): SuspectRoutes | undefined {
+    return this.hosts.get(name)?.routes
+  }
+
+  /** Returns whether the breaker is open, but a route that is not suspect could probe it now. */
+  awaitsNewRoute(name: string): boolean {
+    const host = this.hosts.get(name)
+    return host?.routes?.isFull === false && isSilent(host) && this.probeRoom > 0
+  }
+
+  /**
+   * Records what an attempt has shown about its route. Call it after `leave` if the attempt timed
+   * out, or if the host has suspect routes.
+   */
+  recordRoute(permit: HostPermit, route: string, signal: HostSignal, nowMs: number): void {
+    const host = this.hosts.get(permit.host)
+    if (host === undefined || route === '' || signal === 'NONE') return
+    const routes = host.routes ?? new SuspectRoutes()
+    if (signal === 'SILENT') routes.recordHang(route, nowMs)
+    else routes.recordResponse(route)
+    routes.clearIdle(nowMs)
+    host.routes = routes.size > 0 ? routes : undefined
   }
 
   /**
@@ -203,15 +236,16 @@ export class CircuitBreakers {
   }
 
   /** Returns why attempts to the host have to wait, or undefined if it has capacity. */
-  explainWait(name: string, nowMs: number): HostWait | undefined {
+  explainWait(name: string, nowMs: number, route = ''): HostWait | undefined {
     const host = this.hosts.get(name)
-    if (this.computeRoom(name, host, nowMs) >= 1) return undefined
+    if (this.computeRoom(name, host, nowMs, route) >= 1) return undefined
     const open = host?.open
     if (open === undefined) {
       const reason = (host?.throttleLimit ?? 0) === Infinity ? 'BUSY' : 'THROTTLED'
       return { reason, untilMs: 0 }
     }
-    const { reason, untilMs, sinceMs } = open
+    const { reason, sinceMs } = open
+    const { untilMs } = (reason === 'SILENT' ? host?.routes?.find(route) : undefined) ?? open
     return { reason, untilMs: Math.max(untilMs, nowMs), sinceMs }
   }
 
@@ -249,6 +283,8 @@ export class CircuitBreakers {
     )
     host.inFlight -= 1
     if (!permit.isElsewhere) this.inFlight -= 1
+    const { suspect } = permit
+    if (suspect !== undefined) suspect.inFlight -= 1
     if (permit.isProbe) {
       this.probes -= 1
       if (host.open !== undefined) host.open.isProbing = false
@@ -265,15 +301,17 @@ export class CircuitBreakers {
     const pauseMs =
       signal === 'SILENT' ? tookMs : Math.min(retryAfterMs, hostLimits.retryAfterMsMax)
     recordFailure(host, signal, pauseMs, nowMs)
+    if (suspect !== undefined && permit.isProbe) suspect.untilMs = host.open?.untilMs ?? nowMs
   }
 
-  private computeRoom(name: string, host: Host | undefined, nowMs: number): number {
+  private get probeRoom(): number {
+    return this.probes < Math.max(1, this.options.concurrency * probesShare) ? 1 : 0
+  }
+
+  private computeRoom(name: string, host: Host | undefined, nowMs: number, route = ''): number {
     const { concurrency, perHostMax } = this.options
-    const open = host?.open
-    if (open !== undefined) {
-      if (open.isProbing || nowMs < open.untilMs) return 0
-      return this.probes < Math.max(1, concurrency * probesShare) ? 1 : 0
-    }
+    if (host?.open !== undefined)
+      return mayProbe(host, host.open, route, nowMs) ? this.probeRoom : 0
     const free = Math.max(0, concurrency - this.inFlight)
     const pool = this.options.poolOf?.(name)
     const connections = pool?.ownLimit ?? perHostMax
@@ -285,6 +323,7 @@ export class CircuitBreakers {
       max = Math.max(inFlightMax(perHostMax, lately, pool), Math.min(max, spare))
     }
     if (lately === 0) max = Math.min(max, Math.max(1, free * unknownShare))
+    if (host?.routes) max = Math.min(max, inFlight + host.routes.roomAt(route, connections))
     return Math.max(0, Math.floor(Math.min(max, host?.throttleLimit ?? Infinity)) - inFlight)
   }
 
@@ -300,6 +339,7 @@ export class CircuitBreakers {
       halvedAtMs: -Infinity,
       failures: 0,
       open: undefined,
+      routes: undefined,
     }
     this.hosts.set(name, host)
     return host
@@ -326,6 +366,20 @@ function inFlightMax(connections: number, lately: number, pool: HostPool | undef
   if (pool.latencyMs === undefined) return Math.min(connections + lately, hostLimits.untimedMax)
   const carried = Math.ceil((connections * hostLimits.aheadMs) / pool.latencyMs)
   return connections + Math.min(lately, carried)
+}
+
+function isSilent(host: Host): boolean {
+  return host.open?.reason === 'SILENT'
+}
+
+/** A host that has asked for a pause gets it on all routes. Otherwise LIMIT-30 applies. */
+function mayProbe(host: Host, open: OpenState, route: string, nowMs: number): boolean {
+  if (route !== '' && host.routes !== undefined && isSilent(host)) {
+    const suspect = host.routes.find(route)
+    if (suspect !== undefined) return suspect.inFlight === 0 && nowMs >= suspect.untilMs
+    if (!host.routes.isFull) return true
+  }
+  return !open.isProbing && nowMs >= open.untilMs
 }
 
 function recordResponse(host: Host, permit: HostPermit, nowMs: number): void {

@@ -236,16 +236,32 @@ class ShardMachine implements Machine {
     return this.#state.timers.fire.dueCount
   }
 
-  takeReady(
-    limit: number,
-    asOfMs?: number,
-    agingMsOf?: (task: TaskRecord) => number,
-  ): TaskRecord[] {
-    return leader.takeReady(this.#state, limit, asOfMs, agingMsOf)
+  lanesInUse(waitList: string): number[] {
+    return leader.lanesInUse(this.#state, waitList)
+  }
+
+  laneSize(lane: number, waitList: string): number {
+    return this.#state.ready.laneSize(lane, waitList)
+  }
+
+  peekLane(lane: number, waitList: string): TaskRecord | undefined {
+    return leader.peekLane(this.#state, lane, waitList)
+  }
+
+  takeReady(limit: number, asOfMs?: number, onlyLane?: number): TaskRecord[] {
+    return leader.takeReady(this.#state, limit, asOfMs, onlyLane)
   }
 
   takeWork(limit: number, asOfMs?: number): TaskRecord[] {
     return leader.takeWork(this.#state, limit, asOfMs)
+  }
+
+  promoteReady(key: string, lane: number): void {
+    this.#state.ready.promote(key, lane)
+  }
+
+  setCollectListener(listener: ((key: string, dueMs: number) => void) | undefined): void {
+    this.#state.ready.onCollect = listener
   }
 
   putBackReady(key: string): void {
@@ -296,8 +312,8 @@ class ShardMachine implements Machine {
     this.#state.ready.weightOf = weightOf
   }
 
-  releaseHeld(waitList: string, limit: number, agingMsOf?: (task: TaskRecord) => number): number {
-    return leader.releaseHeld(this.#state, waitList, limit, agingMsOf)
+  releaseHeld(waitList: string, limit: number, onlyLane?: number): number {
+    return leader.releaseHeld(this.#state, waitList, limit, onlyLane)
   }
 
   takeDueSchedules(limit: number, asOfMs?: number): ScheduleRecord[] {

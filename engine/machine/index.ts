@@ -43,7 +43,7 @@ export {
   isWaiting,
   holdsLeaseOrOrderingKey,
   isTooOld,
-  levelsGained,
+  laneOf,
   hasMissedStartDeadline,
   plainDefinition,
   plainTask,

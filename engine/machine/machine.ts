@@ -254,15 +254,23 @@ export interface Machine {
   readonly readyCount: number
   /** Counts the timers that are due but have not been collected yet, including stale ones. */
   uncollectedCount(): number
+  /** Lists the priorities on a wait list, highest first. '' stands for what `takeReady` takes. */
+  lanesInUse(waitList: string): number[]
+  laneSize(lane: number, waitList: string): number
+  /** Returns the task that would leave the lane next. */
+  peekLane(lane: number, waitList: string): TaskRecord | undefined
   /**
    * Takes up to `limit` ready tasks out of the lanes, by priority and then by due time. Return
-   * those that could not be granted with `putBackReady`. `agingMsOf` gives the waiting time after
-   * which a task's priority rises by one. Without it, priorities never rise.
+   * those that could not be granted with `putBackReady`.
    */
-  takeReady(limit: number, asOfMs?: number, agingMsOf?: (task: TaskRecord) => number): TaskRecord[]
+  takeReady(limit: number, asOfMs?: number, onlyLane?: number): TaskRecord[]
   /** Takes ready tasks that workers pull. `takeReady` never returns those. */
   takeWork(limit: number, asOfMs?: number): TaskRecord[]
   putBackReady(key: string): void
+  /** Lets a ready task pass its lane's backlog. Tasks with a fairness key take turns anyway. */
+  promoteReady(key: string, lane: number): void
+  /** Sets the function that is told of each task that `collectDue` finds. */
+  setCollectListener(listener: ((key: string, dueMs: number) => void) | undefined): void
   /** Moves a taken task to a wait list, until it is released from there. */
   holdReady(key: string, waitList: string, isFirst?: boolean): void
   /** Takes a task from its wait list. Returns undefined if it is not held, or not ready after all. */
@@ -288,7 +296,7 @@ export interface Machine {
    */
   setWeightOverrides(weightOf: (queue: string, key: string) => number): void
   /** Moves up to `limit` tasks from a wait list back to the ready lanes; returns how many. */
-  releaseHeld(waitList: string, limit: number, agingMsOf?: (task: TaskRecord) => number): number
+  releaseHeld(waitList: string, limit: number, onlyLane?: number): number
   /** Takes up to `limit` schedules whose next occurrence is due by `clockMs`. */
   takeDueSchedules(limit: number, asOfMs?: number): ScheduleRecord[]
   putBackSchedule(key: string): void

@@ -7,6 +7,7 @@ import type { ShardReplica } from '#engine/shard/replica'
 import type { RaftGroupHandle } from '#raft/host'
 import type { ClockQuorum } from './clock-quorum.ts'
 import type { ExecutorSession } from './executor-session.ts'
+import type { LaneTurns } from './limits/lane-turns.ts'
 import type { ShardArchive } from './limits/archive-wait.ts'
 import type { ShardLimits } from './limits/shard-limits.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
@@ -30,6 +31,8 @@ export interface LeaderSchedulerOptions {
   readonly clock: Clock
   readonly clocks: ClockQuorum
   readonly slots: Slots
+  /** The turns at `slots` that the node's shards share. By default the shard has its own. */
+  readonly slotTurns?: LaneTurns
   /** Limits how many schedules the node's shards advance at once. By default there is no limit. */
   readonly scheduleSteps?: Slots
   /** Returns the executor session of a node's current process, or undefined if it is not known. */

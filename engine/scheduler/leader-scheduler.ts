@@ -27,7 +27,9 @@ import {
 } from '#machine'
 import { trackAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
 import { clockLagMaxMs } from './executor-session.ts'
+import { InheritedBacklog } from './inherited-backlog.ts'
 import { LaneFiller } from './lane-filler.ts'
+import type { Contender } from './limits/lane-turns.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
 import { planLevel } from './level-plan.ts'
 import { ArchiveWait } from './limits/archive-wait.ts'
@@ -35,6 +37,7 @@ import type { ResourceQueues } from './limits/resource-queues.ts'
 import { externalWaitLists, pauseCondition, StartConditions } from './limits/start-conditions.ts'
 import { computeRemovalLimit } from './removal-pace.ts'
 import { ScheduleDriver, scheduleDriverLimits } from './schedules/schedule-driver.ts'
+import { SlotLine } from './limits/slot-line.ts'
 import { StallWatch } from './stall-watch.ts'
 import { WaitTimeouts } from './wait-timeouts.ts'
 import { isWorkerSession } from './work-calls.ts'
@@ -63,6 +66,8 @@ const bytesPerStepMax = 16 << 20
 const firstBatchSize = 16
 /** The delay before the leader retries a refused entry. */
 const afterRefusalMs = 20
+/** The node's other shards leave no room for a shard whose entry takes longer than this. */
+const stuckAfterMs = 500
 /** During a load peak, results wait up to this long to share an entry with other commands. */
 export const resultsWaitMsMax = 50
 
@@ -95,6 +100,14 @@ export class LeaderScheduler {
    */
   private jumps: ClockJumpTracker | undefined
 
+  /** The monotonic time from which this shard counts as unable to grant leases. */
+  private stuckFromMs = Infinity
+
+  private readonly contender: Contender
+  /** The ready tasks line up for this node's slots, and for those of nodes that steal work. */
+  private readonly localLine: SlotLine
+  private readonly remoteLine: SlotLine
+  private readonly backlog: InheritedBacklog
   private readonly stalls: StallWatch
   private readonly lanes: LaneFiller
   private readonly schedules: ScheduleDriver
@@ -109,6 +122,13 @@ export class LeaderScheduler {
     const { clock, warn, schedules: cache, wakeAt, allowsOwedRuns = () => true } = options
     const machine = (): Machine => options.replica.machine
     this.stalls = new StallWatch(options.stepGapMsMax ?? Number.POSITIVE_INFINITY)
+    const canGrant = (): boolean =>
+      this.active && (this.stuckFromMs === Infinity || clock.monotonicMs() < this.stuckFromMs)
+    this.contender = { machine, agingMsOf: this.agingMsOf, canGrant }
+    this.localLine = new SlotLine(this.contender, options.slotTurns)
+    this.remoteLine = new SlotLine(this.contender)
+    this.remoteLine.join()
+    this.backlog = new InheritedBacklog(machine, () => this.localLine.shardCount)
     this.lanes = new LaneFiller({ machine, clock, wakeAt, isActive: () => this.active })
     const { holds, limits, hosts, keys, archive } = options
     this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns, holds })
@@ -139,6 +159,9 @@ export class LeaderScheduler {
     this.heldDueMs = 0
     this.inheritedTtlMs = 0
     this.stalls.lead()
+    this.localLine.join()
+    this.backlog.lead()
+    for (const queues of this.resources) queues.lead(this.contender)
     const { limits, replica, work, stealing } = this.options
     replica.machine.setWeightOverrides((queue, key) => limits.view.weightOf(queue, key))
     work?.lead(term)
@@ -146,6 +169,8 @@ export class LeaderScheduler {
   }
 
   follow(): void {
+    this.localLine.leave()
+    this.backlog.end()
     this.leading = false
     this.options.limits.follow()
     for (const queues of this.resources) queues.reset()
@@ -182,7 +207,8 @@ export class LeaderScheduler {
   /** Plans and proposes the next entry. It is cheap when there is nothing to do. */
   pump(): void {
     if (!this.active || this.inFlight !== undefined) return
-    for (const queues of this.resources) queues.begin(this.options.replica.machine)
+    const { machine } = this.options.replica
+    for (const queues of this.resources) queues.begin(machine, this.backlog.readsMax)
     this.options.limits.begin(this.term)
     const startedMs = this.options.clock.monotonicMs()
     const oldSessions = this.reconcile ? this.planOldSessions() : undefined
@@ -196,15 +222,18 @@ export class LeaderScheduler {
     if (report !== undefined) this.reportedAtMs = startedMs
     const plan = this.addClockAdvance(mergePlans([oldSessions, report, due]), nowMs, startedMs)
     if (plan === undefined || plan.commands.length === 0) {
+      this.stuckFromMs = nowMs === undefined ? startedMs : Infinity
       // Callers that requested work still get an empty answer.
       plan?.settle(undefined, [])
       return
     }
     this.inFlight = plan
+    this.stuckFromMs = Math.min(this.stuckFromMs, startedMs + stuckAfterMs)
     const bytes = entryBytes + plan.bytes
     const options = { bytes, deadlineMs: startedMs + entryTimeoutMs, isLeaderCommand: true }
     this.options.proposer.propose(plan.commands, options, (error, outcomes) => {
       this.inFlight = undefined
+      if (error === undefined && nowMs !== undefined) this.stuckFromMs = Infinity
       // The entry may have been applied anyway, leaving this node leases without attempts.
       if (error !== undefined) this.reconcile = true
       if (error !== undefined) this.stalls.noteFailure()
@@ -231,10 +260,12 @@ export class LeaderScheduler {
   private planDue(nowMs: number, startedMs: number): WorkPlan | undefined {
     const { replica, hosts, stealing, work, clusterLevel } = this.options
     const asOfMs = Math.max(nowMs, replica.machine.clockMs)
+    this.backlog.step(asOfMs)
     const grants = this.planGrants(asOfMs, startedMs)
     const occurrences = this.planOccurrences(asOfMs, startedMs)
     const elsewhere = stealing?.plan(asOfMs, (count) => {
-      const taken = this.takeStartable(count, asOfMs)
+      this.remoteLine.begin(startedMs)
+      const taken = this.takeStartable(this.remoteLine, count, asOfMs)
       hosts?.markRemote(taken)
       return taken
     })
@@ -427,12 +458,15 @@ export class LeaderScheduler {
     this.lanes.fill(asOfMs)
     if (machine.readyCount === 0) return undefined
     this.routeWorkerTasks(asOfMs)
-    const slots = this.options.slots.reserve(Math.min(grantsPerEntryMax, machine.readyCount))
+    // If priorities compete, the first slots may belong to other shards, so look at all of them.
+    const isContested = machine.readyCount > 0 && this.localLine.begin(startedMs)
+    const wanted = isContested ? Infinity : machine.readyCount
+    const slots = this.options.slots.reserve(Math.min(grantsPerEntryMax, wanted))
     this.isWaitingItsTurn = slots === 0
     if (slots === 0) return undefined
     const granted: TaskRecord[] = []
     const expired: string[] = []
-    for (const task of this.takeStartable(slots, asOfMs)) {
+    for (const task of this.takeStartable(this.localLine, slots, asOfMs)) {
       // This check of the start deadline must match the machine's. A task that the machine refuses
       // to expire would come back here for ever.
       if (hasMissedStartDeadline(task, asOfMs)) expired.push(task.key)
@@ -487,17 +521,23 @@ export class LeaderScheduler {
   /**
    * Takes up to `slots` ready tasks that may start. Tasks that may not are moved to a wait list.
    */
-  private takeStartable(slots: number, asOfMs: number): TaskRecord[] {
+  private takeStartable(line: SlotLine, slots: number, asOfMs: number): TaskRecord[] {
     const { machine } = this.options.replica
     const taken: TaskRecord[] = []
     const isOverBudget = (): boolean => this.options.hosts?.isOverBudget === true
     let batchSize = firstBatchSize
     let examined = 0
+    let isExhausted = false
     let bytes = 0
-    while (taken.length < slots && fitsStep(examined, bytes) && !isOverBudget()) {
+    while (
+      taken.length < slots &&
+      this.fitsStep(examined - taken.length, bytes) &&
+      !isOverBudget()
+    ) {
       const count = Math.min(batchSize, slots - taken.length)
-      const some = machine.takeReady(count, asOfMs, this.agingMsOf)
-      if (some.length === 0) return taken
+      const some = line.take(count, slots - taken.length, asOfMs)
+      isExhausted = some.length === 0
+      if (isExhausted) break
       examined += some.length
       batchSize *= 2
       const behind: string[] = []
@@ -508,6 +548,7 @@ export class LeaderScheduler {
           behind.push(task.key)
           continue
         }
+        this.backlog.noteRead(task)
         const waitList = this.conditions.admit(task, asOfMs)
         if (waitList === undefined) taken.push(task)
         else {
@@ -517,8 +558,9 @@ export class LeaderScheduler {
       }
       for (const key of behind.toReversed()) machine.putBackReady(key)
     }
-    // More tasks may be ready than one step examines.
-    if (taken.length < slots)
+    // More tasks may be ready than one step examines, or other shards may not use their slots.
+    const hasMore = line.end() || !isExhausted
+    if (hasMore && taken.length < slots)
       this.options.wakeAt(this.options.clock.wallMs() + (this.options.hosts?.restMs ?? 1))
     return taken
   }
@@ -528,10 +570,11 @@ export class LeaderScheduler {
     const { machine } = this.options.replica
     const { work, holds, clock } = this.options
     if (work === undefined) return
-    for (let count = 0, bytes = 0; fitsStep(count, bytes); count += 1) {
+    for (let count = 0, bytes = 0; this.fitsStep(count, bytes); count += 1) {
       const [task] = machine.takeWork(1, asOfMs)
       if (task === undefined) return
       bytes += contentBytes(task)
+      this.backlog.noteRead(task)
       const { queue, extra } = task.definition
       const held =
         holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
@@ -553,18 +596,19 @@ export class LeaderScheduler {
     for (const waitList of machine.waitLists()) {
       const room = Math.min(Math.floor(this.conditions.roomAt(waitList)), holdsPerStepMax)
       if (room < 1) continue
-      const released = machine.releaseHeld(waitList, room, this.agingMsOf)
+      const released = machine.releaseHeld(waitList, room)
       if (released === holdsPerStepMax) this.options.wakeAt(clock.wallMs() + 1)
     }
     if (machine.waitLists().length > 0 && holds.nextEndMs !== Number.POSITIVE_INFINITY) {
       this.options.wakeAt(holds.nextEndMs)
     }
+    for (const queues of this.resources) queues.release(machine, holdsPerStepMax)
     const tryInMs = Math.min(...this.resources.map((queues) => queues.nextTryInMs(machine)))
     if (tryInMs !== Number.POSITIVE_INFINITY)
       this.options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
   }
-}
 
-function fitsStep(count: number, bytes: number): boolean {
-  return count < holdsPerStepMax && bytes < bytesPerStepMax
+  private fitsStep(heldCount: number, bytes: number): boolean {
+    return heldCount < (this.backlog.readsMax ?? holdsPerStepMax) && bytes < bytesPerStepMax
+  }
 }

@@ -19,7 +19,6 @@ import {
   isReady,
   isWaiting,
   laneOf,
-  levelsGained,
   scheduleDueMs,
   timerOfSchedule,
   timerOfTask,
@@ -61,7 +60,10 @@ export function collectDue(state: State, limit: number, asOfMs = state.clockMs):
     if (row === undefined) return collected
     if (isKnownStale(state, row)) continue
     if (row.kind === 'SCHEDULE') state.dueSchedules.add(row.key, 0)
-    else enqueueInOrder(state, withExtra(state, row), asOfMs)
+    else {
+      enqueueInOrder(state, withExtra(state, row), asOfMs)
+      state.ready.onCollect?.(row.key, row.dueMs)
+    }
   }
   return limit
 }
@@ -77,40 +79,23 @@ export function takeReady(
   state: State,
   limit: number,
   asOfMs = state.clockMs,
-  agingMsOf?: (task: TaskRecord) => number,
+  onlyLane?: number,
 ): TaskRecord[] {
   const taken: TaskRecord[] = []
-  // If all ready tasks are taken, their order does not matter.
-  const aging = state.ready.size > limit ? agingMsOf : undefined
   while (taken.length < limit) {
-    const lanes = sortLanesByUrgency(state, { asOfMs, agingMsOf: aging })
-    if (lanes.length === 0) break
-    // The outer loop picks up tasks that were moved to their proper lane.
-    for (const lane of lanes) takeFromLane(state, { lane, limit, asOfMs }, taken)
+    // The lanes are listed anew each time, because taking may move a task to its proper lane.
+    const lane = onlyLane ?? lanesInUse(state)[0]
+    if (lane === undefined) break
+    takeFromLane(state, { lane, limit, asOfMs }, taken)
+    if (onlyLane !== undefined) break
   }
   return taken
 }
 
-interface Aging {
-  readonly asOfMs: number
-  readonly agingMsOf: ((task: TaskRecord) => number) | undefined
-  /** The wait list whose lanes are ordered. If absent, the ready lanes are ordered. */
-  readonly waitList?: string
-}
-
-/**
- * Returns the non-empty lanes, most urgent first. With priority aging, a lane's urgency grows with
- * the wait of its oldest task, so that no lane starves.
- */
-function sortLanesByUrgency(state: State, { asOfMs, agingMsOf, waitList }: Aging): number[] {
-  const lanes = state.ready.lanes(waitList).filter((lane) => lane !== workLane)
-  if (agingMsOf === undefined || lanes.length < 2) return lanes
-  const urgencies = lanes.map((lane) => {
-    const task = peekLane(state, lane, waitList)
-    return { lane, urgency: lane + (task ? levelsGained(task, asOfMs, agingMsOf(task)) : 0) }
-  })
-  urgencies.sort((a, b) => b.urgency - a.urgency || a.lane - b.lane)
-  return urgencies.map(({ lane }) => lane)
+export function lanesInUse(state: State, waitList?: string): number[] {
+  const lanes = state.ready.lanes(waitList)
+  if (lanes[0] === workLane) lanes.shift()
+  return lanes
 }
 
 export function peekLane(state: State, lane: number, waitList?: string): TaskRecord | undefined {
@@ -203,10 +188,10 @@ export function releaseHeld(
   state: State,
   waitList: string,
   limit: number,
-  agingMsOf: Aging['agingMsOf'],
+  onlyLane?: number,
 ): number {
   let released = 0
-  for (const lane of sortLanesByUrgency(state, { asOfMs: state.clockMs, agingMsOf, waitList })) {
+  for (const lane of onlyLane === undefined ? lanesInUse(state, waitList) : [onlyLane]) {
     released += state.ready.release({ waitList, lane }, limit - released)
   }
   return released

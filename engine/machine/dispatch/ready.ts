@@ -61,6 +61,9 @@ export interface QueuePosition {
   readonly isFirst?: boolean
 }
 
+/** The flow of the keys that `promote` has moved. It takes turns with the flow of `noShare`. */
+const promotedShare: Share = { among: '', key: 'promoted', weight: 1 }
+
 export class ReadyLanes {
   readonly #laneCount: number
   readonly #ready = new Map<string, Flow>()
@@ -78,6 +81,8 @@ export class ReadyLanes {
   weightOf: (among: string, key: string) => number = () => 0
   /** Called for each key that leaves a wait list. */
   onUnhold: (key: string) => void = () => {}
+  /** Called for each task's timer that is taken from the timing wheel. */
+  onCollect: ((key: string, dueMs: number) => void) | undefined
 
   constructor(laneCount: number) {
     this.#laneCount = laneCount
@@ -146,6 +151,10 @@ export class ReadyLanes {
     return this.#lanesOf(waitList)?.lanes() ?? []
   }
 
+  laneSize(lane: number, waitList = ''): number {
+    return this.#lanesOf(waitList)?.queue(lane).size ?? 0
+  }
+
   /** Returns the key that would be taken next from a lane, or undefined if the lane is empty. */
   peek(lane: number, waitList = ''): string | undefined {
     return this.#lanesOf(waitList)?.queue(lane).first()
@@ -168,6 +177,13 @@ export class ReadyLanes {
   putBack(key: string, lane: number, share: Share = noShare): void {
     this.#taken.delete(key)
     if (!this.#ready.has(key)) this.#ready.set(key, this.#lanes.queue(lane).add(key, share, true))
+  }
+
+  /** Lets a ready key without a fairness key pass the others of its lane. */
+  promote(key: string, lane: number): void {
+    if (this.#ready.get(key)?.group.name !== '') return
+    leave(this.#ready, key)
+    this.add(key, lane, promotedShare)
   }
 
   /** Whether a taken key had been released from a wait list. */

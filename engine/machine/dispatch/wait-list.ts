@@ -23,6 +23,8 @@ export interface BreakerWaitList {
   readonly type: 'host' | 'throttle'
   readonly queue: string
   readonly breaker: string
+  /** A route of the host that may be hanging. Its tasks wait apart from the others. */
+  readonly route?: string
 }
 
 /** The tasks on this list are not held back. They are waiting for a worker to pull them. */
@@ -53,7 +55,7 @@ export function waitListKey(list: WaitList): string {
       return prefixes.limit + list.scope
     case 'host':
     case 'throttle':
-      return `${prefixes[list.type]}${list.queue}/${list.breaker}`
+      return `${prefixes[list.type]}${list.queue}/${list.breaker}${formatRoute(list)}`
     case 'work':
       return `${prefixes.work}${list.queue}/${list.handler}/${list.priority}`
     case 'order':
@@ -61,6 +63,10 @@ export function waitListKey(list: WaitList): string {
     case 'archive':
       return prefixes.archive + list.untilMs
   }
+}
+
+function formatRoute({ route = '' }: BreakerWaitList): string {
+  return route === '' ? '' : `\n${route}`
 }
 
 export function parseWaitList(key: string): WaitList {
@@ -71,7 +77,11 @@ export function parseWaitList(key: string): WaitList {
   switch (type) {
     case 'limit':
       return { type, scope: rest }
-    case 'host':
+    case 'host': {
+      const [breaker = '', route] = rest.slice(queueEnd + 1).split('\n')
+      const list = { type, queue: rest.slice(0, queueEnd), breaker }
+      return route === undefined ? list : { ...list, route }
+    }
     case 'throttle':
       return { type, queue: rest.slice(0, queueEnd), breaker: rest.slice(queueEnd + 1) }
     case 'work': {

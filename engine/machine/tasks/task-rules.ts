@@ -114,11 +114,6 @@ export function isSnoozed({ state, nextAttemptAtMs, extra }: TaskRecord): boolea
   return state === 'RETRYING' && extra?.agesFromMs === nextAttemptAtMs
 }
 
-/** Computes how many priority levels a due task has gained by waiting (priority aging). */
-export function levelsGained(task: TaskRecord, clockMs: number, agingMs: number): number {
-  return Math.floor(Math.max(0, clockMs - task.nextAttemptAtMs) / agingMs)
-}
-
 /** Attempts that count for the retry policy. */
 export function countedAttempts(task: TaskRecord): number {
   return task.attemptCount - (task.extra?.attemptsBefore ?? 0)

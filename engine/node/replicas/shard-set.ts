@@ -14,6 +14,7 @@ import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { ExecutorSession } from '#engine/scheduler/executor-session'
 import { NodeHistory } from '#engine/shard/history/node-history'
+import { LaneTurns } from '#engine/scheduler/limits/lane-turns'
 import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
 import { ShardLimits } from '#engine/scheduler/limits/shard-limits'
@@ -86,6 +87,8 @@ export class ShardSet {
     concurrency: Infinity,
     perHostMax: Infinity,
   })
+  private readonly slotTurns = new LaneTurns()
+  private readonly hostTurns = new Map<string, LaneTurns>()
   private readonly pace: BurstPace
   private readonly slowStart: SlowStart
   readonly executing: NodeExecutor
@@ -231,6 +234,7 @@ export class ShardSet {
       clock,
       clocks: options.clocks,
       slots: this.pace,
+      slotTurns: this.slotTurns,
       scheduleSteps: this.pace.scheduleSteps,
       currentSession: (node) => options.peers.sessionOf(node),
       holds: this.holds,
@@ -496,7 +500,9 @@ export class ShardSet {
   private createResourceQueues(breakers: CircuitBreakers, of?: LimitedResource): ResourceQueues {
     const monotonicMs = (): number => this.options.clock.monotonicMs()
     const options = { breakers, monotonicMs, onRoom: () => this.onRoom() }
-    return new ResourceQueues(of === undefined ? options : { ...options, of })
+    return new ResourceQueues(
+      of === undefined ? { ...options, turns: this.hostTurns } : { ...options, of },
+    )
   }
 
   /**

@@ -18,7 +18,7 @@ import type {
   HostWait,
 } from '#engine/delivery/circuit-breaker'
 import { toHostSignal } from '#engine/delivery/host-of'
-import { hostOfTask } from '#engine/shard/task-host'
+import { hostOfTask, routeOfTask, timedOutRoute } from '#engine/shard/task-host'
 import {
   type AttemptRecord,
   type BreakerWaitList,
@@ -43,6 +43,8 @@ import {
   ReceiverTracker,
 } from './receiver-stats.ts'
 import { type HostDelay, mergeHostDelays } from './host-delays.ts'
+import { HostLines, type HostTurns } from './host-lines.ts'
+import type { Contender } from './lane-turns.ts'
 import type { StartCondition } from './start-conditions.ts'
 
 /** A resource that attempts occupy, and how an attempt's result reflects its health. */
@@ -82,6 +84,8 @@ const quickMoveWeight = 8
 const answersPerWeight = 128
 /** The pause after a step that moved tasks of a fast host. An attempt that ends cuts it short. */
 const quickRestMs = 20
+/** The most tasks that a step releases only in order to look for another route among them. */
+const searchedPerStepMax = 128
 
 interface Permit {
   readonly permit: HostPermit
@@ -97,6 +101,14 @@ export class ResourceQueues {
   private readonly planned = new SlotMap<string, Permit>()
   private readonly leased = new SlotMap<string, Permit & { readonly token: number }>()
   readonly receivers: ReceiverTracker = new ReceiverTracker()
+  private readonly turns: HostTurns
+  private lines: HostLines | undefined
+  /** The wait lists of routes that are or were suspect. */
+  private readonly routeLists = new Map<string, BreakerWaitList>()
+  /** The cost of a move while a new leader sorts its backlog, and otherwise undefined. */
+  private sortingCost: number | undefined
+  /** Whether a wait list must be looked at again soon, even if no attempt ends. */
+  private isUnfinished = false
   private moved = 0
   private metQuick = false
   /** Caches the last task's host between the check and the acquisition. */
@@ -110,15 +122,32 @@ export class ResourceQueues {
     readonly onRoom: () => void
     /** The kind of resource to limit. The default is hosts. */
     readonly of?: LimitedResource
+    /** The turns that the node's shards share. By default the shard has its own. */
+    readonly turns?: HostTurns
   }) {
+    this.turns = options.turns ?? new Map()
     this.of = options.of ?? hosts
     this.breakers = options.breakers
     this.monotonicMs = options.monotonicMs
     this.onRoom = options.onRoom
   }
 
-  /** Starts a scheduler step by releasing the permits of attempts that have ended, on any node. */
-  begin(machine: Machine): void {
+  /** Must be called when the leadership begins. */
+  lead(shard: Contender): void {
+    this.lines ??= new HostLines(shard, this.turns)
+  }
+
+  /**
+   * Starts a scheduler step by releasing the permits of attempts that have ended, on any node. A
+   * new leader that sorts its backlog may move `sortedMax` tasks of slow hosts to wait lists.
+   */
+  begin(machine: Machine, sortedMax?: number): void {
+    this.lines?.begin()
+    for (const list of this.routeLists.keys()) {
+      if (machine.heldCount(list) === 0) this.routeLists.delete(list)
+    }
+    this.sortingCost = sortedMax === undefined ? undefined : hostMovesPerStepMax / sortedMax
+    this.isUnfinished = false
     this.moved = 0
     this.metQuick = false
     const before = this.leased.size
@@ -129,6 +158,8 @@ export class ResourceQueues {
         // The receiver has responded and continues asynchronously (LIMIT-12).
         this.leased.delete(key)
         this.breakers.leave(permit, 'ANSWERED', nowMs)
+        if (this.hasSuspects(permit.host))
+          this.recordRoute(permit, machine.readTask(key), token, 'ANSWERED')
         continue
       }
       this.leased.delete(key)
@@ -143,8 +174,31 @@ export class ResourceQueues {
       const isReplacedRun = record?.origin !== undefined && record.extra?.isReplaced === true
       const wasAborted = isReplacedRun && signal === 'SILENT'
       this.breakers.leave(permit, wasAborted ? 'NONE' : signal, nowMs, retryAfterMs)
+      const concernsRoute = attempt?.outcome === 'TIMED_OUT' || this.hasSuspects(permit.host)
+      if (concernsRoute && !wasAborted) this.recordRoute(permit, record, token, signal)
     }
     if (this.leased.size < before) this.onRoom()
+  }
+
+  private hasSuspects(host: string): boolean {
+    return this.breakers.suspectsOf(host) !== undefined
+  }
+
+  private recordRoute(
+    permit: HostPermit,
+    task: TaskRecord | undefined,
+    token: number,
+    signal: HostSignal,
+  ): void {
+    if (task === undefined) return
+    // The attempt belongs to the route that its task had before it.
+    const attempts = task.attempts.filter((one) => one.token !== token)
+    const route = routeOfTask({ definition: task.definition, attempts })
+    this.breakers.recordRoute(permit, route, signal, this.monotonicMs())
+    // The retry will probably hang too, and must not get all connections for being on a new route.
+    if (signal === 'SILENT' && route !== timedOutRoute && routeOfTask(task) === timedOutRoute) {
+      this.breakers.recordRoute(permit, timedOutRoute, signal, this.monotonicMs())
+    }
   }
 
   /** Releases all permits when the leadership ends. The next leader counts from zero. */
@@ -152,6 +206,7 @@ export class ResourceQueues {
     for (const { permit } of [...this.leased.values(), ...this.planned.values()]) {
       this.breakers.leave(permit, 'NONE', this.monotonicMs())
     }
+    this.lines?.reset()
     this.leased.clear()
     this.planned.clear()
   }
@@ -176,26 +231,73 @@ export class ResourceQueues {
       waitListFor: (task, asOfMs) => {
         // A task past its start deadline makes no attempt, so it need not wait.
         const host = hasMissedStartDeadline(task, asOfMs) ? '' : this.hostOf(task)
-        if (host === '') return undefined
-        const waitList = this.waitListOf(task, host)
-        const ready = machine()
-        // Free capacity is reserved for tasks that were already released from the wait list.
-        const reserved = ready.wasReleased(task.key) ? 0 : ready.releasedCount(waitList)
-        const nowMs = this.monotonicMs()
-        const hasRoom = this.breakers.roomAt(host, nowMs) - reserved >= 1
-        if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
-        const weight = this.computeMoveCost(host, nowMs)
-        this.metQuick ||= weight >= quickMoveWeight
-        this.moved += weight
-        return waitList
+        return host === '' ? undefined : this.findWaitList(task, host, machine())
       },
       acquire: (task, asOfMs) => {
         if (!hasMissedStartDeadline(task, asOfMs)) this.acquire(task)
       },
-      roomAt: (waitList) =>
-        this.breakers.roomAt(this.parseOwnWaitList(waitList)?.breaker ?? '', this.monotonicMs()) -
-        machine().releasedCount(waitList),
+      // These wait lists are released by `release`, which knows the other shards.
+      roomAt: () => 0,
     }
+  }
+
+  /** Returns the list on which the task must wait for its host, or undefined if it may start. */
+  private findWaitList(task: TaskRecord, host: string, ready: Machine): string | undefined {
+    const nowMs = this.monotonicMs()
+    const suspects = this.breakers.suspectsOf(host)
+    const route = suspects === undefined ? '' : routeOfTask(task)
+    const suspect = suspects?.find(route) === undefined ? '' : route
+    const waitList = this.waitListOf(task, host, suspect)
+    const target = host + suspect
+    let room = this.breakers.roomAt(host, nowMs, route)
+    // Free capacity is reserved for tasks that have waited.
+    if (room >= 1 && !ready.wasReleased(task.key)) {
+      room -= ready.releasedCount(waitList) + this.countAheadOnRoutes(waitList, ready)
+      room -= this.lines?.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
+    }
+    const hasRoom = room >= 1
+    if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
+    const weight = this.computeMoveCost(host, nowMs)
+    const isQuick = weight >= quickMoveWeight
+    this.metQuick ||= isQuick
+    this.moved += isQuick ? weight : (this.sortingCost ?? weight)
+    this.lines?.join(waitList, target)
+    return waitList
+  }
+
+  /** Releases up to `limit` tasks from each wait list, as far as the hosts have room for them. */
+  release(machine: Machine, limit: number): void {
+    const nowMs = this.monotonicMs()
+    for (const waitList of machine.waitLists()) {
+      const list = this.parseOwnWaitList(waitList)
+      if (list === undefined) continue
+      const { breaker: host, route = '' } = list
+      if (route !== '') this.routeLists.set(waitList, list)
+      // Only reading the tasks shows whether one has a route that could probe the host. Those of
+      // suspect routes then move to their own lists.
+      const isSearch = route === '' && this.breakers.awaitsNewRoute(host)
+      const free = isSearch ? searchedPerStepMax : this.breakers.roomAt(host, nowMs, route)
+      const reserved = machine.releasedCount(waitList) + this.countAheadOnRoutes(waitList, machine)
+      const room = Math.min(free - reserved, limit)
+      const hasLeftRoom = this.lines?.release(waitList, host + route, room, nowMs) === true
+      this.isUnfinished ||= hasLeftRoom || (room >= 1 && this.hasSuspects(host))
+    }
+  }
+
+  /**
+   * Counts the tasks that were set aside from a host's main wait list and could start now. They go
+   * first, or newer tasks would overtake the backlog of a route that has recovered.
+   */
+  private countAheadOnRoutes(mainList: string, machine: Machine): number {
+    if (this.routeLists.size === 0) return 0
+    let count = 0
+    for (const [waitList, list] of this.routeLists) {
+      if (!waitList.startsWith(mainList) || waitListKey({ ...list, route: '' }) !== mainList)
+        continue
+      const waiting = machine.heldCount(waitList) + machine.releasedCount(waitList)
+      count += Math.min(waiting, this.breakers.roomAt(list.breaker, this.monotonicMs(), list.route))
+    }
+    return count
   }
 
   /**
@@ -224,7 +326,9 @@ export class ResourceQueues {
 
   private acquire(task: TaskRecord): void {
     const host = this.hostOf(task)
-    const permit = host === '' ? undefined : this.breakers.enter(host, this.monotonicMs())
+    if (host === '') return
+    const route = this.hasSuspects(host) ? routeOfTask(task) : ''
+    const permit = this.breakers.enter(host, this.monotonicMs(), route)
     if (permit !== undefined) this.planned.set(task.key, { permit, task: task.number })
   }
 
@@ -278,7 +382,7 @@ export class ResourceQueues {
       const list = this.parseOwnWaitList(waitList)
       if (list?.queue !== queue) return []
       const host = list.breaker
-      const wait = this.breakers.explainWait(host, nowMs)
+      const wait = this.breakers.explainWait(host, nowMs, list.route)
       if (wait === undefined) return []
       const { reason, untilMs, sinceMs } = wait
       const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
@@ -311,16 +415,16 @@ export class ResourceQueues {
   }
 
   /**
-   * Returns the time until the next probe of a host with waiting tasks, or Infinity if none of
-   * their circuit breakers is open.
+   * Returns the time until a wait list may have room although no attempt has ended, as for the next
+   * probe of a host. It is Infinity if there is no such list.
    */
   nextTryInMs(machine: Machine): number {
     const nowMs = this.monotonicMs()
-    let inMs = Number.POSITIVE_INFINITY
+    let inMs = this.isUnfinished ? quickRestMs : Number.POSITIVE_INFINITY
     for (const waitList of machine.waitLists()) {
       const list = this.parseOwnWaitList(waitList)
       if (list === undefined) continue
-      const untilMs = this.breakers.explainWait(list.breaker, nowMs)?.untilMs ?? 0
+      const untilMs = this.breakers.explainWait(list.breaker, nowMs, list.route)?.untilMs ?? 0
       if (untilMs > nowMs) inMs = Math.min(inMs, untilMs - nowMs)
     }
     return inMs
@@ -332,8 +436,11 @@ export class ResourceQueues {
     return list && 'breaker' in list ? list : undefined
   }
 
-  private waitListOf({ key, definition }: TaskRecord, name: string): string {
+  private waitListOf({ key, definition }: TaskRecord, name: string, route: string): string {
     const { queue } = definition
+    if (route !== '') {
+      return waitListKey({ type: 'host', queue: siblingKey(key, queue), breaker: name, route })
+    }
     // Reuse the last string, so that it is hashed once for many tasks. The namespace need not be
     // compared, because `name` begins with it.
     if (this.lastList?.name !== name || this.lastList.queue !== queue) {

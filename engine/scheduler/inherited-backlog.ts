@@ -1,0 +1,122 @@
+// Lets new tasks pass the backlog that a new leader inherits. Wait lists are not replicated, so the
+// leader finds all due tasks in one queue, and has to read each to learn what it waits for. That
+// takes seconds for a large backlog. Meanwhile, a task that falls due is moved ahead, unless the
+// backlog is known to hold its "kind": tasks with the same queue, host and priority.
+//   LEADER-30. A new task passes inherited tasks of its kind only if none of them has been read.
+
+import { hostOfTask } from '#engine/shard/task-host'
+import { laneOf, type Machine, siblingKey, type TaskRecord } from '#machine'
+
+/** The number of inherited tasks that all leaders on a node read in one step. */
+const readsPerStepMax = 512
+/** The number of timers that those leaders queue in one step, which takes about as long. */
+const timersPerStepMax = 16_384
+/** Nothing passes in a lane before this many of its tasks were read. No step reads fewer. */
+const sampleSize = 64
+/** Under a lasting overload the backlog never empties, so the work ends after this many tasks. */
+const newTasksMax = 100_000
+
+interface Sorting {
+  /** The last leader had dealt with the tasks that were due by this time. */
+  readonly untilMs: number
+  readonly kinds: Set<string>
+  readonly readCountByLane: number[]
+  /** The tasks that have become due since, in order. The first `checkedCount` are done with. */
+  readonly newKeys: string[]
+  checkedCount: number
+  /** Whether all due timers have been loaded and queued. New tasks are found only then. */
+  isCollected: boolean
+}
+
+export class InheritedBacklog {
+  readonly #machine: () => Machine
+  readonly #ledCount: () => number
+  #isNewLeader = false
+  #sorting: Sorting | undefined
+
+  /** `ledCount` returns the number of shards that the node leads. */
+  constructor(machine: () => Machine, ledCount: () => number) {
+    this.#machine = machine
+    this.#ledCount = ledCount
+  }
+
+  /** This shard's part of `readsPerStepMax`, or undefined if it is not sorting a backlog. */
+  get readsMax(): number | undefined {
+    if (this.#sorting === undefined) return undefined
+    // Long steps would slow down the loading of timers, which needs many turns of the event loop.
+    if (!this.#sorting.isCollected) return sampleSize
+    return Math.max(sampleSize, Math.floor(readsPerStepMax / this.#ledCount()))
+  }
+
+  lead(): void {
+    this.#isNewLeader = true
+  }
+
+  end(): void {
+    this.#sorting = undefined
+    this.#machine().setCollectListener(undefined)
+  }
+
+  /** Must be called for each task that the scheduler takes from the ready lanes. */
+  noteRead(task: TaskRecord): void {
+    if (this.#sorting === undefined || task.nextAttemptAtMs > this.#sorting.untilMs) return
+    const { readCountByLane, kinds } = this.#sorting
+    const lane = laneOf(task.definition)
+    readCountByLane[lane] = (readCountByLane[lane] ?? 0) + 1
+    kinds.add(formatKind(task))
+  }
+
+  /** Moves new tasks ahead. It must be called in each step, before any task is collected. */
+  step(asOfMs: number): void {
+    if (this.#isNewLeader) this.#begin()
+    const sorting = this.#sorting
+    if (sorting === undefined) return
+    const machine = this.#machine()
+    // After a restart, the backlog's timers may still be on their way from the disk.
+    if (machine.loadedUntilMs <= sorting.untilMs) return
+    const timersMax = Math.ceil(timersPerStepMax / this.#ledCount())
+    sorting.isCollected = machine.collectDue(timersMax, asOfMs) < timersMax
+    const isSorted = sorting.isCollected && machine.readyCount < sampleSize
+    if (isSorted || sorting.newKeys.length >= newTasksMax) this.end()
+    else if (sorting.readCountByLane.some((count) => count >= sampleSize)) {
+      this.#promoteNewTasks(sorting, this.readsMax ?? 0)
+    }
+  }
+
+  #begin(): void {
+    this.#isNewLeader = false
+    const untilMs = this.#machine().clockMs
+    // A shard whose clock has never advanced has had no due task.
+    if (untilMs === 0) return
+    const newKeys: string[] = []
+    this.#sorting = {
+      untilMs,
+      kinds: new Set(),
+      readCountByLane: [],
+      newKeys,
+      checkedCount: 0,
+      isCollected: false,
+    }
+    this.#machine().setCollectListener((key, dueMs) => {
+      if (dueMs > untilMs) newKeys.push(key)
+    })
+  }
+
+  #promoteNewTasks(sorting: Sorting, limit: number): void {
+    const { newKeys, checkedCount, kinds, readCountByLane } = sorting
+    for (const key of newKeys.slice(checkedCount, checkedCount + limit)) {
+      sorting.checkedCount += 1
+      const task = this.#machine().readTask(key)
+      if (task === undefined) continue
+      const [kind, lane] = [formatKind(task), laneOf(task.definition)]
+      // If this task stays behind, the later ones of its kind must do so too.
+      if ((readCountByLane[lane] ?? 0) < sampleSize) kinds.add(kind)
+      if (!kinds.has(kind)) this.#machine().promoteReady(key, lane)
+    }
+  }
+}
+
+function formatKind(task: TaskRecord): string {
+  const { queue, priority } = task.definition
+  return `${siblingKey(task.key, queue)} ${priority} ${hostOfTask(task)}`
+}

@@ -1,0 +1,86 @@
+// Keeps one shard's wait lists for hosts in line with those of the node's other shards, so that a
+// host's free connections go to the most urgent tasks of any shard (TURN-5). Without this, a shard
+// would always take back the permits that its own attempts have just freed.
+
+import { type Contender, LaneTurns, type Line } from './lane-turns.ts'
+
+/** The turns at each host, or route of a host, for which tasks wait. A node's shards share them. */
+export type HostTurns = Map<string, LaneTurns>
+
+interface Place {
+  readonly target: string
+  readonly turns: LaneTurns
+  readonly line: Line
+}
+
+export class HostLines {
+  readonly #shard: Contender
+  readonly #turns: HostTurns
+  /** This shard's lines, keyed by wait list. */
+  readonly #places = new Map<string, Place>()
+  /** The number of tasks that this step has released for each target, from any queue. */
+  readonly #released = new Map<string, number>()
+  /** The last result of `countAhead` in this step. Most tasks are like the one before them. */
+  #ahead: { waitList: string; priority: number; count: number } | undefined
+
+  constructor(shard: Contender, turns: HostTurns) {
+    this.#shard = shard
+    this.#turns = turns
+  }
+
+  /** Starts a scheduler step. */
+  begin(): void {
+    this.#ahead = undefined
+    if (this.#released.size > 0) this.#released.clear()
+    for (const [waitList, place] of this.#places) {
+      if (this.#shard.machine().heldCount(waitList) === 0) this.#leave(place)
+    }
+  }
+
+  /** Leaves all lines when the leadership ends. */
+  reset(): void {
+    for (const place of this.#places.values()) this.#leave(place)
+  }
+
+  /** Makes a wait list known to the other shards. `target` names the host or route. */
+  join(waitList: string, target: string): Place {
+    const known = this.#places.get(waitList)
+    if (known !== undefined) return known
+    const turns = this.#turns.get(target) ?? new LaneTurns()
+    const place = { target, turns, line: { shard: this.#shard, waitList, sinceMs: new Map() } }
+    turns.lines.add(place.line)
+    this.#turns.set(target, turns)
+    this.#places.set(waitList, place)
+    return place
+  }
+
+  /** Counts the node's waiting tasks that go before a task which has not waited yet. */
+  countAhead(waitList: string, target: string, priority: number, nowMs: number): number {
+    const turns = this.#turns.get(target)
+    if (turns === undefined) return 0
+    if (this.#ahead?.waitList !== waitList || this.#ahead.priority !== priority) {
+      const count = turns.countAhead(this.#places.get(waitList)?.line, priority, nowMs)
+      this.#ahead = { waitList, priority, count }
+    }
+    return this.#ahead.count
+  }
+
+  /** Releases the wait list's part of `room`. Returns whether room was left for other lines. */
+  release(waitList: string, target: string, room: number, nowMs: number): boolean {
+    const { turns, line } = this.join(waitList, target)
+    const before = this.#released.get(target) ?? 0
+    if (room <= before) return false
+    const machine = this.#shard.machine()
+    const lanes = turns.deal(line, room - before, nowMs)
+    for (const lane of lanes) machine.releaseHeld(waitList, 1, lane)
+    turns.endTurn(line, lanes, nowMs)
+    this.#released.set(target, before + lanes.length)
+    return before + lanes.length < room && machine.heldCount(waitList) > 0
+  }
+
+  #leave({ target, turns, line }: Place): void {
+    this.#places.delete(line.waitList)
+    turns.lines.delete(line)
+    if (turns.lines.size === 0) this.#turns.delete(target)
+  }
+}

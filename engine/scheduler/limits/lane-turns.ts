@@ -1,0 +1,183 @@
+// Shares one scarce thing of a node, such as its executor's slots or a host's connections, among
+// the shards that the node leads. A "line" is the place where one shard's tasks wait for that
+// thing: its ready lanes, or one of its wait lists. A line has a lane for each priority.
+//
+// Shards plan their grants one after another, and not at all while an entry of theirs is in flight.
+// `Turns` therefore decides the priorities of the next starts in advance, as a row of tickets. A
+// shard that finds room for n starts uses those of the first n tickets that it has tasks for, and
+// leaves the remaining room to the others.
+//   TURN-5. The shards of a node share its slots and each host's connections by TURN-1 and TURN-2.
+//   TURN-6. Within a priority, a line that has had no start for a while goes before the others.
+
+import { defined } from '#base/assert'
+import { type Head, type Machine, type TaskRecord, Turns } from '#machine'
+
+/** The leader of a shard, as the other shards of its node see it. */
+export interface Contender {
+  readonly machine: () => Machine
+  readonly agingMsOf: (task: TaskRecord) => number
+  /** Returns false if the shard cannot grant leases, so that no room must be left for it. */
+  readonly canGrant: () => boolean
+}
+
+export interface Line {
+  readonly shard: Contender
+  /** The wait list, or '' for the ready lanes. */
+  readonly waitList: string
+  /** For each lane in use, the monotonic time since which it has waited for a start. */
+  readonly sinceMs: Map<number, number>
+}
+
+interface Ticket {
+  readonly lane: number
+  /** The ticket is ahead of more urgent tasks because of aging. */
+  readonly isAged: boolean
+}
+
+/**
+ * A line may be passed by other shards for this long (TURN-6). Strict turns would leave room unused
+ * whenever the next shard has an entry in flight.
+ */
+const patienceMs = 250
+/** Describing a lane costs a read for each line, so the result is kept for this long. */
+const headTtlMs = 100
+
+export class LaneTurns {
+  readonly lines = new Set<Line>()
+  readonly #turns = new Turns()
+  readonly #heads = new Map<number, { readonly head: Head; readonly untilMs: number }>()
+  #tickets: Ticket[] = []
+
+  /** Returns whether tasks of more than one priority are waiting. It reads no task. */
+  hasSeveralLanes(): boolean {
+    let seen: number | undefined
+    for (const { shard, waitList } of this.lines) {
+      if (!shard.canGrant()) continue
+      for (const lane of shard.machine().lanesInUse(waitList)) {
+        seen ??= lane
+        if (lane !== seen) return true
+      }
+    }
+    return false
+  }
+
+  /** Counts the waiting tasks that go before a task which is about to join the line `own`. */
+  countAhead(own: Line | undefined, priority: number, nowMs: number): number {
+    let count = own === undefined ? 0 : sizeOf(own, priority)
+    for (const [lane, size] of this.#countWaiting(own, nowMs)) if (lane > priority) count += size
+    return count + this.#countOverdue(own, priority, nowMs)
+  }
+
+  /**
+   * Gives the line its part of the next `room` starts, but no more than `limit`. Returns the lane
+   * of each start, in order.
+   */
+  deal(own: Line, room: number, nowMs: number, limit = room): number[] {
+    const waiting = this.#countWaiting(own, nowMs)
+    this.#issueTickets(waiting, room, nowMs)
+    const claims: { skipped: number; wanted: number }[] = []
+    for (const lane of own.sinceMs.keys()) {
+      claims[lane] = { skipped: this.#countOverdue(own, lane, nowMs), wanted: sizeOf(own, lane) }
+    }
+    const lanes: number[] = []
+    this.#tickets = this.#tickets.filter(({ lane }, at) => {
+      const claim = claims[lane]
+      if (claim === undefined || at >= room || lanes.length >= limit) return true
+      if ((claim.skipped -= 1) >= 0 || (claim.wanted -= 1) < 0) return true
+      lanes.push(lane)
+      return false
+    })
+    return lanes
+  }
+
+  /** Sends the line behind the others in the lanes in which it has just had starts. */
+  endTurn(own: Line, lanes: readonly number[], nowMs: number): void {
+    for (const lane of lanes) own.sinceMs.set(lane, nowMs)
+  }
+
+  /** Counts the tasks of all lines by lane, and brings each line's `sinceMs` up to date. */
+  #countWaiting(own: Line | undefined, nowMs: number): Map<number, number> {
+    const counts = new Map<number, number>()
+    for (const line of this.lines) {
+      const { shard, waitList, sinceMs } = line
+      const lanes = line === own || shard.canGrant() ? shard.machine().lanesInUse(waitList) : []
+      for (const lane of sinceMs.keys()) if (!lanes.includes(lane)) sinceMs.delete(lane)
+      for (const lane of lanes) {
+        if (!sinceMs.has(lane)) sinceMs.set(lane, nowMs - 1)
+        counts.set(lane, (counts.get(lane) ?? 0) + sizeOf(line, lane))
+      }
+    }
+    return counts
+  }
+
+  /** Counts a lane's tasks in the lines that go before `own` (TURN-6). */
+  #countOverdue(own: Line | undefined, lane: number, nowMs: number): number {
+    const ownMs = own?.sinceMs.get(lane) ?? nowMs
+    let count = 0
+    for (const line of this.lines) {
+      const sinceMs = line.sinceMs.get(lane) ?? Infinity
+      // The lines of one shard are served in the same step, so they can take strict turns.
+      const isDue = line.shard === own?.shard || nowMs - sinceMs >= patienceMs
+      if (isDue && sinceMs < ownMs) count += sizeOf(line, lane)
+    }
+    return count
+  }
+
+  /** Extends the row to `room` tickets. `left` is reduced to the tasks that have no ticket. */
+  #issueTickets(left: Map<number, number>, room: number, nowMs: number): void {
+    const claim = ({ lane }: Ticket): boolean => {
+      const count = left.get(lane) ?? 0
+      if (count > 1) left.set(lane, count - 1)
+      else left.delete(lane)
+      return count > 0
+    }
+    // A ticket lapses if its task has gone, or if a more urgent task has arrived since.
+    const valid = this.#tickets.filter(claim)
+    const top = Math.max(...left.keys())
+    this.#tickets = []
+    for (const ticket of valid) {
+      if (ticket.isAged || ticket.lane >= top) this.#tickets.push(ticket)
+      else left.set(ticket.lane, (left.get(ticket.lane) ?? 0) + 1)
+    }
+    while (this.#tickets.length < room && left.size > 0) {
+      const ticket = this.#chooseTicket([...left.keys()], nowMs)
+      claim(ticket)
+      this.#tickets.push(ticket)
+    }
+  }
+
+  #chooseTicket(lanes: readonly number[], nowMs: number): Ticket {
+    const top = Math.max(...lanes)
+    if (lanes.length === 1) return { lane: top, isAged: false }
+    const heads = lanes.map((lane) => this.#describeLane(lane, nowMs))
+    const head = defined(this.#turns.choose(heads), 'one of several heads goes next')
+    this.#turns.charge(head, heads)
+    return { lane: head.priority, isAged: head.priority < top }
+  }
+
+  /**
+   * Describes a lane by the task that has aged most among the first tasks of its lines. Queues and
+   * fairness keys are left out, because they take turns within each line.
+   */
+  #describeLane(lane: number, nowMs: number): Head {
+    const known = this.#heads.get(lane)
+    if (known !== undefined && nowMs < known.untilMs) return known.head
+    const lines = [...this.lines].filter(({ sinceMs }) => sinceMs.has(lane))
+    const clockMs = Math.max(...lines.map(({ shard }) => shard.machine().clockMs))
+    let first = { dueMs: clockMs, agingMs: Infinity }
+    const ageOf = ({ dueMs, agingMs }: typeof first): number => (clockMs - dueMs) / agingMs
+    for (const { shard, waitList } of lines) {
+      const task = shard.machine().peekLane(lane, waitList)
+      if (task === undefined) continue
+      const other = { dueMs: task.nextAttemptAtMs, agingMs: shard.agingMsOf(task) }
+      if (ageOf(other) >= ageOf(first)) first = other
+    }
+    const head = { ...first, queue: '', key: '', weight: 1, priority: lane, clockMs }
+    this.#heads.set(lane, { head, untilMs: nowMs + headTtlMs })
+    return head
+  }
+}
+
+function sizeOf({ shard, waitList }: Line, lane: number): number {
+  return shard.machine().laneSize(lane, waitList)
+}

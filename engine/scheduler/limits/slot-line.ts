@@ -1,0 +1,58 @@
+// Takes one shard's ready tasks for the slots of an executor, and leaves slots to the more urgent
+// tasks of the shards that share them (TURN-5). While all ready tasks have the same priority there
+// is nothing to decide here, and the order in which the node runs its shards lets them take turns.
+
+import type { TaskRecord } from '#machine'
+import { type Contender, LaneTurns, type Line } from './lane-turns.ts'
+
+export class SlotLine {
+  readonly #turns: LaneTurns
+  readonly #line: Line
+  #isContested = false
+  #nowMs = 0
+  /** The lanes of the tasks that were taken since `begin`. */
+  #dealt: number[] = []
+
+  constructor(shard: Contender, turns = new LaneTurns()) {
+    this.#turns = turns
+    this.#line = { shard, waitList: '', sinceMs: new Map() }
+  }
+
+  /** The number of shards that share the slots. */
+  get shardCount(): number {
+    return this.#turns.lines.size
+  }
+
+  /** Must be called when the leadership begins, and `leave` when it ends. */
+  join(): void {
+    this.#turns.lines.add(this.#line)
+  }
+
+  leave(): void {
+    this.#turns.lines.delete(this.#line)
+  }
+
+  /** Begins the shard's turn. Returns whether several priorities compete for the slots. */
+  begin(nowMs: number): boolean {
+    this.#nowMs = nowMs
+    this.#isContested = this.#turns.hasSeveralLanes()
+    return this.#isContested
+  }
+
+  /** Takes up to `limit` tasks, if they belong to the next `room` tasks of all shards. */
+  take(limit: number, room: number, asOfMs: number): TaskRecord[] {
+    const machine = this.#line.shard.machine()
+    if (!this.#isContested) return machine.takeReady(limit, asOfMs)
+    const lanes = this.#turns.deal(this.#line, room, this.#nowMs, limit)
+    this.#dealt.push(...lanes)
+    return lanes.flatMap((lane) => machine.takeReady(1, asOfMs, lane))
+  }
+
+  /** Ends the turn. Returns whether tasks may have been left behind for those of other shards. */
+  end(): boolean {
+    if (!this.#isContested) return false
+    this.#turns.endTurn(this.#line, this.#dealt, this.#nowMs)
+    this.#dealt = []
+    return this.#line.shard.machine().readyCount > 0
+  }
+}
