@@ -34,6 +34,8 @@ export interface LedgerOptions {
   readonly clock: Clock
   /** The monotonic time since which no other ledger has issued anything. */
   readonly sinceMs: number
+  /** The Raft term of the coordinator's shard. */
+  readonly term: number
   /** Returns whether the attempts of all shards are known (LIMIT-3). */
   readonly isComplete: () => boolean
 }
@@ -183,7 +185,11 @@ export class Ledger {
     const known = this.#balances.get(scope)
     if (known !== undefined) return known
     if (this.#balances.size >= this.#sweepAt) this.#sweep()
-    const bucket = new TokenBucket(this.#options.sinceMs)
+    const { view, sinceMs, term } = this.#options
+    const bucket = new TokenBucket(sinceMs)
+    // An earlier leader may just have spent the first token. A slow rate gets it all the same, or
+    // else each change of leader would delay every key by a whole period, which may be a day.
+    if (term > 1 && (view.limitOf(scope)?.ratePerSecond ?? 0) >= 1) bucket.tokens = 0
     const balance = {
       scope,
       bucket,

@@ -84,7 +84,7 @@ test('hosts have limits beside those of queues', () => {
 test('a home issues nothing for a limit that it does not know yet (LIMIT-19)', () => {
   const [store, clock] = [new SoloTable(), new FrozenClock()]
   const view = new LimitView({ table: () => store.table })
-  const ledger = new Ledger({ view, clock, sinceMs: 0, isComplete: () => true })
+  const ledger = new Ledger({ view, clock, sinceMs: 0, term: 1, isComplete: () => true })
   const server = new AllowanceServer(view, clock)
   const asks = [{ place: 'n/mail', wanted: 1, used: 0, share: 0 }]
   const ask = () => [
