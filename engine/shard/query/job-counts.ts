@@ -5,7 +5,8 @@
 import { countedStates, keyPrefix, noSession, type TaskRecord } from '#machine'
 import { keys, scanIndex } from '#storage'
 import { decodeDueRow } from '../codec/due-codec.ts'
-import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
+import { indexTermOf } from '../index-terms.ts'
+import { chooseQueueTerm, findEndedTasks } from './ended-tasks.ts'
 import type { TaskSource } from './task-scan.ts'
 import { type IndexEntry, numberCeiling, readEntriesBefore } from './term-entries.ts'
 import { ReadBudget } from './read-budget.ts'
@@ -16,6 +17,8 @@ const readSizeMax = 250
 const recentPerQueueMin = 20
 /** One queue may use this share of the bytes for recent tasks, which leaves some for the others. */
 const recentSharePerQueue = 1 / 4
+/** This many index entries cost about as much as one record. */
+const entriesPerRecord = 20
 
 /** This query and its answer are sent between nodes. */
 export interface JobCountQuery {
@@ -32,7 +35,7 @@ export interface JobCounts {
   waiting: number
   running: number
   failed: number
-  /** The COMPLETED and FAILED tasks among the newest of the queue. */
+  /** The job's share of the queue's newest COMPLETED and FAILED tasks. */
   recent: number
   recentFailed: number
   /** How many of the recent tasks had an attempt, and how long their last attempts took in all. */
@@ -90,10 +93,18 @@ export async function countJobs(
     await pass.readTimers(scanMax),
   ]
   const limit = Math.max(recentPerQueueMin, Math.floor(scanMax / queues.length))
+  // The newest tasks of a queue with a backlog have not run yet, and say nothing about failures.
+  const backlogged = queues.filter((queue) => pass.countStored(queue, ['waiting']) > limit / 2)
   for (const queue of queues) {
-    const isIndexed = isQueueIndexed(queue)
-    const term = isIndexed ? indexTermOf.queue(namespace, queue) : indexTermOf.created(namespace)
-    await pass.readTerm(term, limit, queue)
+    const term = chooseQueueTerm(namespace, queue)
+    if (backlogged.includes(queue)) {
+      const bounds = {
+        limit: Math.min(limit, readSizeMax),
+        scanMax: (scanMax * entriesPerRecord) / backlogged.length,
+      }
+      pass.visitRecent(await findEndedTasks(source, { namespace, queue, ...bounds }), queue)
+      if (pass.hasMissed(queue)) await pass.readTerm(term, limit)
+    } else await pass.readTerm(term, limit, queue)
   }
   const cutQueues = areWhole.includes(false) ? queues.filter((queue) => pass.hasMissed(queue)) : []
   return { jobs: [...pass.jobs.values()], cutQueues }
@@ -125,6 +136,11 @@ class CountingPass {
     const task = budget.charge(this.#source.machine.peekTask(key))
     if (task?.number === number) this.#count(task, recentOf)
     return task
+  }
+
+  visitRecent(entries: readonly IndexEntry[], queue: string): void {
+    const budget = new ReadBudget(recentSharePerQueue)
+    for (const entry of entries) if (!budget.isSpent) budget.charge(this.visit(entry, queue))
   }
 
   #count(task: TaskRecord, recentOf: string | undefined): void {
@@ -168,12 +184,16 @@ class CountingPass {
   }
 
   hasMissed(queue: string): boolean {
+    return this.countStored(queue, Object.values(columns)) > (this.#countsByQueue.get(queue) ?? 0)
+  }
+
+  /** Sums the queue's exact counters for the states that belong to these columns. */
+  countStored(queue: string, wanted: readonly string[]): number {
     const stored = this.#source.machine.countsOf(this.#namespace, queue) ?? []
-    const total = countedStates.reduce(
-      (sum, state, at) => sum + (state in columns ? (stored[at] ?? 0) : 0),
+    return countedStates.reduce(
+      (sum, state, at) => sum + (wanted.includes(columns[state] ?? '') ? (stored[at] ?? 0) : 0),
       0,
     )
-    return total > (this.#countsByQueue.get(queue) ?? 0)
   }
 
   #findCounts(handler: string, queue: string): JobCounts {
