@@ -28,9 +28,10 @@ export const stateLimits = {
   clearRowsPerBatch: 16_000,
   /**
    * An open view keeps every row that was overwritten since it was opened. Each of up to 1,024
-   * shards may load timers at the same moment; as many views again are for snapshots and forecasts.
+   * shards may load timers at the same moment; as many views again are for counting due tasks, and
+   * as many for snapshots and forecasts.
    */
-  viewsOpenMax: 2_048,
+  viewsOpenMax: 3_072,
 } as const
 
 /**

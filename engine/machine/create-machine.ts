@@ -21,7 +21,7 @@ import type {
 import type { Measurement } from './effects/measurements.ts'
 import { restoreHolder, findTaskAhead } from './dispatch/ordering-waits.ts'
 import { createReadAhead } from './store/read-ahead.ts'
-import type { DueSample, LongestWaiting } from './dispatch/ready.ts'
+import type { DueCounts } from './records/due-counts.ts'
 import type {
   QueueCounts,
   ReservationRecord,
@@ -194,12 +194,8 @@ class ShardMachine implements Machine {
     return this.#state.counts.of(namespace, queue)
   }
 
-  dueSample(limit: number): DueSample {
-    return leader.dueSample(this.#state, limit)
-  }
-
-  longestWaiting(isWanted: (queue: string) => boolean, limit: number): LongestWaiting {
-    return leader.longestWaiting(this.#state, isWanted, limit)
+  get dueCounts(): DueCounts {
+    return this.#state.dueCounts
   }
 
   watch(key: string): void {

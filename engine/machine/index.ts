@@ -13,6 +13,7 @@ export { type DigestRoom, measureRoom, placeEvent } from './tasks/digest-command
 export type * from './command.ts'
 export { createMachine } from './create-machine.ts'
 export { TaskCounts } from './records/counts.ts'
+export type { DueCounts, DueOfQueue } from './records/due-counts.ts'
 export { mix } from './state-hash.ts'
 export { findDecidingAttempt, findUncountedSuccess, isKnownDone } from './attempts/late-success.ts'
 export { noSession, timeoutAtMs } from './attempts/leases.ts'

@@ -10,7 +10,7 @@
 import type { Command, CommandBatch, Outcome } from './command.ts'
 import type { MachineEvent } from './effects/events.ts'
 import type { Measurement } from './effects/measurements.ts'
-import type { DueSample, LongestWaiting } from './dispatch/ready.ts'
+import type { DueCounts } from './records/due-counts.ts'
 import type {
   QueueCounts,
   ReservationRecord,
@@ -228,12 +228,8 @@ export interface Machine {
    * Returns one queue's counts in the order of `countedStates`, or undefined for an empty queue.
    */
   countsOf(namespace: string, queue: string): readonly number[] | undefined
-  /** Up to `limit` keys of due tasks. They are hints: some may no longer be due. */
-  dueSample(limit: number): DueSample
-  /**
-   * Returns the keys of the oldest few due tasks of each wanted `namespace/queue`, also as hints.
-   */
-  longestWaiting(isWanted: (queue: string) => boolean, limit: number): LongestWaiting
+  /** The due tasks by queue. A `DueCounter` must bring them up to date before they are read. */
+  readonly dueCounts: DueCounts
 
   /** Reports the task's changes through `takeTouched`, on this node only. */
   watch(key: string): void

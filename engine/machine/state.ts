@@ -7,6 +7,7 @@ import { Slab } from '#base/slab'
 import { logBytes } from './attempts/attempt-output.ts'
 import type { Outcome } from './command.ts'
 import { TaskCounts } from './records/counts.ts'
+import { DueCounts } from './records/due-counts.ts'
 import { type StateHash, mix } from './state-hash.ts'
 import { EntrySuccesses } from './attempts/entry-successes.ts'
 import {
@@ -80,6 +81,7 @@ export interface State extends QueueState {
   readonly schedules: Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>
   readonly reservations: Overlay<ReservationRecord, undefined, DueRow | undefined, 'reservation'>
   readonly counts: TaskCounts
+  readonly dueCounts: DueCounts
   readonly sessions: SessionTable
   /** The keys of the schedules that are due. They have no priorities, so there is a single lane. */
   readonly dueSchedules: ReadyLanes
@@ -160,6 +162,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
       { recordsMax: bounds.cleanRecordsMax, bytesMax },
     ),
     counts: new TaskCounts(meta.counts ?? []),
+    dueCounts: new DueCounts(),
     sessions,
     leases: new LeaseIndex(),
     timers,
@@ -230,6 +233,7 @@ export function changeTask(
   const wasQueue = task.definition.queue
   const wasOrder = tasks.qualifyOrderingKey(task)
   const copy = state.transitions && { ...task }
+  state.dueCounts.track(task, -1)
   change(task)
   task.state = to
   if (task.extra !== undefined) holdAtBarrier(state, task)
@@ -246,6 +250,7 @@ export function changeTask(
     state.counts.remove(task, wasQueue, wasState)
     state.counts.add(task, task.definition.queue, to)
   }
+  state.dueCounts.track(task, 1)
   const timer = state.tasks.afterChange(task)
   mixTask(state, task)
   noteWatchedChange(state, task.key)
@@ -326,7 +331,9 @@ export function recordLateSuccess(state: State, task: TaskRecord, attempt: Attem
  */
 export function amendFamily(state: State, task: TaskRecord, change: Partial<Family>): void {
   const was = state.tasks.beforeChange(task)
+  state.dueCounts.track(task, -1)
   addFamily(task, change)
+  state.dueCounts.track(task, 1)
   const timer = state.tasks.afterChange(task)
   mixTask(state, task)
   // A sweep (the gradual cancellation of children) may continue with an unchanged due time. Its
@@ -393,6 +400,7 @@ export function storeTask(state: State, task: TaskRecord): void {
   const timer = state.tasks.insert(task)
   state.taskCount += 1
   state.counts.add(task, task.definition.queue, task.state)
+  state.dueCounts.track(task, 1)
   mixTask(state, task)
   noteWatchedChange(state, task.key)
   setTimer(state, timer)

@@ -13,7 +13,7 @@ import {
   type DeadLetterQuery,
   findDeadLetters,
 } from '#engine/shard/query/dead-letters'
-import { type DueOfQueue, DueTally } from '#engine/shard/query/due-tally'
+import { DueCounter } from '#engine/shard/query/due-counter'
 import {
   type FailureGroups,
   type FailureQuery,
@@ -37,7 +37,14 @@ import { type EventsRequest, type FoundEvents, readEvents } from '#engine/shard/
 import type { ShardReplica } from '#engine/shard/replica'
 import { readTaskViews } from '#engine/shard/task-view'
 import { type TaskWait, TaskWaits } from '#engine/shard/task-waits'
-import { childKey, joinKey, type Outcome, type ScheduleRecord, type TaskRecord } from '#machine'
+import {
+  type DueOfQueue,
+  childKey,
+  joinKey,
+  type Outcome,
+  type ScheduleRecord,
+  type TaskRecord,
+} from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
 import {
@@ -179,6 +186,8 @@ interface DeadLetterAnswer {
 
 export interface DueNow {
   readonly queues: ReadonlyMap<string, DueOfQueue>
+  /** False while a backlog is still being counted, so that `queues` may be too low. */
+  readonly isWhole: boolean
   readonly held: ReadonlyMap<HoldReason, number>
 }
 
@@ -254,7 +263,7 @@ export class LocalShard implements ShardHandlers {
   readonly replica: ShardReplica
   private readonly options: LocalShardOptions
   private readonly waits: TaskWaits
-  private readonly dueTally: DueTally
+  private readonly dueCounter: DueCounter
   private readonly conditionReader: ConditionReader
   private readonly forecaster: ShardForecaster
   private readonly scheduleIndex: ScheduleIndex
@@ -270,8 +279,8 @@ export class LocalShard implements ShardHandlers {
     this.waits = new TaskWaits(() => replica.machine, clock.forCallers ?? clock)
     this.reasons = options.reasons ?? noReasons
     this.retainedScan = bounds && new RetainedScan(bounds, replica.endedRuns)
-    this.dueTally = new DueTally(() => replica.machine, clock.forCallers ?? clock)
-    this.conditionReader = new ConditionReader(clock, this.dueTally)
+    this.dueCounter = new DueCounter(clock.forCallers ?? clock)
+    this.conditionReader = new ConditionReader(clock, this.dueCounter)
     this.forecaster = new ShardForecaster(options)
     this.scheduleIndex = new ScheduleIndex(clock.forCallers ?? clock)
     replica.listen({
@@ -337,7 +346,8 @@ export class LocalShard implements ShardHandlers {
 
   async count(request: RequestOf<'count'>, timeoutMs: number): Promise<CountedTasks> {
     await this.prepareRead(request, timeoutMs)
-    return await countTasks(this.source, request, () => this.replica.waitUntilFlushed())
+    const written = (): Promise<void> => this.replica.waitUntilFlushed()
+    return await countTasks(this.source, request, written, this.dueCounter)
   }
 
   async deadLetters(query: RequestOf<'deadLetters'>, timeoutMs: number): Promise<DeadLetterAnswer> {
@@ -380,19 +390,18 @@ export class LocalShard implements ShardHandlers {
   async queueStats(request: RequestOf<'queueStats'>, timeoutMs: number): Promise<ShardQueueStats> {
     await this.prepareRead(request, timeoutMs)
     const { namespace, queue } = request
-    const due = await this.dueTally.countQueue(namespace, queue)
+    const { source, reasons } = this
+    await this.dueCounter.catchUp(source)
     const rates = this.replica.rates.readRates(namespace, queue, this.options.clock.wallMs())
-    return computeShardQueueStats(this.replica.machine, request, {
-      due,
-      rates,
-      reasons: this.reasons,
-    })
+    return computeShardQueueStats(source.machine, request, { rates, reasons })
   }
 
   /** Counts the due tasks by `namespace/queue`, and those that are held back by reason. */
-  async dueNow(): Promise<DueNow> {
-    const held = countHeldByReason(this.replica.machine, this.reasons)
-    return { queues: await this.dueTally.countByQueue(), held }
+  async dueNow(waitMs: number): Promise<DueNow> {
+    const { source } = this
+    const isWhole = await this.dueCounter.catchUpWithin(source, waitMs)
+    const held = countHeldByReason(source.machine, this.reasons)
+    return { queues: source.machine.dueCounts.readAll(), isWhole, held }
   }
 
   async queueKeys(request: RequestOf<'queueKeys'>, timeoutMs: number): Promise<QueueKeys> {

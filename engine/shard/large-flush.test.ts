@@ -14,6 +14,7 @@ import { keys, MemoryStateStore, type StateBatch } from '#storage'
 import { encodeSpec } from './codec/task-spec.ts'
 import { FlushPolicy } from './flush-policy.ts'
 import { deferralLimits, FlushScheduler } from './flush-scheduler.ts'
+import { DueCounter } from './query/due-counter.ts'
 import { countJobs } from './query/job-counts.ts'
 import { countTasks } from './query/task-counts.ts'
 import { scanTasks } from './query/task-scan.ts'
@@ -125,14 +126,15 @@ test('a flush stays one batch while the node can be rolled back to 0.7.0', async
   assert.equal(store.sizes.filter((bytes) => bytes > mebibyte).length, 1)
 })
 
-test('a count or a search reads only some of many large tasks, and says so', async () => {
+test('many large tasks are all counted, but a search reads only some and says so', async () => {
   const { store, driven, log } = await openWithTasks(latestLevel)
   append(log, [{ type: 'AdvanceClock', clockMs: definition.fireAtMs, sparesSessions: false }])
   await driven.follow(log)
   const source = { store, group: soloRaftGroup, machine: driven.replica.machine }
   const namespace = 'default'
-  const counted = await countTasks(source, { namespace, filter: {} }, () => driven.replica.flush())
-  assert.deepEqual(counted, { byState: { READY: 33, PENDING: 67 }, lowerBound: true })
+  const [flush, counter] = [() => driven.replica.flush(), new DueCounter(new FrozenClock())]
+  const counted = await countTasks(source, { namespace, filter: {} }, flush, counter)
+  assert.deepEqual(counted, { byState: { READY: 100 }, lowerBound: false })
   const page = { namespace, filter: { queues: ['other'] }, after: '', scanMax: 1_000, limit: 10 }
   assert.equal(`default/${(await scanTasks(source, page)).next}`, taskKeys.toSorted()[32])
 })
@@ -163,17 +165,6 @@ test("only shards with changed records flush for the node's budget", () => {
   assert.equal(mustFlush(1, 10), true)
   assert.equal(mustFlush(0, 10), false)
   assert.equal(mustFlush(0, deferralLimits.shardBytesMax), true, 'its own bounds still apply')
-})
-
-test('the oldest task of a wait list is read before the large tasks of a mixed lane', async () => {
-  const { driven, log } = await openWithTasks(latestLevel)
-  append(log, [{ type: 'AdvanceClock', clockMs: definition.fireAtMs, sparesSessions: false }])
-  await driven.follow(log)
-  const { machine } = driven.replica
-  machine.collectDue(taskKeys.length)
-  const key = machine.takeReady(1)[0]?.key ?? ''
-  machine.holdReady(key, 'host|example.com')
-  assert.equal(machine.longestWaiting(() => true, 2_000).keys.indexOf(key), 1)
 })
 
 test("large waiting tasks do not hide another queue's recent failures", async () => {

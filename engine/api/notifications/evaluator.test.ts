@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { schedulesPerPageMax } from '#engine/shard/stats/schedule-troubles'
-import { tallyLimits } from '#engine/shard/query/due-tally'
 import { NotificationFixture, startEndpoint, target } from '../testing/notification-fixture.ts'
 
 const minuteMs = 60_000
@@ -238,10 +237,8 @@ test('a receiver counts as failing until its retries succeed, also after a failo
   assert.deepEqual(await f.summariesAfter(0), ['cleared sick'])
 })
 
-/** More due tasks in the queue `default` than any sample takes. */
 async function addBacklog(f: NotificationFixture): Promise<void> {
-  const length = 2 * tallyLimits.keysMax
-  const tasks = Array.from({ length }, (_, at) => ({ taskId: `t${at}`, target }))
+  const tasks = Array.from({ length: 200 }, (_, at) => ({ taskId: `t${at}`, target }))
   await f.ask('TaskService/BatchCreateTasks', { tasks })
   await f.cluster.pass(1_000)
 }
@@ -263,7 +260,7 @@ test("a held task is found late behind another queue's backlog", async (t) => {
   assert.deepEqual(await f.summariesAfter(0), ['cleared small'])
 })
 
-test('NOTIFY-1: a backlog that may hide a late task keeps its alert open', async (t) => {
+test('NOTIFY-1: a late task behind a backlog keeps its alert open', async (t) => {
   const f = await NotificationFixture.start(t)
   await f.addTask('first', 'small')
   await f.cluster.pass(1_000)

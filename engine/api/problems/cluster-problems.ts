@@ -72,11 +72,13 @@ export function findIncompleteChecks(survey: Survey, isForecastMissing: boolean)
       remedy: 'Ask again in a moment.',
     })
   }
-  if (unseenLateMs > lateDefaultMs && survey.longestLateMs > lateDefaultMs) {
+  // A leader of version 0.7.0 examines only the oldest of its due tasks.
+  const mayHideLate = unseenLateMs > lateDefaultMs && survey.longestLateMs > lateDefaultMs
+  if (survey.isCounting || mayHideLate) {
     add('backlog', 0, {
-      title: 'too many tasks are due to check them all',
-      detail: 'More queues may be late than are listed.',
-      remedy: 'Add nodes, or limit the queue that floods them.',
+      title: 'the due tasks have not all been counted',
+      detail: 'More queues may be late than are listed, and their counts may be too low.',
+      remedy: 'Ask again in a moment.',
     })
   }
   return problems

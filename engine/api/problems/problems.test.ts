@@ -255,6 +255,7 @@ test('PROBLEM-2: an answer that is not whole, or of an older version, is not fin
   assert.deepEqual(idsOf(whole, whole), [])
   assert.deepEqual(idsOf(whole, old), ['unchecked/version'])
   assert.deepEqual(idsOf(whole, { ...whole, hasAllPaused: false }), ['unchecked/schedules'])
+  assert.deepEqual(idsOf(whole, { ...whole, isCounting: true }), ['unchecked/backlog'])
   const queues = [['a/q', 0, 0, 0, 0, hourMs, '']] as const
   assert.deepEqual(idsOf({ ...whole, queues, unseenLateMs: hourMs }), ['unchecked/backlog'])
 })

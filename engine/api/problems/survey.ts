@@ -74,6 +74,8 @@ export class Survey {
   readonly olderShards: readonly number[]
   /** An upper bound on the delay of any due tasks that the shards did not inspect. */
   readonly unseenLateMs: number
+  /** Whether some shard is still counting its due tasks. */
+  readonly isCounting: boolean
   /** The longest time that any inspected task has been overdue. */
   longestLateMs = 0
   private readonly queues = new Map<string, Map<string, QueueTotals>>()
@@ -90,6 +92,7 @@ export class Survey {
     this.unreadShards = shardsWhere((answer) => answer === undefined)
     this.unfinishedShards = shardsWhere((answer) => answer?.hasAllPaused === false)
     this.olderShards = shardsWhere((answer) => answer !== undefined && answer.missed === undefined)
+    this.isCounting = answers.some((answer) => answer?.isCounting === true)
     this.unseenLateMs = Math.max(0, ...answers.map((answer) => answer?.unseenLateMs ?? 0))
     this.workers = Map.groupBy(workers, ({ namespace }) => namespace)
     for (const answer of answers) if (answer !== undefined) this.add(answer)

@@ -4,7 +4,6 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { tallyLimits } from '#engine/shard/query/due-tally'
 import { until } from '#engine/testing/solo-raft-group'
 import type { MessageOutputs } from '#proto'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
@@ -86,26 +85,6 @@ test('a list in the full view has the statistics of each queue, page by page', a
     [['mail', 2]],
   )
   assert.ok((await list({})).queues.every(({ stats }) => stats === null))
-})
-
-test('stats of more due tasks than one look reads are in proportion', async (t) => {
-  const fixture = await start(t)
-  const count = tallyLimits.keysMax + 2_000
-  for (let first = 0; first < count; first += 1_000) {
-    const tasks = Array.from({ length: 1_000 }, (_, i) => ({
-      taskId: `t-${first + i}`,
-      queue: i % 4 === 0 ? 'mail' : 'default',
-      target: { webhook: { url } },
-    }))
-    await fixture.ask('TaskService/BatchCreateTasks', { tasks })
-  }
-  await fixture.pass(1_000)
-  // Move the due tasks into the fair queue, as replicas do after each entry.
-  fixture.shard.replica.machine.collectDue(count)
-  const { readyCount } = await statsOf(fixture)
-  const share = Number(readyCount) / count
-  assert.ok(share > 0.15 && share < 0.35, `${share} of all, a quarter are there`)
-  assert.equal((await statsOf(fixture)).pendingCount, '0')
 })
 
 // ---------------------------------------------------------------------------------------- deletion

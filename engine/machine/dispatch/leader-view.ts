@@ -10,7 +10,6 @@ import { isKnownStale } from '../timers/clock.ts'
 import type { DueRow } from '../machine.ts'
 import { enqueueInOrder, holdForTurn, isOutOfTurn } from './ordering-waits.ts'
 import { enqueueTask, computeHeldPosition, requeue } from './queue-assignment.ts'
-import type { DueSample, LongestWaiting } from './ready.ts'
 import type { TaskRecord } from '../records/records.ts'
 import type { ScheduleRecord } from '../records/schedule-records.ts'
 import type { State } from '../state.ts'
@@ -137,20 +136,6 @@ export function takeWork(state: State, limit: number, asOfMs = state.clockMs): T
   const taken: TaskRecord[] = []
   takeFromLane(state, { lane: workLane, limit, asOfMs }, taken)
   return taken
-}
-
-export function dueSample(state: State, limit: number): DueSample {
-  collectDue(state, limit)
-  return state.ready.sample(limit)
-}
-
-export function longestWaiting(
-  state: State,
-  isWanted: (queue: string) => boolean,
-  limit: number,
-): LongestWaiting {
-  collectDue(state, limit)
-  return state.ready.longestWaiting(isWanted, limit)
 }
 
 export function putBackReady(state: State, key: string): void {

@@ -22,36 +22,6 @@ import {
 } from './fair-queue.ts'
 import { isWaitList, parseReleasedGroupName, buildReleasedGroupName } from './wait-list.ts'
 
-/** A sample of the due keys, with their totals. */
-export interface DueSample {
-  /** Keys that are ready, taken, or only waiting for a worker. */
-  readonly free: readonly string[]
-  readonly freeCount: number
-  /** Keys that are held back for another reason, such as a pause. */
-  readonly held: readonly string[]
-  readonly heldCount: number
-}
-
-export interface LongestWaiting {
-  /**
-   * The first key of every group, then the second of every group, and so on. A reader that has to
-   * stop early has thus not spent its whole budget on one group.
-   */
-  readonly keys: readonly string[]
-  /**
-   * The last key that was returned from each truncated group that mixes several queues. Keys of any
-   * queue may be waiting behind it.
-   */
-  readonly cutAt: readonly string[]
-}
-
-/**
- * How many of a queue's oldest keys are returned. One is not enough, because a key may be stale.
- */
-const queueKeysMax = 2
-/** How many of the oldest keys are returned from a lane in which all queues wait together. */
-const mixedKeysMax = 100
-
 export interface QueuePosition {
   readonly lane: number
   readonly share: Share
@@ -75,8 +45,6 @@ export class ReadyLanes {
   readonly #waitLists = new Map<string, Lanes>()
   /** The `home` lane of each held key for which that differs from its lane on the wait list. */
   readonly #homes = new Map<string, number>()
-  /** How many held keys wait for a worker. */
-  #awaitingWorkerCount = 0
   /** Returns the operator's override of a fairness key's weight, or 0 if there is none. */
   weightOf: (among: string, key: string) => number = () => 0
   /** Called for each key that leaves a wait list. */
@@ -92,49 +60,6 @@ export class ReadyLanes {
   /** The number of ready keys. */
   get size(): number {
     return this.#ready.size
-  }
-
-  /** Up to `limit` keys, oldest first. Free and held keys get half each, if there are enough. */
-  sample(limit: number): DueSample {
-    const half = Math.ceil(limit / 2)
-    const freeCount = this.#ready.size + this.#taken.size + this.#awaitingWorkerCount
-    const heldCount = this.#held.size - this.#awaitingWorkerCount
-    const heldMax = Math.max(limit - freeCount, Math.min(half, heldCount))
-    const held = takeFirstKeys([this.#iterateHeldKeys(false)], heldMax)
-    const free = takeFirstKeys(
-      [this.#ready.keys(), this.#taken.keys(), this.#iterateHeldKeys(true)],
-      limit - held.length,
-    )
-    return { free, freeCount, held, heldCount }
-  }
-
-  /** The oldest keys of each group, up to `limit` in all. It visits every key, but no record. */
-  longestWaiting(isWanted: (queue: string) => boolean, limit: number): LongestWaiting {
-    const keysByRank = Array.from({ length: mixedKeysMax }, (): string[] => [])
-    let keyCount = 0
-    const cutAt: string[] = []
-    for (const flows of [this.#ready, this.#held]) {
-      const left = new Map<string | Flow['group'], number>()
-      let exhausted: Flow['group'] | undefined
-      for (const [key, { group }] of flows) {
-        if (group === exhausted) continue
-        const isQueue = group.name !== '' && parseReleasedGroupName(group.name) === ''
-        // An unnamed group mixes queues only in the ready lanes. On a wait list it holds the tasks
-        // of one queue that are waiting for a worker.
-        const isMixed = !isQueue && flows === this.#ready
-        const name = isQueue ? group.name : group
-        const first = isMixed ? mixedKeysMax : queueKeysMax
-        const count = left.get(name) ?? (!isQueue || isWanted(group.name) ? first : 0)
-        left.set(name, Math.max(0, count - 1))
-        if (count <= 1) exhausted = group
-        if (count === 0) continue
-        if (isMixed && count === 1) cutAt.push(key)
-        keysByRank[first - count]?.push(key)
-        keyCount += 1
-        if (keyCount >= limit) return { keys: keysByRank.flat(), cutAt }
-      }
-    }
-    return { keys: keysByRank.flat(), cutAt }
   }
 
   has(key: string): boolean {
@@ -202,7 +127,6 @@ export class ReadyLanes {
       this.#waitLists.set(name, waitList)
     }
     const atWork = isWaitList(name, 'work')
-    if (atWork) this.#awaitingWorkerCount += 1
     // Keep the origin, so that the key still counts as released when a worker pulls it.
     const heldAs =
       atWork && origin !== '' ? { ...share, among: buildReleasedGroupName(origin) } : share
@@ -276,7 +200,6 @@ export class ReadyLanes {
     if (flow === undefined) return false
     this.#homes.delete(key)
     const { waitList } = flow.group.queue
-    if (isWaitList(waitList, 'work')) this.#awaitingWorkerCount -= 1
     if (this.heldCount(waitList) === 0) this.#waitLists.delete(waitList)
     this.onUnhold(key)
     return true
@@ -303,11 +226,9 @@ export class ReadyLanes {
       assert(!this.#held.has(key), 'READY-1: a ready key is not held', () => key)
     }
     let held = 0
-    let atWork = 0
     for (const [name, waitList] of this.#waitLists) {
       assert(waitList.size > 0, 'READY-4: an empty wait list is removed', () => name)
       held += waitList.size
-      if (isWaitList(name, 'work')) atWork += waitList.size
     }
     for (const key of this.#held.keys()) {
       assert(!this.#taken.has(key), 'READY-1: held and nothing else', () => key)
@@ -316,7 +237,6 @@ export class ReadyLanes {
     for (const key of this.#homes.keys()) {
       assert(this.#held.has(key), 'only a held key has a home lane', () => key)
     }
-    assert(atWork === this.#awaitingWorkerCount, 'keys that wait for workers are counted')
   }
 
   #lanesOf(name: string): Lanes | undefined {
@@ -326,12 +246,6 @@ export class ReadyLanes {
   #newLanes(name: string, where: FlowsByKey): Lanes {
     const weightOf = (among: string, key: string): number => this.weightOf(among, key)
     return new Lanes(this.#laneCount, () => new FairQueue(name, where, weightOf))
-  }
-
-  *#iterateHeldKeys(work: boolean): Iterable<string> {
-    for (const [key, flow] of this.#held) {
-      if (isWaitList(flow.group.queue.waitList, 'work') === work) yield key
-    }
   }
 }
 
@@ -395,15 +309,4 @@ function leave(where: Map<string, Flow>, key: string): Flow | undefined {
   where.delete(key)
   flow.group.queue.recordRemoval(flow)
   return flow
-}
-
-function takeFirstKeys(sets: readonly Iterable<string>[], limit: number): string[] {
-  const keys: string[] = []
-  for (const set of sets) {
-    for (const key of set) {
-      if (keys.length >= limit) return keys
-      keys.push(key)
-    }
-  }
-  return keys
 }

@@ -1,6 +1,6 @@
 // Counts a shard's tasks by namespace, queue and stored state. The counts are persisted in the
 // shard's meta row. READY is not counted, because a task becomes ready by the clock alone, without
-// a change to its record.
+// a change to its record (see due-counts.ts).
 //   COUNT-1. Every task is counted once, under its queue and state as they are now.
 
 import { AssertionFailure } from '#base/assert'

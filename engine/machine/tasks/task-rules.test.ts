@@ -213,13 +213,6 @@ test('what an old timer brought to the lanes leaves them with its record', () =>
   assert.equal(machine.readyCount, 2)
 })
 
-// If this broke, the counts of ready tasks would be too low but reported as exact.
-test('one look finds all that is due, up to its limit, also where nobody leads', () => {
-  const keys = Array.from({ length: 1_500 }, (_, i) => `n/${i}`)
-  const { machine } = followerWith(keys)
-  assert.equal(machine.dueSample(2_000).free.length, keys.length)
-})
-
 /** Creates a follower with due tasks whose timers have not been processed yet. */
 function followerWith(keys: readonly string[]) {
   const shell = new ModelShell(createPrng(1), { cleanTasksMax: 2, cleanRecordsMax: 2 })

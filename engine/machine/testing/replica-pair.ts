@@ -21,6 +21,7 @@ import {
   timerOfTask,
 } from '../tasks/task-rules.ts'
 import type { MemoryRecords } from './memory-records.ts'
+import { DueCounts } from '../records/due-counts.ts'
 import { ModelShell } from './model-shell.ts'
 import { isItsTurn } from './order-model.ts'
 import { randomBatch } from './random-commands.ts'
@@ -115,6 +116,8 @@ export function playRandomly(
   draw: typeof randomBatch = randomBatch,
 ): void {
   const { prng, leader, replica } = world
+  // The leader is still empty, so there are no tasks to add when the bound moves (COUNT-2).
+  leader.machine.dueCounts.untilMs = Infinity
   for (let step = 0; step < entriesPerSeed; step += 1) {
     const batch = draw(prng, leader.machine)
     propose(world, batch)
@@ -162,6 +165,10 @@ function assertRecordsAreWhole({ records, machine }: ModelShell): void {
   const dead = tasks.flatMap((task) => buildDeadLetterRow(task.key, task) ?? [])
   assert.deepEqual(records.deadRows(), dead, 'one row per dead letter')
   assert.deepEqual(machine.counts(), countTasks(tasks), 'COUNT-1: counted as they are')
+  const due = new DueCounts()
+  due.untilMs = machine.dueCounts.untilMs
+  for (const task of tasks) due.track(task, 1)
+  assert.deepEqual(machine.dueCounts.readAll(), due.readAll(), 'COUNT-2: every change is tracked')
   assertReservationsHold(records)
   assertRunsAreCounted(records)
   assert.equal(machine.taskCount, tasks.length)

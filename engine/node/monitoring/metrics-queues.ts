@@ -19,9 +19,11 @@ import type { NodeParts } from '../replicas/shard-set.ts'
 
 /**
  * The maximum number of queues whose due tasks a scrape reports. The queues with the most due tasks
- * are chosen.
+ * are chosen, and the rest are summed under `otherQueues`.
  */
 const dueQueuesMax = 500
+/** How long a scrape waits for a large backlog to be counted. */
+const countWaitMs = 2_000
 
 const outcomes = namesByCode(attemptOutcomes, 'record')
 /**
@@ -38,8 +40,18 @@ export async function addQueueMetrics(page: MetricsPage, node: NodeParts): Promi
   const series = node.shards.counters.series(existing, node.clock.monotonicMs())
   addCounters(page, series)
   addStored(page, node, [...series.keys()])
-  const due = await addDue(page, node)
-  addPaused(page, node, new Set([...series.keys(), ...due]))
+  const holds = new Holds({ table: () => node.resources.table }, node.quorumBoundedClock)
+  const isPaused = (name: string): boolean =>
+    holds.pausedScopeOf(name, splitKey(name).id) !== undefined
+  const due = await addDue(page, node, isPaused)
+  page.gauge(
+    'schedd_queue_paused',
+    '1 while the queue, its namespace or the cluster is paused',
+    [...new Set([...series.keys(), ...due])].map((name) => [
+      labelsOf(name),
+      Number(isPaused(name)),
+    ]),
+  )
 }
 
 function labelsOf(name: string): Labels {
@@ -128,12 +140,16 @@ function addStored(page: MetricsPage, node: NodeParts, names: readonly string[])
  * Adds the number, age and wait reasons of the due tasks in the shards that this node leads.
  * Returns the names of the reported queues.
  */
-async function addDue(page: MetricsPage, node: NodeParts): Promise<string[]> {
+async function addDue(
+  page: MetricsPage,
+  node: NodeParts,
+  isPaused: (name: string) => boolean,
+): Promise<string[]> {
   const held = new Map<string, number>()
   const byQueue = new Map<string, { count: number; sinceMs: number }>()
-  for (const local of node.shards.locals.values()) {
-    if (!local.handle.isLeader) continue
-    const due = await local.dueNow()
+  const led = [...node.shards.locals.values()].filter(({ handle }) => handle.isLeader)
+  const answers = await Promise.all(led.map((local) => local.dueNow(countWaitMs)))
+  for (const due of answers) {
     for (const [reason, count] of due.held) held.set(reason, (held.get(reason) ?? 0) + count)
     for (const [name, { pending, retrying, oldestMs }] of due.queues) {
       const { count, sinceMs } = byQueue.get(name) ?? { count: 0, sinceMs: Infinity }
@@ -141,7 +157,14 @@ async function addDue(page: MetricsPage, node: NodeParts): Promise<string[]> {
       byQueue.set(name, sum)
     }
   }
-  const most = [...byQueue].sort(([, a], [, b]) => b.count - a.count).slice(0, dueQueuesMax)
+  const most = [...byQueue].sort(([, a], [, b]) => b.count - a.count)
+  const rest = { count: 0, sinceMs: Infinity }
+  for (const [name, { count, sinceMs }] of most.splice(dueQueuesMax)) {
+    rest.count += count
+    // The alert on late queues ignores paused ones, which it could not recognize in this sum.
+    if (!isPaused(name)) rest.sinceMs = Math.min(rest.sinceMs, sinceMs)
+  }
+  if (rest.count > 0) most.push([otherQueues, rest])
   const nowMs = node.clock.wallMs()
   page.gauge(
     'schedd_queue_ready',
@@ -154,20 +177,14 @@ async function addDue(page: MetricsPage, node: NodeParts): Promise<string[]> {
     most.map(([name, { sinceMs }]) => [labelsOf(name), Math.max(0, nowMs - sinceMs) / 1_000]),
   )
   page.gauge(
+    'schedd_shards_counting',
+    'Shards led here that are still counting their due tasks, so that too few may be reported',
+    [[{}, answers.filter(({ isWhole }) => !isWhole).length]],
+  )
+  page.gauge(
     'schedd_tasks_held',
     'Due tasks that a pause, a limit, a receiver or a missing worker holds back',
     [...held].map(([reason, count]) => [{ reason }, count]),
   )
   return most.map(([name]) => name)
-}
-
-function addPaused(page: MetricsPage, node: NodeParts, names: ReadonlySet<string>): void {
-  const holds = new Holds({ table: () => node.resources.table }, node.quorumBoundedClock)
-  const isPaused = (name: string): boolean =>
-    holds.pausedScopeOf(name, splitKey(name).id) !== undefined
-  page.gauge(
-    'schedd_queue_paused',
-    '1 while the queue, its namespace or the cluster is paused',
-    [...names].map((name) => [labelsOf(name), Number(isPaused(name))]),
-  )
 }

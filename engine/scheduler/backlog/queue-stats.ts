@@ -1,7 +1,6 @@
 // Computes one shard's statistics for a queue, and combines those of all shards.
 
 import { quantileMs, sumHistograms } from '#engine/shard/dispatch-delay'
-import type { DueOfQueue } from '#engine/shard/query/due-tally'
 import { type QueueRates, rateLimits } from '#engine/shard/queue-rates'
 import {
   countedStates,
@@ -38,9 +37,9 @@ export interface ShardQueueStats {
 export function computeShardQueueStats(
   machine: Machine,
   { namespace, queue }: QueueStatsQuery,
-  known: { readonly due: DueOfQueue; readonly rates: QueueRates; readonly reasons: WaitReasons },
+  known: { readonly rates: QueueRates; readonly reasons: WaitReasons },
 ): ShardQueueStats {
-  const { pending, retrying, oldestMs } = known.due
+  const { pending, retrying, oldestMs } = machine.dueCounts.read(joinKey(namespace, queue))
   const forWorkers = parseWorkerWaitLists(machine.waitLists()).filter(
     (list) => list.queue === joinKey(namespace, queue),
   )
@@ -94,11 +93,11 @@ export function combineQueueStats(parts: readonly ShardQueueStats[]): QueueNumbe
   for (const [position, state] of countedStates.entries()) {
     byState[state] = sum(({ counts }) => counts[position] ?? 0)
   }
-  // Due tasks are sampled at a slightly different moment than the counters, and may exceed them.
-  const sampledPending = sum((part) => part.duePending)
-  const sampledRetrying = sum((part) => part.dueRetrying)
-  const duePending = Math.min(sampledPending, byState.PENDING)
-  const dueRetrying = Math.min(sampledRetrying, byState.RETRYING)
+  // A leader of version 0.7.0 estimates its due tasks, which may then exceed the counters.
+  const reportedPending = sum((part) => part.duePending)
+  const reportedRetrying = sum((part) => part.dueRetrying)
+  const duePending = Math.min(reportedPending, byState.PENDING)
+  const dueRetrying = Math.min(reportedRetrying, byState.RETRYING)
   const oldest = parts.map(({ oldestDueMs }) => oldestDueMs).filter((ms) => ms > 0)
   const delays = sumHistograms(parts.map(({ rates }) => rates.lateness)) // released name
   const perSecond = (count: number): number => count / (rateLimits.windowMs / 1_000)

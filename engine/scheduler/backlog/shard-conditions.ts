@@ -7,12 +7,12 @@
 
 import { type Clock, nextTurn } from '#base/clock'
 import { parseScheduleKeyOfRun } from '#engine/shard/ended-runs'
-import type { DueTally } from '#engine/shard/query/due-tally'
-import { ReadBudget } from '#engine/shard/query/read-budget'
+import type { DueCounter } from '#engine/shard/query/due-counter'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import type { QueueRateTracker } from '#engine/shard/queue-rates'
 import {
   countedStates,
+  type DueOfQueue,
   idOf,
   joinKey,
   keyPrefix,
@@ -36,13 +36,10 @@ import {
 import type { HoldReason, WaitReasons } from './task-hold.ts'
 
 export const conditionLimits = {
-  /**
-   * The maximum number of due tasks read per response. If more queues than this have due tasks, the
-   * response is incomplete.
-   */
-  dueReadsMax: 2_000,
   /** How long each request waits for a new leader's first scan of its schedules and missed runs. */
   catchUpMsMax: 1_000,
+  /** How long each request waits for a large backlog to be counted. */
+  countMsMax: 1_000,
   /** The maximum number of queues for which a response lists open circuit breakers, or limits. */
   blockedQueuesMax: 200,
 } as const
@@ -61,8 +58,10 @@ export interface ShardConditions {
   /** One row for each queue that has something to report. */
   readonly queues: readonly QueueRow[]
   readonly paused: readonly PausedGroup[]
-  /** An upper bound on the lateness of the due tasks that were not examined. */
+  /** An upper bound on the lateness of the due tasks that have not been counted yet. */
   readonly unseenLateMs: number
+  /** True while a backlog is being counted. Version 0.7.0 does not send this. */
+  readonly isCounting?: boolean
   /** False while the first scan is running, so `paused`, `failing` and `missed` are incomplete. */
   readonly hasAllPaused: boolean
   /** Version 0.5.0 sends neither this field nor the following ones. */
@@ -90,7 +89,6 @@ export type QueueRow = readonly [
 /** Further facts about a queue that has due, retrying or dead tasks. */
 export interface QueueDetails extends QueueSamples {
   readonly queue: string
-  /** The number of due tasks. Above `tallyLimits.keysMax` it is an estimate. */
   readonly dueCount: number
   readonly limitedBy: readonly HoldReason[]
   /** The number of due tasks that wait for a worker, for each handler. */
@@ -118,13 +116,13 @@ const retryingAt = countedStates.indexOf('RETRYING')
 
 export class ConditionReader {
   private readonly clock: Clock
-  private readonly dueTally: DueTally
+  private readonly dueCounter: DueCounter
   private followed: TrackedState | undefined
   private samples: FailureSamples | undefined
 
-  constructor(clock: Clock, dueTally: DueTally) {
+  constructor(clock: Clock, dueCounter: DueCounter) {
     this.clock = clock
-    this.dueTally = dueTally
+    this.dueCounter = dueCounter
   }
 
   /**
@@ -155,8 +153,10 @@ export class ConditionReader {
       ? (this.followed ??= startTracking(source, this.clock))
       : undefined
     const hasAllPaused = followed !== undefined && (await this.catchUp(followed))
+    const hasAllDue =
+      query.readsDue && (await this.dueCounter.catchUpWithin(source, conditionLimits.countMsMax))
     const nowMs = this.clock.wallMs()
-    const due = query.readsDue ? findOldestDue(source.machine, isWatched) : undefined
+    const due = query.readsDue ? source.machine.dueCounts.readAll() : undefined
     const stored = source.machine.counts().map(({ namespace, queue }) => joinKey(namespace, queue))
     // A queue that retains no finished tasks may have recent attempts but no stored task.
     const names = [...new Set([...stored, ...source.rates.trackedQueues()])].filter(isWatched)
@@ -165,7 +165,7 @@ export class ConditionReader {
       const [namespace, id] = [namespaceOf(queue), idOf(queue)]
       const counts = source.machine.countsOf(namespace, id) ?? []
       const { started, failed } = source.rates.readRates(namespace, id, nowMs)
-      const lateMs = Math.max(0, nowMs - (due?.byQueue.get(queue) ?? nowMs))
+      const lateMs = Math.max(0, nowMs - (due?.get(queue)?.oldestMs ?? nowMs))
       const [dead, retrying] = [counts[deadAt] ?? 0, counts[retryingAt] ?? 0]
       const host = blocked.get(queue) ?? ''
       if (dead + retrying + started + failed + lateMs === 0 && host === '') return []
@@ -174,12 +174,13 @@ export class ConditionReader {
     const namespaces = query.readsDetails === true ? [...new Set(names.map(namespaceOf))] : []
     return {
       queues,
-      unseenLateMs: Math.max(0, nowMs - (due?.unseenFromMs ?? 0)),
+      unseenLateMs: hasAllDue ? 0 : nowMs,
+      isCounting: query.readsDue && !hasAllDue,
       hasAllPaused,
       ...(followed?.schedules.groupByQueue(isWatched) ?? { paused: [] }),
       missed: followed?.missed.listMisses(source.machine, isWatched, nowMs) ?? [],
       receivers: namespaces.map((namespace) => [namespace, source.reasons.receiversOf(namespace)]),
-      details: query.readsDetails === true ? await this.collectDetails(source, queues) : [],
+      details: query.readsDetails === true ? await this.collectDetails(source, queues, due) : [],
     }
   }
 
@@ -205,6 +206,7 @@ export class ConditionReader {
   private async collectDetails(
     source: ConditionSource,
     rows: readonly QueueRow[],
+    due: ReadonlyMap<string, DueOfQueue> | undefined,
   ): Promise<QueueDetails[]> {
     const samples = (this.samples ??= new FailureSamples())
     const handlers = countWaitingByHandler(source.machine)
@@ -214,7 +216,6 @@ export class ConditionReader {
         .slice(0, conditionLimits.blockedQueuesMax)
         .map(([queue]) => [queue, limitedBy(source.machine, queue, source.reasons)]),
     )
-    const due = late.length === 0 ? undefined : await this.dueTally.countByQueue()
     await samples.refresh(
       source,
       rows.map(([queue, dead, retrying]) => ({ queue, dead, retrying })),
@@ -269,28 +270,6 @@ function countWaitingByHandler(machine: Machine): Map<string, [string, number][]
     handlers.push([handler, machine.heldCount(key)])
   }
   return found
-}
-
-/**
- * Finds the oldest due time in each queue. A sample of all due tasks would not do, because one
- * queue's backlog would hide the other queues.
- */
-function findOldestDue(machine: Machine, isWatched: (queue: string) => boolean) {
-  const { dueReadsMax } = conditionLimits
-  const { keys, cutAt } = machine.longestWaiting(isWatched, dueReadsMax)
-  const byQueue = new Map<string, number>()
-  const budget = new ReadBudget()
-  for (const key of keys) {
-    if (budget.isSpent) return { byQueue, unseenFromMs: 0 }
-    const task = budget.charge(machine.readTask(key))
-    if (task === undefined || machine.stateOf(task) !== 'READY') continue
-    const queue = siblingKey(key, task.definition.queue)
-    byQueue.set(queue, Math.min(byQueue.get(queue) ?? Infinity, task.nextAttemptAtMs))
-  }
-  if (keys.length >= dueReadsMax || machine.uncollectedCount() > 0)
-    return { byQueue, unseenFromMs: 0 }
-  const cutsMs = cutAt.map((key) => machine.readTask(key)?.nextAttemptAtMs ?? 0)
-  return { byQueue, unseenFromMs: Math.min(...cutsMs) }
 }
 
 /**

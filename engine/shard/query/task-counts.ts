@@ -1,16 +1,14 @@
 // Counts the tasks that match a filter, by visible state: from the machine's counters where they
 // suffice, otherwise by a bounded search.
 
-import { countedStates, keyPrefix, type TaskRecord, type VisibleTaskState } from '#machine'
+import { countedStates, joinKey, type TaskRecord, type VisibleTaskState } from '#machine'
+import type { DueCounter } from './due-counter.ts'
 import { countNamespaceTasks, findNewest, selectsIdOrDueRange } from './newest-tasks.ts'
 import type { TaskFilter } from './task-filter.ts'
 import { waitingStates } from './task-plan.ts'
 import type { TaskSource } from './task-scan.ts'
 import { searchTasks } from './task-search.ts'
-import { ReadBudget } from './read-budget.ts'
 
-/** The maximum number of due tasks that are read to distinguish READY from PENDING and RETRYING. */
-export const dueLookedAtMax = 10_000
 /** The maximum number of records that one count scans. */
 export const countScanMax = 50_000
 const pageLimit = 1_000
@@ -30,10 +28,15 @@ export async function countTasks(
   source: TaskSource,
   query: TaskCountQuery,
   written: () => Promise<void>,
+  dueCounter: DueCounter,
 ): Promise<CountedTasks> {
-  const { states: _, queues: __, ...others } = query.filter
+  const { states, queues: _, ...others } = query.filter
   const isCounted = Object.values(others).every((value) => value === undefined)
-  if (isCounted) return countFromCounters(source, query)
+  if (isCounted) {
+    const needsDue = states?.some((state) => waitingStates.includes(state)) ?? true
+    if (needsDue) await dueCounter.catchUp(source)
+    return countFromCounters(source, query)
+  }
   // A plain search begins at the oldest task. In a large namespace it would hit its limit long
   // before a recent range of creation times, so such a filter is counted in order of creation.
   const seeksRange =
@@ -58,26 +61,16 @@ function countFromCounters({ machine }: TaskSource, query: TaskCountQuery): Coun
   for (const { namespace, queue, counts: ofQueue } of machine.counts()) {
     if (namespace !== query.namespace || queues?.includes(queue) === false) continue
     for (const [position, state] of countedStates.entries()) add(state, ofQueue[position] ?? 0)
-  }
-  // Due tasks beyond the sample count under their stored state, which affects only these states.
-  const isAffected = states?.some((state) => waitingStates.includes(state)) ?? true
-  const due = isAffected ? machine.dueSample(dueLookedAtMax) : { free: [], held: [] }
-  const budget = new ReadBudget()
-  const prefix = keyPrefix(query.namespace)
-  for (const key of [...due.free, ...due.held]) {
-    if (budget.isSpent) break
-    const task = key.startsWith(prefix) ? budget.charge(machine.readTask(key)) : undefined
-    if (task === undefined || queues?.includes(task.definition.queue) === false) continue
-    if (machine.stateOf(task) !== 'READY') continue
-    add(task.state, -1)
-    add('READY', 1)
+    const { pending, retrying } = machine.dueCounts.read(joinKey(namespace, queue))
+    add('PENDING', -pending)
+    add('RETRYING', -retrying)
+    add('READY', pending + retrying)
   }
   const byState: Record<string, number> = {}
   for (const [state, count] of counts) {
     if (count > 0 && states?.includes(state) !== false) byState[state] = count
   }
-  const isSampled = due.free.length + due.held.length === dueLookedAtMax
-  return { byState, lowerBound: isSampled || budget.isSpent }
+  return { byState, lowerBound: false }
 }
 
 async function countBySearch(

@@ -9,17 +9,25 @@ import { parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
 import { soloRaftGroup } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
-import { type Command, namespaceOf, type TaskRecord, type VisibleTaskState } from '#machine'
+import {
+  type Command,
+  type DueOfQueue,
+  namespaceOf,
+  siblingKey,
+  type TaskRecord,
+  type VisibleTaskState,
+} from '#machine'
 import { listSeeds } from '#seeds'
 import { keys, scanIndex } from '#storage'
 import { commandToFields } from '../codec/command-codec.ts'
 import { decodeTask } from '../codec/record-codec.ts'
 import { encodeSpec } from '../codec/task-spec.ts'
 import { indexTermOf, computeIndexTerms } from '../index-terms.ts'
+import { DueCounter } from './due-counter.ts'
 import { causeId } from './failure-cause.ts'
 import { groupFailures } from './failure-groups.ts'
 import { findNewest, type NewestQuery } from './newest-tasks.ts'
-import { countScanMax, countTasks } from './task-counts.ts'
+import { countScanMax } from './task-counts.ts'
 import { createTaskMatcher, type TaskFilter } from './task-filter.ts'
 import { searchTasks } from './task-search.ts'
 
@@ -363,6 +371,36 @@ test('the newest tasks of a time range are found without reading the later ones'
   assert.deepEqual(await find({ createTime }), page, 'the creation index has them, too')
 })
 
+test('COUNT-2: due counts equal the records, although tasks change during a scan', async (t) => {
+  for (const seed of listSeeds(2)) {
+    const [prng, shard] = [createPrng(seed), await startSoloShard(t)]
+    const { machine } = shard.replica
+    const counter = new DueCounter(shard.clock)
+    const all = namespaces.flatMap((name) => Array.from({ length: 401 }, (_, n) => `${name}/t${n}`))
+    for (let step = 0; step < 40; step += 1) {
+      if (step % 2 === 0) await shard.replica.flush()
+      // A new leader has counted nothing.
+      if (step % 3 === 0) machine.dueCounts.clear()
+      const commands = nextCommands(prng, shard, startMs + step * 2_000)
+      await Promise.all([counter.catchUp(sourceOf(shard)), write(shard, commands)])
+      if (step % 5 === 0) await shard.replica.flush()
+      await counter.catchUp(sourceOf(shard))
+      const expected = new Map<string, DueOfQueue>()
+      for (const task of all.flatMap((key) => machine.peekTask(key) ?? [])) {
+        if (machine.stateOf(task) !== 'READY') continue
+        const queue = siblingKey(task.key, task.definition.queue)
+        const { pending = 0, retrying = 0, oldestMs = Infinity } = expected.get(queue) ?? {}
+        expected.set(queue, {
+          pending: pending + Number(task.state === 'PENDING'),
+          retrying: retrying + Number(task.state === 'RETRYING'),
+          oldestMs: Math.min(oldestMs, task.nextAttemptAtMs),
+        })
+      }
+      assert.deepEqual(machine.dueCounts.readAll(), expected, `seed ${seed}, step ${step}`)
+    }
+  }
+})
+
 test('few tasks among many are counted by creation time, and sorted by it', async (t) => {
   const shard = await startSoloShard(t)
   const create = (key: string, fireAtMs: number): Command => {
@@ -378,11 +416,11 @@ test('few tasks among many are counted by creation time, and sorted by it', asyn
   await write(shard, [create('shop/z', laterMs)])
   const written = () => shard.replica.waitUntilFlushed()
   const filter = { createTime: { fromMs: shard.clock.wallMs() } }
-  const counted = await countTasks(sourceOf(shard), { namespace: 'shop', filter }, written)
+  const counted = await shard.local.count({ namespace: 'shop', filter, stale: false }, 10_000)
   assert.deepEqual(counted, { byState: { PENDING: 1 }, lowerBound: false })
   const prefixed = { idPrefix: 't1', createTime: { fromMs: startMs } }
   assert.deepEqual(
-    await countTasks(sourceOf(shard), { namespace: 'shop', filter: prefixed }, written),
+    await shard.local.count({ namespace: 'shop', filter: prefixed, stale: false }, 10_000),
     { byState: { PENDING: 11_111 }, lowerBound: false },
     'a range of ids is counted whole, however many other tasks were created since',
   )

@@ -1,0 +1,90 @@
+// Brings the machine's counts of due tasks up to the shard's clock (COUNT-2). It scans only the
+// part of the due index that the clock has passed since the last scan. A task is thus visited once
+// however long it waits, and usually not at all if it starts on time.
+
+import type { Clock } from '#base/clock'
+import { namespaceOf, timerKinds } from '#machine'
+import { keys, visitDueEntries } from '#storage'
+import { countByQueue, type DueTimer } from './due-queues.ts'
+import type { TaskSource } from './task-scan.ts'
+
+/** About this many timers are kept in memory until their queues are looked up together. */
+const batchSize = 32_000
+/** One read is decoded in one turn of the event loop. This is a few thousand timers. */
+const bytesPerRead = 64 << 10
+const fireKind = timerKinds.indexOf('FIRE')
+
+export class DueCounter {
+  readonly #clock: Clock
+  #scanning: Promise<void> | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /**
+   * Resolves when `machine.dueCounts` includes every task that was due at the time of the call.
+   * Read the counts in the same turn of the event loop, since the next scan may have begun.
+   */
+  async catchUp(source: TaskSource): Promise<void> {
+    const { clockMs, dueCounts } = source.machine
+    let isCovered = false
+    // A scan that is under way may have begun at an earlier clock. The callers that have waited for
+    // it then share the next one.
+    while (!isCovered) {
+      if (this.#scanning === undefined && dueCounts.untilMs <= clockMs) {
+        this.#scanning = this.#scan(source).finally(() => (this.#scanning = undefined))
+      }
+      isCovered = dueCounts.untilMs > clockMs
+      await this.#scanning
+    }
+  }
+
+  /** Waits for `catchUp` for a limited time. Returns false if the scan is still going on. */
+  catchUpWithin(source: TaskSource, waitMs: number): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      const timer = this.#clock.after(waitMs, () => resolve(false))
+      this.catchUp(source)
+        .finally(() => timer.cancel())
+        .then(() => resolve(true), reject)
+    })
+  }
+
+  async #scan({ machine, store, group }: TaskSource): Promise<void> {
+    const { dueCounts } = machine
+    const span = { fromMs: dueCounts.untilMs, untilMs: machine.clockMs + 1 }
+    // The view and the unflushed tasks are taken in the turn in which the bound moves. Together
+    // they are the state at that moment, and the machine accounts for every later change.
+    const view = store.view()
+    const unflushed = machine.dirtyTasks()
+    const queues = Map.groupBy(machine.counts(), ({ namespace }) => namespace)
+    dueCounts.untilMs = span.untilMs
+    for (const task of unflushed.values()) {
+      if (task !== undefined && task.nextAttemptAtMs >= span.fromMs) dueCounts.track(task, 1)
+    }
+    const batch: DueTimer[] = []
+    const collect = (dueMs: number, number: number, value: Uint8Array): void => {
+      const { kind, key } = keys.decodeDueValue(value)
+      if (kind === fireKind && !unflushed.has(key)) batch.push({ key, number, dueMs })
+    }
+    const context = { view, group, dueCounts, clock: this.#clock }
+    const countBatch = async (): Promise<void> => {
+      const byNamespace = Map.groupBy(batch.splice(0), ({ key }) => namespaceOf(key))
+      for (const [namespace, timers] of byNamespace) {
+        await countByQueue(context, timers, queues.get(namespace) ?? [])
+      }
+    }
+    try {
+      for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead })) {
+        for (const row of rows) visitDueEntries(row, collect)
+        if (batch.length >= batchSize) await countBatch()
+      }
+      await countBatch()
+    } catch (error) {
+      dueCounts.clear()
+      throw error
+    } finally {
+      await view.close()
+    }
+  }
+}
