@@ -13,6 +13,7 @@ import { capitalized } from './wording.ts'
 
 interface Page {
   readonly nextPageToken?: string
+  readonly incomplete?: boolean
 }
 
 export interface Paged<Item> {
@@ -20,6 +21,8 @@ export interface Paged<Item> {
   readonly items: readonly Item[] | undefined
   readonly error: ApiError | undefined
   readonly reload: () => Promise<void>
+  /** Whether the server stopped counting at a limit. */
+  readonly isIncomplete?: boolean
   /** The position and the page links; null if there is only one page. */
   readonly pager: ComponentChildren
 }
@@ -61,6 +64,7 @@ export function usePages<Name extends keyof MessageOutputs, Item>(
   const { value, error, reload } = useLive(key, size.everyMs, async (signal) => {
     const items: Item[] = []
     let next = query['page'] ?? ''
+    let isIncomplete = false
     for (let i = 0; i < requestsPerPollMax; i += 1) {
       const leftCount = Math.min(totalCount, size.rowCount) - items.length
       if (leftCount <= 0) break
@@ -68,9 +72,10 @@ export function usePages<Name extends keyof MessageOutputs, Item>(
       const page = await get<Name>(at, { ...filter, pageSize, pageToken: next }, signal)
       items.push(...(itemsOf(page) ?? []))
       next = (page as Page).nextPageToken ?? ''
+      isIncomplete ||= (page as Page).incomplete === true
       if (next === '') break
     }
-    return { items, next: items.length < totalCount ? next : '' }
+    return { items, isIncomplete, next: items.length < totalCount ? next : '' }
   })
   const { items, next = '' } = value ?? {}
   const isOnlyPage = (query['page'] ?? '') === '' && next === ''
@@ -78,6 +83,7 @@ export function usePages<Name extends keyof MessageOutputs, Item>(
     items,
     error,
     reload,
+    isIncomplete: value?.isIncomplete === true,
     pager: isOnlyPage ? null : renderPager(route, items?.length, next),
   }
 }

@@ -107,14 +107,17 @@ export class Session {
     const limit = parseOptionalInteger(this.given.limit, '--limit')
     let left = limit || Number.POSITIVE_INFINITY
     let pageToken = ''
+    let isIncomplete = false
     do {
       const pageSize = limit === undefined ? 0 : Math.min(left, pageSizeMax)
       const page = (await this.call(method, { ...request, pageToken, pageSize })) as Json
       const items = (page[field] as readonly object[]).slice(0, left)
       left -= items.length
       pageToken = page['nextPageToken'] as string
+      isIncomplete ||= page['incomplete'] === true
       yield await toProtoJsonList(kind.message, items)
     } while (pageToken !== '' && left > 0)
+    if (isIncomplete) this.out.note('there are too many tasks to count: the numbers may be higher')
     if (pageToken === '') return
     this.out.note(`there are more: --limit ${limit} was reached; --limit 0 shows all`)
   }

@@ -65,6 +65,8 @@ export function Keys(props: PageProps & { readonly queue: Queue }): ComponentChi
     loaded({ value: paged.items, error: paged.error }, (keys) =>
       table(keys, { keyOf: ({ key }) => key, none }, columns),
     ),
+    paged.isIncomplete &&
+      h('p', { class: 'note' }, 'There are too many tasks to count. The numbers may be higher.'),
     paged.pager,
   )
 }
