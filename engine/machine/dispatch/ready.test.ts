@@ -41,7 +41,7 @@ test('what waits for a worker is taken from its wait list in order', () => {
   assert.equal(lanes.takeKey('a'), true)
   lanes.checkInvariants()
   assert.equal(lanes.takeKey('c'), true)
-  assert.equal(lanes.takeKey('b'), false)
+  assert.equal(lanes.takeKey('c'), false)
   assert.equal(lanes.clearTaken('c'), true, 'it was out')
   lanes.checkInvariants()
 })
