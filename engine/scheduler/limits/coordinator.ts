@@ -61,6 +61,7 @@ export class Coordinator {
       ...allowances,
       clock,
       used: (scope) => ledger.countUsed(scope),
+      unspent: (scope) => ledger.countUnspent(scope),
       waiting: (scope) => ledger.countWaiting(scope),
       onAllowance: (scopes) => {
         ledger.wakeAll(scopes)

@@ -123,6 +123,10 @@ export class Ledger {
     return this.#balances.get(scope)?.used ?? 0
   }
 
+  countUnspent(scope: LimitScope): number {
+    return this.#balances.get(scope)?.unspent ?? 0
+  }
+
   countWaiting(scope: LimitScope): number {
     const waiters = [...(this.#balances.get(scope)?.wait?.waiters ?? [])]
     return waiters.reduce((sum, { count }) => sum + count, 0)

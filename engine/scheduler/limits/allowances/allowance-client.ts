@@ -20,6 +20,8 @@ export interface AllowanceClientOptions extends AllowanceRoutes {
   readonly clock: Clock
   /** Returns the number of this shard's attempts and unspent permits in the scope. */
   readonly used: (scope: LimitScope) => number
+  /** Returns the number of those permits, whose tokens the shard still holds (LIMIT-20). */
+  readonly unspent: (scope: LimitScope) => number
   /** Returns the number of this shard's tasks that wait for the scope's limit. */
   readonly waiting: (scope: LimitScope) => number
   /** Called when the request for these scopes has ended. */
@@ -119,7 +121,7 @@ export class AllowanceClient {
           wanted,
           used,
           share,
-          unspent: Math.max(0, tokens),
+          unspent: Math.max(0, tokens) + this.options.unspent(scope),
           growsForMs,
         })
       }
