@@ -22,6 +22,11 @@ export class Heap<T extends HeapItem> {
     return this.#items[0]
   }
 
+  /** Returns all items, in no order. */
+  list(): readonly T[] {
+    return this.#items
+  }
+
   /** Adds an item, or moves it to its place after its sort key has changed. */
   put(item: T): void {
     if (item.heapIndex < 0) item.heapIndex = this.#items.push(item) - 1

@@ -122,6 +122,8 @@ export class Router {
         if (!isRetriable(error) || this.stopped) throw failure
         // After a lost answer, a retry would grant more leases than the caller has slots.
         if (grantsLeases && error.tryAgain === 'sameRequestId') throw failure
+        // A worker's slot does not wait for an election, since other shards may have tasks for it.
+        if (call.name === 'leaseWork' && delayMs === retryDelayMaxMs) throw failure
         if (deadlineMs - this.options.clock.monotonicMs() <= delayMs) throw failure
         hops += 1
         if (again && hops <= hopsAtOnceMax) continue

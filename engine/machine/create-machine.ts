@@ -264,12 +264,12 @@ class ShardMachine implements Machine {
     leader.putBackReady(this.#state, key)
   }
 
-  holdReady(key: string, waitList: string, isFirst?: boolean): void {
-    leader.holdReady(this.#state, key, waitList, isFirst)
+  holdReady(key: string, waitList: string, keepsPlace?: boolean): void {
+    leader.holdReady(this.#state, key, waitList, keepsPlace)
   }
 
-  takeHeldTask(key: string, asOfMs: number): TaskRecord | undefined {
-    return leader.takeHeldTask(this.#state, key, asOfMs)
+  takeTask(key: string, asOfMs: number): TaskRecord | undefined {
+    return leader.takeTask(this.#state, key, asOfMs)
   }
 
   releaseHeldTask(key: string, priority: number): void {

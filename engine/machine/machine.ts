@@ -267,10 +267,13 @@ export interface Machine {
   promoteReady(key: string, lane: number): void
   /** Sets the function that is told of each task that `collectDue` finds. */
   setCollectListener(listener: ((key: string, dueMs: number) => void) | undefined): void
-  /** Moves a taken task to a wait list, until it is released from there. */
-  holdReady(key: string, waitList: string, isFirst?: boolean): void
-  /** Takes a task from its wait list. Returns undefined if it is not held, or not ready after all. */
-  takeHeldTask(key: string, asOfMs: number): TaskRecord | undefined
+  /**
+   * Moves a taken task to a wait list, until it is released from there. With `keepsPlace`, it goes
+   * first if it is older than the task that is first now.
+   */
+  holdReady(key: string, waitList: string, keepsPlace?: boolean): void
+  /** Takes a held or ready task. Returns undefined if it is neither, or may not start after all. */
+  takeTask(key: string, asOfMs: number): TaskRecord | undefined
   /** Moves a task of this priority from its wait list back to the ready lanes. */
   releaseHeldTask(key: string, priority: number): void
   /** Sets the function that is told of each task that leaves a wait list, for whatever reason. */

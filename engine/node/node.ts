@@ -473,6 +473,7 @@ export class SchedNode implements NodeParts {
     if (!this.failed) await leaveShards(this, () => !this.failed)
     if (!this.failed) await this.archiver.stop()
     this.wakeups.stop()
+    for (const { limits } of this.shards.shards.values()) limits.follow()
     this.leaderWork?.abortRequests()
     await this.startedMetadata?.journal.stop()
     this.router.stop()

@@ -1,6 +1,7 @@
-// Reserves the waiting tasks that one lease call of a gateway asks for. The gateway has compared the
-// offers of all shards, so its orders say which priority and fairness key each task comes from.
+// Reserves the waiting tasks that one lease call of a gateway asks for. The gateway has compared
+// the offers of all shards, so its orders say which priority and fairness key each task comes from.
 
+import type { Holds } from '#engine/catalog/holds'
 import { hasMissedStartDeadline, joinKey, type Machine, type Turns } from '#machine'
 import type { ShardLimits } from './limits/shard-limits.ts'
 import { unreadableLimits, type UnreadableTasks } from './unreadable-tasks.ts'
@@ -15,6 +16,7 @@ const looksMax = 1_000
 export interface TaskPickerOptions {
   readonly machine: Machine
   readonly limits: Pick<ShardLimits, 'waiting' | 'permits'>
+  readonly holds: Pick<Holds, 'pausedScopeOf'>
   readonly unreadable: UnreadableTasks
   /** The shard's own turns, for the gateways before 0.8.0, which leave the choice to it. */
   readonly turns: Turns
@@ -51,7 +53,7 @@ export class TaskPicker {
   }
 
   #reserveOne(order: WorkOrder, pick: WorkPick | undefined): WaitingTask | undefined {
-    const { machine, limits, unreadable, asOfMs } = this.#options
+    const { machine, limits, holds, unreadable, asOfMs } = this.#options
     for (; !this.isCut; this.#lookCount += 1) {
       const head = pick === undefined ? this.#chooseHead(order) : this.#findHead(order, pick)
       const task = head?.line.tasks.first()
@@ -60,6 +62,11 @@ export class TaskPicker {
       if (record === undefined || hasMissedStartDeadline(record, asOfMs)) {
         // The task stays on its wait list until MissedStarts expires it.
         limits.waiting.remove(task.key)
+        continue
+      }
+      const paused = holds.pausedScopeOf(task.key, task.line.queueId, task.line.concurrencyKey)
+      if (paused !== undefined) {
+        if (machine.takeTask(task.key, asOfMs)) machine.holdReady(task.key, paused)
         continue
       }
       if (task.bytes > (pick?.bytesMax ?? Infinity)) return undefined

@@ -22,6 +22,9 @@ const pollsMax = 1_000
 /** New tasks are announced at once, but that tasks have left only after this time. */
 const departuresMs = 100
 
+/** At least this many of the latest polled orders are kept. */
+const polledKeptMin = 256
+
 interface Poll {
   readonly request: AwaitWorkRequest
   readonly finish: (gatewayCount?: number) => void
@@ -31,9 +34,12 @@ interface Poll {
 interface QueueChanges {
   changedAt: number
   arrivedAt: number
-  /** When a polling worker last took tasks, and through which node. */
-  polledAt: number
-  polledBy: number
+}
+
+/** An order of a polling worker that has reserved a task. */
+interface PolledOrder extends Pick<WorkOrder, 'sessionId' | 'nodeId'> {
+  readonly queue: string
+  readonly changedAt: number
 }
 
 export interface WorkAnnouncerOptions extends Pick<LeaderContext, 'machine' | 'clock'> {
@@ -41,13 +47,14 @@ export interface WorkAnnouncerOptions extends Pick<LeaderContext, 'machine' | 'c
 }
 
 export class WorkAnnouncer {
-  /** The orders that have got tasks, whose leases are not applied yet. */
-  readonly pendingOrders: Set<WorkOrder> = new Set()
   /** While this is set, a task that returns to its line does not count as an arrival. */
   isPassingOver = false
   readonly #options: WorkAnnouncerOptions
   readonly #polls = new Set<Poll>()
   readonly #changes = new Map<string, QueueChanges>()
+  #polled: PolledOrder[] = []
+  /** The value of the change counter up to which polled orders have been forgotten. */
+  #forgottenAt = 0
   #changeCount = 0
   #term = 0
   #isWaking = false
@@ -71,10 +78,10 @@ export class WorkAnnouncer {
    * Announces a polling worker's session to the other gateways at once, before its lease is even
    * committed. If the worker's answer is lost, its retry may reach any of them (WORKER-6).
    */
-  notePolled(queue: string, nodeId: number): void {
-    const changes = this.#noteChange(queue)
-    changes.polledAt = changes.changedAt
-    changes.polledBy = nodeId
+  notePolled(queue: string, { sessionId, nodeId }: WorkOrder): void {
+    this.#polled.push({ sessionId, nodeId, queue, changedAt: this.#noteChange(queue).changedAt })
+    if (this.#polled.length < 2 * polledKeptMin) return
+    this.#forgottenAt = this.#polled.splice(0, polledKeptMin).at(-1)?.changedAt ?? 0
   }
 
   await(request: AwaitWorkRequest): Promise<AwaitWorkAnswer> {
@@ -101,11 +108,9 @@ export class WorkAnnouncer {
 
   /** Describes the tasks of each interest. An undefined interest is left out. */
   announce(interests: readonly (Interest | undefined)[]): Announcement {
-    const leasing = this.#options.machine().sessionsWithLeases().filter(isWorkerSession)
     return {
       mark: { term: this.#term, arrivals: this.#changeCount },
       offers: interests.flatMap((one, at) => (one ? [[at, this.listOffers(one)] as const] : [])),
-      sessions: [...leasing, ...[...this.pendingOrders].map(({ sessionId }) => sessionId)],
     }
   }
 
@@ -113,6 +118,8 @@ export class WorkAnnouncer {
   listOffers({ namespace, queue, handlers }: Interest): Offer[] {
     const { limits, machine } = this.#options
     const offers = new Map<string, Offer>()
+    // An order may get the first task of any handler, so it must have room for the largest.
+    const bytesByPriority: number[] = []
     for (const room of limits.waiting.findRooms(joinKey(namespace, queue), handlers)) {
       for (const { line, ...head } of room.listHeads(machine().clockMs)) {
         const name = head.turnMs === undefined ? `${head.priority} ${head.key}` : `${head.priority}`
@@ -120,17 +127,21 @@ export class WorkAnnouncer {
         const count = head.count + (other?.count ?? 0)
         const isBehind = other && (other.turnMs ?? other.dueMs) <= (head.turnMs ?? head.dueMs)
         const bytes = line.tasks.first()?.bytes ?? 0
+        bytesByPriority[head.priority] = Math.max(bytes, bytesByPriority[head.priority] ?? 0)
         const isLimited = line.offeredMax === Infinity && limits.view.scopesOfLine(line).length > 0
         offers.set(name, isBehind ? { ...other, count } : { ...head, count, bytes, isLimited })
       }
     }
-    return [...offers.values()]
+    return [...offers.values()].map((one) => ({
+      ...one,
+      bytes: bytesByPriority[one.priority] ?? 0,
+    }))
   }
 
   #noteChange(queue: string): QueueChanges {
     let changes = this.#changes.get(queue)
     if (changes === undefined) {
-      changes = { changedAt: 0, arrivedAt: 0, polledAt: 0, polledBy: 0 }
+      changes = { changedAt: 0, arrivedAt: 0 }
       this.#changes.set(queue, changes)
     }
     this.#changeCount += 1
@@ -146,7 +157,8 @@ export class WorkAnnouncer {
   }
 
   #planDepartures(): void {
-    this.#departures ??= this.#options.clock.after(departuresMs, () => {
+    if (this.#departures !== undefined) return
+    this.#departures = this.#options.clock.after(departuresMs, () => {
       this.#departures = undefined
       this.#wakePolls(true)
     })
@@ -174,11 +186,27 @@ export class WorkAnnouncer {
     withDepartures: boolean,
   ): boolean {
     if (after?.term !== this.#term) return true
-    const changes = this.#changes.get(joinKey(namespace, queue))
-    if (changes === undefined) return false
-    const { changedAt, arrivedAt, polledAt, polledBy } = changes
-    const urgentAt = Math.max(arrivedAt, polledBy === nodeId ? 0 : polledAt)
-    return (withDepartures ? changedAt : urgentAt) > after.arrivals
+    const name = joinKey(namespace, queue)
+    const { changedAt = 0, arrivedAt = 0 } = this.#changes.get(name) ?? {}
+    if (changedAt <= after.arrivals) return false
+    if (withDepartures || arrivedAt > after.arrivals) return true
+    return this.#listPolled(after.arrivals).some(
+      (one) => one.queue === name && one.nodeId !== nodeId,
+    )
+  }
+
+  #listPolled(afterChange: number): PolledOrder[] {
+    const last = this.#polled.findLastIndex(({ changedAt }) => changedAt <= afterChange)
+    return this.#polled.slice(last + 1)
+  }
+
+  /** Returns the sessions that the gateway may not know of. */
+  #listSessions({ after, nodeId }: AwaitWorkRequest): number[] {
+    if (nodeId === undefined) return []
+    const isRecent = after?.term === this.#term && after.arrivals >= this.#forgottenAt
+    const polled = this.#listPolled(isRecent ? after.arrivals : 0).map((one) => one.sessionId)
+    if (isRecent) return polled
+    return [...polled, ...this.#options.machine().sessionsWithLeases().filter(isWorkerSession)]
   }
 
   #buildAnswer(request: AwaitWorkRequest): AwaitWorkAnswer {
@@ -186,7 +214,12 @@ export class WorkAnnouncer {
       request.interests.map((one) => (this.#hasChanged(one, request, true) ? one : undefined)),
     )
     const waiting = announcement.offers.flatMap(([at, offers]) => (offers.length > 0 ? [at] : []))
-    return { ...announcement, waiting, gone: this.#findGone(request) }
+    return {
+      ...announcement,
+      waiting,
+      sessions: this.#listSessions(request),
+      gone: this.#findGone(request),
+    }
   }
 
   #findGone({ leases }: AwaitWorkRequest): AwaitWorkAnswer['gone'] {

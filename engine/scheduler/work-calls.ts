@@ -47,7 +47,7 @@ export interface WorkMark {
 /** The most urgent tasks of one priority and fairness key that a shard has for an interest. */
 export interface Offer extends Head {
   readonly count: number
-  /** The size of the first task. */
+  /** The first task is no larger than this. */
   readonly bytes: number
   /** True if that task has yet to ask for a permit, which its limits may refuse. */
   readonly isLimited: boolean
@@ -58,8 +58,6 @@ export interface Announcement {
   readonly mark: WorkMark
   /** All offers for some of the request's interests, each of which is named by its position. */
   readonly offers: readonly (readonly [number, readonly Offer[]])[]
-  /** The worker sessions that hold leases, or are about to. */
-  readonly sessions: readonly number[]
 }
 
 /** A long poll. It returns when the work has changed since `after`, or one of the leases ends. */
@@ -86,6 +84,8 @@ export interface Stop {
 }
 
 export interface AwaitWorkAnswer extends Partial<Announcement> {
+  /** The polling workers' sessions that may hold leases. With `after`, only new ones are named. */
+  readonly sessions?: readonly number[]
   /** The number of gateways that are told of these tasks at the same time. */
   readonly gatewayCount?: number
   /** Indexes of the requested interests that have waiting work. */

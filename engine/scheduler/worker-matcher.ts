@@ -171,19 +171,25 @@ export class WorkerMatcher {
   // ---- called by gateways
 
   async lease(request: LeaseWorkRequest, timeoutMs: number): Promise<LeaseWorkAnswer> {
-    const { machine, limits } = this.options
+    const { machine, limits, holds } = this.options
     const { announcer, unreadable, turns } = this
     const { orders, interests = [] } = request
     if (this.asOfMs === 0 || orders.some(({ picks }) => picks === undefined))
       await this.enqueue(this.steps, undefined, timeoutMs)
     const bytesMax = Math.min(request.bytesMax ?? Infinity, workLimits.answerBytesMax)
-    const parts = { machine: machine(), limits, unreadable, turns }
+    const parts = { machine: machine(), limits, holds, unreadable, turns }
     const picker = new TaskPicker({ ...parts, asOfMs: this.asOfMs, bytesMax })
     announcer.isPassingOver = true
     const reservations = orders.map((order) => ({ order, tasks: picker.reserve(order) }))
     announcer.isPassingOver = false
+    for (const { order, tasks } of reservations) {
+      const mayBePoll = order.isPoll === true || order.picks === undefined
+      if (mayBePoll && tasks[0] !== undefined) announcer.notePolled(tasks[0].line.queue, order)
+    }
     const tasks = await this.leaseReserved(reservations, timeoutMs)
-    const { isCut, passedOver } = picker
+    const { passedOver } = picker
+    // Older gateways take a short answer to mean that nothing else waits, unless it is marked.
+    const isCut = picker.isCut || tasks.length < reservations.flatMap((one) => one.tasks).length
     return {
       ...announcer.announce(interests),
       tasks,
@@ -238,18 +244,11 @@ export class WorkerMatcher {
       .map(({ order, tasks }) => ({ order, tasks: tasks.filter((task) => !refused.has(task)) }))
       .filter(({ tasks }) => tasks.length > 0)
     if (reservations.length === 0) return []
-    for (const { order, tasks } of reservations) {
-      this.announcer.pendingOrders.add(order)
-      if (order.isPoll)
-        for (const { line } of tasks) this.announcer.notePolled(line.queue, order.nodeId)
-    }
     try {
       return await this.enqueue(this.leases, reservations, timeoutMs)
     } catch (error) {
       for (const { tasks } of reservations) for (const task of tasks) this.putBack(task)
       throw error
-    } finally {
-      for (const { order } of reservations) this.announcer.pendingOrders.delete(order)
     }
   }
 
@@ -299,7 +298,7 @@ export class WorkerMatcher {
     const { key, line } = reserved
     const { waiting, permits } = this.options.limits
     const machine = this.options.machine()
-    const task = waiting.find(key) === reserved ? machine.takeHeldTask(key, asOfMs) : undefined
+    const task = waiting.find(key) === reserved ? machine.takeTask(key, asOfMs) : undefined
     if (task !== undefined && hasMissedStartDeadline(task, asOfMs)) this.hold(task)
     else if (task !== undefined) {
       const waitList = this.conditions.admit(task, asOfMs)
@@ -319,7 +318,7 @@ export class WorkerMatcher {
     const machine = this.options.machine()
     for (let next = line.tasks.first(); next && this.holdsLeft > 0; next = line.tasks.first()) {
       this.holdsLeft -= 1
-      if (machine.takeHeldTask(next.key, asOfMs)) machine.holdReady(next.key, waitList)
+      if (machine.takeTask(next.key, asOfMs)) machine.holdReady(next.key, waitList)
     }
   }
 

@@ -110,6 +110,12 @@ export class ConnectedWorker {
     if (this.leases.get(key)?.token === token) this.leases.delete(key)
   }
 
+  /** Records that the shard has no lease of this worker which the node does not know. */
+  markReconciled(shard: RaftGroupId): void {
+    this.shardsWithUnknownLeases.delete(shard)
+    this.unreconciledShards.delete(shard)
+  }
+
   /** The shards where the worker has a session to renew. */
   shards(): ReadonlySet<RaftGroupId> {
     const shards = new Set(this.shardsWithUnknownLeases)

@@ -1,8 +1,8 @@
 // Gives the free slots of this node's workers to the most urgent tasks of all shards. Streams and
 // polls wait here alike. Each round hands out the slots one at a time, going around the workers so
 // that they share a burst, and then makes one lease call to each shard that was chosen.
-//   WORKER-12. A worker that waits causes no call to a shard. A shard is asked for leases only if it
-//       has offered tasks that the worker can take.
+//   WORKER-12. A worker that waits causes no call to a shard. A shard is asked for leases only if
+//       it has offered tasks that the worker can take.
 
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, type Timer, waitAtMost } from '#base/clock'
@@ -14,7 +14,7 @@ import {
 } from '#engine/scheduler/work-calls'
 import type { TaskRecord } from '#machine'
 import { linkLimits, type ShardLink, toInterestKey } from './shard-link.ts'
-import type { KnownOffer } from './shard-offers.ts'
+import { type KnownOffer, nameOffer } from './shard-offers.ts'
 import { headStartMs, WorkerPool } from './worker-pool.ts'
 
 /** The shards keep announcing a pool's work this long after its last poll, for its next one. */
@@ -49,7 +49,7 @@ export interface DispatcherOptions {
 }
 
 /** One shard's part of a round. */
-type Call = { readonly taker: Taker; readonly pick: WorkPick }[]
+type Call = { readonly taker: Taker; readonly pick: WorkPick; readonly offer: KnownOffer }[]
 
 export class Dispatcher {
   readonly #options: DispatcherOptions
@@ -174,7 +174,7 @@ export class Dispatcher {
         ...flow,
         bytesMax: taker.reserve(bytes),
       }
-      call.push({ taker, pick })
+      call.push({ taker, pick, offer })
       calls.set(shard, call)
       this.#takers.delete(taker)
       this.#takers.set(taker, pool)
@@ -196,7 +196,7 @@ export class Dispatcher {
     const sentMs = clock.monotonicMs()
     const parts = [...Map.groupBy(call, ({ taker }) => taker)].map(([taker, own]) => {
       const orders = taker.buildOrders(own.map(({ pick }) => pick))
-      return { taker, orders, pool: this.#takers.get(taker) }
+      return { taker, orders, own }
     })
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#calls.add(promise)
@@ -206,12 +206,13 @@ export class Dispatcher {
     ): void => {
       const bySession = Map.groupBy(answer.tasks, ({ lease }) => lease?.sessionId)
       const tookMs = clock.monotonicMs() - sentMs
-      for (const { taker, orders, pool } of parts) {
+      for (const { taker, orders, own } of parts) {
         const tasks = orders.flatMap(({ sessionId }) => bySession.get(sessionId) ?? [])
         // A retried poll has the sessions of its first try, and only one of them gets each task.
         for (const { sessionId } of orders) bySession.delete(sessionId)
-        const isKept = orders.some(({ sessionId }) => passedOver.includes(sessionId))
-        if (pool !== undefined && isKept && tasks.length === 0) link.keptFrom.add(pool)
+        const kept = orders.find(({ sessionId }) => passedOver.includes(sessionId))
+        if (kept !== undefined && tasks.length === 0)
+          for (const { offer } of own) link.keptOffers.add(nameOffer(kept.version ?? '', offer))
         taker.settle(orders, { ...answer, link, tasks, tookMs })
       }
       this.#calls.delete(promise)

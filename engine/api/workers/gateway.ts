@@ -1,7 +1,7 @@
-// The worker gateway serves the workers that are connected to this node. Its dispatcher leases their
-// tasks from the shard leaders. This file revokes the leases of streaming workers and renews their
-// sessions. A session keeps all of one worker's leases on a shard alive. The shards own the leases,
-// so the gateway's state can safely be lost.
+// The worker gateway serves the workers that are connected to this node. Its dispatcher leases
+// their tasks from the shard leaders. This file revokes the leases of streaming workers and renews
+// their sessions. A session keeps all of one worker's leases on a shard alive. The shards own the
+// leases, so the gateway's state can safely be lost.
 //   WORKER-3. A worker stops trusting its leases before its sessions expire. The worker counts its
 //       TTL from sending a keepalive. The sessions are renewed later than that, and for longer than
 //       the TTL (see session-life.ts and LEADER-3).
@@ -158,7 +158,9 @@ export class WorkerGateway {
     })
   }
 
-  /** Call this after `stop` and before closing the connections, since a lost grant costs an attempt. */
+  /**
+   * Call this after `stop` and before closing the connections, since a lost grant costs an attempt.
+   */
   waitForGrants(): Promise<void> {
     return this.dispatcher.waitForGrants()
   }
@@ -237,23 +239,22 @@ export class WorkerGateway {
     if (worker.isClosed) return
     if (!isGood) {
       for (const lease of before) this.revoke(worker, lease, { reason: 'LEASE_LOST' })
-      worker.shardsWithUnknownLeases.delete(link.group)
+      worker.markReconciled(link.group)
       return
     }
     let isDoubtful = link.isLeasing
     for (const { key, token } of leases) {
       if (worker.leases.get(key)?.token === token) continue
-      if (!worker.isOrphan(key, token) || link.isLeasing) {
-        isDoubtful = true
-        continue
-      }
+      // The doubt lasts until a renewal no longer lists the lease, since its release may be lost.
+      isDoubtful = true
+      if (!worker.isOrphan(key, token) || link.isLeasing) continue
       const nowMs = this.options.clock.wallMs()
       const report = worker.unreconciledShards.has(link.group)
         ? buildLostLeaseReport(nowMs)
         : buildNotStartedReport(nowMs, 'the grant was confirmed too late')
       link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
     }
-    if (!isDoubtful) worker.shardsWithUnknownLeases.delete(link.group)
+    if (!isDoubtful) worker.markReconciled(link.group)
   }
 
   /**
@@ -292,6 +293,7 @@ export class WorkerGateway {
     if (session === undefined) {
       // The shard's leases are unknown for now. A later renewal reconciles them.
       worker.unreconciledShards.add(shard)
+      worker.shardsWithUnknownLeases.add(shard)
       return []
     }
     // The worker has given up on this hello, so its list of leases is out of date (WORKER-10).

@@ -31,6 +31,8 @@ import { ShardOffers } from './shard-offers.ts'
 export const linkLimits = {
   /** How long a poll waits for work. It must be below the timeout of calls between nodes. */
   pollMs: 2_000,
+  /** One of this many polls asks for all sessions, so that the ended ones are forgotten. */
+  pollsPerFullList: 200,
   /** Free slots wait this long for a shard's lease call, and then go to the other shards. */
   overdueMs: 500,
   /** The maximum number of touches in one call. */
@@ -86,10 +88,10 @@ export class ShardLink {
   readonly group: RaftGroupId
   readonly offers: ShardOffers
   /**
-   * The pools of workers for which the shard had only tasks that it keeps for another version. They
-   * do not ask again before its next announcement (WORKER-11).
+   * The offers whose tasks the shard keeps for workers of another version (`nameOffer`). They are
+   * not ordered again before its next announcement (WORKER-11).
    */
-  readonly keptFrom: Set<object> = new Set()
+  readonly keptOffers: Set<string> = new Set()
   /** Why the shard could not be reached. Its next announcement clears this. */
   failure: unknown
   private readonly options: ShardLinkOptions
@@ -162,7 +164,7 @@ export class ShardLink {
   private async poll(run: number, delayMs: number): Promise<void> {
     if (delayMs > 0) await pause(this.options.clock, delayMs)
     let after: WorkMark | undefined
-    while (run === this.run) {
+    for (let count = 1; run === this.run; count += 1) {
       const interests = this.options.interests()
       const names = [...interests.keys()]
       this.polled = new Set(names)
@@ -179,8 +181,8 @@ export class ShardLink {
         waitMs,
       })
       if (run !== this.run) return
-      after = answer.mark
-      this.takeAnnouncement(answer, names)
+      this.takeAnnouncement(answer, names, after === undefined)
+      after = count % linkLimits.pollsPerFullList === 0 ? undefined : answer.mark
       if (answer.gone.length > 0) await this.options.onGone(answer.gone)
     }
   }
@@ -191,17 +193,22 @@ export class ShardLink {
     return router.call(group, 'awaitWork', { ...request, nodeId }, deadlineMs)
   }
 
-  private takeAnnouncement(answer: AwaitWorkAnswer, names: readonly string[]): void {
+  private takeAnnouncement(
+    answer: AwaitWorkAnswer,
+    names: readonly string[],
+    isComplete = true,
+  ): void {
     const { mark, offers, sessions = [], waiting, gatewayCount } = answer
-    if (offers !== undefined) this.offers.update({ mark, offers, sessions }, names, gatewayCount)
+    this.offers.updateSessions(mark, sessions, isComplete)
+    if (offers !== undefined) this.offers.update({ mark, offers }, names, gatewayCount)
     else
       this.offers.updateFromOlderLeader(
         mark,
         waiting.map((at) => names[at] ?? ''),
       )
-    if (waiting.length > 0 || this.keptFrom.size > 0) this.options.onWork()
+    if (waiting.length > 0 || this.keptOffers.size > 0) this.options.onWork()
     this.failure = undefined
-    this.keptFrom.clear()
+    this.keptOffers.clear()
   }
 
   /** Leases tasks. The answer says what the shard has left for the same interests. */
@@ -218,9 +225,8 @@ export class ShardLink {
       const answer = await router.trackLeaseRequest(() =>
         router.call(group, 'leaseWork', { orders, interests }, deadlineMs),
       )
-      const { mark, offers, sessions = [] } = answer
-      if (mark && offers)
-        this.offers.update({ mark, offers, sessions }, interests.map(toInterestKey))
+      const { mark, offers } = answer
+      if (mark && offers) this.offers.update({ mark, offers }, interests.map(toInterestKey))
       else this.guessOffers(orders, answer, before)
       return answer
     } catch (error) {

@@ -19,6 +19,14 @@ interface Entry {
   readonly offers: readonly KnownOffer[]
 }
 
+/** Names the tasks of an offer, as workers of one version see them. */
+export function nameOffer(
+  version: string,
+  { interest, priority, key, turnMs }: KnownOffer,
+): string {
+  return [version, interest, priority, turnMs === undefined ? key : ''].join('\n')
+}
+
 const beforeAll: WorkMark = { term: 0, arrivals: 0 }
 
 export class ShardOffers {
@@ -28,6 +36,7 @@ export class ShardOffers {
   readonly #byInterest = new Map<string, Entry>()
   /** This is undefined while the leader is older than 0.8.0, and does not name its sessions. */
   #sessions: Set<number> | undefined = new Set()
+  #sessionsMark = beforeAll
 
   constructor(shard: number) {
     this.#shard = shard
@@ -51,11 +60,7 @@ export class ShardOffers {
   }
 
   /** `names` are the interests of the request, and `gatewayCount` those who were told at once. */
-  update(
-    { mark, offers, sessions }: Announcement,
-    names: readonly string[],
-    gatewayCount = 1,
-  ): void {
+  update({ mark, offers }: Announcement, names: readonly string[], gatewayCount = 1): void {
     const shard = this.#shard
     for (const [at, some] of offers) {
       const interest = names[at] ?? ''
@@ -65,9 +70,15 @@ export class ShardOffers {
       })
       this.#byInterest.set(interest, { mark, offers: known })
     }
-    if (isBefore(mark, this.mark)) return
-    this.mark = mark
-    this.#sessions = new Set(sessions)
+    if (!isBefore(mark, this.mark)) this.mark = mark
+  }
+
+  /** Adds announced sessions. A complete list replaces the known ones, unless it is outdated. */
+  updateSessions(mark: WorkMark, sessions: readonly number[], isComplete: boolean): void {
+    if (this.#sessions === undefined || (isComplete && !isBefore(mark, this.#sessionsMark)))
+      this.#sessions = new Set()
+    if (!isBefore(mark, this.#sessionsMark)) this.#sessionsMark = mark
+    for (const id of sessions) this.#sessions.add(id)
   }
 
   /**

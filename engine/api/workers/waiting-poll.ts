@@ -16,6 +16,8 @@ const answerBytesMax = apiLimits.pageBytesMax - apiLimits.payloadBytesMax
 const spareBytes = 1_024
 /** How often a poll whose time is up checks whether tasks are still on offer. */
 const recheckMs = 5
+/** How often a waiting poll checks whether its caller is still there. */
+const checkCallerMs = 2_000
 
 export interface WaitingPollOptions {
   readonly clock: Clock
@@ -46,7 +48,17 @@ export class WaitingPoll implements Taker {
     const { clock, untilMs } = options
     this.#options = options
     this.#sessions = options.sessions.toReversed()
-    this.#timer = clock.after(Math.max(0, untilMs - clock.monotonicMs()), () => this.endIfIdle())
+    this.#timer = this.#planCheck(untilMs - clock.monotonicMs())
+  }
+
+  #planCheck(leftMs: number): Timer {
+    const { clock, untilMs } = this.#options
+    if (leftMs <= checkCallerMs) return clock.after(Math.max(0, leftMs), () => this.endIfIdle())
+    return clock.after(checkCallerMs, () => {
+      // On a test clock that stands still, the time that has passed shows only in the timer.
+      this.#timer = this.#planCheck(Math.min(leftMs - checkCallerMs, untilMs - clock.monotonicMs()))
+      this.#checkCaller()
+    })
   }
 
   get result(): Promise<Leases[]> {
@@ -57,6 +69,11 @@ export class WaitingPoll implements Taker {
     if (this.#isEnding || this.#hasOrdered) return false
     if (this.#reservedCount > 0)
       return this.#reservedCount < this.#sessions.length && this.#bytesLeft > 0
+    return this.#checkCaller()
+  }
+
+  /** Ends the poll and returns false if its caller may not lease any more. */
+  #checkCaller(): boolean {
     try {
       if (this.#options.mayLease()) return true
     } catch (error) {

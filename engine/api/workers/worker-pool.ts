@@ -4,7 +4,7 @@
 import type { Interest } from '#engine/scheduler/work-calls'
 import { Turns } from '#machine'
 import { type ShardLink, toInterestKey } from './shard-link.ts'
-import type { KnownOffer } from './shard-offers.ts'
+import { type KnownOffer, nameOffer } from './shard-offers.ts'
 
 /** How long a lower priority waits behind tasks that are ordered, but may not start after all. */
 export const headStartMs = 20
@@ -33,8 +33,12 @@ export class WorkerPool {
   listOffers(links: Iterable<ShardLink>): KnownOffer[] {
     const found: KnownOffer[] = []
     for (const link of links) {
-      if (link.isOverdue || link.keptFrom.has(this)) continue
-      for (const name of this.names) found.push(...link.offers.list(name))
+      if (link.isOverdue) continue
+      const { offers, keptOffers } = link
+      for (const offer of this.names.flatMap((name) => offers.list(name))) {
+        if (keptOffers.size === 0 || !keptOffers.has(nameOffer(this.version, offer)))
+          found.push(offer)
+      }
     }
     return found
   }

@@ -148,13 +148,18 @@ export function putBackReady(state: State, key: string): void {
   }
 }
 
-export function holdReady(state: State, key: string, waitList: string, isFirst = false): void {
+export function holdReady(state: State, key: string, waitList: string, keepsPlace = false): void {
   const task = state.tasks.read(key)
-  if (task === undefined) state.ready.forget(key)
-  else state.ready.hold(key, waitList, { ...computeHeldPosition(task), isFirst })
+  if (task === undefined) return state.ready.forget(key)
+  const position = computeHeldPosition(task)
+  const first = keepsPlace ? peekLane(state, position.lane, waitList) : undefined
+  const isFirst =
+    first !== undefined &&
+    (task.nextAttemptAtMs - first.nextAttemptAtMs || task.number - first.number) < 0
+  state.ready.hold(key, waitList, isFirst ? { ...position, isFirst } : position)
 }
 
-export function takeHeldTask(state: State, key: string, asOfMs: number): TaskRecord | undefined {
+export function takeTask(state: State, key: string, asOfMs: number): TaskRecord | undefined {
   if (!state.ready.takeKey(key)) return undefined
   const task = state.tasks.read(key)
   if (task === undefined || !isReady(task, asOfMs)) dropHeld(state, key, task)

@@ -186,10 +186,10 @@ export class ReadyLanes {
     this.add(key, home, { among, key: flow.name, weight: flow.weight })
   }
 
-  /** Takes a key from its wait list; returns whether it was on one. */
+  /** Takes a held or ready key; returns whether it was either. */
   takeKey(key: string): boolean {
     const origin = originOf(this.#held.get(key))
-    if (!this.unhold(key)) return false
+    if (!this.unhold(key) && leave(this.#ready, key) === undefined) return false
     this.#taken.set(key, origin)
     return true
   }

@@ -60,7 +60,9 @@ export function toLimitReason({ scope, kind }: LimitWait): HoldReason {
   return kind === 'concurrency' ? `${what}_CONCURRENCY` : `${what}_RATE`
 }
 
-/** Returns undefined for the tasks that wait for permits, whose reasons differ from line to line. */
+/**
+ * Returns undefined for the tasks that wait for permits, whose reasons differ from line to line.
+ */
 export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason | undefined {
   const list = parseWaitList(waitList)
   switch (list.type) {

@@ -1,7 +1,7 @@
 // Sends a shard's reports to one coordinator (permit-calls.ts). It remembers what the coordinator
 // knows, so that a report contains only the changes. After any failure it sends everything again.
-//   LIMIT-5. An answer counts only if it comes in time, within the same leadership of the shard, and
-//       not from an earlier coordinator than the last answer.
+//   LIMIT-5. An answer counts only if it comes in time, within the same leadership of the shard,
+//       and not from an earlier coordinator than the last answer.
 
 import type { Clock, Timer } from '#base/clock'
 import type { LimitScope } from './limit-view.ts'
@@ -44,6 +44,7 @@ export class CoordinatorLink<D extends Demand> {
   /** Set this to send a report even if nothing has changed. */
   isReportDue = false
   needsFullReport = true
+  isSending = false
   readonly #options: CoordinatorLinkOptions
   /** The shard's use of each scope, as the coordinator counts it. */
   #knownUses = new Map<LimitScope, ScopeUse>()
@@ -56,7 +57,6 @@ export class CoordinatorLink<D extends Demand> {
   #coordinatorTerm = 0
   /** When the oldest report without an answer was sent. */
   #waitsSinceMs = Infinity
-  #isSending = false
   #isStopped = false
   #heartbeat: Timer | undefined
 
@@ -79,7 +79,7 @@ export class CoordinatorLink<D extends Demand> {
 
   /** Sends a report if there is something to say. `uses` is the shard's use of each scope now. */
   report(uses: Map<LimitScope, ScopeUse>): void {
-    if (this.#isSending) return
+    if (this.isSending) return
     const isFull = this.needsFullReport
     if (isFull) for (const demand of this.demands.values()) this.changed.add(demand)
     const changes = listChanges(isFull ? new Map() : this.#knownUses, uses)
@@ -111,14 +111,14 @@ export class CoordinatorLink<D extends Demand> {
   async #send(report: Parameters<CoordinatorLinkOptions['send']>[0]): Promise<void> {
     const { clock, send, wake } = this.#options
     const sentMs = clock.monotonicMs()
-    this.#isSending = true
+    this.isSending = true
     this.#waitsSinceMs = Math.min(this.#waitsSinceMs, sentMs)
     const answer = await send(report).catch(() => undefined)
     if (this.#isStopped) return
     const tookMs = clock.monotonicMs() - sentMs
     const isValid = answer?.isAccepted === true && answer.term >= this.#coordinatorTerm
     const resume = (): void => {
-      this.#isSending = false
+      this.isSending = false
       wake()
     }
     if (!isValid || tookMs > permitLimits.timeoutMs) {

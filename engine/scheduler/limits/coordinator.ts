@@ -1,12 +1,12 @@
 // The coordinator of rate and concurrency limits. Each namespace has a "home" shard, whose leader
 // hands out the permits of all limits in that namespace (permit-calls.ts). Its state is not
 // replicated: a new leader asks the shards what they have running and waiting.
-//   LIMIT-3. A new coordinator gives out no slot until every shard has reported its attempts, or has
-//       missed `missedHeartbeatsMax` heartbeats.
+//   LIMIT-3. A new coordinator gives out no slot until every shard has reported its attempts, or
+//       has missed `missedHeartbeatsMax` heartbeats.
 
 import type { RaftGroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
-import { AllowanceClient, type AllowanceRoutes } from './allowances/allowance-client.ts'
+import { AllowanceClient, type AllowanceRoutes } from './allowance-client.ts'
 import { Ledger } from './ledger.ts'
 import type { LimitView } from './limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from './permit-calls.ts'
@@ -54,7 +54,7 @@ export class Coordinator {
     const ledger = new Ledger({ ...options, isComplete: () => this.#isComplete })
     this.#options = options
     this.#ledger = ledger
-    this.#queue = new PermitQueue(ledger)
+    this.#queue = new PermitQueue(ledger, clock)
     for (const shard of shards) this.#accounts.set(shard, new ShardAccount(ledger, this.#queue))
     if (allowances === undefined) return
     ledger.allowances = new AllowanceClient({
@@ -93,6 +93,13 @@ export class Coordinator {
     this.#followUp()
   }
 
+  /** Makes a test clock stop at the next refill. Such a clock has to be told again at each stop. */
+  announceRefill(): void {
+    const { clock } = this.#options
+    if (this.#refill === undefined || clock.expect === undefined) return
+    clock.expect(clock.wallMs() + Math.max(1, this.#refill.atMs - clock.monotonicMs()))
+  }
+
   #grant(): void {
     const { version } = this.#options.view
     const wasComplete = this.#isComplete
@@ -117,7 +124,8 @@ export class Coordinator {
         this.serve()
       })
     }
-    this.#planRefill(this.#ledger.allowances?.requestAllowances() ?? this.#ledger.nextRefillMs)
+    const refillMs = this.#ledger.allowances?.requestAllowances() ?? this.#ledger.nextRefillMs
+    this.#planRefill(Math.min(refillMs, this.#queue.nextReleaseMs))
   }
 
   /**
@@ -141,11 +149,11 @@ export class Coordinator {
     const { clock } = this.#options
     const waitMs = Math.max(1, Math.ceil(atMs - clock.monotonicMs()))
     this.#refill?.timer.cancel()
-    clock.expect?.(clock.wallMs() + waitMs)
     const timer = clock.after(waitMs, () => {
       this.#refill = undefined
       this.serve()
     })
     this.#refill = { timer, atMs }
+    this.announceRefill()
   }
 }

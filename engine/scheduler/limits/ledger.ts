@@ -5,7 +5,7 @@
 
 import type { Clock } from '#base/clock'
 import { Heap, type HeapItem } from '#base/heap'
-import type { AllowanceClient } from './allowances/allowance-client.ts'
+import type { AllowanceClient } from './allowance-client.ts'
 import type { LimitKind, LimitScope, LimitView } from './limit-view.ts'
 import type { ScopeUse } from './permit-calls.ts'
 import { idleMs, TokenBucket } from './token-bucket.ts'
@@ -89,6 +89,12 @@ export class Ledger {
     balance.used += 1
     balance.unspent += 1
     this.#addTokens(balance, -1)
+  }
+
+  /** Undoes `take`. */
+  giveBack(scope: LimitScope, count: number): void {
+    this.changeUse(scope, { used: -count, unspent: -count })
+    this.refund(scope, count)
   }
 
   /** Returns the tokens of unspent permits. `changeUse` must have freed their slots before. */

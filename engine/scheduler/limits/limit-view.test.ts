@@ -7,7 +7,7 @@ import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { LimitView, toHostScope } from './limit-view.ts'
-import { AllowanceServer } from './allowances/allowance-server.ts'
+import { AllowanceServer } from './allowance-server.ts'
 import { Ledger } from './ledger.ts'
 
 const messages = {

@@ -34,7 +34,7 @@ export class LineDemand implements Demand {
     this.id = id
     this.line = line
     this.link = link
-    this.target = `${line.queue}/${line.handler ?? ''}\n${line.host}`
+    this.target = line.handler === undefined ? line.queue : `${line.queue}/${line.handler}`
     this.isQueued = line.handler === undefined
     this.#view = view
   }

@@ -24,7 +24,7 @@ export const permitLimits = {
   unspentMax: 1_000,
   /** A permit is given back if its task has not started after this time. */
   validMs: 2_000,
-  /** A permit waits this long for a worker, and for a few round trips to the coordinator. */
+  /** A permit waits at least this long for a worker. */
   offeredMs: 100,
   /** A worker's free slot waits this long for the coordinator's answer. */
   askMs: 500,
@@ -33,7 +33,7 @@ export const permitLimits = {
 /** A shard's request for `count` permits for one line of tasks (waiting/waiting-room.ts). */
 export interface LineReport extends Omit<Head, 'clockMs' | 'turnMs'> {
   readonly id: number
-  /** The queue and its handler or host. */
+  /** The queue and, if the tasks are for workers, their handler. */
   readonly target: string
   /** The scopes that limit the line, the narrowest first. */
   readonly scopes: readonly LimitScope[]

@@ -3,13 +3,20 @@
 // namespace is at its limit, and a single line while its concurrency key is. Blocked work therefore
 // costs nothing until the ledger wakes it.
 //   LIMIT-21. A permit takes from all of its scopes at once. A task that waits for one limit holds
-//       nothing of another.
+//       nothing of another, unless other tasks keep both full in turn. Its room may then keep one
+//       unit for a short time, since it would otherwise never find both free.
 
+import type { Clock } from '#base/clock'
 import { Turns } from '#machine'
 import { type Line, WaitingRoom } from '../waiting/waiting-room.ts'
 import type { Ledger, Waiter } from './ledger.ts'
 import type { LimitScope } from './limit-view.ts'
 import type { LineReport } from './permit-calls.ts'
+
+/** A room keeps a unit of one scope once it has been sent from scope to scope this often. */
+const missesMax = 3
+/** It keeps the unit as long as it had to wait for it, but no longer than this. */
+const keepMsMax = 2_000
 
 /** The shard that a line belongs to. */
 export interface LineOwner {
@@ -35,6 +42,10 @@ interface Room extends Waiter {
   readonly scopes: readonly LimitScope[]
   readonly lines: WaitingRoom<QueuedLine>
   count: number
+  /** The scope that the room has last waited for, and since when on the monotonic clock. */
+  waited?: { readonly scope: LimitScope; readonly sinceMs: number } | undefined
+  /** How often since its last permit the room had its turn at one scope, but another was full. */
+  missCount: number
 }
 
 export class PermitQueue {
@@ -43,9 +54,18 @@ export class PermitQueue {
   readonly #rooms = new Map<string, Room>()
   /** The rooms that may have a line which can start. */
   readonly #open = new Set<Room>()
+  /** The units that rooms keep while they wait for another scope (LIMIT-21). */
+  readonly #kept = new Map<Room, { readonly scope: LimitScope; readonly untilMs: number }>()
+  readonly #clock: Clock
 
-  constructor(ledger: Ledger) {
+  constructor(ledger: Ledger, clock: Clock) {
     this.#ledger = ledger
+    this.#clock = clock
+  }
+
+  /** The monotonic time at which `grantAll` has to be called, to free a kept unit. */
+  get nextReleaseMs(): number {
+    return Math.min(...[...this.#kept.values()].map(({ untilMs }) => untilMs))
   }
 
   /** Queues a line. `servedMs` is that of the line's previous report. */
@@ -96,7 +116,7 @@ export class PermitQueue {
   dismiss(target: string): void {
     for (const room of this.#open) {
       if (room.target !== target) continue
-      for (let line = room.lines.findAnyLine(); line; line = room.lines.findAnyLine()) {
+      for (const line of room.lines.listLines()) {
         this.remove(line)
         line.owner.dismiss(line)
       }
@@ -106,10 +126,17 @@ export class PermitQueue {
   /** Hands out permits, the most urgent first, until no line can get one. */
   grantAll(clockMs: number): void {
     const ledger = this.#ledger
+    const nowMs = this.#clock.monotonicMs()
+    for (const [room, { scope, untilMs }] of this.#kept) {
+      if (untilMs > nowMs && room.count > 0) continue
+      this.#kept.delete(room)
+      ledger.giveBack(scope, 1)
+    }
     for (;;) {
       for (const room of this.#open) {
-        const isBlocked = (scope: LimitScope): boolean => ledger.waitIfBlocked(scope, room)
-        if (room.lines.isEmpty || room.scopes.some(isBlocked)) this.#open.delete(room)
+        // A room that may keep a unit must first win its turn at the scope that it waited for.
+        if (room.lines.isEmpty) this.#open.delete(room)
+        else this.#closeIfBlocked(room, room.missCount >= missesMax ? [] : room.scopes)
       }
       const heads = [...this.#open].flatMap(({ lines }) => lines.listHeads(clockMs))
       const head = this.#turns.choose(heads)
@@ -117,11 +144,38 @@ export class PermitQueue {
       const { line } = head
       if (this.#setAsideIfBlocked(line)) continue
       this.#turns.charge(head, heads)
-      line.room.lines.charge(line, clockMs)
-      for (const scope of line.scopes) ledger.take(scope)
+      const { room } = line
+      const { waited } = room
+      if (room.missCount >= missesMax && waited && this.#closeIfBlocked(room, room.scopes)) {
+        if (this.#kept.has(room)) continue
+        ledger.take(waited.scope)
+        const untilMs = nowMs + Math.min(nowMs - waited.sinceMs, keepMsMax)
+        this.#kept.set(room, { scope: waited.scope, untilMs })
+        continue
+      }
+      for (const scope of line.scopes) if (scope !== this.#kept.get(room)?.scope) ledger.take(scope)
+      this.#kept.delete(room)
+      room.missCount = 0
+      room.waited = undefined
+      room.lines.charge(line, clockMs)
       this.#shorten(line, 1)
       line.owner.grant(line)
     }
+  }
+
+  #closeIfBlocked(room: Room, scopes: readonly LimitScope[]): boolean {
+    const { waited } = room
+    const kept = this.#kept.get(room)?.scope
+    // A room stays with the scope that it waits for, until that has room.
+    const scope = (waited ? [waited.scope, ...scopes] : scopes).find(
+      (one) => one !== kept && this.#ledger.waitIfBlocked(one, room),
+    )
+    if (scope === undefined) return false
+    this.#open.delete(room)
+    if (scope === waited?.scope) return true
+    if (waited !== undefined) room.missCount += 1
+    room.waited = { scope, sinceMs: this.#clock.monotonicMs() }
+    return true
   }
 
   #setAsideIfBlocked(line: QueuedLine): boolean {
@@ -148,7 +202,15 @@ export class PermitQueue {
     const known = this.#rooms.get(name)
     if (known !== undefined) return known
     const wake = (): void => void this.#open.add(room)
-    const room: Room = { name, target, scopes, lines: new WaitingRoom(), count: 0, wake }
+    const room: Room = {
+      name,
+      target,
+      scopes,
+      lines: new WaitingRoom(),
+      count: 0,
+      missCount: 0,
+      wake,
+    }
     this.#rooms.set(name, room)
     return room
   }

@@ -8,7 +8,7 @@
 
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, type Timer, waitAtMost } from '#base/clock'
-import { type Machine, namespaceOf } from '#machine'
+import { type Machine, namespaceOf, waitListKey } from '#machine'
 import type { TaskLine, WaitingTask, WaitingTasks } from '../waiting/waiting-tasks.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import { LineDemand, type Permit } from './line-demand.ts'
@@ -98,7 +98,9 @@ export class Permits {
     this.planReports()
   }
 
-  /** Sends each coordinator what has changed, once for all changes in this turn of the event loop. */
+  /**
+   * Sends each coordinator what has changed, once for all changes in this turn of the event loop.
+   */
   planReports(): void {
     const { view, clock } = this.#options
     if (this.#isReportPlanned || (this.#links.size === 0 && view.namespaces.size === 0)) return
@@ -111,7 +113,9 @@ export class Permits {
 
   // ---- starting tasks
 
-  /** Gives a task that is being reserved for a worker one of its line's permits, if there is one. */
+  /**
+   * Gives a task that is being reserved for a worker one of its line's permits, if there is one.
+   */
   claim({ key, line }: WaitingTask): void {
     const demand = this.#demands.get(line)
     const permit = demand?.offered.shift()
@@ -130,9 +134,7 @@ export class Permits {
     if (this.#isStopped) return
     for (const [demand, some] of asked) {
       const refused = some.filter((task) => demand.asking.delete(task))
-      if (refused.length === 0) continue
-      demand.isQueued = true
-      this.#update(demand)
+      if (refused.length > 0) this.#enterQueue(demand)
     }
   }
 
@@ -186,6 +188,7 @@ export class Permits {
   #report(): void {
     const { view, machine, homeOf } = this.#options
     if (view.version !== this.#viewVersion) this.#followView()
+    if ([...this.#links.values()].every(({ isSending }) => isSending)) return
     const uses = new Map<Link, Map<LimitScope, ScopeUse>>()
     const count = (link: Link, scope: LimitScope, more: ScopeUse): void => {
       const ofLink = uses.get(link) ?? new Map<LimitScope, ScopeUse>()
@@ -236,7 +239,9 @@ export class Permits {
     if (demand === undefined) return
     demand.noteGranted(count)
     const { offeredMs, validMs } = permitLimits
-    const untilMs = clock.monotonicMs() + Math.min(offeredMs + 4 * link.roundTripMs, validMs)
+    // A permit waits longer if the nodes are slow, or if its lapse would dismiss many lines.
+    const waitMs = offeredMs + 4 * link.roundTripMs + link.demands.size
+    const untilMs = clock.monotonicMs() + Math.min(waitMs, validMs)
     for (let i = 0; i < neededCount; i += 1) {
       const permit: Permit = { demand, scopes, untilMs, key: undefined }
       const [asking] = demand.asking
@@ -264,10 +269,39 @@ export class Permits {
         if (key === undefined) {
           demand.link.unclaimed.add(demand.target)
           this.#leaveQueue(demand)
-        } else this.#giveBack(permit)
+          continue
+        }
+        this.#giveBack(permit)
+        this.#returnToLine(key, demand.line)
       }
       this.#planExpiry()
     })
+  }
+
+  /**
+   * Takes a task whose permit has expired out of the ready lanes. If it stayed, tasks with new
+   * permits would queue behind it on a busy node, and theirs would expire too.
+   */
+  #returnToLine(key: string, { handler, queue }: TaskLine): void {
+    const { machine, waiting } = this.#options
+    if (handler !== undefined || machine.heldAt(key) !== undefined) return
+    const task = machine.takeTask(key, machine.clockMs)
+    if (task === undefined) return
+    const isForWorker = task.definition.extra?.handler !== undefined
+    if (isForWorker) machine.putBackReady(key)
+    else waiting.hold(task, waitListKey({ type: 'limit', scope: queue }))
+  }
+
+  /** Queues a refused line. A limit that is not its key's would refuse its whole room too. */
+  #enterQueue({ line, blocker, isQueued }: LineDemand): void {
+    const isShared =
+      !isQueued && blocker !== undefined && !blocker.scope.startsWith(`${line.queue}/`)
+    for (const one of [line, ...(isShared ? this.#options.waiting.listNeighbours(line) : [])]) {
+      const demand = this.#demandOf(one)
+      demand.isQueued = true
+      demand.blocker ??= blocker
+      this.#update(demand)
+    }
   }
 
   /** Makes a line offer all of its tasks again, and ask when a worker wants one. */

@@ -92,19 +92,23 @@ export class ShardAccount implements LineOwner {
   /** Hands over the permits. From now on they count as a part of the shard's own use. */
   buildAnswer({ lines }: PermitReport): Omit<PermitAnswer, 'term'> {
     const grants = [...this.#grants.values()]
-    const ramps = new Map<LimitScope, number>()
     for (const { scopes, count } of grants) {
       for (const scope of scopes) {
         const { used, unspent } = this.#uses.get(scope) ?? unused
         this.#uses.set(scope, { used: used + count, unspent: unspent + count })
-        const rampMs = this.#ledger.measureRampMs(scope)
-        if (rampMs > 0) ramps.set(scope, rampMs)
       }
     }
     this.#grants.clear()
     const blockers = lines.flatMap(({ id }) => this.#findBlocker(id))
     const dismissed = this.#dismissed.splice(0)
-    return { isAccepted: true, grants, dismissed, blockers, ramps: [...ramps] }
+    const scopes = new Set([
+      ...grants.flatMap((one) => one.scopes),
+      ...blockers.map(([, one]) => one.scope),
+    ])
+    const ramps = [...scopes]
+      .map((scope) => [scope, this.#ledger.measureRampMs(scope)] as const)
+      .filter(([, rampMs]) => rampMs > 0)
+    return { isAccepted: true, grants, dismissed, blockers, ramps }
   }
 
   /** Stops serving a shard that does not answer, and takes back what it has not fetched. */
@@ -112,10 +116,7 @@ export class ShardAccount implements LineOwner {
     this.#needsFullReport = true
     for (const line of this.#lines.values()) this.#queue.remove(line)
     for (const { scopes, count } of this.#grants.values()) {
-      for (const scope of scopes) {
-        this.#ledger.changeUse(scope, { used: -count, unspent: -count })
-        this.#ledger.refund(scope, count)
-      }
+      for (const scope of scopes) this.#ledger.giveBack(scope, count)
     }
     // The shard may have spent its permits. They keep their slots, but let the buckets fill again.
     for (const [scope, { used }] of this.#uses) this.#setUse(scope, { used, unspent: 0 })

@@ -3,7 +3,7 @@
 // permits it hands out (coordinator.ts).
 //
 // Until an upgrade to 0.8.0 is finalized, a home's leader may not know permits. Each shard then
-// coordinates only itself, within its part of each limit (allowances/).
+// coordinates only itself, within its part of each limit (allowance-client.ts).
 
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
@@ -22,7 +22,7 @@ import {
   type AllowanceRequest,
   AllowanceServer,
   allowanceLimits,
-} from './allowances/allowance-server.ts'
+} from './allowance-server.ts'
 import { Coordinator, refusal } from './coordinator.ts'
 import type { LimitView } from './limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from './permit-calls.ts'
@@ -102,6 +102,7 @@ export class ShardLimits {
     const allowsPermits = this.#options.allowsPermits()
     if (current?.term === term && current.allowsPermits === allowsPermits) {
       current.permits.planReports()
+      current.coordinator?.announceRefill()
       return
     }
     this.follow()
@@ -147,8 +148,8 @@ export class ShardLimits {
   hold(task: TaskRecord, waitList: string, isHostBusy: () => boolean): void {
     const { key } = task
     const line = this.permits?.findLine(key)
-    // Such a task keeps its permit, and goes first. If it had to ask again for each free connection,
-    // a task without limits would always take that connection meanwhile.
+    // Such a task keeps its permit and its place. If it had to ask again for each free
+    // connection, a task without limits would always take that connection meanwhile.
     const keepsPermit = line !== undefined && isHostBusy()
     if (!keepsPermit) this.permits?.release(key)
     if (isWaitList(waitList, 'limit')) return this.waiting.hold(task, waitList)

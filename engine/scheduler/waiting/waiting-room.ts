@@ -76,7 +76,9 @@ export class WaitingRoom<L extends Line> {
     level.byTurn.put(flow)
   }
 
-  /** Counts a start towards the turn of the line's key. Call `set` with the new count afterwards. */
+  /**
+   * Counts a start towards the turn of the line's key. Call `set` with the new count afterwards.
+   */
   charge(line: L, clockMs: number): void {
     const flow = this.#levels.get(line.priority)?.flows.get(line.key)
     if (flow === undefined) return
@@ -104,10 +106,9 @@ export class WaitingRoom<L extends Line> {
     return flow && describeFlow(flow, clockMs)
   }
 
-  /** Returns some line of the room, or undefined if it is empty. */
-  findAnyLine(): L | undefined {
-    const [level] = this.#levels.values()
-    return level?.byTurn.first()?.lines.first()
+  listLines(): L[] {
+    const flows = [...this.#levels.values()].flatMap(({ byTurn }) => byTurn.list())
+    return flows.flatMap(({ lines }) => lines.list())
   }
 
   #findOrCreateLevel(priority: number): Level<L> {

@@ -118,6 +118,11 @@ export class WaitingTasks {
     return this.#lines.values()
   }
 
+  /** Returns the lines that offer tasks of the same queue and handler. */
+  listNeighbours({ queue, handler = '' }: TaskLine): TaskLine[] {
+    return this.#rooms.get(queue)?.get(handler)?.listLines() ?? []
+  }
+
   /** Returns the rooms of these handlers, or of all handlers if the list is empty. */
   findRooms(queue: string, handlers: readonly string[]): WaitingRoom<TaskLine>[] {
     const rooms: WaitingRoom<TaskLine>[] = []

@@ -3,8 +3,8 @@
 
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
-import type { LimitKind, LimitScope, ScopeLimit } from '../limit-view.ts'
-import { idleMs } from '../token-bucket.ts'
+import type { LimitKind, LimitScope, ScopeLimit } from './limit-view.ts'
+import { idleMs } from './token-bucket.ts'
 import { type Allowance, type AllowanceDemand, allowanceLimits } from './allowance-server.ts'
 
 export interface AllowanceRoutes {
