@@ -57,6 +57,18 @@ test('the backups of three nodes', async (t) => {
     )
   })
 
+  await t.test('every try of a request names the backup that is made', async () => {
+    const request = { location: temporaryDirectory(t), requestId: 'repeated' }
+    const create = () => client.call('CreateBackup', request)
+    for (const { operation, backup } of [
+      ...(await Promise.all([create(), create()])),
+      await create(),
+    ]) {
+      assert.equal(await awaitOperation(client, operation?.operationId), '')
+      assert.deepEqual(readdirSync(request.location), [backup?.backupId])
+    }
+  })
+
   await t.test('a backup fails if one node lacks the share (BACKUP-19)', async () => {
     const { operation } = await client.call('CreateBackup', { location: unshared })
     assert.match(

@@ -1,6 +1,8 @@
 // The backup methods of ClusterService. backup-steps.ts runs the operations that they start.
 
+import { defined } from '#base/assert'
 import { drawHex } from '#base/prng'
+import { decodeOperation } from '#engine/catalog/operation-record'
 import {
   formatBackupId,
   isBackupId,
@@ -47,7 +49,7 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     if (bytesPerSecond < 0) v.add('max_bytes_per_second', 'must not be negative; 0: no limit')
     v.check()
     const known = findOperationByRequestId(context, requestId, call)
-    if (known !== undefined) return { operation: known, backup: null }
+    if (known !== undefined) return buildCreateReply(context, known)
     const { encryptTo: recipients } = context.node.config.backup
     const encrypted = recipients.length > 0
     // Refuse until all nodes support these features. An older node would write the backup's files
@@ -66,11 +68,7 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     } satisfies BackupDetails
     const what = `makes backup ${backupId} at ${location}`
     const answer = await startAdminOperation(context, { kind, details, what }, { requestId }, call)
-    const createTime = toTimestamp(createdMs)
-    return {
-      ...answer,
-      backup: wholeMessage('Backup', { backupId, location, createTime, encrypted }),
-    }
+    return buildCreateReply(context, defined(answer.operation ?? undefined, 'it has started'))
   },
 
   async ListBackups(context, request, call) {
@@ -112,6 +110,28 @@ export const backupMethods: Methods<'ClusterService', ClusterContext> = {
     const what = `verifies backup ${backupId} at ${location}`
     return await startAdminOperation(context, { kind, details, what }, { requestId }, call)
   },
+}
+
+/**
+ * Describes the backup that an operation makes. Each try of a request draws its own backup id, so
+ * the reply must take the id from the operation that was stored.
+ */
+function buildCreateReply(
+  { store }: ClusterContext,
+  operation: Output<'Operation'>,
+): Output<'CreateBackupResponse'> {
+  const stored = store.table.get('operation', operation.operationId)
+  const request = stored && decodeOperation(stored.value).request
+  // The caller may have used the same request id for another kind of operation.
+  if (request?.kind !== kind) return { operation, backup: null }
+  const details = request.details as unknown as BackupDetails
+  const { backupId, location, createdMs, recipients = [] } = details
+  const createTime = toTimestamp(createdMs)
+  const encrypted = recipients.length > 0
+  return {
+    operation,
+    backup: wholeMessage('Backup', { backupId, location, createTime, encrypted }),
+  }
 }
 
 /**
