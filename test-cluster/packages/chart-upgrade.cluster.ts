@@ -123,6 +123,10 @@ test('pods restore a backup, and are upgraded one at a time', withColdCache, asy
     await client.call('UndrainNode', { nodeId: 2 })
     await t.test('each pod stops only when the one before is back and undrained', async () => {
       await helm('upgrade', `${change},upgradeCheck.waitSeconds=60`)
+      // Replacing a pod runs six programs in a row, so each pod gets its own time limit.
+      for (const count of [1, 2, 3]) {
+        await eventually(`stop ${count}`, async () => stopped.length >= count || 'not yet', patient)
+      }
       await settlesAt(3)
       assert.deepEqual(stopped, ['3', '2', '1'])
     })
