@@ -8,7 +8,11 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import test, { type TestContext } from 'node:test'
 import { apiLimits } from '#proto'
-import { eventually, startFixture } from '../rig/cluster-fixture.ts'
+import { Connection } from '../../sdk/calls/connection.ts'
+import { methodOf } from '../../sdk/calls/methods.ts'
+import { createClientSecurity } from '../../sdk/calls/security.ts'
+import { steadyLeaders } from '../faults/background-load.ts'
+import { eventually, retryWhileRefused, startFixture } from '../rig/cluster-fixture.ts'
 
 const count = apiLimits.batchCountMax
 const payloadBytes = Number(process.env['PAYLOAD_KIB'] ?? 72) << 10
@@ -37,6 +41,7 @@ async function startCluster(t: TestContext) {
       nodes: 2,
       shards: 1,
       replicationFactor: 1,
+      timing: steadyLeaders,
       tasks: { payloadBytesMax: payloadBytes },
       execArguments: ['--max-old-space-size=768'],
     },
@@ -46,7 +51,7 @@ async function startCluster(t: TestContext) {
   )
   const front = cluster.nodes.find(({ id }) => id !== holder?.id)
   assert.ok(holder !== undefined && front !== undefined)
-  const call = async (path: string, body?: object): Promise<Answer> => {
+  const send = async (path: string, body?: object): Promise<Answer> => {
     const headers = { 'content-type': 'application/json' }
     const url = new URL(path.replace(/^\b/, './'), `http://${front.admin}/v1/namespaces/default/`)
     const response = await fetch(
@@ -58,6 +63,9 @@ async function startCluster(t: TestContext) {
     if (error) throw new Error(`${path}: ${error.message}`)
     return answer
   }
+  // On a slow machine, a large call can occupy a node for so long that an election begins.
+  const call = (path: string, body?: object): Promise<Answer> =>
+    retryWhileRefused(/the metadata group has no leader/, () => send(path, body))
   const operate = async (path: string, body: object, expected: number = count): Promise<void> => {
     let { operation = {} } = await call(path, body)
     while (!operation['endTime']) {
@@ -85,13 +93,14 @@ async function startCluster(t: TestContext) {
       },
       { everyMs: 500, timeoutMs: 120_000 },
     )
-  return { cluster, receiver, holder, call, operate, step, awaitCount }
+  return { cluster, receiver, holder, front, call, operate, step, awaitCount }
 }
 
 test('the largest calls succeed or are refused, within a cap on memory', {
   timeout: 1_800_000,
 }, async (t) => {
-  const { cluster, receiver, holder, call, operate, step, awaitCount } = await startCluster(t)
+  const { cluster, receiver, holder, front, call, operate, step, awaitCount } =
+    await startCluster(t)
   const options = { maxPerSecond: 1_000 }
   const select = (taskIdPrefix: string) => ({ filter: { taskIdPrefix }, options })
 
@@ -182,7 +191,15 @@ test('the largest calls succeed or are refused, within a cap on memory', {
     const callbacks = [{ events: ['CALLBACK_EVENT_SUCCESS'], target: { webhook } }]
     const jobs = [{ jobId: 'report', taskTemplate: { callbacks } }]
     await call('applications/shop:declare', { revision: '1', jobs })
-    await call('tasks:batchCreate', { tasks: ids.map(() => ({ target })) })
+    // This call writes 36 MB. It uses gRPC, because a REST call has only ten seconds.
+    const grpc = new Connection(front.client, {
+      security: createClientSecurity({}),
+      batchesInFlightMax: 1,
+    })
+    t.after(() => grpc.close())
+    const batch = { tasks: ids.map(() => ({ target })) }
+    const created = await grpc.unary(methodOf('BatchCreateTasks'), batch, { timeoutMs: 60_000 })
+    assert.partialDeepStrictEqual(created, { succeededCount: count })
     const children = ids.map((name) => ({ name, task: { target } }))
     const group = { task: { taskId: 'refused', target }, children }
     await assert.rejects(call('tasks:createGroup', group), /larger than 60 MiB.*AddChildren/)
