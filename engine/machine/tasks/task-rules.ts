@@ -6,7 +6,7 @@
 //   TASK-2. A record has exactly one timer, a pure function of the record.
 
 import { awaitsSlot, type Barrier, barrierOf, isBlocked } from '../records/family-records.ts'
-import type { DeadRow, DueExtra, DueRow, StoredTaskPart, TimerKind } from '../machine.ts'
+import type { DeadRow, DueExtra, DueRow, StoredTaskPart, TimerKind } from '../records/rows.ts'
 import { namespaceOf, siblingKey } from '../qualified-name.ts'
 import type {
   DefinitionExtra,

@@ -114,6 +114,7 @@ export async function startScheduler(
       catalog.table.apply({ changes: [{ kind, key, expected, value }], requestHash: 0, atMs: 1 })
     },
   }
+  t.after(() => scheduler.follow())
   scheduler.lead(replica.appliedTerm)
   scheduler.pump()
   return fixture
