@@ -44,7 +44,7 @@ export const apiMutants: readonly Mutant[] = [
   {
     id: 'late-grant-given',
     rule: 'WORKER-3',
-    file: 'engine/api/workers/gateway.ts',
+    file: 'engine/api/workers/stream-taker.ts',
     find: 'const lateShare = 0.25',
     replace: 'const lateShare = 0.5',
     effect: 'a worker trusts a lease longer than its session lives',

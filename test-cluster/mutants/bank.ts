@@ -13,6 +13,7 @@ import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { leaseMutants } from './lease-mutants.ts'
+import { limitMutants } from './limit-mutants.ts'
 import { machineCommandMutants } from './machine-command-mutants.ts'
 import { machineMutants } from './machine-mutants.ts'
 import { machineTimeMutants } from './machine-time-mutants.ts'
@@ -44,6 +45,7 @@ export const mutants: readonly Mutant[] = [
   ...deliveryMutants,
   ...groupMutants,
   ...leaseMutants,
+  ...limitMutants,
   ...machineCommandMutants,
   ...machineMutants,
   ...machineTimeMutants,

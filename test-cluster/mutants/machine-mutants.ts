@@ -308,7 +308,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'held-task-lost',
     rule: 'S-12',
     file: 'engine/machine/dispatch/ready.ts',
-    find: 'this.add(key, home, { among: buildReleasedGroupName(waitList), key: name, weight })',
+    find: 'this.add(key, home, { among, key: flow.name, weight: flow.weight })',
     replace: '',
     effect: 'what waited in a queue that was paused never fires',
   },
