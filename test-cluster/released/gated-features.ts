@@ -9,6 +9,7 @@ import { temporaryDirectory } from '#engine/testing/solo-shard'
 import type { SchedulerClient } from '#sdk'
 import { backUp, patiently, reload, schedctl } from '../backup/operator.ts'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
+import { checkLimits, createLimitedQueues } from './limit-checks.ts'
 import { type MixedCluster, placeLeaders } from './mixed-cluster.ts'
 import { rootKey } from './node-at.ts'
 import {
@@ -45,7 +46,24 @@ export async function prepareStageChecks(
   if (release === firstRelease) return await prepareBackups(t, mixed, client)
   if (release === lastBeforeLevel10) return await prepareProblems(mixed)
   if (release === lastBeforeLevel11) return await prepareJobs(mixed, client)
-  return {}
+  return await prepareLimits(mixed)
+}
+
+/** Limits hold while the versions are mixed, and while permits replace allowances. */
+async function prepareLimits(mixed: MixedCluster): Promise<StageChecks> {
+  await createLimitedQueues(mixed.client)
+  let isFinalized = false
+  let checking: Promise<void> | undefined
+  return {
+    mixed: () => checkLimits(mixed),
+    async beforeFinalizing() {
+      checking = checkLimits(mixed, () => isFinalized)
+    },
+    async finalized() {
+      isFinalized = true
+      await checking
+    },
+  }
 }
 
 /** The release's backup can be restored, and scheduled backups wait for the finalization. */

@@ -63,7 +63,8 @@ export async function schedctl(
   at: number = id,
 ): Promise<{ code: unknown; output: string }> {
   const { cluster, folders, versionOf } = mixed
-  const [program, ...words] = line.split(' ')
+  // A health check that never passes has to say why before the test times out.
+  const [program, ...words] = line.replace('--wait 5m', '--wait 100s').split(' ')
   assert.equal(program, 'schedctl')
   const args = words.map((word) => {
     if (!word.startsWith('/')) return word
