@@ -204,8 +204,7 @@ function toLeased(
 async function findEarlierLeases(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Leased[]> {
   const { sessions, isRepeatable } = wanted
   if (!isRepeatable) return []
-  const isNamed = ({ offers }: ShardLink): boolean =>
-    sessions.some((id) => offers.mayHoldLeases(id))
+  const isNamed = ({ offers }: ShardLink): boolean => offers.mayHoldLeases(sessions)
   const found = gateway
     .allLinks()
     .filter(isNamed)
@@ -220,7 +219,7 @@ async function findEarlierLeases(gateway: WorkerGateway, wanted: LeaseQuery): Pr
         throw error
       }
     })
-  return (await Promise.all(found)).flat().slice(0, sessions.length)
+  return found.length === 0 ? [] : (await Promise.all(found)).flat().slice(0, sessions.length)
 }
 
 async function readLeases(

@@ -46,8 +46,9 @@ export class ShardOffers {
     return this.#byInterest.get(interest)?.offers ?? []
   }
 
-  mayHoldLeases(sessionId: number): boolean {
-    return this.#sessions?.has(sessionId) ?? true
+  mayHoldLeases(sessionIds: readonly number[]): boolean {
+    const known = this.#sessions
+    return known === undefined || (known.size > 0 && sessionIds.some((id) => known.has(id)))
   }
 
   addSession(sessionId: number): void {

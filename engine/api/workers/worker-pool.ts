@@ -33,11 +33,13 @@ export class WorkerPool {
   listOffers(links: Iterable<ShardLink>): KnownOffer[] {
     const found: KnownOffer[] = []
     for (const link of links) {
-      if (link.isOverdue) continue
-      const { offers, keptOffers } = link
-      for (const offer of this.names.flatMap((name) => offers.list(name))) {
-        if (keptOffers.size === 0 || !keptOffers.has(nameOffer(this.version, offer)))
-          found.push(offer)
+      for (const name of this.names) {
+        const offers = link.offers.list(name)
+        if (offers.length === 0 || link.isOverdue) continue
+        const kept = link.keptOffers
+        found.push(
+          ...offers.filter((one) => kept.size === 0 || !kept.has(nameOffer(this.version, one))),
+        )
       }
     }
     return found

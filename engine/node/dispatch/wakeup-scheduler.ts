@@ -6,11 +6,13 @@ import type { Clock, Timer } from '#base/clock'
 
 export const sleepMaxMs = 1_000
 /**
- * The minimum interval between runs. It lets the tasks of all shards share one round of the Raft
- * host, with one log write and one frame per peer. Without it, at 1,000 tasks a second, each task
- * cost two log writes and 1,900 µs of CPU.
+ * The minimum average interval between runs. It lets the tasks of all shards share one round of the
+ * Raft host, with one log write and one frame per peer. Without it, at 1,000 tasks a second, each
+ * task cost two log writes and 1,900 µs of CPU.
  */
 export const stepMs = 5
+/** A node that was idle may make up for this much time, so that a single job waits for no step. */
+const savedMsMax = 6 * stepMs
 /**
  * The interval between runs is this multiple of the last run's duration, kept between `stepMs` and
  * `stepMsMax`. Under load the batches therefore grow, and the event loop stays available for
@@ -111,6 +113,7 @@ export class WakeupScheduler {
   }
 
   private readonly run = (): void => {
+    const hasWaited = this.runTimer !== undefined
     this.runTimer = undefined
     if (this.stopped) return
     const beganMs = this.clock.monotonicMs()
@@ -125,7 +128,10 @@ export class WakeupScheduler {
       this.onError(error)
     }
     const restMs = (this.clock.monotonicMs() - beganMs) * restPerRun
-    this.nextMs = beganMs + Math.min(Math.max(stepMs, restMs), stepMsMax)
+    // A busy node saves up nothing, even if its timer fires late.
+    const fromMs =
+      hasWaited || restMs > savedMsMax / 2 ? beganMs : Math.max(this.nextMs, beganMs - savedMsMax)
+    this.nextMs = fromMs + Math.min(Math.max(stepMs, restMs), stepMsMax)
     this.pausedUntilMs = beganMs + (this.pacer?.endStep() ?? 0)
     this.scheduled = false
     if (this.due.size > 0) this.schedule()

@@ -195,13 +195,19 @@ export class Permits {
       const { used = 0, unspent = 0 } = ofLink.get(scope) ?? {}
       uses.set(link, ofLink.set(scope, { used: used + more.used, unspent: unspent + more.unspent }))
     }
+    const hasSlots = (scope: LimitScope): boolean =>
+      (view.limitOf(scope)?.concurrentMax ?? Infinity) < Infinity
     // The leases are counted and not the spent permits, since an earlier leader granted some.
     for (const [scope, used] of machine.leasesByScope()) {
-      if ((view.limitOf(scope)?.concurrentMax ?? Infinity) === Infinity) continue
+      if (!hasSlots(scope)) continue
       count(this.#linkTo(homeOf(namespaceOf(scope))), scope, { used, unspent: 0 })
     }
-    for (const { demand, scopes } of [...this.#unspent, ...this.#planned]) {
+    for (const { demand, scopes } of this.#unspent) {
       for (const scope of scopes) count(demand.link, scope, { used: 1, unspent: 1 })
+    }
+    for (const { demand, scopes } of this.#planned) {
+      for (const scope of scopes.filter(hasSlots))
+        count(demand.link, scope, { used: 1, unspent: 0 })
     }
     for (const link of this.#links.values()) link.report(uses.get(link) ?? new Map())
   }
