@@ -67,6 +67,8 @@ export class Dispatcher {
 
   /** Returns the pool of a worker, whose work the shards announce until `closePool` is called. */
   openPool(interests: readonly Interest[], version: string): WorkerPool {
+    // This throws while the cluster is being bootstrapped, so it comes before any change.
+    const links = this.#options.links()
     const name = [version, ...interests.map(toInterestKey)].join('\n')
     const pool = this.#pools.get(name) ?? new WorkerPool(interests, version)
     this.#pools.set(name, pool)
@@ -77,7 +79,7 @@ export class Dispatcher {
       pool.isReady = true
       this.dispatch()
     })
-    for (const link of this.#options.links()) link.start(pool.names)
+    for (const link of links) link.start(pool.names)
     return pool
   }
 

@@ -59,7 +59,7 @@ export class WorkerGateway {
   readonly polls: Set<WaitingPoll> = new Set()
   private readonly takers = new Map<ConnectedWorker, StreamTaker>()
   private readonly links = new Map<RaftGroupId, ShardLink>()
-  private linkList: readonly ShardLink[] = []
+  private linkList: readonly ShardLink[] | undefined
   private timer: Timer | undefined
   private stopGraceMs = 0
   isStopping = false
@@ -79,10 +79,11 @@ export class WorkerGateway {
     return shardOf(namespace, id, this.options.shardCount()) as RaftGroupId
   }
 
+  /** Throws until this node has learned the number of shards, which never changes afterwards. */
   allLinks(): readonly ShardLink[] {
-    const length = this.options.shardCount()
-    if (this.linkList.length !== length)
-      this.linkList = Array.from({ length }, (_, at) => this.link((at + 1) as RaftGroupId))
+    this.linkList ??= Array.from({ length: this.options.shardCount() }, (_, at) =>
+      this.link((at + 1) as RaftGroupId),
+    )
     return this.linkList
   }
 
