@@ -28,6 +28,8 @@ func nodeConfig(t *testing.T) Config {
 		APIKey:    os.Getenv("SCHEDD_TEST_KEY"),
 		TLS:       &tls.Config{RootCAs: authorities, Certificates: []tls.Certificate{own}},
 		Timeout:   time.Minute,
+		// A try that a slow node outlasts is repeated, and then finds its own tasks as existing ones.
+		AttemptTimeout: 30 * time.Second,
 	}
 }
 
