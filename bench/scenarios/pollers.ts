@@ -63,15 +63,22 @@ async function run(
     while (!state.isOver) {
       const { assignments = [] } = await post(at, 'tasks:lease', { ...poll, reportsTimeouts: true })
       const reports = assignments.map(({ task: { taskId }, attempt: { leaseToken } }) => {
-        seen.mark(taskId)
-        delaysMs.push(performance.now() - (enqueuedMs.get(taskId) ?? 0))
+        const sinceMs = enqueuedMs.get(taskId)
+        if (sinceMs !== undefined) {
+          seen.mark(taskId)
+          delaysMs.push(performance.now() - sinceMs)
+        }
         return post(at, `tasks/${taskId}:complete`, { report: { leaseToken } })
       })
       await Promise.all(reports)
     }
   })
   try {
-    await warmUp(options, () => pause(pollMs))
+    await warmUp(options, async () => {
+      await lab.client.createTask({ queue, worker: {} })
+      await pause(gapMs / 10)
+    })
+    await lab.quiet()
     await options.barrier.wait()
     const meter = await lab.startMeter()
     await pause(idleMs)
