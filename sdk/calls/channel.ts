@@ -9,9 +9,13 @@ import { type ChannelCredentials, type ChannelOptions, Client } from '@grpc/grpc
 interface ChannelInternals {
   readonly internalChannel: {
     readonly subchannelPool: {
-      getOrCreateSubchannel: (target: unknown, address: object, ...rest: unknown[]) => unknown
+      getOrCreateSubchannel: (target: unknown, address: object, ...rest: unknown[]) => Subchannel
     }
   }
+}
+
+interface Subchannel {
+  startConnectingInternal(): void
 }
 
 export class Channel {
@@ -33,8 +37,16 @@ export class Channel {
     const channel = this.client.getChannel() as unknown as ChannelInternals
     const pool = channel.internalChannel.subchannelPool
     const create = pool.getOrCreateSubchannel.bind(pool)
-    pool.getOrCreateSubchannel = (to, address, ...rest) =>
-      create(to, { ...address, signal }, ...rest)
+    pool.getOrCreateSubchannel = (to, address, ...rest) => {
+      const subchannel = create(to, { ...address, signal }, ...rest)
+      const own = Object.getPrototypeOf(subchannel) as Subchannel
+      // After a failure, grpc-js tries an address again even if the channel has been closed
+      // meanwhile. If the node is back by then, nothing would ever end that connection.
+      subchannel.startConnectingInternal = () => {
+        if (!signal.aborted) own.startConnectingInternal.call(subchannel)
+      }
+      return subchannel
+    }
   }
 
   /** Starts a call, which keeps the sockets open until it has ended. */
