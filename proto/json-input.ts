@@ -110,8 +110,8 @@ function unwrapReading<T>(position: Position, reading: Reading<T>): T | null {
 
 /** Finds a field by its name in JSON or in the .proto file. */
 function findField(type: protobuf.Type, key: string): protobuf.Field | undefined {
-  const name = [camelCase(key), key].find((one) => Object.hasOwn(type.fields, one))
-  return name === undefined ? undefined : type.fields[name]
+  const name = Object.hasOwn(type.fields, key) ? key : camelCase(key)
+  return Object.hasOwn(type.fields, name) ? type.fields[name] : undefined
 }
 
 function describeUnknownField(type: protobuf.Type, key: string): [string, string] {
