@@ -6,13 +6,16 @@ import type { Clock, Timer } from '#base/clock'
 
 export const sleepMaxMs = 1_000
 /**
- * The minimum average interval between runs. It lets the tasks of all shards share one round of the
- * Raft host, with one log write and one frame per peer. Without it, at 1,000 tasks a second, each
- * task cost two log writes and 1,900 µs of CPU.
+ * The minimum interval between runs. It lets the tasks of all shards share one round of the Raft
+ * host, with one log write and one frame per peer. Without it, at 1,000 tasks a second, each task
+ * cost two log writes and 1,900 µs of CPU.
  */
 export const stepMs = 5
-/** A node that was idle may make up for this much time, so that a single job waits for no step. */
-const savedMsMax = 6 * stepMs
+/**
+ * A job needs several runs in a row. For this long after a worker's call, a node may therefore use
+ * the intervals that it has saved up while it was idle, which are as many as fit into this time.
+ */
+const hurryMs = 6 * stepMs
 /**
  * The interval between runs is this multiple of the last run's duration, kept between `stepMs` and
  * `stepMsMax`. Under load the batches therefore grow, and the event loop stays available for
@@ -44,6 +47,9 @@ export class WakeupScheduler {
   private scheduled = false
   /** The earliest monotonic time of the next run. */
   private nextMs = Number.NEGATIVE_INFINITY
+  /** The same time if saved intervals are used, and until when they may be. */
+  private hurriedNextMs = Number.NEGATIVE_INFINITY
+  private hurriesUntilMs = Number.NEGATIVE_INFINITY
   private pausedUntilMs = Number.NEGATIVE_INFINITY
   private pacer: Pacer | undefined
   private runTimer: Timer | undefined
@@ -77,6 +83,14 @@ export class WakeupScheduler {
     this.schedule()
   }
 
+  /** Called when a worker waits for the next run. */
+  hurry(): void {
+    const nowMs = this.clock.monotonicMs()
+    const wasHurrying = nowMs < this.hurriesUntilMs
+    this.hurriesUntilMs = nowMs + hurryMs
+    if (!wasHurrying) this.resumeAt(Number.POSITIVE_INFINITY)
+  }
+
   /** Schedules a run of one scheduler. Several calls before that run are merged. */
   soon(pumped: Pumped): void {
     this.due.add(pumped)
@@ -85,7 +99,9 @@ export class WakeupScheduler {
 
   private schedule(): void {
     this.scheduled = true
-    const waitMs = Math.max(this.nextMs, this.pausedUntilMs) - this.clock.monotonicMs()
+    const nowMs = this.clock.monotonicMs()
+    const nextMs = nowMs < this.hurriesUntilMs ? this.hurriedNextMs : this.nextMs
+    const waitMs = Math.max(nextMs, this.pausedUntilMs) - nowMs
     this.runTimer = waitMs > 0 ? this.clock.after(waitMs, this.run) : undefined
     if (waitMs <= 0) this.clock.soon(this.run)
   }
@@ -113,7 +129,6 @@ export class WakeupScheduler {
   }
 
   private readonly run = (): void => {
-    const hasWaited = this.runTimer !== undefined
     this.runTimer = undefined
     if (this.stopped) return
     const beganMs = this.clock.monotonicMs()
@@ -128,10 +143,9 @@ export class WakeupScheduler {
       this.onError(error)
     }
     const restMs = (this.clock.monotonicMs() - beganMs) * restPerRun
-    // A busy node saves up nothing, even if its timer fires late.
-    const fromMs =
-      hasWaited || restMs > savedMsMax / 2 ? beganMs : Math.max(this.nextMs, beganMs - savedMsMax)
-    this.nextMs = fromMs + Math.min(Math.max(stepMs, restMs), stepMsMax)
+    this.nextMs = beganMs + Math.min(Math.max(stepMs, restMs), stepMsMax)
+    const savedMs = Math.min(Math.max(0, beganMs - this.hurriedNextMs), hurryMs)
+    this.hurriedNextMs = this.nextMs - savedMs
     this.pausedUntilMs = beganMs + (this.pacer?.endStep() ?? 0)
     this.scheduled = false
     if (this.due.size > 0) this.schedule()

@@ -377,6 +377,10 @@ export class ShardSet {
       holds: this.holds,
       random: this.jitter,
       ...of,
+      pump: () => {
+        wakeups.hurry()
+        of.pump()
+      },
       wakeAt: (wallMs) => wakeups.wakeAt(wallMs),
     })
     const isFull = (): boolean => this.executing.room <= 0
