@@ -11,6 +11,10 @@ import { describeFailures, runWithSeed, type SeededRun } from './seeded-run.ts'
 import { count } from './test-process.ts'
 
 const pins: readonly SeededRun[] = [
+  // Orders for paused tasks counted as starts, so aged tasks got more than their share.
+  { file: 'test-cluster/queues/queue-model.test.ts', seed: 687_781_859, seeds: 1 },
+  // A bucket filled for too long while a task kept its token and waited for another limit.
+  { file: 'test-cluster/queues/queue-model.test.ts', seed: 538_014_610, seeds: 1 },
   // A schedule was moved onto the instant of a run from an older definition, and did not warn.
   {
     file: 'engine/api/schedules/schedule-model.test.ts',

@@ -15,7 +15,7 @@ import {
 import type { TaskRecord } from '#machine'
 import { linkLimits, type ShardLink, toInterestKey } from './shard-link.ts'
 import { type KnownOffer, nameOffer } from './shard-offers.ts'
-import { headStartMs, WorkerPool } from './worker-pool.ts'
+import { type Choice, headStartMs, WorkerPool } from './worker-pool.ts'
 
 /** The shards keep announcing a pool's work this long after its last poll, for its next one. */
 const lingerMs = 60_000
@@ -49,7 +49,7 @@ export interface DispatcherOptions {
 }
 
 /** One shard's part of a round. */
-type Call = { readonly taker: Taker; readonly pick: WorkPick; readonly offer: KnownOffer }[]
+type Call = (Choice & { readonly taker: Taker; readonly pick: WorkPick })[]
 
 export class Dispatcher {
   readonly #options: DispatcherOptions
@@ -162,13 +162,13 @@ export class Dispatcher {
       if (offers.size === 0) break
       const own = offers.get(pool)
       if (own === undefined || !taker.hasRoom()) continue
-      const offer = pool.take(own, canAsk, nowMs)
-      if (offer === undefined) {
+      const choice = pool.take(own, canAsk, nowMs)
+      if (choice === undefined) {
         offers.delete(pool)
         if (own.some(({ count }) => count > 0)) this.#planRetry()
         continue
       }
-      const { shard, interest, priority, key, turnMs, bytes } = offer
+      const { shard, interest, priority, key, turnMs, bytes } = choice.offer
       const call = calls.get(shard) ?? []
       const flow = { priority, key: turnMs === undefined ? key : undefined }
       const pick = {
@@ -176,7 +176,7 @@ export class Dispatcher {
         ...flow,
         bytesMax: taker.reserve(bytes),
       }
-      call.push({ taker, pick, offer })
+      call.push({ taker, pick, ...choice })
       calls.set(shard, call)
       this.#takers.delete(taker)
       this.#takers.set(taker, pool)
@@ -215,6 +215,7 @@ export class Dispatcher {
         const kept = orders.find(({ sessionId }) => passedOver.includes(sessionId))
         if (kept !== undefined && tasks.length === 0)
           for (const { offer } of own) link.keptOffers.add(nameOffer(kept.version ?? '', offer))
+        if (tasks.length < own.length) undoUnfilled(own, tasks)
         taker.settle(orders, { ...answer, link, tasks, tookMs })
       }
       this.#calls.delete(promise)
@@ -226,4 +227,9 @@ export class Dispatcher {
       (error: unknown) => settle({ tasks: [], clockMs: 0, error }),
     )
   }
+}
+
+function undoUnfilled(choices: readonly Choice[], tasks: readonly TaskRecord[]): void {
+  const byPriority = Map.groupBy(tasks, ({ definition }) => definition.priority)
+  for (const { offer, undo } of choices) if (!byPriority.get(offer.priority)?.pop()) undo?.()
 }

@@ -9,6 +9,12 @@ import { type KnownOffer, nameOffer } from './shard-offers.ts'
 /** How long a lower priority waits behind tasks that are ordered, but may not start after all. */
 export const headStartMs = 20
 
+export interface Choice {
+  readonly offer: KnownOffer
+  /** Call this if the order gets no task. */
+  readonly undo: (() => void) | undefined
+}
+
 export class WorkerPool {
   readonly interests: readonly Interest[]
   readonly names: readonly string[]
@@ -53,15 +59,15 @@ export class WorkerPool {
     offers: readonly KnownOffer[],
     canAsk: (offer: KnownOffer) => boolean,
     nowMs: number,
-  ): KnownOffer | undefined {
+  ): Choice | undefined {
     const open = offers.filter(({ share }) => share > 0)
     const offer = this.#turns.choose(open)
     if (offer === undefined || !canAsk(offer) || this.#defers(offer, offers, nowMs))
       return undefined
-    this.#turns.charge(offer, open)
+    const undo = this.#turns.charge(offer, open)
     offer.count -= 1
     offer.share -= 1
-    return offer
+    return { offer, undo }
   }
 
   /**

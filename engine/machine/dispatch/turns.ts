@@ -73,11 +73,23 @@ export class Turns {
     )
   }
 
-  /** Records that a task of `head`, which is one of `heads`, has got a start. */
-  charge(head: Head, heads: readonly Head[]): void {
+  /**
+   * Records that a task of `head`, which is one of `heads`, has got a start. Call the result if the
+   * task does not start after all, so that the share of aged tasks counts only real starts.
+   */
+  charge(head: Head, heads: readonly Head[]): (() => void) | undefined {
+    this.#endTurn(head, heads)
     const [aged] = findAged(heads)
-    if (aged?.priority === head.priority) this.#passedCounts.delete(aged.queue)
-    else if (aged) this.#passedCounts.set(aged.queue, (this.#passedCounts.get(aged.queue) ?? 0) + 1)
+    if (aged === undefined) return undefined
+    const change = aged.priority === head.priority ? 1 - agedShareOneIn : 1
+    const count = (by: number): void => {
+      this.#passedCounts.set(aged.queue, (this.#passedCounts.get(aged.queue) ?? 0) + by)
+    }
+    count(change)
+    return () => count(-change)
+  }
+
+  #endTurn(head: Head, heads: readonly Head[]): void {
     this.#latestMs = Math.max(this.#latestMs, findLatestMs(heads)) + tickMs
     const queues = (this.#levels[head.priority] ??= new Map())
     const queue = remember(queues, head.queue, () => ({ endedMs: 0, keys: new Map() }))

@@ -9,8 +9,10 @@ import type { ScopeLimit } from './limit-view.ts'
 
 /** A scope without demand for this long begins a new slow start. */
 export const idleMs = 10_000
-/** A bucket holds at least the tokens of this time, and as many may be on their way to a start. */
-const transitMs = 100
+/** A bucket holds at least the tokens of this time. */
+const bucketMsMin = 100
+/** The tokens of this time may be on their way to a start without counting towards the bucket. */
+const transitMs = 50
 /** Even a bucket of one token loses nothing if that token is taken this much too late. */
 const latenessMs = 20
 const never = Number.NEGATIVE_INFINITY
@@ -80,5 +82,5 @@ export class TokenBucket {
 
 function capacityOf({ burst, ratePerSecond }: ScopeLimit): number {
   const perMs = ratePerSecond / 1_000
-  return Math.max(burst, perMs * transitMs, 1 + perMs * latenessMs)
+  return Math.max(burst, perMs * bucketMsMin, 1 + perMs * latenessMs)
 }
