@@ -252,7 +252,7 @@ test("a task that has aged gets a worker's fifth start", async (t) => {
   const { lease, clock } = shard
   await createWork(shard, 'old', { priority: 0, fireAtMs: clock.wallMs() - 150_000 })
   for (const id of 'abcde') await createWork(shard, id, { priority: 1 })
-  for (const id of [...'abcd', 'old', 'e']) assert.equal((await lease()).taskId, id)
+  for (const id of ['a', 'b', 'c', 'd', 'old', 'e']) assert.equal((await lease()).taskId, id)
 })
 
 test('LEASE-10: a task waits for a handler that overruns, up to the limit', async (t) => {

@@ -85,10 +85,8 @@ export class Ledger {
 
   /** Takes a token and a slot for one permit. */
   take(scope: LimitScope): void {
-    const balance = this.#balanceOf(scope)
-    balance.used += 1
-    balance.unspent += 1
-    this.#addTokens(balance, -1)
+    this.changeUse(scope, { used: 1, unspent: 1 })
+    this.#addTokens(this.#balanceOf(scope), -1)
   }
 
   /** Undoes `take`. */

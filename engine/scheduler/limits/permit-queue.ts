@@ -153,7 +153,10 @@ export class PermitQueue {
         this.#kept.set(room, { scope: waited.scope, untilMs })
         continue
       }
-      for (const scope of line.scopes) if (scope !== this.#kept.get(room)?.scope) ledger.take(scope)
+      // A kept token is taken anew, so that the next one follows a whole period after this start.
+      const kept = this.#kept.get(room)
+      if (kept !== undefined) ledger.giveBack(kept.scope, 1)
+      for (const scope of line.scopes) ledger.take(scope)
       this.#kept.delete(room)
       room.missCount = 0
       room.waited = undefined
