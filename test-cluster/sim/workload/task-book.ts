@@ -49,9 +49,10 @@ export class TaskBook {
    */
   listPossiblyExisting(fits: (story: TaskStory) => boolean): TaskStory[] {
     const { history } = this.api.sim
-    const unnamed = [...history.unnamed.values()].filter(({ owner }) => owner === this.api.number)
-    const named = this.own.filter(({ writes }) => writes[0]?.outcome !== 'refused')
-    return [...new Set([...named, ...unnamed])].filter(fits)
+    // `own` lacks a task whose creation was never answered, even once a delivery has named it.
+    const named = [...history.tasks.values()].filter((one) => one.writes[0]?.outcome !== 'refused')
+    const all = [...new Set([...named, ...history.unnamed.values()])]
+    return all.filter((story) => story.owner === this.api.number && fits(story))
   }
 
   private isThere({ writes }: TaskStory): boolean {
