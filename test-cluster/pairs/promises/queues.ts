@@ -49,10 +49,12 @@ export const queuePromises: readonly ManualPromise[] = [
       const kept = (isOfQueue ? keptCount : runs.filter(({ isKept }) => isKept).length) - dead
       const isDeleted = c.subject === 'schedule' && (c.event === 'cancel' || c.deleteAfter > 0)
       if (isOfQueue || !isDeleted) yield [kept <= amounts.retainedCount, `${kept} are kept`]
-      const least = Math.min(
-        amounts.retainedCount,
-        runs.filter(({ state }) => state !== 'FAILED').length,
-      )
+      // Disabled dead letters take up places of the count, but are gone after a minute.
+      const counted = runs.filter(({ state }) => state !== 'FAILED' || c.deadLetters === 'disabled')
+      const newest = counted
+        .sort((a, b) => b.life.until - a.life.until)
+        .slice(0, amounts.retainedCount)
+      const least = newest.filter(({ state }) => state !== 'FAILED').length
       yield [keptCount >= least, `only ${keptCount} are kept`]
     },
   },
