@@ -174,8 +174,8 @@ test('a dead node is reported, and catches up by a snapshot after a compaction',
   // Equal hashes do not show this, since they may be those of an entry from before the kill.
   await eventually('node 3 catches up', async () => {
     const { shards: all } = await client.call('ListShards', {})
-    const isEven = all.every((one) => new Set(one.replicas.map((r) => r.appliedIndex)).size === 1)
-    return isEven || 'the replicas have applied different entries'
+    const isEven = all.every((one) => new Set(one.replicas.map((r) => r.matchIndex)).size === 1)
+    return isEven || 'the replicas have stored different entries'
   })
   await createTasks(client, 'before')
   await awaitEqualReplicas(client)

@@ -12,6 +12,9 @@ import { findBrokenPromises, completeCase, formatTimeline, promises } from './ve
 
 /** Sixteen shards cost three times as much, so only the examples of queues and workers get them. */
 function chooseShardCount(title: string, { limit, target, event }: Partial<Case>): number {
+  // Its tasks fall due in the same millisecond, so on several shards the first to be announced
+  // wins.
+  if (title === 'priority and fairness') return 1
   if (limit !== undefined) return 16
   const isOfQueue = title === 'order' || queuePromises.some(({ name }) => name === title)
   return isOfQueue || event === 'queue pause' || target === 'worker' ? 16 : 1
