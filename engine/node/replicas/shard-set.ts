@@ -354,6 +354,10 @@ export class ShardSet {
       clock,
       machine: () => replica.machine,
       pump,
+      onGiveUp: (shard) =>
+        options.warn('a shard is silent, so its attempts no longer count towards limits', {
+          shard,
+        }),
       call: (shard, name, request, timeoutMs) =>
         options.router.call(shard, name, request, clock.monotonicMs() + timeoutMs),
     })

@@ -23,6 +23,8 @@ export interface CoordinatorOptions {
   readonly shards: readonly RaftGroupId[]
   /** Asks a shard for a report. It rejects if the shard's leader cannot be reached soon. */
   readonly callShard: (shard: RaftGroupId) => Promise<unknown>
+  /** This is called when a silent shard's attempts stop counting towards the limits. */
+  readonly onGiveUp?: ((shard: RaftGroupId) => void) | undefined
   /** This is set if the limits are shared with nodes before 0.8.0. */
   readonly allowances?: AllowanceRoutes | undefined
 }
@@ -134,12 +136,14 @@ export class Coordinator {
    */
   #countHeartbeats(): void {
     this.#heartbeat = undefined
-    for (const account of this.#accounts.values()) {
+    for (const [shard, account] of this.#accounts) {
       if (!account.isActive) continue
       account.missedCount += 1
       account.isCalled = false
-      if (account.missedCount >= permitLimits.missedHeartbeatsMax) account.forget()
-      else if (account.missedCount > 2) account.dropLines()
+      if (account.missedCount >= permitLimits.missedHeartbeatsMax) {
+        account.forget()
+        this.#options.onGiveUp?.(shard)
+      } else if (account.missedCount > 2) account.dropLines()
     }
     this.serve()
   }

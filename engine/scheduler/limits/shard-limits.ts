@@ -23,7 +23,7 @@ import {
   AllowanceServer,
   allowanceLimits,
 } from './allowance-server.ts'
-import { Coordinator, refusal } from './coordinator.ts'
+import { Coordinator, type CoordinatorOptions, refusal } from './coordinator.ts'
 import type { LimitView } from './limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from './permit-calls.ts'
 import { Permits } from './permits.ts'
@@ -54,6 +54,7 @@ export interface ShardLimitsOptions {
   readonly machine: () => Machine
   /** Runs the leader scheduler soon. */
   readonly pump: () => void
+  readonly onGiveUp?: CoordinatorOptions['onGiveUp']
   readonly call: <N extends keyof LimitCalls>(
     shard: RaftGroupId,
     name: N,
@@ -215,6 +216,7 @@ export class ShardLimits {
       clock,
       term,
       sinceMs,
+      onGiveUp: this.#options.onGiveUp,
       callShard: (other) => call(other, 'requestReport', { home: shard }, callShardTimeoutMs),
       ...(allowsPermits ? { shards: all } : { shards: [shard], allowances }),
     })
