@@ -85,3 +85,15 @@ export function waitAtMost<T>(
     promise.finally(() => timer.cancel()).then(resolve, reject)
   })
 }
+
+const sharedTickMs = 100
+
+/**
+ * Shortens a wait of a second or more by less than 100 ms, so that it ends together with other such
+ * waits. Waking an idle process costs more than answering one more long poll while it is awake.
+ */
+export function alignWait(clock: Clock, waitMs: number): number {
+  return waitMs < 1_000
+    ? waitMs
+    : waitMs - Math.floor((clock.monotonicMs() + waitMs) % sharedTickMs)
+}

@@ -58,20 +58,39 @@ interface Position {
 
 type Plain = unknown
 
+/** What the parser needs to know of a type. protobufjs would compute it anew for each message. */
+interface Layout {
+  /** This is set if the type has a notation of its own, as a duration does. */
+  readonly readScalar: ((value: JsonValue, position: Position) => Plain) | undefined
+  readonly bytesFields: readonly protobuf.Field[]
+}
+
+const layouts = new WeakMap<protobuf.Type, Layout>()
+
+function layoutOf(type: protobuf.Type): Layout {
+  const known = layouts.get(type)
+  if (known !== undefined) return known
+  const bytesFields = type.fieldsArray.filter((field) => field.type === 'bytes' && !field.repeated)
+  const layout = { readScalar: wellKnown[type.fullName], bytesFields }
+  layouts.set(type, layout)
+  return layout
+}
+
 /** Returns the message's fields. The result is unusable if any problem was added. */
 export function parseMessage(type: protobuf.Type, json: JsonValue, position: Position): Plain {
-  const scalar = wellKnown[type.fullName]
+  const scalar = layoutOf(type).readScalar
   if (scalar !== undefined) return scalar(json, position)
   if (!isObject(json))
     return addProblem(position, `${quoteInput(json)} is not an object with fields`, '{…}')
   if (position.problems.length >= problemsMax) return null
   if (position.depth > depthMax) return addProblem(position, 'is nested too deeply')
+  const { path, depth, problems, refuseWords } = position
   const members: Record<string, Plain> = {}
   const named = new Map<string, string>()
   for (const [key, value] of Object.entries(expandShorthands(type, json, position))) {
     if (position.problems.length >= problemsMax) break
     const field = findField(type, key)
-    const at = { ...position, path: joinPath(position.path, key), depth: position.depth + 1 }
+    const at = { path: joinPath(path, key), depth: depth + 1, problems, refuseWords }
     if (field === undefined) {
       addProblem(at, ...describeUnknownField(type, key))
       continue
@@ -255,8 +274,7 @@ const wellKnown: Readonly<Record<string, (value: JsonValue, position: Position) 
 
 // ------------------------------------------------------------------------------------------- masks
 
-const isMask = ({ resolvedType }: protobuf.Field): boolean =>
-  resolvedType?.fullName === '.google.protobuf.FieldMask'
+const isMask = ({ type }: protobuf.Field): boolean => type.endsWith('google.protobuf.FieldMask')
 
 /**
  * Parses an update mask. Its paths refer to the request's resource, whose type shows which steps
@@ -289,7 +307,7 @@ const suggestShorthands = (path: string): string => {
 
 /** Expands shorthands such as `payloadText` and `payloadJson` to `payload` and a content type. */
 function expandShorthands(type: protobuf.Type, given: Members, position: Position): Members {
-  const bytes = type.fieldsArray.filter((field) => field.type === 'bytes' && !field.repeated)
+  const bytes = layoutOf(type).bytesFields
   const json = bytes.reduce(camelCaseShorthands, given)
   let members = json
   for (const { name } of bytes) {
@@ -315,8 +333,8 @@ function expandShorthands(type: protobuf.Type, given: Members, position: Positio
 
 /** Renames `payload_text` and `payload_json` to camel case, since fields allow both spellings. */
 function camelCaseShorthands(json: Members, { name }: protobuf.Field): Members {
+  if (json[`${name}_text`] === undefined && json[`${name}_json`] === undefined) return json
   const { [`${name}_text`]: text, [`${name}_json`]: value, ...others } = json
-  if (text === undefined && value === undefined) return json
   const named = text === undefined ? {} : { [`${name}Text`]: text }
   return { ...others, ...named, ...(value === undefined ? {} : { [`${name}Json`]: value }) }
 }

@@ -17,9 +17,11 @@ export function toJson<Name extends MessageName>(
   // Encoding first normalizes longs and enums, in whichever form the caller gave them.
   const json = decodeToJson(type, apiCodec(name).encode(message))
   if (!emptyLists) return json
-  const results = type.fieldsArray.filter((field) => field.repeated && field.type !== 'Warning')
-  const lists = results.map(({ name: list }) => [list, []])
-  return { ...(Object.fromEntries(lists) as object), ...(json as object) }
+  const lists: Record<string, JsonValue> = {}
+  for (const field of type.fieldsArray) {
+    if (field.repeated && field.type !== 'Warning') lists[field.name] = []
+  }
+  return Object.assign(lists, json)
 }
 
 /**

@@ -2,6 +2,7 @@
 // workers make the same REST calls as the Python client.
 
 import { randomUUID } from 'node:crypto'
+import { Agent } from 'undici'
 import { latencyFigures } from '../distribution.ts'
 import { IdBitmap } from '../id-bitmap.ts'
 import { type Lab, pause } from '../lab.ts'
@@ -40,18 +41,23 @@ async function run(
   const seen = new IdBitmap(`${queue}-`, count)
   const enqueuedMs = new Map<string, number>()
   const delaysMs: number[] = []
+  // `fetch` would take as much of the shared cores as the three nodes do.
+  const agent = new Agent()
   const state = { isOver: false, failedCount: 0 }
 
   /** An overloaded node fails calls, which are then repeated with the same request id. */
   const post = async (worker: number, path: string, fields: object): Promise<Reply> => {
     const { nodes } = lab.cluster
-    const url = `http://${nodes[worker % nodes.length]?.admin}/v1/namespaces/default/${path}`
-    const body = JSON.stringify({ ...fields, requestId: randomUUID() })
-    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body }
+    const request = {
+      origin: `http://${nodes[worker % nodes.length]?.admin}`,
+      path: `/v1/namespaces/default/${path}`,
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ ...fields, requestId: randomUUID() }),
+    }
     do {
-      const response = await fetch(url, request).catch(() => undefined)
-      if (response?.ok) return (await response.json()) as Reply
-      await response?.body?.cancel()
+      const response = await agent.request({ method: 'POST', ...request }).catch(() => undefined)
+      if (response?.statusCode === 200) return (await response.body.json()) as Reply
+      await response?.body.dump()
       state.failedCount += 1
       await pause(500)
     } while (!state.isOver)
@@ -111,5 +117,6 @@ async function run(
   } finally {
     state.isOver = true
     await Promise.all(polling)
+    await agent.close()
   }
 }

@@ -2,7 +2,7 @@
 // "interest" (a queue and some handlers), a gateway gets the shard's most urgent tasks as offers,
 // which it compares with those of the other shards. The same polls carry revoked leases.
 
-import type { Timer } from '#base/clock'
+import { alignWait, type Timer } from '#base/clock'
 import { joinKey } from '#machine'
 import type { ShardLimits } from './limits/shard-limits.ts'
 import { findStopReason } from './stop-reasons.ts'
@@ -94,7 +94,8 @@ export class WorkAnnouncer {
         resolve({ ...this.#buildAnswer(request), gatewayCount })
       }
       const poll: Poll = { request, finish }
-      const timer = this.#options.clock.after(request.waitMs, () => finish())
+      const { clock } = this.#options
+      const timer = clock.after(alignWait(clock, request.waitMs), () => finish())
       this.#polls.add(poll)
       if (this.#hasNews(request, true)) this.#planDepartures()
       const [oldest] = this.#polls

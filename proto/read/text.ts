@@ -2,6 +2,8 @@
 
 import { readAs, type Reading, unreadable } from './reading.ts'
 
+const utf8 = new TextDecoder('utf-8', { fatal: true })
+
 /** Decodes UTF-8, or UTF-16 if a byte-order mark says so. The mark is removed. */
 export function readText(bytes: Uint8Array): Reading<string> {
   const [first, second] = bytes
@@ -14,7 +16,8 @@ export function readText(bytes: Uint8Array): Reading<string> {
 
 function decodeStrictly(bytes: Uint8Array, encoding: string, name: string): Reading<string> {
   try {
-    return readAs(new TextDecoder(encoding, { fatal: true }).decode(bytes))
+    const decoder = encoding === 'utf-8' ? utf8 : new TextDecoder(encoding, { fatal: true })
+    return readAs(decoder.decode(bytes))
   } catch {
     const at = name === 'UTF-8' ? findInvalidByte(bytes) : undefined
     const where =

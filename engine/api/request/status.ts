@@ -80,9 +80,9 @@ export const responseMarginMs = 500
 export function createCallContext(
   clock: Clock,
   timeoutMs: number,
-  more: Omit<CallContext, 'timeoutMs'> = {},
+  more: Omit<CallContext, 'timeoutMs' | 'untilMs'> = {},
 ): CallContext {
-  return { ...more, timeoutMs, untilMs: clock.monotonicMs() + timeoutMs }
+  return { timeoutMs, untilMs: clock.monotonicMs() + timeoutMs, ...more }
 }
 
 interface CallLimits {

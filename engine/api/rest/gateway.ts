@@ -40,9 +40,6 @@ export interface GatewayOptions {
   readonly onError: (path: string, error: unknown) => void
 }
 
-type Request = Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'socket'> &
-  AsyncIterable<Uint8Array>
-
 export class RestGateway {
   private readonly options: GatewayOptions
   /** The OpenAPI document, made when it is first asked for. */
@@ -56,7 +53,7 @@ export class RestGateway {
    * Handles an HTTP request, and never rejects. If a browser is signed in, `session` holds its
    * credentials, which replace those of the request.
    */
-  async handle(request: Request, session?: Proof): Promise<HttpAnswer> {
+  async handle(request: IncomingMessage, session?: Proof): Promise<HttpAnswer> {
     const { routes, answer, onError } = this.options
     const verb = request.method ?? 'GET'
     const path = request.url ?? '/'
@@ -109,7 +106,11 @@ export class RestGateway {
     return { status: 200, headers: {}, body: this.document }
   }
 
-  private async parseRequest(request: Request, url: URL, found: RouteMatch): Promise<object> {
+  private async parseRequest(
+    request: IncomingMessage,
+    url: URL,
+    found: RouteMatch,
+  ): Promise<object> {
     const { route, values } = found
     const text = route.hasBody ? await readBody(request) : ''
     try {
@@ -180,24 +181,37 @@ function httpErrorAnswer(message: string, http: number): HttpAnswer {
  */
 const discardedBytesMax = 64 << 20
 
-async function readBody(request: Request): Promise<string> {
+async function readBody(request: IncomingMessage): Promise<string> {
   const type = request.headers['content-type'] ?? ''
   if (!/^application\/json\s*(?:;|$)/i.test(type)) {
     throw new HttpError(415, 'send the request as JSON, with "content-type: application/json"')
   }
-  const chunks: Uint8Array[] = []
-  let bytes = 0
-  for await (const chunk of request) {
-    bytes += chunk.length
-    if (bytes <= apiLimits.requestBytesMax) chunks.push(chunk)
-    else if (bytes > discardedBytesMax) break
-  }
-  if (bytes > apiLimits.requestBytesMax) {
-    throw new HttpError(413, `a request has at most ${apiLimits.requestBytesMax} bytes`)
-  }
-  const text = readText(Buffer.concat(chunks))
+  const text = readText(await receiveBytes(request))
   if (text.ok) return text.value
   throw new HttpError(400, `the body can not be read: ${text.wrong}; ${text.howToFix}`)
+}
+
+/** Collects the body from the stream's events, which costs less than iterating over it. */
+function receiveBytes(request: IncomingMessage): Promise<Buffer> {
+  const max = apiLimits.requestBytesMax
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = []
+    let bytes = 0
+    const finish = (): void => {
+      if (bytes <= max) resolve(Buffer.concat(chunks))
+      else reject(new HttpError(413, `a request has at most ${max} bytes`))
+    }
+    const abort = (): void => reject(new HttpError(400, 'the request ended before its body'))
+    if (request.destroyed) abort()
+    request.on('end', finish).on('error', abort)
+    request.on('data', (chunk: Buffer) => {
+      bytes += chunk.length
+      if (bytes <= max) chunks.push(chunk)
+      if (bytes <= discardedBytesMax) return
+      request.pause()
+      finish()
+    })
+  })
 }
 
 function parseJsonObject(text: string): Record<string, JsonValue> {
@@ -208,5 +222,5 @@ function parseJsonObject(text: string): Record<string, JsonValue> {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
     throw new Error('the body must be a JSON object')
   }
-  return { ...(json as Record<string, JsonValue>) }
+  return json as Record<string, JsonValue>
 }

@@ -29,6 +29,8 @@ export interface RouteMatch {
 
 interface Binding {
   readonly pattern: RegExp
+  /** The fixed text at the end of the path, which is cheaper to compare than the pattern. */
+  readonly suffix: string
   readonly route: Route
 }
 
@@ -48,8 +50,8 @@ export class Routes {
 
   /** Finds the route for an HTTP verb and a percent-encoded path, if there is one. */
   find(verb: string, path: string): RouteMatch | undefined {
-    for (const { pattern, route } of this.bindings) {
-      const match = route.verb === verb ? pattern.exec(path) : null
+    for (const { pattern, suffix, route } of this.bindings) {
+      const match = route.verb === verb && path.endsWith(suffix) ? pattern.exec(path) : null
       if (match === null) continue
       const values = route.fields.map((field, at): [string, string] => [
         field,
@@ -87,7 +89,11 @@ function readHttpBindings(service: ServiceName): Binding[] {
         hasBody: http.body !== undefined,
         isCustom: /:\w+$/.test(path),
       }
-      return { pattern: compilePathTemplate(path), route }
+      return {
+        pattern: compilePathTemplate(path),
+        suffix: path.slice(path.lastIndexOf('}') + 1),
+        route,
+      }
     })
   })
 }

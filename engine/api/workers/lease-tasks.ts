@@ -5,7 +5,7 @@
 //       earlier attempt of the request leased. Shards announce their sessions, so only a retry has
 //       to ask for those tasks.
 
-import { waitAtMost } from '#base/clock'
+import { alignWait, waitAtMost } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
@@ -185,7 +185,7 @@ function parseLeaseRequest(
     ttlMs,
     mayOverrun: request.reportsTimeouts || undefined,
     isRepeatable: requestId !== '',
-    untilMs: Math.min(nowMs + waitMs, deadlineMs - responseMarginMs),
+    untilMs: Math.min(nowMs + alignWait(clock, waitMs), deadlineMs - responseMarginMs),
     deadlineMs,
     hasHungUp: call.hasHungUp ?? (() => false),
   }

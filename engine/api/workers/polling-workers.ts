@@ -31,7 +31,6 @@ export interface SeenPoller extends PollingWorker {
 interface Poller {
   worker: PollingWorker
   readonly connectedAtMs: number
-  seenAtMs: number
   openCount: number
   /** The monotonic time of the worker's last call. `PolledLease.untilMs` is monotonic too. */
   lastCallAtMs: number
@@ -60,8 +59,12 @@ export class PollingWorkers {
     poll: () => Promise<readonly Leased[]>,
   ): Promise<readonly Leased[]> {
     const name = joinKey(worker.namespace, worker.workerId)
-    const fresh = { connectedAtMs: this.clock.wallMs(), seenAtMs: 0, openCount: 0, lastCallAtMs: 0 }
-    const poller = this.pollers.get(name) ?? { worker, ...fresh }
+    const poller = this.pollers.get(name) ?? {
+      worker,
+      connectedAtMs: this.clock.wallMs(),
+      openCount: 0,
+      lastCallAtMs: 0,
+    }
     putLast(this.pollers, name, poller, workersMax)
     poller.worker = worker
     poller.openCount += 1
@@ -104,15 +107,16 @@ export class PollingWorkers {
       const isBusy = poller.openCount > 0 || counts.has(poller)
       if (!isBusy && nowMs - poller.lastCallAtMs > lingerMs) this.pollers.delete(name)
     }
+    const wallMs = this.clock.wallMs()
     return [...this.pollers.values()].map((poller) => {
-      const { worker, connectedAtMs, seenAtMs } = poller
+      const { worker, connectedAtMs, lastCallAtMs } = poller
+      const seenAtMs = Math.max(connectedAtMs, wallMs - Math.floor(nowMs - lastCallAtMs))
       return { ...worker, connectedAtMs, seenAtMs, inFlightCount: counts.get(poller) ?? 0 }
     })
   }
 
   private recordActivity(poller: Poller): void {
     poller.lastCallAtMs = this.clock.monotonicMs()
-    poller.seenAtMs = this.clock.wallMs()
   }
 }
 

@@ -46,8 +46,8 @@ export function createAdminRoutes(
   const route = async (request: IncomingMessage): Promise<Reply> => {
     const { url = '/', method, headers, socket } = request
     const isApi = url.startsWith('/v1/')
-    // The path is empty if the URL is invalid, such as `//`.
-    const path = URL.parse(url, 'http://admin')?.pathname ?? ''
+    // The path is empty if the URL is invalid, such as `//`. The API parses its own URLs.
+    const path = isApi ? '' : (URL.parse(url, 'http://admin')?.pathname ?? '')
     // Check the host name only for the API and the metrics, because the dashboard's files contain
     // no data. Over TLS the browser has already checked it.
     if (pages !== undefined && (isApi || path === '/metrics') && !(socket instanceof TLSSocket)) {
@@ -104,8 +104,15 @@ function toHealthReply(whyNot: string | undefined): Reply {
 }
 
 function json(answer: Reply<string>): Reply {
-  const reply = text(answer.status, `${answer.body}\n`, 'application/json')
-  return { ...reply, headers: { ...reply.headers, ...answer.headers } }
+  const body = `${answer.body}\n`
+  const headers = {
+    'content-type': 'application/json',
+    'cache-control': 'no-store',
+    // Without a length, Node sends the body in chunks, which costs both sides more.
+    'content-length': String(Buffer.byteLength(body)),
+    ...answer.headers,
+  }
+  return { status: answer.status, headers, body }
 }
 
 function createHostCheck(
