@@ -56,7 +56,10 @@ export class TaskPicker {
     const { machine, limits, holds, unreadable, asOfMs } = this.#options
     for (; !this.isCut; this.#lookCount += 1) {
       const head = pick === undefined ? this.#chooseHead(order) : this.#findHead(order, pick)
-      const task = head?.line.tasks.first()
+      // Each handler's room keeps its own turns, and the key may have an older task in another.
+      const isByTurn = pick !== undefined && head?.turnMs !== undefined
+      const oldest = isByTurn ? this.#findHead(order, { ...pick, key: head.key }) : head
+      const task = oldest?.line.tasks.first()
       if (task === undefined) return undefined
       const record = machine.readTask(task.key)
       if (record === undefined || hasMissedStartDeadline(record, asOfMs)) {
@@ -70,7 +73,7 @@ export class TaskPicker {
         continue
       }
       if (task.bytes > (pick?.bytesMax ?? Infinity)) return undefined
-      limits.waiting.reserve(task)
+      limits.waiting.reserve(task, head?.line)
       const mayPass = this.#kept.length < unreadableLimits.passedOverMax
       if (mayPass && unreadable.isKeptFrom(order.version, record, asOfMs)) {
         this.#kept.push(task)

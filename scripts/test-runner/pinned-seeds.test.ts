@@ -15,6 +15,8 @@ const pins: readonly SeededRun[] = [
   { file: 'test-cluster/queues/queue-model.test.ts', seed: 687_781_859, seeds: 1 },
   // A bucket filled for too long while a task kept its token and waited for another limit.
   { file: 'test-cluster/queues/queue-model.test.ts', seed: 538_014_610, seeds: 1 },
+  // Among more than 32 keys, a task passed an older one of its key that had another handler.
+  { file: 'test-cluster/queues/queue-model.test.ts', seed: 913_591_465, seeds: 1 },
   // A schedule was moved onto the instant of a run from an older definition, and did not warn.
   {
     file: 'engine/api/schedules/schedule-model.test.ts',

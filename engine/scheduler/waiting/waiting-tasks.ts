@@ -150,13 +150,17 @@ export class WaitingTasks {
     this.putBack(waiting)
   }
 
-  /** Takes a task out of its line for one worker. It stays on its wait list until it is leased. */
-  reserve(task: WaitingTask): void {
+  /**
+   * Takes a task out of its line for one worker, and counts it as a start of the line whose turn it
+   * was. The task stays on its wait list until it is leased.
+   */
+  reserve(task: WaitingTask, inTurn: TaskLine = task.line): void {
     const { line } = task
-    const room = this.#rooms.get(line.queue)?.get(line.handler ?? '')
-    room?.charge(line, this.#options.machine().clockMs)
+    const room = this.#rooms.get(inTurn.queue)?.get(inTurn.handler ?? '')
+    room?.charge(inTurn, this.#options.machine().clockMs)
     line.tasks.remove(task)
     this.update(line)
+    if (inTurn !== line) this.update(inTurn)
   }
 
   /** Returns a reserved task to its place, unless it has left its wait list meanwhile. */
