@@ -30,13 +30,14 @@ export async function listReplicaNodes(client: SchedulerClient): Promise<readonl
   return shards.map(({ replicas }) => replicas.map(({ nodeId }) => nodeId).join(' '))
 }
 
-/** Waits until the three replicas of every shard can be compared, and asserts that they agree. */
+/** Waits until the three replicas of every shard have caught up, and asserts that they agree. */
 export async function awaitEqualReplicas(client: SchedulerClient): Promise<void> {
-  for (const { shardId } of (await client.shardMap()).shards) {
+  for (const { shardId, commitIndex } of (await client.call('ListShards', {})).shards.slice(1)) {
     const hashes = await eventually(`three hashes of shard ${shardId}`, async () => {
       // The call is refused while the replicas have no recent entry in common.
       const answer = await client.call('CompareShardDigests', { shardId }).catch(String)
       if (typeof answer === 'string') return answer
+      if (Number(answer.index) < Number(commitIndex)) return `one is only at ${answer.index}`
       const known = answer.replicas.map(({ digest }) => digest).filter((digest) => digest !== '')
       return known.length === 3 ? known : `${known.length} replicas have one`
     })

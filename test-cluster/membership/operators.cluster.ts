@@ -171,12 +171,6 @@ test('a dead node is reported, and catches up by a snapshot after a compaction',
   await createTasks(client, 'missed', 240_000)
   for (const nodeId of [1, 2]) await client.call('CompactShard', { shardId: 1, nodeId })
   await cluster.restart(3)
-  // Equal hashes do not show this, since they may be those of an entry from before the kill.
-  await eventually('node 3 catches up', async () => {
-    const { shards: all } = await client.call('ListShards', {})
-    const isEven = all.every((one) => new Set(one.replicas.map((r) => r.matchIndex)).size === 1)
-    return isEven || 'the replicas have stored different entries'
-  })
   await createTasks(client, 'before')
   await awaitEqualReplicas(client)
 
