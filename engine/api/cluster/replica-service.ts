@@ -77,11 +77,11 @@ export const replicaMethods: Methods<'ClusterService', ClusterContext> = {
     const { leadersOnly, dryRun, maxParallel, requestId } = request
     runValidation((v) => checkBulkMove(v, requestId, maxParallel))
     const known = findOperationByRequestId(context, requestId, call)
-    if (known !== undefined) return { operation: known, moves: [] }
     await node.resources.refresh(call.timeoutMs)
     const isFit = buildFitnessCheck(node)
     const moves = previewMoves(node.topology, { moves: leadersOnly ? 'leaders' : 'all', isFit })
-    if (dryRun) return { operation: null, moves }
+    // A repeated call gets the moves that are left.
+    if (dryRun || known !== undefined) return { operation: known ?? null, moves }
     const details = { leadersOnly, maxParallel }
     const what = `spreads ${leadersOnly ? 'leaders' : 'replicas and leaders'} over the nodes`
     const started = await startAdminOperation(context, { kind, details, what }, request, call)
@@ -96,12 +96,11 @@ export const replicaMethods: Methods<'ClusterService', ClusterContext> = {
     checkBulkMove(v, requestId, maxParallel)
     v.check()
     const known = findOperationByRequestId(context, requestId, call)
-    if (known !== undefined) return { operation: known, moves: [] }
     await node.resources.refresh(call.timeoutMs)
-    await assertFactorIsPossible(node, factor)
+    if (known === undefined) await assertFactorIsPossible(node, factor)
     const wanted = { ...node.topology, replicationFactor: factor }
     const moves = previewMoves(wanted, { moves: 'count', isFit: buildFitnessCheck(node) })
-    if (dryRun) return { operation: null, moves }
+    if (dryRun || known !== undefined) return { operation: known ?? null, moves }
     await node.resources.propose({ type: 'SetReplicationFactor', factor }, call.timeoutMs)
     const details = { onlyCount: true, maxParallel }
     const what = `gives each shard ${factor} ${factor === 1 ? 'replica' : 'replicas'}`
