@@ -86,7 +86,7 @@ const rules: readonly StepRule[] = [
   { step: 'scheduler: leader plans', path: /^engine\/scheduler\/leader-scheduler/ },
   {
     step: 'scheduler: leader plans',
-    path: /^engine\/(node\/wakeup-scheduler|scheduler\/clock-quorum)/,
+    path: /^engine\/(node\/wakeup-scheduler|scheduler\/(clock-(quorum|advancer)|grant-planner))/,
   },
   { step: 'executor: webhook', path: /^engine\/(delivery\/|scheduler\/build-attempt)/ },
   { step: 'executor: webhook', path: /^node_modules\/undici\// },

@@ -14,17 +14,17 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'stall-ends-leases',
     rule: 'LEADER-11',
-    file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'sparedLeases: this.stalls.sparedLeases,',
+    file: 'engine/scheduler/clock-advancer.ts',
+    find: 'sparedLeases: this.#stalls.sparedLeases,',
     replace: '',
     effect: 'work that was answered during an outage is delivered again',
   },
   {
     id: 'stall-spares-for-ever',
     rule: 'LEADER-11',
-    file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'this.stalls.isRefundDue = false',
-    replace: 'this.stalls.isRefundDue = true',
+    file: 'engine/scheduler/clock-advancer.ts',
+    find: 'this.#stalls.isRefundDue = false',
+    replace: 'this.#stalls.isRefundDue = true',
     effect: 'after one stall, the sessions of dead executors never expire',
   },
   {

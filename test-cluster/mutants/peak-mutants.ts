@@ -142,7 +142,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'waiting-removals-spin',
     rule: 'PEAK-3',
-    file: 'engine/scheduler/leader-scheduler.ts',
+    file: 'engine/scheduler/clock-advancer.ts',
     find: 'removalsMax !== 0',
     replace: 'true',
     effect: 'a leader fills its log with entries that do nothing',

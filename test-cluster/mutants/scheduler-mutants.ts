@@ -154,17 +154,17 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'standing-clock-forgotten',
     rule: 'LEADER-5',
-    file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'withReading(this.jumps, reading, this.ttlMs)',
-    replace: 'this.jumps',
+    file: 'engine/scheduler/clock-advancer.ts',
+    find: 'withReading(this.#jumps, reading, this.#ttlMs)',
+    replace: 'this.#jumps',
     effect: 'sessions that were renewed while the clock stood end when it catches up',
   },
   {
     id: 'sparing-lost-with-entry',
     rule: 'LEADER-5',
-    file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'if (error === undefined) this.jumps = jumps',
-    replace: 'this.jumps = jumps',
+    file: 'engine/scheduler/clock-advancer.ts',
+    find: 'if (error === undefined) this.#jumps = jumps',
+    replace: 'this.#jumps = jumps',
     effect: 'a new leader whose first entry is dropped sends again everything that runs',
   },
   {
@@ -219,7 +219,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'dropped-grant-forgotten',
     rule: 'S-17',
-    file: 'engine/scheduler/leader-scheduler.ts',
+    file: 'engine/scheduler/grant-planner.ts',
     find: 'for (const key of keys) machine.putBackReady(key)',
     replace: 'if (error === undefined) for (const key of keys) machine.putBackReady(key)',
     effect: 'a task whose grant was dropped never fires',
@@ -243,7 +243,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'slots-released-twice',
     rule: 'S-14',
-    file: 'engine/scheduler/leader-scheduler.ts',
+    file: 'engine/scheduler/grant-planner.ts',
     find: 'slots.release(keys.length)',
     replace: 'slots.release(2 * keys.length)',
     effect: 'the executor takes more than it can do (Dapr 1.18.3)',

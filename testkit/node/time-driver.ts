@@ -5,7 +5,7 @@
 
 import { systemClock } from '#base/clock'
 import { stepMs } from '#engine/node/dispatch/wakeup-scheduler'
-import { advanceIntervalMs } from '#engine/scheduler/leader-scheduler'
+import { advanceIntervalMs } from '#engine/scheduler/clock-advancer'
 import type { Machine } from '#machine'
 import type { ManualClock } from './manual-clock.ts'
 import type { SerialExecutor } from './serial-executor.ts'

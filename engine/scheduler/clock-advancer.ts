@@ -1,0 +1,152 @@
+// Decides when a leader's entry advances the shard's replicated clock to the "approved time", which
+// is the time that a majority of the voters' clocks has reached. An executor holds its leases under
+// one session with a TTL, and "sparing" the sessions extends them by as much as the clock advances.
+//   LEADER-4. While leases are held the shard clock stays current, so a session never expires
+//       because it was renewed against a stale clock.
+//   LEADER-5. A session loses no more of its TTL than the time elapsed on the leader's monotonic
+//       clock, plus clockLagMaxMs. When the approved time jumps (a late ping, a clock that was
+//       set), at once or gradually, the sessions are extended (clock-jumps.ts).
+
+import type { TaskRecord } from '#machine'
+import { trackAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
+import { clockLagMaxMs } from './executor-session.ts'
+import type { LeaderSchedulerOptions } from './leader-options.ts'
+import { computeRemovalLimit } from './removal-pace.ts'
+import type { StallWatch } from './stall-watch.ts'
+import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
+
+/**
+ * The minimum time between two clock advances. It limits the rate of log entries, and adds up to
+ * this much dispatch delay.
+ */
+export const advanceIntervalMs = 3
+
+export class ClockAdvancer {
+  readonly #options: LeaderSchedulerOptions
+  readonly #stalls: StallWatch
+  #advancedAtMs = Number.NEGATIVE_INFINITY
+  /** The longest TTL among the sessions found in the machine in this term. */
+  #inheritedTtlMs = 0
+  /** The latest due time in the wait lists: the clock must reach it even if nothing starts. */
+  #heldDueMs = 0
+  /**
+   * Tracks jumps of the shard clock (LEADER-5). It is undefined until the first advance of this
+   * term, which always spares the sessions.
+   */
+  #jumps: ClockJumpTracker | undefined
+
+  constructor(options: LeaderSchedulerOptions, stalls: StallWatch) {
+    this.#options = options
+    this.#stalls = stalls
+  }
+
+  lead(): void {
+    this.#jumps = undefined
+    this.#heldDueMs = 0
+    this.#inheritedTtlMs = 0
+  }
+
+  /** The monotonic time before which a due timer alone does not advance the clock again. */
+  get earliestMs(): number {
+    return this.#advancedAtMs + advanceIntervalMs
+  }
+
+  /** Must be called for each session that the leader finds in the machine. */
+  noteSessionTtl(ttlMs: number): void {
+    this.#inheritedTtlMs = Math.max(this.#inheritedTtlMs, ttlMs)
+  }
+
+  /** Must be called for each task that is moved to a wait list. */
+  noteHeld(task: TaskRecord): void {
+    this.#heldDueMs = Math.max(this.#heldDueMs, task.nextAttemptAtMs)
+  }
+
+  /**
+   * Adds a clock advance to the plan if one is needed, and otherwise schedules the next step. The
+   * clock advances when something is due, and ahead of any other command: a session's TTL counts
+   * from the shard clock, which must therefore be current (LEADER-4).
+   */
+  addAdvance(
+    others: WorkPlan | undefined,
+    nowMs: number | undefined,
+    startedMs: number,
+  ): WorkPlan | undefined {
+    const { machine } = this.#options.replica
+    const removalsMax = computeRemovalLimit(
+      this.#options.replica,
+      Math.max(nowMs ?? 0, machine.clockMs),
+    )
+    const paced = {
+      type: 'AdvanceClock',
+      ...(removalsMax !== undefined && { removalsMax }),
+      sparedLeases: this.#stalls.sparedLeases,
+    } as const
+    const dueMs = this.#nextDueMs(removalsMax !== 0)
+    const { earliestMs } = this
+    const hasOthers = others !== undefined && others.commands.length > 0
+    const moves = nowMs !== undefined && nowMs > machine.clockMs
+    let plan = others
+    if (moves) {
+      const due = dueMs !== undefined && dueMs <= nowMs && startedMs >= earliestMs
+      const stale = machine.sessionLeaseCount > 0 && nowMs - machine.clockMs >= clockLagMaxMs
+      if (due || stale || machine.isLostPeriodOpen || hasOthers) {
+        this.#advancedAtMs = startedMs
+        const { spares, jumps } = trackAdvance(this.#jumps, {
+          from: machine.clockMs,
+          to: { clockMs: nowMs, atMs: startedMs },
+          ttlMs: this.#ttlMs,
+          lossMaxMs: clockLagMaxMs,
+          coversStall: this.#stalls.isRefundDue,
+        })
+        const advance = { ...paced, clockMs: nowMs, sparesSessions: spares }
+        return mergePlans([createPlan([advance], this.#buildTrackerUpdate(jumps, spares)), others])
+      }
+    } else if (hasOthers && this.#jumps !== undefined) {
+      // The clock does not advance, so a session that this entry renews counts from the old time.
+      // The jump tracker needs that reading too.
+      const reading = { clockMs: machine.clockMs, atMs: startedMs }
+      plan = mergePlans([
+        createPlan([], this.#buildTrackerUpdate(withReading(this.#jumps, reading, this.#ttlMs))),
+        plan,
+      ])
+    }
+    if (!moves && dueMs !== undefined && dueMs <= machine.clockMs) {
+      // One entry fires a bounded number of timers; the rest need another entry (WHEEL-4).
+      const { clockMs } = machine
+      return mergePlans([plan, createPlan([{ ...paced, clockMs, sparesSessions: false }])])
+    }
+    if (dueMs === undefined) return plan
+    const waitMs = Math.max(dueMs - (nowMs ?? dueMs - 50), earliestMs - startedMs, 1)
+    this.#options.wakeAt(this.#options.clock.wallMs() + waitMs)
+    return plan
+  }
+
+  /**
+   * Returns a callback that stores the new jump tracker if the entry succeeds. If the outcome is
+   * unknown, the old tracker stays, since sparing the sessions again is harmless.
+   */
+  #buildTrackerUpdate(jumps: ClockJumpTracker, spares = false): WorkPlan['settle'] {
+    return (error) => {
+      if (error === undefined) this.#jumps = jumps
+      if (error === undefined && spares) this.#stalls.isRefundDue = false
+    }
+  }
+
+  /**
+   * Returns the next time that the shard clock must reach. Tasks in wait lists count too, because
+   * they only become READY when the clock reaches their due time.
+   */
+  #nextDueMs(withRemovals: boolean): number | undefined {
+    const { machine } = this.#options.replica
+    const timerMs = machine.nextDueMs(withRemovals)
+    if (this.#heldDueMs <= machine.clockMs) return timerMs
+    return Math.min(timerMs ?? this.#heldDueMs, this.#heldDueMs)
+  }
+
+  /** The longest session TTL. */
+  get #ttlMs(): number {
+    const { session, work, stealing } = this.#options
+    const openedMs = Math.max(work?.longestTtlMs ?? 0, stealing?.longestTtlMs ?? 0)
+    return Math.max(session.ttlMs, this.#inheritedTtlMs, openedMs)
+  }
+}

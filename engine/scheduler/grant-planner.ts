@@ -1,0 +1,316 @@
+// Sorts a leader's ready tasks in each step of leader-scheduler.ts. Those that may start are
+// granted to this node's executor or handed to a node that steals work. The others are held in
+// wait lists until there is room for them. `asOfMs` is the shard clock at the moment when the
+// planned entry is applied, and `startedMs` is the monotonic time at which the step began.
+//   LEADER-2. An executor sees a task only after its grant is committed and applied here.
+
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import {
+  contentBytes,
+  type Machine,
+  hasMissedStartDeadline,
+  namespaceOf,
+  type TaskRecord,
+} from '#machine'
+import type { ClockAdvancer } from './clock-advancer.ts'
+import { InheritedBacklog } from './inherited-backlog.ts'
+import { LaneFiller } from './lane-filler.ts'
+import type { Contender } from './limits/lane-turns.ts'
+import type { LeaderSchedulerOptions } from './leader-options.ts'
+import { ArchiveWait } from './limits/archive-wait.ts'
+import type { ResourceQueues } from './limits/resource-queues.ts'
+import { externalWaitLists, pauseCondition, StartConditions } from './limits/start-conditions.ts'
+import { SlotLine } from './limits/slot-line.ts'
+import { WaitTimeouts } from './wait-timeouts.ts'
+import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
+
+/** The maximum number of leases that one log entry grants. */
+const grantsPerEntryMax = 256
+/**
+ * The maximum number of tasks that one step moves into or out of a wait list. It limits how long
+ * the step blocks the event loop.
+ */
+const holdsPerStepMax = 5_000
+/** A step also stops taking ready tasks once their payloads add up to this. */
+const bytesPerStepMax = 16 << 20
+/**
+ * The size of a step's first batch of ready tasks. It is small because each task costs a read,
+ * which is wasted if no task may start.
+ */
+const firstBatchSize = 16
+/** The approximate size of one grant in an entry. */
+const grantBytes = 48
+
+/** What the planner needs from the scheduling loop. */
+interface Leader {
+  readonly advancer: ClockAdvancer
+  readonly isActive: () => boolean
+  readonly canGrant: () => boolean
+  /** Called when a step plans grants for this node's executor. */
+  readonly onGrant: (startedMs: number) => void
+}
+
+export class GrantPlanner {
+  /** True if this step found ready tasks, but other shards had taken all executor slots. */
+  isWaitingItsTurn = false
+  readonly #options: LeaderSchedulerOptions
+  readonly #leader: Leader
+  readonly #contender: Contender
+  /** The ready tasks line up for this node's slots, and for those of nodes that steal work. */
+  readonly #localLine: SlotLine
+  readonly #remoteLine: SlotLine
+  readonly #backlog: InheritedBacklog
+  readonly #lanes: LaneFiller
+  readonly #conditions: StartConditions
+  readonly #archiveWait: ArchiveWait | undefined
+  readonly #waitTimeouts: WaitTimeouts | undefined
+  /** The resources that attempts occupy: hosts and concurrency keys. */
+  readonly #resources: readonly ResourceQueues[]
+
+  constructor(options: LeaderSchedulerOptions, leader: Leader) {
+    this.#options = options
+    this.#leader = leader
+    const { clock, wakeAt, holds, limits, hosts, keys, archive } = options
+    const { isActive, canGrant } = leader
+    const machine = (): Machine => options.replica.machine
+    this.#contender = { machine, agingMsOf: this.#agingMsOf, canGrant }
+    this.#localLine = new SlotLine(this.#contender, options.slotTurns)
+    this.#remoteLine = new SlotLine(this.#contender)
+    this.#remoteLine.join()
+    this.#backlog = new InheritedBacklog(machine, () => this.#localLine.shardCount)
+    this.#lanes = new LaneFiller({ machine, clock, wakeAt, isActive })
+    this.#resources = [hosts, keys].filter((queues) => queues !== undefined)
+    this.#waitTimeouts = hosts && new WaitTimeouts({ machine, clock, wakeAt }, hosts)
+    const appliedIndex = (): number => machine().appliedIndex
+    const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
+    this.#archiveWait = archive && new ArchiveWait({ archive, appliedIndex, wakeIn })
+    this.#conditions = new StartConditions([
+      pauseCondition(holds),
+      ...(this.#archiveWait ? [this.#archiveWait] : []),
+      externalWaitLists,
+      ...this.#resources.map((queues) => queues.condition(machine)),
+      limits.condition,
+    ])
+  }
+
+  lead(): void {
+    this.#localLine.join()
+    this.#backlog.lead()
+    for (const queues of this.#resources) queues.lead(this.#contender)
+    const { limits, replica } = this.#options
+    replica.machine.setWeightOverrides((queue, key) => limits.view.weightOf(queue, key))
+  }
+
+  follow(): void {
+    this.#localLine.leave()
+    this.#backlog.end()
+    this.#options.limits.follow()
+    for (const queues of this.#resources) queues.reset()
+  }
+
+  /** True if tasks wait for a host or a concurrency key. */
+  get waitsForResources(): boolean {
+    return (
+      this.#leader.isActive() &&
+      this.#resources.some((queues) => queues.hasWaitingTasks(this.#options.replica.machine))
+    )
+  }
+
+  /** Must be called at the start of each step. */
+  begin(term: number): void {
+    const { machine } = this.#options.replica
+    for (const queues of this.#resources) queues.begin(machine, this.#backlog.readsMax)
+    this.#options.limits.begin(term)
+    this.isWaitingItsTurn = false
+  }
+
+  /** Must be called once the plan of a proposed entry has been settled. */
+  settle(): void {
+    this.#options.limits.permits?.settle()
+    for (const queues of this.#resources) queues.settleGrants(this.#options.replica.machine)
+  }
+
+  /** Plans the grants for this node's executor, and expires tasks that are too late to start. */
+  planLocal(asOfMs: number, startedMs: number): WorkPlan | undefined {
+    this.#backlog.step(asOfMs)
+    const { machine } = this.#options.replica
+    if (asOfMs > machine.clockMs && startedMs < this.#leader.advancer.earliestMs) {
+      // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
+      this.#lanes.fill(machine.clockMs)
+      const mayRelease = this.waitsForResources || this.#archiveWait?.isInUse === true
+      if (machine.readyCount === 0 && !mayRelease) return undefined
+    }
+    this.#archiveWait?.expire(asOfMs)
+    this.#releaseHeld()
+    this.#lanes.fill(asOfMs)
+    if (machine.readyCount === 0) return undefined
+    this.#routeWorkerTasks(asOfMs)
+    // If priorities compete, the first slots may belong to other shards, so look at all of them.
+    const isContested = machine.readyCount > 0 && this.#localLine.begin(startedMs)
+    const wanted = isContested ? Infinity : machine.readyCount
+    const slots = this.#options.slots.reserve(Math.min(grantsPerEntryMax, wanted))
+    this.isWaitingItsTurn = slots === 0
+    if (slots === 0) return undefined
+    const granted: TaskRecord[] = []
+    const expired: string[] = []
+    for (const task of this.#takeStartable(this.#localLine, slots, asOfMs)) {
+      // This check of the start deadline must match the machine's. A task that the machine refuses
+      // to expire would come back here for ever.
+      if (hasMissedStartDeadline(task, asOfMs)) expired.push(task.key)
+      else granted.push(task)
+    }
+    // Older versions stored timers without marking those of worker tasks. Such tasks are only
+    // recognised when they are taken above, so route them now.
+    this.#routeWorkerTasks(asOfMs)
+    this.#options.slots.release(slots - granted.length)
+    return mergePlans([this.#planExpiry(expired), this.#planLeases(granted, startedMs)])
+  }
+
+  /** Plans the grants for the nodes that have asked to steal work. */
+  planRemote(asOfMs: number, startedMs: number): WorkPlan | undefined {
+    const { hosts, stealing } = this.#options
+    return stealing?.plan(asOfMs, (count) => {
+      this.#remoteLine.begin(startedMs)
+      const taken = this.#takeStartable(this.#remoteLine, count, asOfMs)
+      hosts?.markRemote(taken)
+      return taken
+    })
+  }
+
+  planWaitTimeouts(asOfMs: number): WorkPlan | undefined {
+    return this.#waitTimeouts?.plan(asOfMs)
+  }
+
+  #planExpiry(keys: readonly string[]): WorkPlan | undefined {
+    if (keys.length === 0) return undefined
+    return createPlan([{ type: 'ExpireTasks', keys }], (error) => {
+      if (error === undefined) return
+      for (const key of keys) this.#options.replica.machine.putBackReady(key)
+    })
+  }
+
+  #planLeases(tasks: readonly TaskRecord[], startedMs: number): WorkPlan | undefined {
+    if (tasks.length === 0) return undefined
+    const { session, slots, replica } = this.#options
+    const { sessionId } = session
+    const keys = tasks.map((task) => task.key)
+    this.#leader.onGrant(startedMs)
+    const grant = commandToFields({ type: 'GrantLeases', sessionId, start: true, keys })
+    const settle: WorkPlan['settle'] = (error, [, outcome]) => {
+      const { machine } = replica
+      slots.release(keys.length)
+      if (error !== undefined || outcome?.ok !== true) {
+        for (const key of keys) machine.putBackReady(key)
+        return
+      }
+      // Record the renewal only after the check above: a refused grant means that the session has
+      // expired.
+      session.recordRenewal(startedMs)
+      for (const position of outcome.granted ?? []) {
+        const task = machine.readTask(keys[position] ?? '')
+        if (task !== undefined) session.start(task, machine.clockMs)
+      }
+    }
+    return { commands: [session.open(), grant], bytes: keys.length * grantBytes, settle }
+  }
+
+  #hold(task: TaskRecord, waitList: string): void {
+    const { limits, hosts } = this.#options
+    limits.hold(task, waitList, () => hosts?.describeOpenBreaker(waitList) === '')
+    this.#leader.advancer.noteHeld(task)
+  }
+
+  /**
+   * Takes up to `slots` ready tasks that may start. Tasks that may not are moved to a wait list.
+   */
+  #takeStartable(line: SlotLine, slots: number, asOfMs: number): TaskRecord[] {
+    const { machine } = this.#options.replica
+    const taken: TaskRecord[] = []
+    const isOverBudget = (): boolean => this.#options.hosts?.isOverBudget === true
+    let batchSize = firstBatchSize
+    let examined = 0
+    let isExhausted = false
+    let bytes = 0
+    while (
+      taken.length < slots &&
+      this.#fitsStep(examined - taken.length, bytes) &&
+      !isOverBudget()
+    ) {
+      const count = Math.min(batchSize, slots - taken.length)
+      const some = line.take(count, slots - taken.length, asOfMs)
+      isExhausted = some.length === 0
+      if (isExhausted) break
+      examined += some.length
+      batchSize *= 2
+      const behind: string[] = []
+      for (const task of some) {
+        bytes += contentBytes(task)
+        // A task released from a wait list has capacity reserved, and must not queue again.
+        if (isOverBudget() && !machine.wasReleased(task.key)) {
+          behind.push(task.key)
+          continue
+        }
+        this.#backlog.noteRead(task)
+        const waitList = this.#conditions.admit(task, asOfMs)
+        if (waitList === undefined) taken.push(task)
+        else {
+          this.#hold(task, waitList)
+          this.#waitTimeouts?.note(task, waitList, asOfMs)
+        }
+      }
+      for (const key of behind.toReversed()) machine.putBackReady(key)
+    }
+    // More tasks may be ready than one step examines, or other shards may not use their slots.
+    const hasMore = line.end() || !isExhausted
+    if (hasMore && taken.length < slots)
+      this.#options.wakeAt(this.#options.clock.wallMs() + (this.#options.hosts?.restMs ?? 1))
+    return taken
+  }
+
+  /** Moves tasks for workers to their wait lists, even while this node's executor is full. */
+  #routeWorkerTasks(asOfMs: number): void {
+    const { machine } = this.#options.replica
+    const { work, holds, clock } = this.#options
+    if (work === undefined) return
+    for (let count = 0, bytes = 0; this.#fitsStep(count, bytes); count += 1) {
+      const [task] = machine.takeWork(1, asOfMs)
+      if (task === undefined) return
+      bytes += contentBytes(task)
+      this.#backlog.noteRead(task)
+      const { queue, extra } = task.definition
+      const held =
+        holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
+        this.#archiveWait?.waitListFor(task, asOfMs)
+      this.#leader.advancer.noteHeld(task)
+      if (held === undefined) work.hold(task)
+      else this.#hold(task, held)
+      if (held !== undefined) this.#waitTimeouts?.note(task, held, asOfMs)
+    }
+    this.#options.wakeAt(clock.wallMs() + 1)
+  }
+
+  readonly #agingMsOf = ({ key, definition }: TaskRecord): number =>
+    this.#options.agingMsOf(namespaceOf(key), definition.queue)
+
+  #releaseHeld(): void {
+    const { machine } = this.#options.replica
+    const { holds, clock } = this.#options
+    for (const waitList of machine.waitLists()) {
+      const room = Math.min(Math.floor(this.#conditions.roomAt(waitList)), holdsPerStepMax)
+      if (room < 1) continue
+      const released = machine.releaseHeld(waitList, room)
+      if (released === holdsPerStepMax) this.#options.wakeAt(clock.wallMs() + 1)
+    }
+    if (machine.waitLists().length > 0 && holds.nextEndMs !== Number.POSITIVE_INFINITY) {
+      this.#options.wakeAt(holds.nextEndMs)
+    }
+    for (const queues of this.#resources) queues.release(machine, holdsPerStepMax)
+    const tryInMs = Math.min(...this.#resources.map((queues) => queues.nextTryInMs(machine)))
+    if (tryInMs !== Number.POSITIVE_INFINITY)
+      this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
+  }
+
+  #fitsStep(heldCount: number, bytes: number): boolean {
+    return heldCount < (this.#backlog.readsMax ?? holdsPerStepMax) && bytes < bytesPerStepMax
+  }
+}
