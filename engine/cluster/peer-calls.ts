@@ -4,12 +4,8 @@
 import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
-import type {
-  LocalShard,
-  RequestOf,
-  ShardCallName,
-  WriteRequest,
-} from '#engine/scheduler/local-shard'
+import type { LocalShard } from '#engine/scheduler/local-shard'
+import type { RequestOf, ShardCallName, WriteRequest } from '#engine/scheduler/shard-calls'
 import { serveCheckIn } from './membership/admission-handler.ts'
 import type { MetadataClient } from './metadata/metadata-client.ts'
 import { type NodeCalls, createUnknownCallError } from './node-calls.ts'

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { RaftGroupId, NodeId } from '#base/brand'
 import { type ErrorCode, errorTable, SchedulerError } from '#engine/kernel/errors'
-import type { LocalShard, WriteAnswer, WriteRequest } from '#engine/scheduler/local-shard'
+import type { WriteAnswer, WriteRequest } from '#engine/scheduler/shard-calls'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { nextTurn, FrozenClock, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
@@ -41,7 +41,7 @@ const notLeader = (leader: number): SchedulerError =>
 /** A router of a node that holds no replica; each call to another node takes a millisecond. */
 function routerTo(
   answers: (asked: Asked, count: number) => WriteAnswer | SchedulerError,
-  locals: ReadonlyMap<RaftGroupId, LocalShard> = new Map(),
+  locals: RouterOptions['shards'] = new Map(),
   more: Pick<RouterOptions, 'level'> = {},
 ): { router: Router; asked: Asked[]; clock: FrozenClock } {
   const clock = new FrozenClock()

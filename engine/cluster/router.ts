@@ -4,14 +4,14 @@
 import { type RaftGroupId, type NodeId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import { notLeaderError, SchedulerError } from '#engine/kernel/errors'
+import type { LocalShard } from '#engine/scheduler/local-shard'
 import type {
   AnswerOf,
-  LocalShard,
   RequestOf,
   ShardCallName,
   ShardHandlers,
   WriteRequest,
-} from '#engine/scheduler/local-shard'
+} from '#engine/scheduler/shard-calls'
 import { isReport } from '#engine/shard/codec/command-codec'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import { DiskFailure, StateDamageError } from '#storage'

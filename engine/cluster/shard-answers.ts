@@ -3,7 +3,7 @@
 // call must not fail. The response names the remaining records instead, and the caller reads them.
 
 import { pack, unpack } from 'msgpackr'
-import type { AnswerOf, ReadRequest, ShardCallName } from '#engine/scheduler/local-shard'
+import type { AnswerOf, ReadRequest, ShardCallName } from '#engine/scheduler/shard-calls'
 import {
   decodeSchedule,
   decodeTask,

@@ -1,50 +1,29 @@
-// Defines the calls that can be made to a shard, and implements them on the local replica. The same
-// handlers serve this node's API and requests from other nodes; cluster/router.ts finds the leader.
-// Several optional fields are missing from the responses of nodes with an older release.
+// Implements the calls to a shard (shard-calls.ts) on the local replica. The same handlers serve
+// this node's API and requests from other nodes; cluster/router.ts finds the leader.
 
 import { defined } from '#base/assert'
 import { type RaftGroupId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { RetentionCounts } from '#engine/catalog/retention-counts'
 import { notLeaderError, overloaded, type SchedulerError } from '#engine/kernel/errors'
-import { type CommandFields, isWaitBegun } from '#engine/shard/codec/command-codec'
-import {
-  type DeadCursor,
-  type DeadLetterQuery,
-  findDeadLetters,
-} from '#engine/shard/query/dead-letters'
+import { isWaitBegun } from '#engine/shard/codec/command-codec'
+import { findDeadLetters } from '#engine/shard/query/dead-letters'
 import { DueCounter } from '#engine/shard/query/due-counter'
-import {
-  type FailureGroups,
-  type FailureQuery,
-  groupFailures,
-} from '#engine/shard/query/failure-groups'
-import { type CountedJobs, countJobs, type JobCountQuery } from '#engine/shard/query/job-counts'
-import { findNewest, type NewestQuery, type NewestTasks } from '#engine/shard/query/newest-tasks'
+import { type FailureGroups, groupFailures } from '#engine/shard/query/failure-groups'
+import { type CountedJobs, countJobs } from '#engine/shard/query/job-counts'
+import { findNewest } from '#engine/shard/query/newest-tasks'
 import { readOccurrencePage } from '#engine/shard/query/occurrence-scan'
-import {
-  type FoundSchedules,
-  ScheduleIndex,
-  type ScheduleSearch,
-} from '#engine/shard/query/schedule-index'
+import { ScheduleIndex } from '#engine/shard/query/schedule-index'
 import { countSchedules, scanSchedules } from '#engine/shard/query/schedule-scan'
-import { type CountedTasks, countTasks, type TaskCountQuery } from '#engine/shard/query/task-counts'
-import type { TaskFilter } from '#engine/shard/query/task-filter'
+import { type CountedTasks, countTasks } from '#engine/shard/query/task-counts'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import { searchTasks } from '#engine/shard/query/task-search'
-import { type Usage, measureShardUsage, type UsageQuery } from '#engine/shard/query/usage'
-import { type EventsRequest, type FoundEvents, readEvents } from '#engine/shard/read-events'
+import { type Usage, measureShardUsage } from '#engine/shard/query/usage'
+import { type EventsRequest, readEvents } from '#engine/shard/read-events'
 import type { ShardReplica } from '#engine/shard/replica'
 import { readTaskViews } from '#engine/shard/task-view'
-import { type TaskWait, TaskWaits } from '#engine/shard/task-waits'
-import {
-  type DueOfQueue,
-  childKey,
-  joinKey,
-  type Outcome,
-  type ScheduleRecord,
-  type TaskRecord,
-} from '#machine'
+import { TaskWaits } from '#engine/shard/task-waits'
+import { type DueOfQueue, childKey, joinKey } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
 import {
@@ -53,16 +32,11 @@ import {
   ShardForecaster,
 } from './forecast/shard-forecast.ts'
 import type { LimitView } from './limits/limit-view.ts'
-import type { LimitCalls, ShardLimits } from './limits/shard-limits.ts'
-import type { ReceiverStats } from './limits/receiver-stats.ts'
+import type { ShardLimits } from './limits/shard-limits.ts'
 import type { Proposer } from './proposer.ts'
 import type { TimeSources } from './schedules/schedule-times.ts'
-import { countQueueKeys, type QueueKeys, type QueueKeysQuery } from '#engine/shard/stats/queue-keys'
-import {
-  type QueueStatsQuery,
-  computeShardQueueStats,
-  type ShardQueueStats,
-} from './backlog/queue-stats.ts'
+import { countQueueKeys, type QueueKeys } from '#engine/shard/stats/queue-keys'
+import { computeShardQueueStats, type ShardQueueStats } from './backlog/queue-stats.ts'
 import {
   type RetainedRequest,
   RetainedScan,
@@ -79,9 +53,21 @@ import {
   findHold,
   receiversWithLimits,
   type HoldReason,
-  type TaskHold,
   type WaitReasons,
 } from './backlog/task-hold.ts'
+import type {
+  AnswerOf,
+  Consistency,
+  DeadLetterAnswer,
+  EventsAnswer,
+  ListAnswer,
+  ListRequest,
+  ReadRequest,
+  RequestOf,
+  ShardHandlers,
+  WriteAnswer,
+  WriteRequest,
+} from './shard-calls.ts'
 import type { StealAnswer, StealRequest } from './steal-calls.ts'
 import type {
   AwaitWorkAnswer,
@@ -94,137 +80,11 @@ import type {
 import type { WorkStealingSource } from './work-stealing.ts'
 import type { WorkerMatcher } from './worker-matcher.ts'
 
-export interface Call<Request, Answer> {
-  readonly request: Request
-  readonly answer: Answer
-}
-
-/** Every call to a shard's leader. The property names of requests and answers are a wire format. */
-export interface ShardCalls extends LimitCalls {
-  write: Call<WriteRequest, WriteAnswer>
-  read: Call<ReadRequest, WriteAnswer>
-  list: Call<ListRequest, ListAnswer>
-  count: Call<TaskCountQuery & Consistency, CountedTasks>
-  deadLetters: Call<DeadLetterQuery & Consistency, DeadLetterAnswer>
-  newest: Call<NewestQuery & Consistency, NewestTasks & { readonly clockMs: number }>
-  failures: Call<FailureQuery & Consistency, FailureGroups>
-  jobs: Call<JobCountQuery & Consistency, CountedJobs>
-  schedules: Call<ScheduleSearch & Consistency, FoundSchedules & { readonly clockMs: number }>
-  receivers: Call<{ readonly namespace: string }, { readonly receivers: readonly ReceiverStats[] }>
-  queueStats: Call<QueueStatsQuery & Consistency, ShardQueueStats>
-  queueKeys: Call<QueueKeysQuery & Consistency, QueueKeys>
-  usage: Call<UsageQuery & Consistency, Usage>
-  /** Collects the data for the list of problems and for notification rules. */
-  conditions: Call<ConditionsQuery, ShardConditions>
-  /** Finds finished tasks for the background job that limits their number. */
-  retained: Call<RetainedRequest, RetainedTasks>
-  forecast: Call<ForecastQuery, ShardForecast>
-  events: Call<EventsRequest, EventsAnswer>
-  awaitWork: Call<AwaitWorkRequest, AwaitWorkAnswer>
-  leaseWork: Call<LeaseWorkRequest, LeaseWorkAnswer>
-  touchWork: Call<TouchWorkRequest, TouchWorkAnswer>
-  steal: Call<StealRequest, StealAnswer>
-}
-
-export type ShardCallName = keyof ShardCalls
-export type RequestOf<N extends ShardCallName> = ShardCalls[N]['request']
-export type AnswerOf<N extends ShardCallName> = ShardCalls[N]['answer']
-export type ShardHandlers = {
-  readonly [N in ShardCallName]: (request: RequestOf<N>, timeoutMs: number) => Promise<AnswerOf<N>>
-}
-
-interface Consistency {
-  /** If true, the replica answers from its current state. Otherwise the read is linearizable. */
-  readonly stale: boolean
-}
-
-export interface WriteRequest {
-  readonly commands: readonly CommandFields[]
-  /** The estimated size of the encoded commands. */
-  readonly bytes: number
-  /** Keys of tasks to return as they are after the write. */
-  readonly returnTasks: readonly string[]
-  readonly returnSchedules: readonly string[]
-}
-
-export interface WriteAnswer {
-  readonly outcomes: readonly Outcome[]
-  readonly tasks: readonly (TaskRecord | undefined)[]
-  readonly schedules: readonly (ScheduleRecord | undefined)[]
-  /** The shard's replicated clock at the response. It decides which of the tasks are READY. */
-  readonly clockMs: number
-  /** The router sets this if an earlier try of the write may have been applied. */
-  readonly isResent?: boolean
-  /**
-   * Whether each of a read's `dedupeKeys` is still reserved, even if its task is gone. A 0.6.0 node
-   * leaves it out.
-   */
-  readonly areReserved?: readonly boolean[]
-  /** The reason why each task waits. It is set only for a read on the leader. */
-  readonly holds?: readonly (TaskHold | undefined)[]
-}
-
-export interface ReadRequest extends Consistency {
-  readonly tasks: readonly string[]
-  readonly schedules: readonly string[]
-  /** Delays the response until a task reaches one of the given states, is gone, or time is up. */
-  readonly wait?: TaskWait
-  /** If true, `holds` includes details that cost further reads. */
-  readonly explains?: boolean
-  /**
-   * Also returns the tasks that hold these dedupe keys, after the other tasks. A 0.5.0 node leaves
-   * them out.
-   */
-  readonly dedupeKeys?: readonly string[]
-}
-
-interface DeadLetterAnswer {
-  readonly tasks: readonly TaskRecord[]
-  readonly next: DeadCursor | undefined
-  readonly clockMs: number
-}
-
 export interface DueNow {
   readonly queues: ReadonlyMap<string, DueOfQueue>
   /** False while a backlog is still being counted, so that `queues` may be too low. */
   readonly isWhole: boolean
   readonly held: ReadonlyMap<HoldReason, number>
-}
-
-export interface ListRequest extends Consistency {
-  /** What to list. `occurrence` lists those of the filter's schedule, the newest first. */
-  readonly kind: 'task' | 'schedule' | 'occurrence'
-  /** For schedules, '' means all namespaces; `afterId` then includes the namespace. */
-  readonly namespace: string
-  /**
-   * The page starts after this id, or at the beginning if it is ''. For occurrences it is a nominal
-   * time, and the page has earlier ones.
-   */
-  readonly afterId: string
-  /** The maximum number of records to examine, matching or not. It limits the work of one call. */
-  readonly scanMax: number
-  readonly limit: number
-  /**
-   * The approximate size limit for the tasks; the last one may exceed it. The default fills one
-   * message.
-   */
-  readonly bytesMax?: number
-  /** The conditions that listed tasks must meet. Schedules are not filtered. */
-  readonly filter: TaskFilter
-}
-
-export interface ListAnswer {
-  readonly tasks: readonly TaskRecord[]
-  readonly schedules: readonly ScheduleRecord[]
-  /** Where the next page starts, or undefined if this is the last page. */
-  readonly nextAfterId: string | undefined
-  readonly clockMs: number
-}
-
-export interface EventsAnswer extends FoundEvents {
-  /** The current record of each event's task, in order; undefined if there is none. */
-  readonly tasks: readonly (TaskRecord | undefined)[]
-  readonly clockMs: number
 }
 
 const noReasons: WaitReasons = {

@@ -28,7 +28,7 @@ import {
   type WireCallAnswer,
   type WireFrame,
 } from '#engine/cluster/transport/wire'
-import type { WriteRequest } from '#engine/scheduler/local-shard'
+import type { WriteRequest } from '#engine/scheduler/shard-calls'
 import { isReport } from '#engine/shard/codec/command-codec'
 import type { PeerMessage } from '#raft/core'
 import type {

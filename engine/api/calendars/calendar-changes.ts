@@ -10,7 +10,7 @@ import type { RaftGroupId } from '#base/brand'
 import type { Calendar } from '#engine/catalog/calendar-record'
 import type { Router } from '#engine/cluster/router'
 import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/background/scheduler'
-import type { ShardCalls } from '#engine/scheduler/local-shard'
+import type { ShardCalls } from '#engine/scheduler/shard-calls'
 import { planAgain, type PlannedStep } from '#engine/scheduler/schedules/schedule-steps'
 import {
   createCalendarLookup,

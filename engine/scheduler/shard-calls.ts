@@ -1,0 +1,158 @@
+// Defines the calls that can be made to a shard. local-shard.ts implements them.
+// Several optional fields are missing from the responses of nodes with an older release.
+
+import type { CommandFields } from '#engine/shard/codec/command-codec'
+import type { DeadCursor, DeadLetterQuery } from '#engine/shard/query/dead-letters'
+import type { FailureGroups, FailureQuery } from '#engine/shard/query/failure-groups'
+import type { CountedJobs, JobCountQuery } from '#engine/shard/query/job-counts'
+import type { NewestQuery, NewestTasks } from '#engine/shard/query/newest-tasks'
+import type { FoundSchedules, ScheduleSearch } from '#engine/shard/query/schedule-index'
+import type { CountedTasks, TaskCountQuery } from '#engine/shard/query/task-counts'
+import type { TaskFilter } from '#engine/shard/query/task-filter'
+import type { Usage, UsageQuery } from '#engine/shard/query/usage'
+import type { EventsRequest, FoundEvents } from '#engine/shard/read-events'
+import type { TaskWait } from '#engine/shard/task-waits'
+import type { Outcome, ScheduleRecord, TaskRecord } from '#machine'
+import type { ForecastQuery, ShardForecast } from './forecast/shard-forecast.ts'
+import type { LimitCalls } from './limits/shard-limits.ts'
+import type { ReceiverStats } from './limits/receiver-stats.ts'
+import type { QueueKeys, QueueKeysQuery } from '#engine/shard/stats/queue-keys'
+import type { QueueStatsQuery, ShardQueueStats } from './backlog/queue-stats.ts'
+import type { RetainedRequest, RetainedTasks } from '#engine/shard/stats/retained-tasks'
+import type { ConditionsQuery, ShardConditions } from './backlog/shard-conditions.ts'
+import type { TaskHold } from './backlog/task-hold.ts'
+import type { StealAnswer, StealRequest } from './steal-calls.ts'
+import type {
+  AwaitWorkAnswer,
+  AwaitWorkRequest,
+  LeaseWorkAnswer,
+  LeaseWorkRequest,
+  TouchWorkAnswer,
+  TouchWorkRequest,
+} from './work-calls.ts'
+
+export interface Call<Request, Answer> {
+  readonly request: Request
+  readonly answer: Answer
+}
+
+/** Every call to a shard's leader. The property names of requests and answers are a wire format. */
+export interface ShardCalls extends LimitCalls {
+  write: Call<WriteRequest, WriteAnswer>
+  read: Call<ReadRequest, WriteAnswer>
+  list: Call<ListRequest, ListAnswer>
+  count: Call<TaskCountQuery & Consistency, CountedTasks>
+  deadLetters: Call<DeadLetterQuery & Consistency, DeadLetterAnswer>
+  newest: Call<NewestQuery & Consistency, NewestTasks & { readonly clockMs: number }>
+  failures: Call<FailureQuery & Consistency, FailureGroups>
+  jobs: Call<JobCountQuery & Consistency, CountedJobs>
+  schedules: Call<ScheduleSearch & Consistency, FoundSchedules & { readonly clockMs: number }>
+  receivers: Call<{ readonly namespace: string }, { readonly receivers: readonly ReceiverStats[] }>
+  queueStats: Call<QueueStatsQuery & Consistency, ShardQueueStats>
+  queueKeys: Call<QueueKeysQuery & Consistency, QueueKeys>
+  usage: Call<UsageQuery & Consistency, Usage>
+  /** Collects the data for the list of problems and for notification rules. */
+  conditions: Call<ConditionsQuery, ShardConditions>
+  /** Finds finished tasks for the background job that limits their number. */
+  retained: Call<RetainedRequest, RetainedTasks>
+  forecast: Call<ForecastQuery, ShardForecast>
+  events: Call<EventsRequest, EventsAnswer>
+  awaitWork: Call<AwaitWorkRequest, AwaitWorkAnswer>
+  leaseWork: Call<LeaseWorkRequest, LeaseWorkAnswer>
+  touchWork: Call<TouchWorkRequest, TouchWorkAnswer>
+  steal: Call<StealRequest, StealAnswer>
+}
+
+export type ShardCallName = keyof ShardCalls
+export type RequestOf<N extends ShardCallName> = ShardCalls[N]['request']
+export type AnswerOf<N extends ShardCallName> = ShardCalls[N]['answer']
+export type ShardHandlers = {
+  readonly [N in ShardCallName]: (request: RequestOf<N>, timeoutMs: number) => Promise<AnswerOf<N>>
+}
+
+export interface Consistency {
+  /** If true, the replica answers from its current state. Otherwise the read is linearizable. */
+  readonly stale: boolean
+}
+
+export interface WriteRequest {
+  readonly commands: readonly CommandFields[]
+  /** The estimated size of the encoded commands. */
+  readonly bytes: number
+  /** Keys of tasks to return as they are after the write. */
+  readonly returnTasks: readonly string[]
+  readonly returnSchedules: readonly string[]
+}
+
+export interface WriteAnswer {
+  readonly outcomes: readonly Outcome[]
+  readonly tasks: readonly (TaskRecord | undefined)[]
+  readonly schedules: readonly (ScheduleRecord | undefined)[]
+  /** The shard's replicated clock at the response. It decides which of the tasks are READY. */
+  readonly clockMs: number
+  /** The router sets this if an earlier try of the write may have been applied. */
+  readonly isResent?: boolean
+  /**
+   * Whether each of a read's `dedupeKeys` is still reserved, even if its task is gone. A 0.6.0 node
+   * leaves it out.
+   */
+  readonly areReserved?: readonly boolean[]
+  /** The reason why each task waits. It is set only for a read on the leader. */
+  readonly holds?: readonly (TaskHold | undefined)[]
+}
+
+export interface ReadRequest extends Consistency {
+  readonly tasks: readonly string[]
+  readonly schedules: readonly string[]
+  /** Delays the response until a task reaches one of the given states, is gone, or time is up. */
+  readonly wait?: TaskWait
+  /** If true, `holds` includes details that cost further reads. */
+  readonly explains?: boolean
+  /**
+   * Also returns the tasks that hold these dedupe keys, after the other tasks. A 0.5.0 node leaves
+   * them out.
+   */
+  readonly dedupeKeys?: readonly string[]
+}
+
+export interface DeadLetterAnswer {
+  readonly tasks: readonly TaskRecord[]
+  readonly next: DeadCursor | undefined
+  readonly clockMs: number
+}
+
+export interface ListRequest extends Consistency {
+  /** What to list. `occurrence` lists those of the filter's schedule, the newest first. */
+  readonly kind: 'task' | 'schedule' | 'occurrence'
+  /** For schedules, '' means all namespaces; `afterId` then includes the namespace. */
+  readonly namespace: string
+  /**
+   * The page starts after this id, or at the beginning if it is ''. For occurrences it is a nominal
+   * time, and the page has earlier ones.
+   */
+  readonly afterId: string
+  /** The maximum number of records to examine, matching or not. It limits the work of one call. */
+  readonly scanMax: number
+  readonly limit: number
+  /**
+   * The approximate size limit for the tasks; the last one may exceed it. The default fills one
+   * message.
+   */
+  readonly bytesMax?: number
+  /** The conditions that listed tasks must meet. Schedules are not filtered. */
+  readonly filter: TaskFilter
+}
+
+export interface ListAnswer {
+  readonly tasks: readonly TaskRecord[]
+  readonly schedules: readonly ScheduleRecord[]
+  /** Where the next page starts, or undefined if this is the last page. */
+  readonly nextAfterId: string | undefined
+  readonly clockMs: number
+}
+
+export interface EventsAnswer extends FoundEvents {
+  /** The current record of each event's task, in order; undefined if there is none. */
+  readonly tasks: readonly (TaskRecord | undefined)[]
+  readonly clockMs: number
+}
