@@ -116,7 +116,7 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
   page.gauge(
     'schedd_circuit_breakers_open',
     'Receiver hosts whose circuit breaker is open',
-    shards.hostBreakers.openHosts().length,
+    shards.limits.hostBreakers.openHosts().length,
   )
 }
 

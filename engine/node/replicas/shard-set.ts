@@ -8,26 +8,17 @@ import type { ResourceReader } from '#engine/catalog/resource-store'
 import { type QueueMessage, ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
 import type { Topology } from '#engine/cluster/metadata/topology'
-import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
-import { HostConnections } from '#engine/delivery/host-connections'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { ExecutorSession } from '#engine/scheduler/executor-session'
 import { NodeHistory } from '#engine/shard/history/node-history'
 import { LaneTurns } from '#engine/scheduler/limits/lane-turns'
 import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
-import { LimitView } from '#engine/scheduler/limits/limit-view'
-import { ShardLimits } from '#engine/scheduler/limits/shard-limits'
-import {
-  concurrencyKeys,
-  type LimitedResource,
-  ResourceQueues,
-} from '#engine/scheduler/limits/resource-queues'
+import type { ShardLimits } from '#engine/scheduler/limits/shard-limits'
 import { LocalShard } from '#engine/scheduler/local-shard'
 import type { Prefetcher } from '#engine/scheduler/prefetcher'
 import { Proposer } from '#engine/scheduler/proposer'
 import { ScheduleCache, createTimeSources } from '#engine/scheduler/schedules/schedule-times'
-import type { WaitReasons } from '#engine/scheduler/backlog/task-hold'
 import { isWorkerSession } from '#engine/scheduler/work-calls'
 import { chooseStepGapMsMax } from '#engine/scheduler/stall-watch'
 import { WorkStealingSource } from '#engine/scheduler/work-stealing'
@@ -41,6 +32,7 @@ import type { RaftGroupHandle } from '#raft/host'
 import type { BurstPace } from '../dispatch/burst-pace.ts'
 import { TaskCounters } from '../counters/metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
+import { NodeLimits } from './node-limits.ts'
 import { NodeExecutor } from '../dispatch/node-executor.ts'
 import {
   createBackfillJob,
@@ -77,18 +69,9 @@ export class ShardSet {
   private readonly holds: Holds
   private readonly schedules: ScheduleCache
   readonly prefetcher: Prefetcher
-  private readonly limits: LimitView
+  readonly limits: NodeLimits
   private readonly queues: ResourceView
-  private readonly connections: HostConnections
-  /** The circuit breakers of the target hosts. */
-  readonly hostBreakers: CircuitBreakers
-  /** The circuit breakers of the concurrency keys. Only throttling responses lower their limits. */
-  private readonly keyBreakers = new CircuitBreakers({
-    concurrency: Infinity,
-    perHostMax: Infinity,
-  })
   private readonly slotTurns = new LaneTurns()
-  private readonly hostTurns = new Map<string, LaneTurns>()
   private readonly pace: BurstPace
   private readonly slowStart: SlowStart
   readonly executing: NodeExecutor
@@ -101,19 +84,9 @@ export class ShardSet {
   constructor(options: NodeContext) {
     this.options = options
     this.counters = new TaskCounters(options.config.metrics.queuesMax)
-    this.connections = new HostConnections({
-      clock: options.clock,
-      limits: () => options.config.webhook,
-      settingOf: (host) => this.limits.connectionsOf(host),
-    })
-    this.hostBreakers = new CircuitBreakers({
-      poolOf: (host) => this.connections.poolOf(host),
-      get concurrency() {
-        return options.config.webhook.concurrency
-      },
-      get perHostMax() {
-        return options.config.webhook.connectionsPerOrigin
-      },
+    this.limits = new NodeLimits(options, {
+      agingMsOf: this.agingMsOf,
+      onRoom: () => this.onRoom(),
     })
     const { clock, quorumBoundedClock } = options
     const file = options.environment.historyFile?.(options.files)
@@ -141,7 +114,7 @@ export class ShardSet {
     this.executing = new NodeExecutor({
       ...session,
       executor: options.executor,
-      connections: this.connections,
+      connections: this.limits.connections,
       slowStart,
       tracer: options.environment.tracer,
       targets: new DisabledTargets({ store: () => options.resources, clock, warn: options.warn }),
@@ -168,7 +141,6 @@ export class ShardSet {
       newest: (raftGroup, task) => this.readLatestTask(raftGroup, task),
       onFatal: options.onFatal,
     })
-    this.limits = new LimitView({ table })
     this.queues = new ResourceView({
       get table() {
         return table()
@@ -221,9 +193,8 @@ export class ShardSet {
     })
     const proposer = this.createProposer(handle, replica)
     const session = this.executing.sessionWith(raftGroup)
-    const limits = this.createLimits(raftGroup, replica, pump)
-    const hosts = this.createResourceQueues(this.hostBreakers)
-    const keys = this.createResourceQueues(this.keyBreakers, concurrencyKeys)
+    const limits = this.limits.createShardLimits(raftGroup, replica, pump)
+    const { hosts, keys } = this.limits.createResourceQueues()
     const sources = this.createWorkSources(handle, replica, { pump, limits, keys })
     const scheduler = new LeaderScheduler({
       ...sources,
@@ -261,14 +232,14 @@ export class ShardSet {
       store,
       clock,
       ...sources,
-      limits: this.limits,
+      limits: this.limits.view,
       limiter: limits,
       timeSources: createTimeSources(() => this.queues, options.environment.random),
       isSlowStart: (atMs) => this.slowStart.rateAt(atMs) < Infinity,
-      hostRateOf: (host) => this.connections.estimateRateMax(host),
+      hostRateOf: (host) => this.limits.connections.estimateRateMax(host),
       nodeId: options.self,
       bounds: new RetentionCounts(this.queues),
-      reasons: this.createWaitReasons(replica, limits, hosts),
+      reasons: this.limits.createWaitReasons(replica, limits, hosts),
     })
     this.locals.set(raftGroup, local)
     this.shards.set(raftGroup, { local, scheduler, session, limits, ...sources })
@@ -335,32 +306,6 @@ export class ShardSet {
     await this.options.host.removeRaftGroup(raftGroup)
     await shard.local.replica.stop()
     return true
-  }
-
-  private createLimits(
-    raftGroup: RaftGroupId,
-    replica: ShardReplica,
-    pump: () => void,
-  ): ShardLimits {
-    const { options } = this
-    const { clock } = options
-    return new ShardLimits({
-      shard: raftGroup,
-      shardCount: () => options.topology.shards,
-      view: this.limits,
-      isViewCurrent: () => options.metadata.isCurrent,
-      allowsPermits: () => options.allows('permits'),
-      agingMsOf: this.agingMsOf,
-      clock,
-      machine: () => replica.machine,
-      pump,
-      onGiveUp: (shard) =>
-        options.warn('a shard is silent, so its attempts no longer count towards limits', {
-          shard,
-        }),
-      call: (shard, name, request, timeoutMs) =>
-        options.router.call(shard, name, request, clock.monotonicMs() + timeoutMs),
-    })
   }
 
   /**
@@ -481,36 +426,6 @@ export class ShardSet {
         if (local.replica.machine.readyCount > 0) this.options.wakeups.soon(scheduler)
       }
     })
-  }
-
-  private createWaitReasons(
-    replica: ShardReplica,
-    limits: ShardLimits,
-    hosts: ResourceQueues,
-  ): WaitReasons {
-    return {
-      throttledUntilMs: (key) => {
-        const nowMs = this.options.clock.monotonicMs()
-        const untilMs = this.keyBreakers.openUntilMs(key)
-        return untilMs <= nowMs ? 0 : this.options.clock.wallMs() + Math.ceil(untilMs - nowMs)
-      },
-      limitWaitOf: (key) => limits.permits?.findWait(limits.waiting.find(key)?.line),
-      limitWaits: (queue) => limits.permits?.listWaits(queue) ?? [],
-      connectionsAt: (host) => this.connections.describeUse(host),
-      hostReasonAt: (host) => hosts.reasonAt(host),
-      receiversOf: (name) =>
-        hosts.listReceivers(replica.machine, name, this.options.clock.wallMs()),
-      hostDelaysOf: (queue) =>
-        hosts.listHostDelays(replica.machine, queue, this.options.clock.wallMs()),
-    }
-  }
-
-  private createResourceQueues(breakers: CircuitBreakers, of?: LimitedResource): ResourceQueues {
-    const monotonicMs = (): number => this.options.clock.monotonicMs()
-    const options = { breakers, monotonicMs, onRoom: () => this.onRoom() }
-    return new ResourceQueues(
-      of === undefined ? { ...options, turns: this.hostTurns } : { ...options, of },
-    )
   }
 
   /**

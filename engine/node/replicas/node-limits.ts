@@ -1,0 +1,113 @@
+// The objects that hold tasks back and that all shards on this node share: the configured limits,
+// the connections to hosts, and the circuit breakers. Each shard's access to them is created here.
+
+import type { RaftGroupId } from '#base/brand'
+import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
+import { HostConnections } from '#engine/delivery/host-connections'
+import type { LaneTurns } from '#engine/scheduler/limits/lane-turns'
+import { LimitView } from '#engine/scheduler/limits/limit-view'
+import { ShardLimits } from '#engine/scheduler/limits/shard-limits'
+import { concurrencyKeys, ResourceQueues } from '#engine/scheduler/limits/resource-queues'
+import type { WaitReasons } from '#engine/scheduler/backlog/task-hold'
+import type { ShardReplica } from '#engine/shard/replica'
+import type { NodeContext } from './node-context.ts'
+
+interface ShardCallbacks {
+  readonly agingMsOf: (namespace: string, queue: string) => number
+  /** Called when a host or a concurrency key has capacity again. */
+  readonly onRoom: () => void
+}
+
+export class NodeLimits {
+  readonly view: LimitView
+  readonly connections: HostConnections
+  /** The circuit breakers of the target hosts. */
+  readonly hostBreakers: CircuitBreakers
+  /** The circuit breakers of the concurrency keys. Only throttling responses lower their limits. */
+  readonly #keyBreakers = new CircuitBreakers({
+    concurrency: Infinity,
+    perHostMax: Infinity,
+  })
+  readonly #hostTurns = new Map<string, LaneTurns>()
+  readonly #options: NodeContext
+  readonly #shards: ShardCallbacks
+
+  constructor(options: NodeContext, shards: ShardCallbacks) {
+    this.#options = options
+    this.#shards = shards
+    // The table is read lazily, because the metadata group starts later.
+    this.view = new LimitView({ table: () => options.resources.table })
+    this.connections = new HostConnections({
+      clock: options.clock,
+      limits: () => options.config.webhook,
+      settingOf: (host) => this.view.connectionsOf(host),
+    })
+    this.hostBreakers = new CircuitBreakers({
+      poolOf: (host) => this.connections.poolOf(host),
+      get concurrency() {
+        return options.config.webhook.concurrency
+      },
+      get perHostMax() {
+        return options.config.webhook.connectionsPerOrigin
+      },
+    })
+  }
+
+  createShardLimits(raftGroup: RaftGroupId, replica: ShardReplica, pump: () => void): ShardLimits {
+    const options = this.#options
+    const { clock } = options
+    return new ShardLimits({
+      shard: raftGroup,
+      shardCount: () => options.topology.shards,
+      view: this.view,
+      isViewCurrent: () => options.metadata.isCurrent,
+      allowsPermits: () => options.allows('permits'),
+      agingMsOf: this.#shards.agingMsOf,
+      clock,
+      machine: () => replica.machine,
+      pump,
+      onGiveUp: (shard) =>
+        options.warn('a shard is silent, so its attempts no longer count towards limits', {
+          shard,
+        }),
+      call: (shard, name, request, timeoutMs) =>
+        options.router.call(shard, name, request, clock.monotonicMs() + timeoutMs),
+    })
+  }
+
+  /** Creates the queues in which one shard's tasks wait for hosts and for concurrency keys. */
+  createResourceQueues(): { readonly hosts: ResourceQueues; readonly keys: ResourceQueues } {
+    const monotonicMs = (): number => this.#options.clock.monotonicMs()
+    const options = { monotonicMs, onRoom: this.#shards.onRoom }
+    return {
+      hosts: new ResourceQueues({
+        ...options,
+        breakers: this.hostBreakers,
+        turns: this.#hostTurns,
+      }),
+      keys: new ResourceQueues({ ...options, breakers: this.#keyBreakers, of: concurrencyKeys }),
+    }
+  }
+
+  createWaitReasons(
+    replica: ShardReplica,
+    limits: ShardLimits,
+    hosts: ResourceQueues,
+  ): WaitReasons {
+    return {
+      throttledUntilMs: (key) => {
+        const nowMs = this.#options.clock.monotonicMs()
+        const untilMs = this.#keyBreakers.openUntilMs(key)
+        return untilMs <= nowMs ? 0 : this.#options.clock.wallMs() + Math.ceil(untilMs - nowMs)
+      },
+      limitWaitOf: (key) => limits.permits?.findWait(limits.waiting.find(key)?.line),
+      limitWaits: (queue) => limits.permits?.listWaits(queue) ?? [],
+      connectionsAt: (host) => this.connections.describeUse(host),
+      hostReasonAt: (host) => hosts.reasonAt(host),
+      receiversOf: (name) =>
+        hosts.listReceivers(replica.machine, name, this.#options.clock.wallMs()),
+      hostDelaysOf: (queue) =>
+        hosts.listHostDelays(replica.machine, queue, this.#options.clock.wallMs()),
+    }
+  }
+}
