@@ -37,7 +37,10 @@ interface StepRule {
 const rules: readonly StepRule[] = [
   { step: 'apply: decode entry', path: /^engine\/shard\/entry-coder/, functions: /^decode/ },
   { step: 'statistics', path: /^engine\/\w+\/(forecast|backlog|history|stats)\// },
-  { step: 'statistics', path: /^engine\/(node\/metrics|shard\/(queue-rates|ended-runs))/ },
+  {
+    step: 'statistics',
+    path: /^engine\/(node\/(counters|monitoring)|shard\/(queue-rates|ended-runs))/,
+  },
   { step: 'apply: machine', path: /^engine\/shard\/replica/, functions: /^apply/ },
   {
     step: 'apply: decode entry',
@@ -86,7 +89,7 @@ const rules: readonly StepRule[] = [
   { step: 'scheduler: leader plans', path: /^engine\/scheduler\/leader-scheduler/ },
   {
     step: 'scheduler: leader plans',
-    path: /^engine\/(node\/wakeup-scheduler|scheduler\/(clock-(quorum|advancer)|grant-planner))/,
+    path: /^engine\/(node\/dispatch\/wakeup-scheduler|scheduler\/(clock-(quorum|advancer)|grant-planner))/,
   },
   { step: 'executor: webhook', path: /^engine\/(delivery\/|scheduler\/build-attempt)/ },
   { step: 'executor: webhook', path: /^node_modules\/undici\// },
