@@ -17,6 +17,9 @@ const pins: readonly SeededRun[] = [
   { file: 'test-cluster/queues/queue-model.test.ts', seed: 538_014_610, seeds: 1 },
   // Among more than 32 keys, a task passed an older one of its key that had another handler.
   { file: 'test-cluster/queues/queue-model.test.ts', seed: 913_591_465, seeds: 1 },
+  { file: 'test-cluster/queues/queue-model.test.ts', seed: 121_517_331, seeds: 1 },
+  // A slow bucket filled while its only token waited for a busy worker.
+  { file: 'test-cluster/queues/queue-model.test.ts', seed: 480_659_019, seeds: 1 },
   // A schedule was moved onto the instant of a run from an older definition, and did not warn.
   {
     file: 'engine/api/schedules/schedule-model.test.ts',

@@ -141,7 +141,8 @@ export class PermitQueue {
       const heads = [...this.#open].flatMap(({ lines }) => lines.listHeads(clockMs))
       const head = this.#turns.choose(heads)
       if (head === undefined) return
-      const { line } = head
+      const isCrowded = heads.some(({ turnMs }) => turnMs !== undefined)
+      const line = isCrowded ? this.#findOldestOfKey(head.line) : head.line
       if (this.#setAsideIfBlocked(line)) continue
       this.#turns.charge(head, heads)
       const { room } = line
@@ -160,10 +161,23 @@ export class PermitQueue {
       this.#kept.delete(room)
       room.missCount = 0
       room.waited = undefined
-      room.lines.charge(line, clockMs)
+      head.line.room.lines.charge(head.line, clockMs)
+      if (head.line !== line) head.line.wake()
       this.#shorten(line, 1)
       line.owner.grant(line)
     }
+  }
+
+  /**
+   * A room with many keys keeps its own turns, and a key may have an older task in another room.
+   */
+  #findOldestOfKey(inTurn: QueuedLine): QueuedLine {
+    let oldest = inTurn
+    for (const { lines } of this.#open) {
+      const line = lines.findHead(inTurn.priority, inTurn.key, 0)?.line
+      if (line?.queue === inTurn.queue && line.dueMs < oldest.dueMs) oldest = line
+    }
+    return oldest
   }
 
   #closeIfBlocked(room: Room, scopes: readonly LimitScope[]): boolean {

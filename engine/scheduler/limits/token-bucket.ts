@@ -11,8 +11,8 @@ import type { ScopeLimit } from './limit-view.ts'
 export const idleMs = 10_000
 /** A bucket holds at least the tokens of this time. */
 const bucketMsMin = 100
-/** The tokens of this time may be on their way to a start without counting towards the bucket. */
-const transitMs = 50
+/** The whole tokens of this time may be on their way to a start, beside a full bucket. */
+const transitMs = 30
 /** Even a bucket of one token loses nothing if that token is taken this much too late. */
 const latenessMs = 20
 const never = Number.NEGATIVE_INFINITY
@@ -32,7 +32,7 @@ export class TokenBucket {
   refill(limit: ScopeLimit, nowMs: number, unspent = 0): void {
     const sinceMs = nowMs - this.#filledMs
     const accrued = this.#findTokensPerMs(limit, nowMs - sinceMs / 2) * sinceMs
-    const stuck = Math.max(0, unspent - (limit.ratePerSecond * transitMs) / 1_000)
+    const stuck = Math.max(0, unspent - Math.floor((limit.ratePerSecond * transitMs) / 1_000))
     this.tokens = Math.min(Math.max(0, capacityOf(limit) - stuck), this.tokens + accrued)
     this.#filledMs = nowMs
   }
