@@ -2597,7 +2597,10 @@ export interface QueueStats {
   readonly dispatchRate: number
   /** Attempts that failed per second, over the last minute. */
   readonly failureRate: number
-  /** The median delay from an attempt's due time until it was sent, over the last minute. */
+  /**
+   * The median delay from an attempt's due time until it was sent, over the last minute. This and
+   * the next field are estimated from a histogram.
+   */
   readonly latencyMsP50: number | undefined
   /**
    * The 99th percentile of the delay from an attempt's due time until it was sent, over the last

@@ -1404,7 +1404,8 @@ type QueueStats struct {
 	DispatchRate float64
 	// Attempts that failed per second, over the last minute.
 	FailureRate float64
-	// The median delay from an attempt's due time until it was sent, over the last minute.
+	// The median delay from an attempt's due time until it was sent, over the last minute. This and
+	// the next field are estimated from a histogram.
 	LatencyP50 time.Duration
 	// The 99th percentile of the delay from an attempt's due time until it was sent, over the last
 	// minute.

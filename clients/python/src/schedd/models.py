@@ -1202,7 +1202,8 @@ class QueueStats:
     failure_rate: float = 0.0
     """Attempts that failed per second, over the last minute."""
     latency_p50: Optional[timedelta] = None
-    """The median delay from an attempt's due time until it was sent, over the last minute."""
+    """The median delay from an attempt's due time until it was sent, over the last minute. This and
+    the next field are estimated from a histogram."""
     latency_p99: Optional[timedelta] = None
     """The 99th percentile of the delay from an attempt's due time until it was sent, over the last
     minute."""
