@@ -130,6 +130,7 @@ export function checkOrder(queue: NaiveQueue, report: Report): void {
   checkPriorities(queue, choices, report)
   checkTurns(queue, choices, 'queue', report)
   checkTurns(queue, choices, 'key', report)
+  const crowded = findCrowdedQueues(queue)
   const passCounts = new Map<Task, number>()
   for (const { task, fromMs, rivals, atOnce, isSerial, priorityOf } of choices) {
     for (const rival of rivals) {
@@ -137,7 +138,9 @@ export function checkOrder(queue: NaiveQueue, report: Report): void {
       if (priorityOf(rival) !== priorityOf(task) || rival.dueMs >= task.dueMs) continue
       const count = add(passCounts, rival, 1)
       const isExact = isSerial && !rival.isWebhook && queue.setup.workers.length === 1
-      if (count <= (isExact ? 0 : (queue.setup.shards - 1) * atOnce)) continue
+      // A crowded queue's keys take turns on each shard, so the shards can pass each other.
+      const slots = isExact && !crowded.includes(task.queue) ? 0 : atOnce
+      if (count <= (queue.setup.shards - 1) * slots) continue
       report('due order', fromMs, `${rival.id} was passed ${count} times, last by ${task.id}`)
     }
   }
