@@ -295,8 +295,7 @@ test('a machine that loads records holds its own apply back, nothing else', limi
   trio.check()
 })
 
-test('a lagging follower gets a snapshot, and continues from it', limits, async (t) => {
-  const trio = startTrio(t)
+async function leaveFollowerBehind(trio: ReturnType<typeof startTrio>) {
   const leader = await applied(trio, 'first')
   await applyEverywhere(trio, 1)
   const lagging = trio.nodes.find(({ id }) => id !== leader.id) as TrioNode
@@ -311,6 +310,12 @@ test('a lagging follower gets a snapshot, and continues from it', limits, async 
     if (meta !== undefined) now.handle.flushed(meta)
     return now.core.firstIndex > 3
   })
+  return { leader, lagging, now }
+}
+
+test('a lagging follower gets a snapshot, and continues from it', limits, async (t) => {
+  const trio = startTrio(t)
+  const { leader, lagging } = await leaveFollowerBehind(trio)
   assert.deepEqual(lagging.machine.texts, ['first'])
   trio.network.cutOff.delete(lagging.id)
   await until(() => {
@@ -408,18 +413,7 @@ test(
 
 test('an interrupted snapshot resumes instead of restarting (HOST-9)', limits, async (t) => {
   const trio = startTrio(t)
-  const leader = await applied(trio, 'first')
-  await applyEverywhere(trio, 1)
-  const lagging = trio.nodes.find(({ id }) => id !== leader.id) as TrioNode
-  trio.network.cutOff.add(lagging.id)
-  const big = 'x'.repeat(600_000)
-  for (let i = 0; i < 8; i += 1) await applied(trio, `${i} ${big}`)
-  const now = await trio.waitForLeader()
-  await until(() => {
-    const meta = now.handle.appliedMeta()
-    if (meta !== undefined) now.handle.flushed(meta)
-    return now.core.firstIndex > 3
-  })
+  const { lagging, now } = await leaveFollowerBehind(trio)
   trio.network.breaksAtChunk = trio.network.chunksSent + 5
   const before = trio.network.chunksSent
   trio.network.cutOff.delete(lagging.id)
