@@ -207,6 +207,8 @@ function checkTurns(
     // A crowded queue's keys take turns on each shard, so only a wait without any start is wrong.
     const leadMax = (isCrowded ? shards + 1 : 1) + nodes + (atOnce - 1) * turns
     for (const others of leads.values()) add(others, own, isCrowded ? -Infinity : -turns)
+    // An aged task that passes a higher priority takes no turn from the tasks that have not aged.
+    if (rivals.some((one) => priorityOf(one) > priorityOf(task))) continue
     const passed = rivals.filter(
       (one) => priorityOf(one) === priorityOf(task) && one[by] !== task[by] && competes(one),
     )
