@@ -72,6 +72,9 @@ export class TaskPicker {
         if (machine.takeTask(task.key, asOfMs)) machine.holdReady(task.key, paused)
         continue
       }
+      // If the offered task is gone, another shard may have an older one than this shard's next.
+      const offeredMs = pick?.dueMs ?? Infinity
+      if (task.dueMs > offeredMs && limits.waiting.wasWithdrawn(offeredMs)) return undefined
       if (task.bytes > (pick?.bytesMax ?? Infinity)) return undefined
       limits.waiting.reserve(task, head?.line)
       const mayPass = this.#kept.length < unreadableLimits.passedOverMax

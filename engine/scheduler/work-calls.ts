@@ -96,6 +96,8 @@ export interface AwaitWorkAnswer extends Partial<Announcement> {
 
 /** Names the offer from which one task of an order comes. */
 export interface WorkPick {
+  /** The due time of the offer's first task, if the pick names a key. */
+  readonly dueMs?: number
   /** A position in the order's `interests`. */
   readonly interest: number
   readonly priority: number

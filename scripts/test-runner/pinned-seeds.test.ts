@@ -20,6 +20,8 @@ const pins: readonly SeededRun[] = [
   { file: 'test-cluster/queues/queue-model.test.ts', seed: 121_517_331, seeds: 1 },
   // A slow bucket filled while its only token waited for a busy worker.
   { file: 'test-cluster/queues/queue-model.test.ts', seed: 480_659_019, seeds: 1 },
+  // An order for a cancelled task got its shard's next one, although other shards had older ones.
+  { file: 'test-cluster/queues/queue-model.test.ts', seed: 462_598_205, seeds: 1 },
   // A schedule was moved onto the instant of a run from an older definition, and did not warn.
   {
     file: 'engine/api/schedules/schedule-model.test.ts',

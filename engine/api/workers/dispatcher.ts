@@ -168,9 +168,9 @@ export class Dispatcher {
         if (own.some(({ count }) => count > 0)) this.#planRetry()
         continue
       }
-      const { shard, interest, priority, key, turnMs, bytes } = choice.offer
+      const { shard, interest, priority, key, dueMs, turnMs, bytes } = choice.offer
       const call = calls.get(shard) ?? []
-      const flow = { priority, key: turnMs === undefined ? key : undefined }
+      const flow = turnMs === undefined ? { priority, key, dueMs } : { priority, key: undefined }
       const pick = {
         interest: pool.names.indexOf(interest),
         ...flow,

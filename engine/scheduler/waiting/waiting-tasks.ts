@@ -84,6 +84,8 @@ export class TaskLine implements Line {
 /** `offeredChange` is the number of tasks that the line offers to workers, less that before. */
 type LineListener = (line: TaskLine, offeredChange: number) => void
 
+const withdrawnKeptMax = 64
+
 export class WaitingTasks {
   readonly #options: WaitingTasksOptions
   readonly #tasks = new Map<string, WaitingTask>()
@@ -91,6 +93,8 @@ export class WaitingTasks {
   /** The lines that workers can take from, by `namespace/queue` and handler. */
   readonly #rooms = new Map<string, Map<string, WaitingRoom<TaskLine>>>()
   readonly #listeners: LineListener[] = []
+  /** The due times of the latest tasks that left the front of a line without being reserved. */
+  readonly #withdrawnMs: number[] = []
   #machine: Machine | undefined
 
   constructor(options: WaitingTasksOptions) {
@@ -112,6 +116,11 @@ export class WaitingTasks {
 
   find(key: string): WaitingTask | undefined {
     return this.#tasks.get(key)
+  }
+
+  /** Returns whether an offered task with this due time has just been cancelled or changed. */
+  wasWithdrawn(dueMs: number): boolean {
+    return this.#withdrawnMs.includes(dueMs)
   }
 
   listLines(): Iterable<TaskLine> {
@@ -181,6 +190,8 @@ export class WaitingTasks {
     const task = this.#tasks.get(key)
     if (task === undefined) return
     const { line } = task
+    if (line.countInRoom > 0 && line.tasks.first() === task) this.#withdrawnMs.push(task.dueMs)
+    if (this.#withdrawnMs.length > withdrawnKeptMax) this.#withdrawnMs.shift()
     this.#tasks.delete(key)
     line.tasks.remove(task)
     line.memberCount -= 1
