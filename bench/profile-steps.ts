@@ -89,7 +89,7 @@ const rules: readonly StepRule[] = [
   { step: 'scheduler: leader plans', path: /^engine\/scheduler\/leader-scheduler/ },
   {
     step: 'scheduler: leader plans',
-    path: /^engine\/(node\/dispatch\/wakeup-scheduler|scheduler\/(clock-(quorum|advancer)|grant-planner))/,
+    path: /^engine\/(.*wakeup-scheduler|scheduler\/(clock-(quorum|advancer)|grant-planner))/,
   },
   { step: 'executor: webhook', path: /^engine\/(delivery\/|scheduler\/build-attempt)/ },
   { step: 'executor: webhook', path: /^node_modules\/undici\// },
