@@ -12,7 +12,7 @@ export const idleMs = 10_000
 /** A bucket holds at least the tokens of this time. */
 const bucketMsMin = 100
 /** The whole tokens of this time may be on their way to a start, beside a full bucket. */
-const transitMs = 30
+const transitMs = 50
 /** Even a bucket of one token loses nothing if that token is taken this much too late. */
 const latenessMs = 20
 const never = Number.NEGATIVE_INFINITY
