@@ -20,6 +20,12 @@ import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
  * this much dispatch delay.
  */
 export const advanceIntervalMs = 3
+/**
+ * A task on a wait list needs an advance only to be shown as READY. That advance waits this long
+ * for a worker's lease, whose entry would carry it, and happens at most once in `heldIntervalMs`.
+ */
+const heldWaitMs = 25
+const heldIntervalMs = 100
 
 export class ClockAdvancer {
   readonly #options: LeaderSchedulerOptions
@@ -29,6 +35,8 @@ export class ClockAdvancer {
   #inheritedTtlMs = 0
   /** The latest due time in the wait lists: the clock must reach it even if nothing starts. */
   #heldDueMs = 0
+  /** The due time of the first held task that the clock has not reached. */
+  #firstHeldDueMs = 0
   /**
    * Tracks jumps of the shard clock (LEADER-5). It is undefined until the first advance of this
    * term, which always spares the sessions.
@@ -58,6 +66,8 @@ export class ClockAdvancer {
 
   /** Must be called for each task that is moved to a wait list. */
   noteHeld(task: TaskRecord): void {
+    const { clockMs } = this.#options.replica.machine
+    if (this.#heldDueMs <= clockMs) this.#firstHeldDueMs = task.nextAttemptAtMs
     this.#heldDueMs = Math.max(this.#heldDueMs, task.nextAttemptAtMs)
   }
 
@@ -140,7 +150,10 @@ export class ClockAdvancer {
     const { machine } = this.#options.replica
     const timerMs = machine.nextDueMs(withRemovals)
     if (this.#heldDueMs <= machine.clockMs) return timerMs
-    return Math.min(timerMs ?? this.#heldDueMs, this.#heldDueMs)
+    // A test clock may stand still, so that a later time would never come.
+    const canWait = this.#options.clock.expect === undefined
+    const laterMs = Math.max(this.#firstHeldDueMs + heldWaitMs, machine.clockMs + heldIntervalMs)
+    return Math.min(timerMs ?? Infinity, canWait ? laterMs : this.#heldDueMs)
   }
 
   /** The longest session TTL. */

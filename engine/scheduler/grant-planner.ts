@@ -130,6 +130,13 @@ export class GrantPlanner {
     for (const queues of this.#resources) queues.settleGrants(this.#options.replica.machine)
   }
 
+  /** Moves the workers' due tasks to their lines. An inherited backlog is sorted only in steps. */
+  offerToWorkers(asOfMs: number): void {
+    if (this.#backlog.readsMax !== undefined) return
+    this.#lanes.fill(asOfMs)
+    this.#routeWorkerTasks(asOfMs)
+  }
+
   /** Plans the grants for this node's executor, and expires tasks that are too late to start. */
   planLocal(asOfMs: number, startedMs: number): WorkPlan | undefined {
     this.#backlog.step(asOfMs)

@@ -115,6 +115,24 @@ export class LeaderScheduler {
     return this.grants.waitsForResources
   }
 
+  /** True if workers wait for this shard's tasks, or for its answers. */
+  get hasWorkers(): boolean {
+    return this.options.work?.isAwaited === true
+  }
+
+  /**
+   * Offers the workers' due tasks, which takes no log entry, and plans an entry if their calls wait
+   * for one. If other tasks are ready too, the node's loop decides when this shard has its turn.
+   */
+  serveWorkers(): void {
+    const { work, replica, clocks, handle } = this.options
+    if (!this.active || work?.hasStepped !== true) return
+    const nowMs = clocks.approvedMs(handle.voters.map(nodeOf))
+    if (nowMs === undefined) return
+    this.grants.offerToWorkers(Math.max(nowMs, replica.machine.clockMs))
+    if (work.hasCalls && replica.machine.readyCount === 0) this.pump()
+  }
+
   /** Plans and proposes the next entry. It is cheap when there is nothing to do. */
   pump(): void {
     if (!this.active || this.inFlight !== undefined) return

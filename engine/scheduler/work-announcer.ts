@@ -21,6 +21,8 @@ import type { LeaderContext } from './work-plan.ts'
 const pollsMax = 1_000
 /** New tasks are announced at once, but that tasks have left only after this time. */
 const departuresMs = 100
+/** A gateway that still has workers polls again within this time after an answer. */
+const nextPollWithinMs = 100
 
 /** At least this many of the latest polled orders are kept. */
 const polledKeptMin = 256
@@ -57,6 +59,7 @@ export class WorkAnnouncer {
   #forgottenAt = 0
   #changeCount = 0
   #term = 0
+  #watchedUntilMs = Number.NEGATIVE_INFINITY
   #isWaking = false
   #departures: Timer | undefined
 
@@ -67,6 +70,11 @@ export class WorkAnnouncer {
       const changes = this.#noteChange(queue)
       if (offeredChange > 0 && !this.isPassingOver) changes.arrivedAt = changes.changedAt
     })
+  }
+
+  /** True if a gateway is polling, or is about to poll again. */
+  get isWatched(): boolean {
+    return this.#polls.size > 0 || this.#options.clock.monotonicMs() < this.#watchedUntilMs
   }
 
   lead(term: number): void {
@@ -211,6 +219,7 @@ export class WorkAnnouncer {
   }
 
   #buildAnswer(request: AwaitWorkRequest): AwaitWorkAnswer {
+    this.#watchedUntilMs = this.#options.clock.monotonicMs() + nextPollWithinMs
     const announcement = this.announce(
       request.interests.map((one) => (this.#hasChanged(one, request, true) ? one : undefined)),
     )

@@ -120,6 +120,19 @@ export class WorkerMatcher {
 
   // ---- called by the leader scheduler
 
+  /** True once the scheduler has taken a step in this leadership. */
+  get hasStepped(): boolean {
+    return this.asOfMs !== 0
+  }
+
+  get hasCalls(): boolean {
+    return this.leases.size + this.touches.size + this.steps.size > 0
+  }
+
+  get isAwaited(): boolean {
+    return this.hasCalls || this.announcer.isWatched
+  }
+
   lead(term: number): void {
     this.announcer.lead(term)
     this.asOfMs = 0

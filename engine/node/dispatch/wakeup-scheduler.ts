@@ -12,11 +12,6 @@ export const sleepMaxMs = 1_000
  */
 export const stepMs = 5
 /**
- * A job needs several runs in a row. For this long after a worker's call, a node may therefore use
- * the intervals that it has saved up while it was idle, which are as many as fit into this time.
- */
-const hurryMs = 6 * stepMs
-/**
  * The interval between runs is this multiple of the last run's duration, kept between `stepMs` and
  * `stepMsMax`. Under load the batches therefore grow, and the event loop stays available for
  * clients.
@@ -30,6 +25,8 @@ export interface Pumped {
   /** False if the replica is not the leader, so that the scheduler has nothing to do. */
   readonly active?: boolean
   pump(): void
+  /** Does the part of a run for which workers are waiting. */
+  serveWorkers?(): void
 }
 
 /** A pacer is notified of each run, and can delay the next one. */
@@ -43,13 +40,11 @@ export class WakeupScheduler {
   private readonly clock: Clock
   private readonly onError: (error: unknown) => void
   private readonly due = new Set<Pumped>()
+  private readonly hurried = new Set<Pumped>()
   private readonly all = new Set<Pumped>()
   private scheduled = false
   /** The earliest monotonic time of the next run. */
   private nextMs = Number.NEGATIVE_INFINITY
-  /** The same time if saved intervals are used, and until when they may be. */
-  private hurriedNextMs = Number.NEGATIVE_INFINITY
-  private hurriesUntilMs = Number.NEGATIVE_INFINITY
   private pausedUntilMs = Number.NEGATIVE_INFINITY
   private pacer: Pacer | undefined
   private runTimer: Timer | undefined
@@ -83,12 +78,24 @@ export class WakeupScheduler {
     this.schedule()
   }
 
-  /** Called when a worker waits for the next run. */
-  hurry(): void {
-    const nowMs = this.clock.monotonicMs()
-    const wasHurrying = nowMs < this.hurriesUntilMs
-    this.hurriesUntilMs = nowMs + hurryMs
-    if (!wasHurrying) this.resumeAt(Number.POSITIVE_INFINITY)
+  /**
+   * Lets a scheduler serve its workers in the next turn of the event loop. A worker's slot is idle
+   * while it waits, so its calls form batches only while the previous entry is being committed.
+   */
+  hurry(pumped: Pumped): void {
+    if (this.hurried.size === 0) this.clock.soon(this.serveWorkers)
+    this.hurried.add(pumped)
+  }
+
+  private readonly serveWorkers = (): void => {
+    const hurried = [...this.hurried]
+    this.hurried.clear()
+    if (this.stopped) return
+    try {
+      for (const pumped of hurried) pumped.serveWorkers?.()
+    } catch (error) {
+      this.onError(error)
+    }
   }
 
   /** Schedules a run of one scheduler. Several calls before that run are merged. */
@@ -99,9 +106,7 @@ export class WakeupScheduler {
 
   private schedule(): void {
     this.scheduled = true
-    const nowMs = this.clock.monotonicMs()
-    const nextMs = nowMs < this.hurriesUntilMs ? this.hurriedNextMs : this.nextMs
-    const waitMs = Math.max(nextMs, this.pausedUntilMs) - nowMs
+    const waitMs = Math.max(this.nextMs, this.pausedUntilMs) - this.clock.monotonicMs()
     this.runTimer = waitMs > 0 ? this.clock.after(waitMs, this.run) : undefined
     if (waitMs <= 0) this.clock.soon(this.run)
   }
@@ -144,8 +149,6 @@ export class WakeupScheduler {
     }
     const restMs = (this.clock.monotonicMs() - beganMs) * restPerRun
     this.nextMs = beganMs + Math.min(Math.max(stepMs, restMs), stepMsMax)
-    const savedMs = Math.min(Math.max(0, beganMs - this.hurriedNextMs), hurryMs)
-    this.hurriedNextMs = this.nextMs - savedMs
     this.pausedUntilMs = beganMs + (this.pacer?.endStep() ?? 0)
     this.scheduled = false
     if (this.due.size > 0) this.schedule()

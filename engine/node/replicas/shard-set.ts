@@ -171,7 +171,7 @@ export class ShardSet {
     // Nothing is awaited from here on, so that `onLeadership` cannot be called before the scheduler
     // exists.
     const parts: { scheduler?: LeaderScheduler } = {}
-    const pump = (): void => parts.scheduler && options.wakeups.soon(parts.scheduler)
+    const pump = (): void => parts.scheduler && this.wake(parts.scheduler)
     const countTerm = this.counters.watch(replica)
     const handle = options.host.addRaftGroup({
       id: raftGroup,
@@ -245,6 +245,11 @@ export class ShardSet {
     this.shards.set(raftGroup, { local, scheduler, session, limits, ...sources })
     const isFirst = restored.hardState.term === 0 && bootstrap.voters.length > 0
     if (isFirst && nodes[0] === options.self) handle.campaign()
+  }
+
+  private wake(scheduler: LeaderScheduler): void {
+    if (scheduler.hasWorkers) this.options.wakeups.hurry(scheduler)
+    this.options.wakeups.soon(scheduler)
   }
 
   private openReplica(raftGroup: RaftGroupId, bootstrap: Membership): Promise<ShardReplica> {
@@ -326,10 +331,6 @@ export class ShardSet {
       holds: this.holds,
       random: this.jitter,
       ...of,
-      pump: () => {
-        wakeups.hurry()
-        of.pump()
-      },
       wakeAt: (wallMs) => wakeups.wakeAt(wallMs),
     })
     const isFull = (): boolean => this.executing.room <= 0
