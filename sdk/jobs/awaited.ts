@@ -53,7 +53,7 @@ export class AwaitedJobs {
 
   constructor(client: SchedulerClient, task: WorkerTask, context: WorkerContext) {
     const { fencingToken } = context
-    const { signal } = findWatch(context)
+    const watch = findWatch(context)
     const { taskId, namespace, awaited } = task
     this.total = awaited?.totalCount ?? 0
     this.completed = awaited?.completedCount ?? 0
@@ -61,7 +61,7 @@ export class AwaitedJobs {
     this.cancelled = awaited?.cancelledCount ?? 0
     this.unfinished = awaited?.unfinishedCount ?? 0
     this.#list = (...states) =>
-      client.groups.awaited({ taskId, fencingToken }, { namespace, signal, states })
+      client.groups.awaited({ taskId, fencingToken }, { namespace, signal: watch.signal, states })
   }
 
   /**

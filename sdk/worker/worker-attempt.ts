@@ -15,7 +15,7 @@ import {
   UnretriedError,
 } from './worker-outcomes.ts'
 import { AttemptOutput, createLog, formatLogValue } from './worker-output.ts'
-import { addWatchedSignal, type SignalWatch } from './worker-signal.ts'
+import { addWatchedSignal, ControllerWatch, type SignalWatch } from './worker-signal.ts'
 import type { FailedAttempt, WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 
 /**
@@ -63,7 +63,7 @@ export class WorkerAttempt {
   fallbackCount = 0
   private readonly assignment: MessageOutputs['WorkerAssignment']
   private readonly controller = new AbortController()
-  private readonly watch: SignalWatch = { signal: this.controller.signal, wasRead: false }
+  private readonly watch: SignalWatch = new ControllerWatch(this.controller)
   /** Whether the server has ended the attempt. Only a success is then still worth reporting. */
   isRevoked = false
   /**
@@ -204,7 +204,7 @@ function toWorkerTask(
   if (assignment.task === null) throw new NonRetryableError('the assignment has no task')
   const task = taskOf(assignment.task)
   const payload = decodesPayload ? undefined : decodedPayload(task.payload, task.contentType)
-  return { ...task, payload: payload as never, payloadBytes: task.payload }
+  return Object.assign(task, { payload: payload as never, payloadBytes: task.payload })
 }
 
 function describeProcessSpan(task: WorkerTask<never>, context: WorkerContext): Processing {

@@ -16,23 +16,40 @@ export interface SignalWatch {
   handlerEnd?: Promise<unknown>
 }
 
+/** Watches a controller's signal, which Node creates only when it is first read. */
+export class ControllerWatch implements SignalWatch {
+  wasRead = false
+  readonly #controller: AbortController
+
+  constructor(controller: AbortController) {
+    this.#controller = controller
+  }
+
+  get signal(): AbortSignal {
+    return this.#controller.signal
+  }
+}
+
 const watchKey = Symbol('signal watch')
+
+/** All contexts share one getter, because V8 is slow with objects that each have their own. */
+const signalProperty: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: { readonly [watchKey]: SignalWatch }): AbortSignal {
+    this[watchKey].wasRead = true
+    return this[watchKey].signal
+  },
+}
 
 /** Adds a `signal` property to a context. Reading it sets `watch.wasRead`. */
 export function addWatchedSignal(
   context: Omit<WorkerContext, 'signal'>,
   watch: SignalWatch,
 ): WorkerContext {
-  const get = (): AbortSignal => {
-    watch.wasRead = true
-    return watch.signal
-  }
   // The watch is not enumerable, so a copy with another signal does not inherit it.
-  const added = {
-    signal: { get, enumerable: true, configurable: true },
-    [watchKey]: { value: watch },
-  }
-  return Object.defineProperties(context, added) as WorkerContext
+  Object.defineProperty(context, watchKey, { value: watch })
+  return Object.defineProperty(context, 'signal', signalProperty) as WorkerContext
 }
 
 /**
@@ -49,6 +66,11 @@ export function extendContext<Context extends WorkerContext, More extends object
   context: Context,
   more: More,
 ): Omit<Context, keyof More> & More {
-  const copy = Object.defineProperties({}, Object.getOwnPropertyDescriptors(context))
-  return Object.assign(copy as Context, more)
+  if (!(watchKey in context)) return { ...context, ...more }
+  const copy = {} as Context
+  for (const key of Object.keys(context) as (keyof Context)[]) {
+    if (key !== 'signal') copy[key] = context[key]
+  }
+  addWatchedSignal(copy, findWatch(context))
+  return Object.assign(copy, more)
 }
