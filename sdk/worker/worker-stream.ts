@@ -8,6 +8,7 @@ import { type CallInfo, convertCallError, type SchedulerError } from '../base/er
 import { methodOf } from '../calls/methods.ts'
 import { type Warning, extractWarnings } from '../base/warnings.ts'
 import { msOf } from '../base/wire-values.ts'
+import { RequestBatcher } from './request-batcher.ts'
 
 export type Hello = MessageInputs['WorkerHello']
 export type Assignment = MessageOutputs['WorkerAssignment']
@@ -46,6 +47,8 @@ export class WorkerStream {
   private readonly helloSentMs = monotonicMs()
   /** The send times of unanswered keepalives. */
   private readonly sentMs = new Map<string, number>()
+  /** This is set once the node has said that it accepts batches. */
+  private batcher: RequestBatcher | undefined
   private keepalives: NodeJS.Timeout | undefined
   private silence: NodeJS.Timeout
   private sequence = 0
@@ -69,7 +72,7 @@ export class WorkerStream {
       () => this.end(this.createLostError('no welcome in time')),
       welcomeMsMax,
     )
-    this.call.write({ hello })
+    this.call.write({ hello: { ...hello, acceptsBatches: true } })
   }
 
   private createLostError(details: string): SchedulerError {
@@ -78,6 +81,11 @@ export class WorkerStream {
 
   /** Drops the message if the stream has ended; the worker resends reports on the next stream. */
   write(message: MessageInputs['PollTasksRequest']): void {
+    if (this.batcher === undefined) this.writeNow(message)
+    else this.batcher.send(message)
+  }
+
+  private writeNow(message: MessageInputs['PollTasksRequest']): void {
     if (!this.isOver) this.call.write(message)
   }
 
@@ -108,7 +116,10 @@ export class WorkerStream {
   private dispatch(message: MessageOutputs['PollTasksResponse']): void {
     if (this.isOver) return
     const { events } = this
-    if (message.assignment) events.onAssignment(message.assignment)
+    if (message.batch) {
+      for (const result of message.batch.reportResults) events.onReportResult(result)
+      for (const assignment of message.batch.assignments) events.onAssignment(assignment)
+    } else if (message.assignment) events.onAssignment(message.assignment)
     else if (message.reportResult) events.onReportResult(message.reportResult)
     else if (message.keepaliveResult) this.handleKeepaliveResult(message.keepaliveResult)
     else if (message.revocation) events.onRevocation(message.revocation)
@@ -117,6 +128,7 @@ export class WorkerStream {
   }
 
   private handleWelcome(welcome: MessageOutputs['WorkerWelcome']): void {
+    if (welcome.acceptsBatches) this.batcher = new RequestBatcher((one) => this.writeNow(one))
     const ttlMs = msOf(welcome.leaseTtl) ?? 0
     const intervalMs = Math.max(100, msOf(welcome.keepaliveInterval) ?? ttlMs / 4)
     clearTimeout(this.silence)

@@ -1,8 +1,8 @@
 // The worker, which pulls tasks from a schedd cluster over a gRPC stream and runs the user's
 // handlers. It tracks the leases that it holds, and fails over to another node when the stream
 // ends. For flow control it grants the node credits, each of which allows one task assignment.
-//   CLIENT-11. A worker runs at most `concurrency` attempts, and holds at most as many results that
-//       no node has accepted.
+//   CLIENT-11. A worker runs at most `concurrency` attempts. Together with the results that no
+//       node has accepted, it holds at most twice as many.
 //   CLIENT-12. An outcome is resent, across connections, until a node accepts it or refuses it
 //       permanently. The lease token makes the report idempotent.
 
@@ -317,10 +317,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   // ---- attempts
 
+  /** A slot is offered together with its result, so that one commit can serve both (CLIENT-11). */
   private giveCredit(): void {
-    const unanswered = this.attempts.size - this.running
-    const room = this.concurrency - this.running - this.credits
-    if (this.state !== 'running' || room <= 0 || unanswered >= this.concurrency) return
+    const free = this.concurrency - this.running
+    const room = Math.min(free, 2 * this.concurrency - this.attempts.size) - this.credits
+    if (this.state !== 'running' || room <= 0) return
     this.credits += room
     this.stream?.write({ credit: { count: room } })
   }

@@ -32,6 +32,8 @@ export function relayWorkerStream(
     if (worker.writable && !script.isPartitioned) worker.write(message)
   }
   worker.on('data', (message: FromWorker) => {
+    // The script's steps apply to single reports and assignments.
+    if (message.hello) Object.assign(message.hello, { acceptsBatches: false })
     const forward = (): Promise<object> =>
       new Promise((answered) => {
         awaited.set(computeExchangeKey(message), answered)

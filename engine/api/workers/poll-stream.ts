@@ -19,6 +19,7 @@ import type { Demand } from '../request/context.ts'
 import { toRichStatus } from '../request/status.ts'
 import { ConnectedWorker } from './connected-worker.ts'
 import type { WorkerGateway } from './gateway.ts'
+import { ResponseBatcher } from './response-batcher.ts'
 import { checkHello, warnOfMissingQueues, type WireHello } from './worker-hello.ts'
 import { recordLastProgress, buildProgressTouch } from './worker-progress.ts'
 import {
@@ -43,6 +44,7 @@ export class PollStream {
   private readonly call: PollCall
   private readonly demand: Demand
   private worker: ConnectedWorker | undefined
+  private batcher: ResponseBatcher | undefined
   private greeted = false
   private reports = 0
   private isOver = false
@@ -63,6 +65,7 @@ export class PollStream {
       this.finish = (error) => {
         if (this.isOver) return
         this.isOver = true
+        this.batcher?.flush()
         if (this.worker !== undefined) this.gateway.remove(this.worker)
         if (error === undefined) resolve()
         else reject(error)
@@ -83,7 +86,9 @@ export class PollStream {
   }
 
   private readonly send = (message: Output<'PollTasksResponse'>): void => {
-    if (!this.isOver) this.call.write(message)
+    if (this.isOver) return
+    if (this.batcher === undefined) this.call.write(message)
+    else this.batcher.send(message)
   }
 
   private receive(message: PollRequest): void {
@@ -99,7 +104,11 @@ export class PollStream {
     }
     worker.lastMessageAtMs = this.gateway.options.clock.monotonicMs()
     worker.lastMessageWallMs = this.gateway.options.clock.wallMs()
-    if (message.credit) this.credit(worker, message.credit.count ?? 0)
+    if (message.batch) {
+      const { reports = [], creditCount = 0 } = message.batch
+      for (const report of reports) this.report(worker, report)
+      if (creditCount !== 0) this.credit(worker, creditCount)
+    } else if (message.credit) this.credit(worker, message.credit.count ?? 0)
     else if (message.report) this.report(worker, message.report)
     else if (message.keepalive) {
       worker.overdueCount = Math.max(0, message.keepalive.overdueCount ?? 0)
@@ -115,6 +124,8 @@ export class PollStream {
     const nowMs = clock.monotonicMs()
     const { info, held } = checkHello(hello, this.call.getPeer(), clock.wallMs())
     this.demand('ROLE_WORKER', info.namespace)
+    const acceptsBatches = hello.acceptsBatches === true
+    if (acceptsBatches) this.batcher = new ResponseBatcher(clock, (one) => this.call.write(one))
     const end = (): void => this.finish()
     const isBacklogged = (): boolean => this.call.writableNeedDrain
     const worker = new ConnectedWorker(info, { send: this.send, end, isBacklogged, nowMs })
@@ -130,6 +141,7 @@ export class PollStream {
     this.send({
       welcome: {
         sessionId: String(sessionId),
+        acceptsBatches,
         leaseTtl: toDuration(ttlMs),
         keepaliveInterval: toDuration(Math.floor(ttlMs / 4)),
         lostLeases: lost.map(({ key, token }) => ({ taskId: idOf(key), leaseToken: `${token}` })),
@@ -172,18 +184,16 @@ export class PollStream {
     const sequence = message.sequence ?? '0'
     this.reports += 1
     if (this.reports >= streamLimits.reportsMax) this.call.pause()
-    this.forward(worker, message)
-      .then(
-        () => this.send({ reportResult: { sequence, error: null } }),
-        (error: unknown) => {
-          const status = statusObject(toRichStatus(error))
-          this.send({ reportResult: { sequence, error: status } })
-        },
-      )
-      .finally(() => {
-        this.reports -= 1
-        if (this.call.isPaused() && !this.isOver) this.call.resume()
-      })
+    const answer = (error: Output<'WorkerReportResult'>['error']): void => {
+      this.send({ reportResult: { sequence, error } })
+      this.reports -= 1
+      const hasRoom = this.reports < streamLimits.reportsMax
+      if (hasRoom && this.call.isPaused() && !this.isOver) this.call.resume()
+    }
+    this.forward(worker, message).then(
+      () => answer(null),
+      (error: unknown) => answer(statusObject(toRichStatus(error))),
+    )
   }
 
   private async forward(worker: ConnectedWorker, message: WireReport): Promise<void> {

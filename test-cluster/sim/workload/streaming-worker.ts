@@ -1,7 +1,7 @@
 // A simulated worker with a stream. It follows the protocol as sdk/worker/worker.ts does, which
 // cannot run here because it uses real sockets and timers.
 
-import type { MessageOutputs } from '#proto'
+import type { MessageInputs, MessageOutputs } from '#proto'
 import type { StreamListener, VirtualStream } from '../virtual-stream.ts'
 import type { RecordingClient } from './recording-client.ts'
 import { duration } from './wire.ts'
@@ -38,6 +38,8 @@ export class StreamingWorker {
   /** The attempts whose results no node has answered, by the sequence number of their report. */
   readonly #attempts = new Map<string, Attempt>()
   #stream: VirtualStream | undefined
+  #isWelcomed = false
+  #credits = 0
   #heardMs = 0
   #sequence = 0
 
@@ -60,6 +62,7 @@ export class StreamingWorker {
     const { api, workerId, queues, handlers = [], capacity, openStream } = this.#options
     this.#stream?.close()
     this.#stream = undefined
+    this.#isWelcomed = false
     await api.sim.pause(api.prng.pick([0, 10, 50]))
     this.#heardMs = api.nowMs
     this.#stream = openStream({
@@ -74,29 +77,33 @@ export class StreamingWorker {
         capacity,
         leaseTtl: duration(ttlMs),
         reportsTimeouts: true,
+        acceptsBatches: true,
         heldLeases: [...this.#attempts.values()].map(({ lease }) => lease),
       },
     })
   }
 
   #receive(message: MessageOutputs['PollTasksResponse']): void {
-    const { welcome, assignment, revocation, reportResult } = message
+    const { welcome, batch, revocation } = message
     if (welcome || message.keepaliveResult) this.#heardMs = this.#options.api.nowMs
     if (welcome) {
-      const count = this.#options.capacity - this.#attempts.size
-      if (count > 0) this.#stream?.write({ credit: { count } })
+      this.#isWelcomed = true
+      this.#credits = 0
+      this.#send([])
       for (const lease of welcome.lostLeases) this.#abort(lease)
       for (const sequence of this.#attempts.keys()) this.#report(sequence)
-    } else if (assignment) void this.#work(assignment)
-    else if (revocation && revocation.reason !== 'REVOCATION_REASON_CANCELLED')
+    } else if (batch) {
+      for (const result of batch.reportResults) void this.#settle(result)
+      for (const assignment of batch.assignments) void this.#work(assignment)
+    } else if (revocation && revocation.reason !== 'REVOCATION_REASON_CANCELLED')
       this.#abort(revocation)
-    else if (reportResult) void this.#settle(reportResult)
     else if (message.goAway) void this.#reconnect()
   }
 
   async #work({ task, attempt }: MessageOutputs['WorkerAssignment']): Promise<void> {
     const lease = { taskId: task?.taskId ?? '', leaseToken: attempt?.leaseToken ?? '' }
     const running = { lease, isDone: false }
+    this.#credits -= 1
     this.#sequence += 1
     const sequence = String(this.#sequence)
     this.#attempts.set(sequence, running)
@@ -116,7 +123,17 @@ export class StreamingWorker {
   #report(sequence: string): void {
     const attempt = this.#attempts.get(sequence)
     if (attempt?.isDone !== true) return
-    this.#stream?.write({ report: { sequence, report: attempt.lease, completed: {} } })
+    this.#send([{ sequence, report: attempt.lease, completed: {} }])
+  }
+
+  /** Sends the reports together with credits for the free slots (CLIENT-11). */
+  #send(reports: MessageInputs['WorkerReport'][]): void {
+    const { capacity } = this.#options
+    const free = capacity - [...this.#attempts.values()].filter(({ isDone }) => !isDone).length
+    const creditCount = Math.min(free, 2 * capacity - this.#attempts.size) - this.#credits
+    if (!this.#isWelcomed || reports.length + creditCount === 0) return
+    this.#credits += creditCount
+    this.#stream?.write({ batch: { reports, creditCount } })
   }
 
   async #settle({ sequence, error }: MessageOutputs['WorkerReportResult']): Promise<void> {
@@ -126,6 +143,6 @@ export class StreamingWorker {
   }
 
   #forget(sequence: string): void {
-    if (this.#attempts.delete(sequence)) this.#stream?.write({ credit: { count: 1 } })
+    if (this.#attempts.delete(sequence)) this.#send([])
   }
 }
