@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type Release, recordedVersions } from '../test-cluster/released/released-program.ts'
+import { scenes } from './everyday/scenes.ts'
+import { syncDelayMs } from './slow-fsync.ts'
 
 /** A folder with schedd's sources and installed packages. It serves to measure one change. */
 export interface Checkout {
@@ -18,6 +20,9 @@ export interface BenchArguments {
   readonly nodes: number
   readonly tasks: number | undefined
   readonly rate: number | undefined
+  readonly pending: number | undefined
+  readonly minutes: number | undefined
+  readonly slowFsync: boolean
   readonly repeat: number
   readonly batch: boolean
   readonly archive: boolean
@@ -53,6 +58,8 @@ export const peerIds = [
   'pg-boss',
 ] as const
 
+const sceneNames = scenes.map(({ name }) => name)
+
 const comparableWithVersions = [
   'midnight',
   'burst',
@@ -64,13 +71,22 @@ const comparableWithVersions = [
   'pollers-200',
   'pollers-1000',
   'limits',
+  'sustained',
+  ...sceneNames,
 ]
 
 export const usage = `npm run bench -- [name…] [options]
+npm run bench -- everyday [scene…] [options]
+
+"everyday" compares one and three nodes with BullMQ, Celery and Graphile Worker. Each of its scenes
+is also a name: ${sceneNames.join(', ')}
 
   --nodes 3|1        nodes of the cluster (default 3)
   --tasks N          instead of what the scenario says
-  --rate N           precision: tasks a second (default 1,000)
+  --rate N           precision: tasks a second (default 1,000); sustained: the same (default 3,333)
+  --pending N        sustained: tasks that stay pending (default 1,000,000)
+  --minutes N        sustained: how long the load lasts (default 10)
+  --slow-fsync       every sync of every server takes ${syncDelayMs} ms longer; needs a C compiler
   --repeat N         repetitions, each on a fresh cluster (default 1; with peers 2: forth and back)
   --peers            beside BullMQ, Graphile Worker and pg-boss, in the scenarios that they can run
   --peer ID          only beside this one, repeatable: ${peerIds.join(', ')}
@@ -120,6 +136,24 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (values['in-turn'] && (values.against === undefined || names.includes('queries'))) {
     throw new UsageError('--in-turn: goes with --against, and is not for "queries"')
   }
+  const isScene = (name: string): boolean => sceneNames.includes(name)
+  if (names.includes('everyday')) {
+    if (!names.every((name) => name === 'everyday' || isScene(name))) {
+      throw new UsageError(`everyday: its scenes are ${sceneNames.join(', ')}`)
+    }
+    if (peers.length > 0 || values.paired || (values.profile ?? values.against) !== undefined) {
+      throw new UsageError(
+        'everyday: has its own peers; for --profile, --against or --paired, name only a scene',
+      )
+    }
+  }
+  if (values.against !== undefined && !values['in-turn'] && names.some(isScene)) {
+    throw new UsageError('--against: an everyday scene also needs --in-turn')
+  }
+  const parseCount = (name: 'tasks' | 'rate' | 'pending' | 'minutes'): number | undefined => {
+    const text = values[name]
+    return text === undefined ? undefined : parsePositiveInteger(`--${name}`, text)
+  }
   return {
     peers,
     inTurn: values['in-turn'],
@@ -129,8 +163,11 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     against: values.against === undefined ? undefined : findVersion(values.against, names),
     names,
     nodes,
-    tasks: values.tasks === undefined ? undefined : parsePositiveInteger('--tasks', values.tasks),
-    rate: values.rate === undefined ? undefined : parsePositiveInteger('--rate', values.rate),
+    tasks: parseCount('tasks'),
+    rate: parseCount('rate'),
+    pending: parseCount('pending'),
+    minutes: parseCount('minutes'),
+    slowFsync: values['slow-fsync'],
     repeat: parsePositiveInteger('--repeat', values.repeat ?? (peers.length > 0 ? '2' : '1')),
     batch: values.batch,
     archive: values.archive,
@@ -152,6 +189,9 @@ function parseOptions(args: readonly string[]) {
         nodes: { type: 'string', default: '3' },
         tasks: { type: 'string' },
         rate: { type: 'string' },
+        pending: { type: 'string' },
+        minutes: { type: 'string' },
+        'slow-fsync': { type: 'boolean', default: false },
         repeat: { type: 'string' },
         peers: { type: 'boolean', default: false },
         peer: { type: 'string', multiple: true, default: [] },

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { orSkip } from '../test-cluster/servers/missing-tool.ts'
 import { parseArguments } from './arguments.ts'
 import { Barrier } from './barrier.ts'
 import { microBenches, scenarios } from './catalog.ts'
@@ -20,8 +21,10 @@ import { singleSchedules } from './scenarios/single-schedules.ts'
 
 /** These count all tasks or all schedules, so they run before the others have created any. */
 const first = [queries, singleSchedules]
+/** Python's workers are slow to start, and one scene is enough to check how they are driven. */
+const leftOut = ['python-enqueue', 'python-backlog']
 const onSharedNode = [...new Set([...first, ...scenarios])].filter(
-  (scenario) => scenario !== failover && scenario !== schedules,
+  (scenario) => scenario !== failover && scenario !== schedules && !leftOut.includes(scenario.name),
 )
 
 describe('the benchmarks', { concurrency: true }, () => {
@@ -30,11 +33,13 @@ describe('the benchmarks', { concurrency: true }, () => {
     t.after(() => lab.close())
     assert.equal((await lab.terms()).length, 16)
     for (const scenario of onSharedNode) {
-      await t.test(`${scenario.name} has figures, and loses nothing`, async () => {
+      await t.test(`${scenario.name} has figures, and loses nothing`, async (each) => {
         // The answers that `queries` expects are right for whole thousands.
         const options = parseArguments(['--smoke', `--tasks=${scenario === queries ? 1_000 : 48}`])
         await lab.sink.clear()
-        const result = await scenario.run(lab, { ...options, barrier: new Barrier(1), run: '0' })
+        const given = { ...options, barrier: new Barrier(1), run: '0' }
+        const result = await orSkip(each, scenario.run(lab, given))
+        if (result === undefined) return
         assert.deepEqual(result.faults, [])
         assert.ok(result.figures.some(({ value }) => value > 0))
       })

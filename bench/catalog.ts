@@ -1,5 +1,7 @@
 // Lists the scenarios and micro benchmarks that `npm run bench` can run.
 
+import { bareGrpc } from './everyday/bare-grpc.ts'
+import { sceneScenarios } from './everyday/scenes.ts'
 import { lifeBench, pendingBench, scatteredBench } from './life.ts'
 import type { MicroBench } from './micro.ts'
 import type { ComparedScenario, Scenario } from './scenario.ts'
@@ -9,7 +11,6 @@ import { cron } from './scenarios/cron.ts'
 import { failover } from './scenarios/failover.ts'
 import { group } from './scenarios/group.ts'
 import { ingest } from './scenarios/ingest.ts'
-import { jobs } from './scenarios/jobs.ts'
 import { limits } from './scenarios/limits.ts'
 import { midnight } from './scenarios/midnight.ts'
 import { pollers } from './scenarios/pollers.ts'
@@ -20,7 +21,7 @@ import { schedules } from './scenarios/schedules.ts'
 import { single } from './scenarios/single.ts'
 import { singleSchedules } from './scenarios/single-schedules.ts'
 import { steady } from './scenarios/steady.ts'
-import { workers } from './scenarios/workers.ts'
+import { sustained } from './scenarios/sustained.ts'
 
 export const scenarios: readonly Scenario[] = [
   ingest,
@@ -29,10 +30,10 @@ export const scenarios: readonly Scenario[] = [
   midnight,
   precision,
   steady,
-  workers,
+  sustained,
   ...pollers,
   limits,
-  jobs,
+  ...sceneScenarios,
   group,
   changes,
   cron,
@@ -54,4 +55,9 @@ export const compared: readonly ComparedScenario[] = [
   group,
 ]
 
-export const microBenches: readonly MicroBench[] = [lifeBench, pendingBench, scatteredBench]
+export const microBenches: readonly MicroBench[] = [
+  lifeBench,
+  pendingBench,
+  scatteredBench,
+  bareGrpc,
+]

@@ -8,7 +8,7 @@ import { type CallBucket, printTimeline } from './call-timeline.ts'
 import { costFigures } from './cost-figures.ts'
 import { type Figure, type Spread, computeSpread } from './distribution.ts'
 import { totalMs } from './process-usage.ts'
-import { printColumns, formatNumber } from './report.ts'
+import { printColumns, formatFigure, formatNumber } from './report.ts'
 import type { ComparedScenario, ScenarioOptions, ScenarioResult } from './scenario.ts'
 import type { Subject } from './subject.ts'
 
@@ -44,7 +44,9 @@ export async function compare(
   for (let turn = 0; turn < options.repeat; turn += 1) {
     for (const contestant of turn % 2 === 0 ? [...able] : [...able].toReversed()) {
       const barrier = new Barrier(1)
-      const ran = runContestant(scenario, contestant, { ...options, barrier, run: String(turn) })
+      const given = { ...options, barrier, run: String(turn) }
+      const measure = (subject: Subject) => runContestant(scenario, contestant, subject, given)
+      const ran = contestant.open(options.batch).then((subject) => closeAfter(subject, measure))
       const run = await ran.catch((error: unknown) => {
         if (!(error instanceof MissingTool)) throw error
         console.log(`  ${contestant.name} is left out: ${error.message}`)
@@ -58,17 +60,31 @@ export async function compare(
   return runs
 }
 
+/**
+ * Uses a system and then closes it. It is also closed if the benchmark is interrupted, because a
+ * peer's servers would not exit by themselves.
+ */
+export async function closeAfter<System extends Pick<Subject, 'close'>, Result>(
+  system: System,
+  use: (system: System) => Promise<Result>,
+): Promise<Result> {
+  let leaving: Promise<void> | undefined
+  const giveUp = (): void => void (leaving = system.close().finally(() => process.exit(130)))
+  process.once('SIGTERM', giveUp).once('SIGINT', giveUp)
+  try {
+    return await use(system)
+  } finally {
+    process.off('SIGTERM', giveUp).off('SIGINT', giveUp)
+    await (leaving ?? system.close())
+  }
+}
+
 async function runContestant(
   scenario: ComparedScenario,
   contestant: Contestant,
+  subject: Subject,
   options: ScenarioOptions,
 ): Promise<ComparedRun> {
-  const subject = await contestant.open(options.batch)
-  // Stop the peer's servers if the benchmark is interrupted, because they would not exit by
-  // themselves.
-  let leaving: Promise<void> | undefined
-  const giveUp = (): void => void (leaving = subject.close().finally(() => process.exit(130)))
-  process.once('SIGTERM', giveUp).once('SIGINT', giveUp)
   try {
     const result = await scenario.run(subject, options)
     const memory = subject.pss().reduce((sum, bytes) => sum + bytes, 0)
@@ -86,9 +102,6 @@ async function runContestant(
     if (error instanceof MissingTool) throw error
     // Failing to finish the scenario is a result too, so record it.
     return { contestant, figures: [], faults: [`it did not finish: ${String(error)}`] }
-  } finally {
-    process.off('SIGTERM', giveUp).off('SIGINT', giveUp)
-    await (leaving ?? subject.close())
   }
 }
 
@@ -114,7 +127,7 @@ const alwaysShown = ['CPU', 'client', 'memory', 'disk', 'flushes', 'lost', 'doub
 function printProgress(scenario: ComparedScenario, { contestant, figures, faults }: ComparedRun) {
   const [first = ''] = scenario.columns
   const found = figures.find(({ name }) => name === first)
-  const said = found === undefined ? '' : `${first} ${formatNumber(found.value)} ${found.unit}`
+  const said = found === undefined ? '' : formatFigure(found)
   console.log(`  ${scenario.name}, ${contestant.name}: ${[said, ...faults].join('; ')}`)
 }
 

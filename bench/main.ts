@@ -16,12 +16,14 @@ import { compare, printComparison } from './comparison.ts'
 import { contestants } from './contestants.ts'
 import { costFigures, isPerCluster } from './cost-figures.ts'
 import type { Figure } from './distribution.ts'
+import { compareEveryday } from './everyday/table.ts'
 import { Lab, type LabOptions } from './lab.ts'
 import { machineFacts } from './machine-load.ts'
 import { type ProfileSummary, summariseProfiles } from './profile.ts'
 import { type FigureRow, printMachine, printProfile, printRows, buildRows } from './report.ts'
 import type { Scenario, ScenarioResult } from './scenario.ts'
 import { dividePairs, printPairs } from './side-by-side.ts'
+import { delaySyncs, syncDelayMs } from './slow-fsync.ts'
 
 interface Repetition {
   readonly result: ScenarioResult
@@ -42,6 +44,7 @@ async function main(): Promise<number> {
   const options = parseArguments(process.argv.slice(2))
   const isComparison = options.peers.length > 0
   const known = (isComparison ? compared : [...scenarios, ...microBenches]).map(({ name }) => name)
+  if (!isComparison) known.push('everyday')
   const unknown = options.names.filter((name) => !known.includes(name))
   if (unknown.length > 0) {
     throw new UsageError(`there is no ${unknown.join(', ')}; there are ${known.join(', ')}`)
@@ -53,18 +56,25 @@ async function main(): Promise<number> {
   const commit = describeCommit()
   console.log(`${startedAt}, commit ${commit}`)
   printMachine(machine)
-  if (isComparison) {
-    const { measured, isInvalid } = await comparePeers(wanted, options)
+  if (options.slowFsync) {
+    delaySyncs()
+    console.log(`every sync of a server takes ${syncDelayMs} ms longer than that`)
+  }
+  if (isComparison || wanted.includes('everyday')) {
+    const { measured, isInvalid } = isComparison
+      ? await comparePeers(wanted, options)
+      : await compareEveryday(options)
     writeJson(options, { startedAt, commit, machine, measured })
     return isInvalid ? 1 : 0
   }
   const measured: Measured[] = []
   const profiled: ProfiledRun[] = []
   let isInvalid = false
+  const microTasks = options.tasks ?? (options.smoke ? 100 : undefined)
   for (const micro of microBenches.filter(({ name }) => wanted.includes(name))) {
     const repetitions: Figure[][] = []
     for (let i = 0; i < options.repeat; i += 1) {
-      repetitions.push(await micro.run(options.directory, options.tasks))
+      repetitions.push(await micro.run(options.directory, microTasks))
     }
     const rows = buildRows(repetitions)
     printRows(`${micro.name}: ${micro.summary}`, rows, options.repeat)
@@ -195,16 +205,16 @@ async function runRepetition(
 async function runTogether(
   scenario: Scenario,
   sides: readonly LabOptions[],
-  { tasks, rate, batch, cold, kill, smoke }: BenchArguments,
+  options: BenchArguments,
   position: number,
 ): Promise<Outcome[]> {
-  const opening = sides.map((side) => Lab.open({ ...side, smoke }))
+  const opening = sides.map((side) => Lab.open({ ...side, smoke: options.smoke }))
   try {
     const labs = await Promise.all(opening)
     const earlier = scenario.drivesBothVersions === true ? labs[1] : undefined
     const subjects = labs.filter((lab) => lab !== earlier)
     const barrier = new Barrier(subjects.length)
-    const given = { tasks, rate, batch, cold, kill, smoke, barrier, earlier, run: String(position) }
+    const given = { ...options, barrier, earlier, run: String(position) }
     const runs = subjects.map(async (lab) => ({
       result: await scenario.run(lab, given),
       pss: lab.pss(),

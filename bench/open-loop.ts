@@ -9,6 +9,8 @@ export interface OpenLoopOptions {
   readonly prefix: string
   readonly count: number
   readonly perSecond: number
+  /** The time between two batches. */
+  readonly intervalMs?: number
 }
 
 export interface OpenLoopResult {
@@ -22,7 +24,6 @@ export interface OpenLoopResult {
 /** Each task is due this long after its creation, plus a random time of up to a second. */
 export const aheadMs = 2_500
 const aheadSpreadMs = 1_000
-const intervalMs = 20
 const errorsKept = 5
 
 /**
@@ -30,8 +31,8 @@ const errorsKept = 5
  * then.
  */
 export async function openLoop(
-  subject: Subject,
-  { prefix, count, perSecond }: OpenLoopOptions,
+  subject: Pick<Subject, 'addMany'>,
+  { prefix, count, perSecond, intervalMs = 20 }: OpenLoopOptions,
 ): Promise<OpenLoopResult> {
   const refused: Refusal[] = []
   const ackMs: number[] = []

@@ -53,6 +53,15 @@ export function formatNumber(value: number): string {
   })
 }
 
+export function formatFigure({ name, value, unit }: Figure): string {
+  return `${name} ${formatNumber(value)} ${unit}`
+}
+
+/** Returns two cells of a table: the median, and the range if there is one. */
+export function formatSpread({ median, min, max }: Spread): string[] {
+  return [formatNumber(median), min < max ? `(${formatNumber(min)} … ${formatNumber(max)})` : '']
+}
+
 export function printMachine(facts: MachineFacts): void {
   const memory = Math.round(facts.memoryBytes / 2 ** 30)
   const loads = facts.load.map((load) => load.toFixed(2)).join(' ')

@@ -13,6 +13,10 @@ export interface ScenarioOptions {
   readonly tasks: number | undefined
   /** Overrides the scenario's rate, in tasks per second. */
   readonly rate: number | undefined
+  /** Overrides the number of tasks that stay pending in `sustained`. */
+  readonly pending: number | undefined
+  /** Overrides the duration of `sustained`. */
+  readonly minutes: number | undefined
   /** Whether concurrent `createTask` calls are batched. */
   readonly batch: boolean
   /** A string that differs between repetitions. Scenarios include it in their task ids. */

@@ -3,7 +3,7 @@
 // suffer the same drift, so each ratio is taken within its pair, and only then is the median taken.
 
 import type { Figure } from './distribution.ts'
-import { type FigureRow, printColumns, buildRows, formatNumber } from './report.ts'
+import { type FigureRow, printColumns, buildRows, formatSpread } from './report.ts'
 
 type Runs = readonly (readonly Figure[])[]
 
@@ -20,11 +20,8 @@ export function dividePairs(current: Runs, earlier: Runs): Figure[][] {
 
 export function printPairs(current: Runs, earlier: Runs, version: string): void {
   const columns = [current, earlier, dividePairs(current, earlier)].map(buildRows)
-  const formatCells = (row: FigureRow | undefined): string[] => {
-    if (row === undefined) return ['', '']
-    const { median, min, max } = row.spread
-    return [formatNumber(median), min < max ? `(${formatNumber(min)} … ${formatNumber(max)})` : '']
-  }
+  const formatCells = (row: FigureRow | undefined): string[] =>
+    row === undefined ? ['', ''] : formatSpread(row.spread)
   printColumns([
     ['', '', 'this', '', version, '', `this ÷ ${version}`, ''],
     ...buildRows(current).map(({ name, unit }, at) => [

@@ -6,6 +6,7 @@
 // - /wait?count=N responds once N deliveries have arrived.
 // - /clear forgets all deliveries.
 // - /latest?from=MS returns the longest delay among the tasks that were due at or after MS.
+// - /period?from=MS&until=MS returns the number and the p99 delay of the arrivals in that period.
 // - /exactness?prefix=P&count=N&named=5&suffix=S counts lost and duplicated ids.
 // - /slow?ms=100 opens another port and returns its URL. From then on all responses take that long.
 
@@ -14,6 +15,7 @@ import {
   type ReceivedRequest,
   startReceiver,
 } from '../test-cluster/receiver/receiver.ts'
+import { computePercentiles } from './distribution.ts'
 import { IdBitmap } from './id-bitmap.ts'
 
 let slowAnswer: Answer | undefined
@@ -47,6 +49,9 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
       json({ dispatchDelayMs })
       return true
     }
+    case '/period':
+      json(summarisePeriod(Number(parameters.get('from')), Number(parameters.get('until'))))
+      return true
     case '/exactness': {
       const suffixes = parameters.getAll('suffix')
       const bitmap = new IdBitmap(parameters.get('prefix') ?? '', count, suffixes)
@@ -57,6 +62,17 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
     default:
       return false
   }
+}
+
+/** Reads backwards from the latest arrival, because deliveries wait while this runs. */
+function summarisePeriod(fromMs: number, untilMs: number): object {
+  const delaysMs: number[] = []
+  for (let i = receiver.arrivals.count - 1; ; i -= 1) {
+    const arrival = receiver.arrivals.at(i)
+    if (arrival === undefined || arrival.wallMs < fromMs) break
+    if (arrival.wallMs < untilMs) delaysMs.push(arrival.wallMs - arrival.scheduledMs)
+  }
+  return { count: delaysMs.length, delayP99Ms: computePercentiles(delaysMs).p99 }
 }
 
 const receiver = await startReceiver({ control, respond: () => slowAnswer })

@@ -67,6 +67,12 @@ export class Sink {
     return dispatchDelayMs
   }
 
+  /** Summarizes the deliveries that arrived in a period. The delay is null if there were none. */
+  async fetchPeriod(fromMs: number, untilMs: number) {
+    const period = await this.ask(`period?from=${fromMs}&until=${untilMs}`)
+    return period as { count: number; delayP99Ms: number | null }
+  }
+
   /**
    * Counts lost and duplicated deliveries. The expected ids consist of `prefix`, a number below
    * `count`, and a suffix.

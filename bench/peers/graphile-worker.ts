@@ -16,18 +16,20 @@ interface Spec {
   readonly runAt: Date
 }
 
-interface GraphileWorker {
+export interface GraphileWorker {
   makeWorkerUtils(
     this: void,
     options: object,
   ): Promise<{
     migrate(): Promise<void>
-    addJob(name: string, job: Job, spec: Spec): Promise<{ readonly id: string }>
-    addJobs(jobs: readonly ({ identifier: string; payload: Job } & Spec)[]): Promise<unknown>
+    addJob(name: string, job: object, spec?: Spec): Promise<{ readonly id: string }>
+    addJobs(
+      jobs: readonly ({ identifier: string; payload: object } & Partial<Spec>)[],
+    ): Promise<unknown>
     completeJobs(ids: readonly string[]): Promise<unknown>
     release(): Promise<void>
   }>
-  run(this: void, options: object): Promise<unknown>
+  run(this: void, options: object): Promise<{ stop(): Promise<void> }>
   readonly Logger: new (factory: () => () => void) => object
 }
 

@@ -12,19 +12,33 @@ import { MissingTool } from '../../test-cluster/servers/missing-tool.ts'
 
 const folder = join(import.meta.dirname, 'packages')
 const stamp = join(folder, 'node_modules', '.package-lock.json')
+/** Celery is installed inside node_modules, which Git and all our checks already ignore. */
+export const pythonPackages = join(folder, 'node_modules', '.python')
 
 /**
  * Installs the libraries unless they are present. Rejects with {@link MissingTool} if that fails.
  */
 export async function installPeerPackages(): Promise<void> {
   if (existsSync(stamp)) return
-  console.log('installing the client libraries of the peers (npm ci) ...')
-  const args = ['ci', '--ignore-scripts', '--omit=optional', '--no-audit', '--no-fund']
+  await install('npm', ['ci', '--ignore-scripts', '--omit=optional', '--no-audit', '--no-fund'])
+}
+
+/** Does the same for Celery. */
+export async function installPythonPackages(): Promise<void> {
+  if (existsSync(join(pythonPackages, 'celery'))) return
+  await install('python3', ['-m', 'pip', 'install', '-r', 'requirements.txt', '-t', pythonPackages])
+}
+
+async function install(program: string, args: readonly string[]): Promise<void> {
+  console.log(`installing the client libraries of the peers with ${program} ...`)
   try {
-    await promisify(execFile)('npm', args, { cwd: folder })
+    await promisify(execFile)(program, args, { cwd: folder })
   } catch (error) {
     const { stderr, message } = error as { stderr?: string; message: string }
-    throw new MissingTool('client libraries', `npm ci in ${folder} failed: ${stderr || message}`)
+    throw new MissingTool(
+      'client libraries',
+      `${program} in ${folder} failed: ${stderr || message}`,
+    )
   }
 }
 

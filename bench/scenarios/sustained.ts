@@ -1,0 +1,129 @@
+// Holds a steady load for minutes, on top of many pending tasks. Tasks are created, delivered and
+// removed at the same rate, so work that the nodes postpone in a peak shows in the later minutes.
+
+import { checkDeliveries } from '../delivered.ts'
+import { computePercentiles, type Figure } from '../distribution.ts'
+import { type Lab, pause } from '../lab.ts'
+import { openLoop } from '../open-loop.ts'
+import { listLatencies, Probe, restCaller } from '../probe.ts'
+import { readUsage, totalMs } from '../process-usage.ts'
+import { register } from '../registration.ts'
+import { formatFigure } from '../report.ts'
+import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
+import type { DueTask } from '../subject.ts'
+
+const fullSize = { pending: 1_000_000, rate: 200_000 / 60, minutes: 10, minuteMs: 60_000 }
+const smokeSize = { pending: 100, rate: 50, minutes: 2, minuteMs: 500 }
+const hostCount = 8
+const answerMs = 100
+const intervalMs = 100
+const retentionMs = 60_000
+const probePace = { perSecond: 25, cancelEvery: 1 }
+const dayMs = 86_400_000
+
+export const sustained: Scenario = {
+  name: 'sustained',
+  summary: 'tasks are created, delivered and removed at a fixed rate, beside many pending ones',
+  isLong: true,
+  run,
+}
+
+async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> {
+  const size = options.smoke ? smokeSize : fullSize
+  const { pending = size.pending, rate: perSecond = size.rate, minutes = size.minutes } = options
+  const { minuteMs } = size
+  const urls = await lab.sink.slowHosts(hostCount, answerMs)
+  const filled = await register({
+    prefix: `pending-${options.run}-`,
+    count: pending,
+    perBatch: 500,
+    inFlight: 4,
+    dueMs: (position) => Date.now() + dayMs + ((position * 7_919) % dayMs),
+    addMany: (tasks) => lab.addMany(tasks),
+  })
+  await lab.quiet(300_000)
+  await options.barrier.wait()
+
+  const batchMs: number[] = []
+  const addMany = async (tasks: readonly DueTask[]) => {
+    // The tasks are due in five seconds, unless a smoke run has shortened the minute.
+    const [sentMs, at] = [performance.now(), Date.now() + Math.round(minuteMs / 12)]
+    const spread = tasks.map(({ taskId }, i) => ({ taskId, at, url: urls[i % hostCount] }))
+    return await lab
+      .addMany(spread, () => ({ retentionMs }))
+      .catch((error: unknown) => tasks.map(({ taskId }) => ({ taskId, why: String(error) })))
+      .finally(() => batchMs.push(performance.now() - sentMs))
+  }
+  const prefix = `sustained-${options.run}-`
+  const count = Math.round((perSecond * minutes * minuteMs) / 1_000)
+  const probe = new Probe(restCaller(lab), `probe-${prefix}`, probePace)
+  const meter = await lab.startMeter()
+  const [{ refused, errors }, figures] = await Promise.all([
+    openLoop({ addMany }, { prefix, count, perSecond, intervalMs }),
+    watchMinutes(lab, { probe, batchMs }, minutes, minuteMs).finally(() => probe.stop()),
+    probe.run(),
+  ])
+  const endMs = performance.now()
+  // An overloaded cluster gets the time to catch up, so that late tasks do not count as lost.
+  await lab.sink.waitForArrivals(count - refused.length, 120_000 + count)
+  figures.push({ name: 'caught up after', value: performance.now() - endMs, unit: 'ms' })
+  const costs = await meter.lap()
+  meter.stop()
+  await lab.quiet(300_000)
+  await options.barrier.wait()
+  const { exactness, faults: wrong } = await checkDeliveries(lab.sink, { prefix, count, refused })
+  const faults = [...wrong, ...filled.errors, ...errors, ...probe.errors.slice(0, 5)]
+  if (exactness.duplicates > 0) faults.push(`${exactness.duplicates} tasks were doubled`)
+  return { figures, tasks: count, costs, costsAtRest: costs, exactness, faults }
+}
+
+/** Prints and collects each minute's figures. A call counts for the minute in which it ends. */
+async function watchMinutes(
+  lab: Lab,
+  { probe, batchMs }: { readonly probe: Probe; readonly batchMs: number[] },
+  minutes: number,
+  minuteMs: number,
+): Promise<Figure[]> {
+  const cpuGauges = Object.entries({
+    nodes: () => sum(lab.cpuMs()),
+    producer: () => totalMs(readUsage(process.pid)),
+    receivers: () => totalMs(readUsage(lab.sink.pid)),
+  }).map(([name, readMs]) => watchCpu(name, readMs))
+  const all: Figure[] = []
+  const startMs = Date.now()
+  for (let minute = 1; minute <= minutes; minute += 1) {
+    const untilMs = startMs + minute * minuteMs
+    await pause(Math.max(0, untilMs - Date.now()))
+    const arrived = await lab.sink.fetchPeriod(untilMs - minuteMs, untilMs)
+    const figures = [
+      { name: 'delivered', value: arrived.count, unit: 'tasks' },
+      { name: 'delay p99', value: arrived.delayP99Ms ?? Number.NaN, unit: 'ms' },
+      buildP99('creation', listLatencies(probe.creations.splice(0))),
+      buildP99('cancel', listLatencies(probe.cancellations.splice(0))),
+      buildP99('batch', batchMs.splice(0)),
+      ...cpuGauges.map((read) => read()),
+      { name: 'memory', value: sum(lab.pss()) / 2 ** 20, unit: 'MiB' },
+    ]
+    console.log(`  minute ${minute}: ${figures.map(formatFigure).join('; ')}`)
+    all.push(...figures.map((figure) => ({ ...figure, name: `minute ${minute}: ${figure.name}` })))
+  }
+  return all
+}
+
+/** Returns a function that reports the cores in use since its previous call. */
+function watchCpu(name: string, readCpuMs: () => number): () => Figure {
+  const read = () => ({ cpuMs: readCpuMs(), atMs: performance.now() })
+  let last = read()
+  return () => {
+    const before = last
+    last = read()
+    const value = (last.cpuMs - before.cpuMs) / (last.atMs - before.atMs)
+    return { name: `CPU ${name}`, value, unit: 'cores' }
+  }
+}
+
+function buildP99(name: string, valuesMs: readonly number[]): Figure {
+  return { name: `${name} p99`, value: computePercentiles(valuesMs).p99, unit: 'ms' }
+}
+
+const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0)
