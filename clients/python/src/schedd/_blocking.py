@@ -2,7 +2,7 @@
 
 import inspect
 import os
-import selectors
+import select
 import socket
 import ssl
 import threading
@@ -136,6 +136,9 @@ def _seconds_until(deadline: float) -> float:
 
 def _is_readable(connection: socket.socket) -> bool:
     """Detects a closed connection: an idle socket becomes readable when the node closes it."""
-    with selectors.DefaultSelector() as selector:
-        selector.register(connection, selectors.EVENT_READ)
-        return bool(selector.select(0))
+    # Windows has no `poll`. Elsewhere, `select` fails for descriptors above 1023.
+    if not hasattr(select, "poll"):
+        return bool(select.select([connection], [], [], 0)[0])
+    poll = select.poll()
+    poll.register(connection, select.POLLIN)
+    return bool(poll.poll(0))

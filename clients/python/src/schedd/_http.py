@@ -11,7 +11,8 @@ from typing import NamedTuple, Optional
 
 HEAD_BYTES_MAX = 64 * 1024
 BODY_BYTES_MAX = 64 * 1024 * 1024
-READ_BYTES_MAX = 256 * 1024
+# Each read allocates this much. From 128 KiB on, malloc may need system calls for that.
+READ_BYTES_MAX = 64 * 1024
 
 # A node closes a connection that has been idle for five seconds. A write that is sent at that
 # moment has an unknown outcome, so the client discards idle connections earlier.

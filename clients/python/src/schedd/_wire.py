@@ -9,7 +9,8 @@ import difflib
 import functools
 import math
 import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
+import sys
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from decimal import Context, Decimal
 from typing import Annotated, Any, TypeVar, Union, cast, get_args, get_origin, get_type_hints
@@ -111,42 +112,62 @@ def _wrong_type(name: str, wanted: str, value: object) -> SchedulerError:
 def decode(shape: type[T], json: object) -> T:
     """Decodes a response. It tolerates the unknown fields and enum values of a newer server."""
     try:
-        return cast(T, _decode(shape, json))
+        return cast(T, _build_decoder(shape)(json))
     except (ArithmeticError, AttributeError, LookupError, TypeError, ValueError) as error:
         message = f"the node's response is not a valid {shape.__name__}: {error!r}"
         raise SchedulerError("INTERNAL", message, answered=True) from error
 
 
-def _decode(hint: Any, json: Any) -> Any:
+def _build_decoder(hint: Any) -> Callable[[Any], Any]:
     hint = _unwrap_union(hint)
     origin, arguments = get_origin(hint), get_args(hint)
     if origin is Annotated:
-        return str(json).removeprefix(arguments[1])
+        return lambda json: str(json).removeprefix(arguments[1])
     if origin is Sequence:
-        return [_decode(arguments[0], one) for one in json]
+        decode_item = _build_decoder(arguments[0])
+        return lambda json: [decode_item(one) for one in json]
     if origin is Mapping:
-        return dict(json)
+        return dict
     if hint is SchedulerError:
-        return parse_status(json)
+        return parse_status
     if unfreeze_type(hint) is unfreeze_type(datetime):
-        return parse_time(json)
+        return parse_time
     if hint is timedelta:
-        # The arithmetic of Decimal rounds to a precision that the application may have lowered.
-        seconds = Decimal(json.removesuffix("s"))
-        return timedelta(microseconds=int(seconds.scaleb(6, Context(prec=40, Emax=40))))
+        return _parse_seconds
     if hint is bytes:
-        return base64.b64decode(json)
+        return base64.b64decode
     if isinstance(hint, type) and dataclasses.is_dataclass(hint):
-        parts = (
-            (key, part, json.get(to_json_name(key))) for key, part in resolve_hints(hint).items()
-        )
-        return hint(**{key: _decode(part, one) for key, part, one in parts if one is not None})
-    return hint(json)
+        return functools.partial(_decode_dataclass, hint)
+    return cast(Callable[[Any], Any], hint)
+
+
+@functools.cache
+def _build_field_decoders(shape: type) -> dict[str, tuple[str, Callable[[Any], Any]]]:
+    """Inspects a class's annotations only once, because that takes longer than decoding."""
+    hints = resolve_hints(shape).items()
+    return {to_json_name(key): (key, _build_decoder(hint)) for key, hint in hints}
+
+
+def _decode_dataclass(shape: type, json: Json) -> Any:
+    decoders, fields = _build_field_decoders(shape), {}
+    for name, value in json.items():
+        if value is not None and name in decoders:
+            key, decode_field = decoders[name]
+            fields[key] = decode_field(value)
+    return shape(**fields)
+
+
+@functools.lru_cache(maxsize=256)
+def _parse_seconds(text: str) -> timedelta:
+    # The arithmetic of Decimal rounds to a precision that the application may have lowered.
+    seconds = Decimal(text.removesuffix("s"))
+    return timedelta(microseconds=int(seconds.scaleb(6, Context(prec=40, Emax=40))))
 
 
 def parse_time(text: str) -> datetime:
     """Parses RFC 3339. Before Python 3.11, `fromisoformat` refuses `Z` and most fractions."""
-    text = re.sub(r"\.(\d+)", lambda fraction: f".{fraction[1][:6]:0<6}", text)
+    if sys.version_info < (3, 11):
+        text = re.sub(r"\.(\d+)", lambda fraction: f".{fraction[1][:6]:0<6}", text)
     return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 
