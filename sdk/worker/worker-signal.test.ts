@@ -26,6 +26,7 @@ async function runStopped(
     attempt: null,
     idempotencyKey: 'a',
     lastAttempt: false,
+    mayLeaseNext: false,
   })
   const reporting = { started() {}, progress: () => true, overdue() {}, failed() {} }
   const running = attempt.run({ '*': handler }, reporting)

@@ -28,6 +28,7 @@ export interface Request {
   readonly requestId?: string
   readonly requestIds?: readonly string[]
   readonly pageToken?: string
+  readonly next?: object | null
 }
 
 export interface SeenCall {

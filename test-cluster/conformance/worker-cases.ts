@@ -124,6 +124,30 @@ export const workerCases: readonly Case[] = [
     },
   },
   {
+    name: 'leases: the next task is not lost with a report that is cut off or refused',
+    async run(s) {
+      const first = await startRunningTask(s)
+      for (const taskId of ['b', 'c']) await addTask(s, taskId)
+      s.script.next('report', applyThen(cut))
+      await s.finish(first, done)
+      const second = await s.started(2)
+      await s.admin.cancelTask(second.taskId ?? '')
+      await s.finish(second, done)
+      const third = await s.started(3)
+      await s.finish(third, done)
+      assert.equal((await s.ended(third.taskId ?? '')).state, 'COMPLETED')
+    },
+  },
+  {
+    name: 'reports: a result reaches a node that is too old to lease the next task with it',
+    async run(s) {
+      const asOlderNode = refuse(invalid('next', 'is not a field'))
+      s.script.always('report', (call) => (call.request.next ? asOlderNode(call) : call.forward()))
+      await s.finish(await startRunningTask(s), done)
+      await assertDoneOnce(s)
+    },
+  },
+  {
     name: 'cancellation: the handler of a cancelled task is stopped',
     async run(s) {
       const run = await startRunningTask(s, 2 * shortLeaseMs)

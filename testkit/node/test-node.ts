@@ -25,6 +25,7 @@ import { WebhookRoutes } from './webhook-routes.ts'
 import { WorkerWatch } from './worker-watch.ts'
 
 const leaseTasks = 'WorkerService/LeaseTasks'
+const completeTask = 'WorkerService/CompleteTask'
 /** The node sets up its cluster in a few periodic steps. This is their interval. */
 const startStepMs = 100
 const startStepsMax = 1_000
@@ -128,8 +129,14 @@ export class TestNode {
       onMove: (wallMs) => void Atomics.store(time, 0, BigInt(wallMs)),
     })
     log.onWrite = () => this.driver?.notifyProgress()
-    const watched = workers.wrapLeaseTasks(defined(api.unary[leaseTasks], 'workers can poll'))
-    await this.listen(node, { ...api, unary: { ...api.unary, [leaseTasks]: watched } })
+    const lease = defined(api.unary[leaseTasks], 'workers can poll')
+    const complete = defined(api.unary[completeTask], 'workers can report')
+    const unary = {
+      ...api.unary,
+      [leaseTasks]: workers.wrapLeaseTasks(lease),
+      [completeTask]: workers.wrapCompleteTask(complete, lease),
+    }
+    await this.listen(node, { ...api, unary })
   }
 
   private async listen(node: SchedNode, api: Api): Promise<void> {

@@ -5,6 +5,7 @@
 import { systemClock } from '#base/clock'
 import type { Handler } from '#engine/api/request/methods'
 import type { WorkerGateway } from '#engine/api/workers/gateway'
+import { SchedulerError } from '#engine/kernel/errors'
 import { durationMs } from '#engine/kernel/wire-time'
 import type { WorkAnnouncer } from '#engine/scheduler/work-announcer'
 import type { Interest } from '#engine/scheduler/work-calls'
@@ -32,6 +33,10 @@ export interface WorkerWatchOptions {
   readonly attemptWaitMs: number
 }
 
+function namePoller({ namespace, workerId, queues = [], handlers = [] }: LeaseRequest): string {
+  return JSON.stringify([namespace || 'default', workerId, queues, handlers])
+}
+
 export class WorkerWatch {
   private readonly options: WorkerWatchOptions
   private readonly pollers = new Map<string, Poller>()
@@ -50,18 +55,38 @@ export class WorkerWatch {
     return async (request, call) => {
       const asked: LeaseRequest = request
       if ((durationMs(asked.wait) ?? 0) <= 0) return await leaseTasks(request, call)
-      const poller = this.getOrCreatePoller(asked)
-      poller.openCount += 1
+      return await this.track(this.getOrCreatePoller(asked), () => leaseTasks(request, call))
+    }
+  }
+
+  /** Wraps the CompleteTask handler to track the next tasks of the workers that use long polls. */
+  wrapCompleteTask(completeTask: Handler, leaseTasks: Handler): Handler {
+    return async (request, call) => {
+      const { next }: Partial<MessageOutputs['CompleteTaskRequest']> = request
+      const poller = next && this.pollers.get(namePoller(next))
+      if (!poller) return await completeTask(request, call)
       try {
-        const answer = (await leaseTasks(request, call)) as LeaseAnswer
-        for (const { task, attempt } of answer.assignments) {
-          poller.leases.set(`${task?.namespace}/${task?.taskId}`, Number(attempt?.leaseToken))
-        }
-        return answer
-      } finally {
-        poller.openCount -= 1
-        poller.seenMs = systemClock.monotonicMs()
+        return await this.track(poller, () => completeTask(request, call))
+      } catch (error) {
+        // The worker is about to fetch the task that was leased with its refused result.
+        if (error instanceof SchedulerError && error.code !== 'INVALID_ARGUMENT')
+          await this.track(poller, () => leaseTasks(next as never, call))
+        throw error
       }
+    }
+  }
+
+  private async track(poller: Poller, lease: () => ReturnType<Handler>): Promise<LeaseAnswer> {
+    poller.openCount += 1
+    try {
+      const answer = (await lease()) as LeaseAnswer
+      for (const { task, attempt } of answer.assignments) {
+        poller.leases.set(`${task?.namespace}/${task?.taskId}`, Number(attempt?.leaseToken))
+      }
+      return answer
+    } finally {
+      poller.openCount -= 1
+      poller.seenMs = systemClock.monotonicMs()
     }
   }
 
@@ -85,13 +110,9 @@ export class WorkerWatch {
     }
   }
 
-  private getOrCreatePoller({
-    namespace,
-    workerId,
-    queues = [],
-    handlers = [],
-  }: LeaseRequest): Poller {
-    const name = JSON.stringify([namespace, workerId, queues, handlers])
+  private getOrCreatePoller(asked: LeaseRequest): Poller {
+    const { namespace, queues = [], handlers = [] } = asked
+    const name = namePoller(asked)
     const poller = this.pollers.get(name) ?? {
       interests: queues.map((queue) => ({ namespace: namespace || 'default', queue, handlers })),
       leases: new Map<string, number>(),

@@ -28,5 +28,6 @@ export function buildAssignment(
     idempotencyKey: idOf(key),
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
     overrunLimit: lease?.overrun === undefined ? null : toDuration(limits.overrunMsMax),
+    mayLeaseNext: false,
   }
 }

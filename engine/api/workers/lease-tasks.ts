@@ -1,11 +1,12 @@
 // Implements LeaseTasks, a long poll for workers that do not keep a stream open. Each task is
 // leased under its own session (the shard's record that keeps leases alive), so the worker may send
-// its next call to any node.
+// its next call to any node. The `next` of CompleteTask is such a poll too, but does not wait.
 //   WORKER-6. Session ids are derived from the request id, so a retry finds the tasks that an
 //       earlier attempt of the request leased. Shards announce their sessions, so only a retry has
 //       to ask for those tasks.
 
 import { alignWait, waitAtMost } from '#base/clock'
+import { defaultNamespace } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
@@ -39,6 +40,8 @@ export const leaseTtlSpan = {
 const noTasks = -1
 /** A poll with a shorter wait could end before a task that is already due has been announced. */
 const announcedWithinMs = 500
+/** The answer to a result waits this long at most for a turn at the tasks that are on offer. */
+const nextTurnMsMax = 100
 
 interface LeaseQuery {
   readonly worker: PollingWorker
@@ -47,6 +50,8 @@ interface LeaseQuery {
   readonly ttlMs: number
   readonly mayOverrun: true | undefined
   readonly isRepeatable: boolean
+  /** Whether the poll came with a result. It then relies on the offers that are already known. */
+  readonly isNext: boolean
   readonly untilMs: number
   readonly deadlineMs: number
   readonly hasHungUp: () => boolean
@@ -61,7 +66,8 @@ export async function leaseTasks(
   request: LeaseRequest,
   call: CallContext,
 ): Promise<Output<'WorkerAssignment'>[]> {
-  const wanted = parseLeaseRequest(gateway, request, call)
+  const v = new Violations()
+  const wanted = parseLeaseRequest(gateway, request, call, { v, path: '' })
   // The answer could be cut off by the node's exit, so the worker should poll another node.
   gateway.refuseIfStopping()
   const { worker, ttlMs } = wanted
@@ -72,6 +78,28 @@ export async function leaseTasks(
   const report = buildNotStartedReport(gateway.options.clock.wallMs(), 'its worker had hung up')
   await Promise.all(leased.map((held) => gateway.report(undefined, held, report)))
   return []
+}
+
+/** Checks the `next` of a result for `held`, and returns the function that leases its tasks. */
+export function prepareNextLease(
+  gateway: WorkerGateway,
+  held: HeldTask,
+  request: LeaseRequest,
+  call: CallContext,
+): () => Promise<Output<'WorkerAssignment'>[]> {
+  const v = new Violations()
+  // A call with a report token has passed the guard without credentials.
+  if (held.byReceiver === true) v.add('next', 'cannot go with report.report_token; leave it out')
+  if ((request.namespace || defaultNamespace) !== namespaceOf(held.key))
+    v.add('next.namespace', 'must be the namespace of the report')
+  if (!request.requestId) v.add('next.request_id', 'is required, so that a retry finds the tasks')
+  if (request.wait) v.add('next.wait', 'would delay the answer to the result; leave it out')
+  const wanted = parseLeaseRequest(gateway, request, call, { v, path: 'next.' })
+  const { worker, ttlMs } = wanted
+  return async () => {
+    const leased = await gateway.pollers.trackPoll(worker, ttlMs, () => poll(gateway, wanted, call))
+    return leased.map(({ assignment }) => assignment)
+  }
 }
 
 async function poll(
@@ -85,13 +113,14 @@ async function poll(
   const pool = dispatcher.openPool(wanted.interests, formatVersion(wanted.worker.labels))
   try {
     const nowMs = clock.monotonicMs()
-    const isShort = wanted.untilMs - nowMs < announcedWithinMs
+    const isShort = !wanted.isNext && wanted.untilMs - nowMs < announcedWithinMs
     if (isShort || !pool.isReady) {
       const offers = Promise.all([pool.watching, isShort ? dispatcher.refresh(pool) : undefined])
       await waitAtMost(clock, (wanted.deadlineMs - nowMs) / 2, offers)
     }
     const found = await findEarlierLeases(gateway, wanted)
     if (found.length > 0 || gateway.isStopping) return found
+    if (wanted.isNext && !dispatcher.hasWork(pool)) return []
     const leased = await waitForLeases(gateway, pool, wanted, call)
     if (leased.length > 0 || gateway.isStopping) return leased
     // A node that is cut off from all shards says so, and the worker then tries another.
@@ -121,7 +150,9 @@ async function waitForLeases(
     order: { nodeId, ttlMs, worker, interests, mayOverrun, version, isPoll: true },
     sessions,
     untilMs,
-    latestMs: (Math.max(untilMs, clock.monotonicMs()) + deadlineMs) / 2,
+    latestMs: wanted.isNext
+      ? untilMs + nextTurnMsMax
+      : (Math.max(untilMs, clock.monotonicMs()) + deadlineMs) / 2,
     hasWork: () => dispatcher.hasWork(pool),
     mayLease: () => {
       call.assertStillMay?.()
@@ -145,22 +176,22 @@ function parseLeaseRequest(
   gateway: WorkerGateway,
   request: LeaseRequest,
   call: CallContext,
+  { v, path }: { readonly v: Violations; readonly path: '' | 'next.' },
 ): LeaseQuery {
-  const v = new Violations()
-  const namespace = checkNamespace(v, 'namespace', request.namespace)
-  const workerId = checkWorkerId(v, 'worker_id', request.workerId)
-  const { queues, handlers } = checkInterests(v, request, '')
+  const namespace = checkNamespace(v, `${path}namespace`, request.namespace)
+  const workerId = checkWorkerId(v, `${path}worker_id`, request.workerId)
+  const { queues, handlers } = checkInterests(v, request, path)
   const requestId = checkRequestId(v, request.requestId)
   const max = apiLimits.leaseTasksMax
   const count = request.maxTasks === noTasks ? 0 : request.maxTasks || 1
   if (!Number.isInteger(count) || count < 0 || count > max) {
-    v.add('max_tasks', `must be 1 to ${max}, or ${noTasks} for none`)
+    v.add(`${path}max_tasks`, `must be 1 to ${max}, or ${noTasks} for none`)
   }
   const waitSpan = { unset: 0, min: 0, max: apiLimits.leaseTasksWaitMsMax }
-  const waitMs = checkSpan(v, { field: 'wait', value: request.wait }, waitSpan)
-  const ttlMs = checkSpan(v, { field: 'lease_ttl', value: request.leaseTtl }, leaseTtlSpan)
+  const waitMs = checkSpan(v, { field: `${path}wait`, value: request.wait }, waitSpan)
+  const ttlMs = checkSpan(v, { field: `${path}lease_ttl`, value: request.leaseTtl }, leaseTtlSpan)
   const { labels = {} } = request
-  checkLabels(labels, { violations: v, path: '', nowMs: 0 })
+  checkLabels(labels, { violations: v, path, nowMs: 0 })
   v.check()
   const { clock, random } = gateway.options
   // Worker ids contain no newline, so these session names cannot equal that of a streaming worker.
@@ -185,6 +216,7 @@ function parseLeaseRequest(
     ttlMs,
     mayOverrun: request.reportsTimeouts || undefined,
     isRepeatable: requestId !== '',
+    isNext: path !== '',
     untilMs: Math.min(nowMs + alignWait(clock, waitMs), deadlineMs - responseMarginMs),
     deadlineMs,
     hasHungUp: call.hasHungUp ?? (() => false),
@@ -198,7 +230,23 @@ function toLeased(
   clockMs: number,
 ): Leased {
   const assignment = buildAssignment(task, shard, clockMs, gateway.options.tracer)
-  return { key: task.key, token: task.lease?.token ?? 0, assignment }
+  const mayLeaseNext = !mayHoldBackOthers(gateway, task)
+  return {
+    key: task.key,
+    token: task.lease?.token ?? 0,
+    assignment: { ...assignment, mayLeaseNext },
+  }
+}
+
+/**
+ * Returns whether other tasks may be waiting for this one to end. The offers show them only after
+ * its result, so a lease that came with that result could give their turn to a less urgent task.
+ */
+function mayHoldBackOthers(gateway: WorkerGateway, { key, definition }: TaskRecord): boolean {
+  const { queue, extra } = definition
+  if (extra?.orderingKey !== undefined || extra?.concurrencyKey !== undefined) return true
+  const limit = gateway.options.view?.queue(namespaceOf(key), queue)?.message.rateLimit
+  return (limit?.maxConcurrentDispatches ?? 0) > 0
 }
 
 async function findEarlierLeases(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Leased[]> {

@@ -20,7 +20,7 @@ import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.t
 import { notFound } from '../tasks/task-calls.ts'
 import { checkTaskId } from '../tasks/task-input.ts'
 import type { WorkerGateway } from './gateway.ts'
-import { leaseTasks, leaseTtlSpan } from './lease-tasks.ts'
+import { leaseTasks, leaseTtlSpan, prepareNextLease } from './lease-tasks.ts'
 import { staleLeaseError } from './poll-stream.ts'
 import { sessionLifeMs, silenceMs } from './session-life.ts'
 import type { Touched } from './shard-link.ts'
@@ -58,8 +58,7 @@ export const workerMethods: Methods<'WorkerService', WorkerContext> = {
     ),
   }),
 
-  CompleteTask: (context, request) =>
-    endAttempt(context, request, (_, nowMs) => buildSuccessReport(request.completed ?? {}, nowMs)),
+  CompleteTask: complete,
 
   FailTask: (context, request) =>
     endAttempt(context, request, (v, nowMs) => {
@@ -81,11 +80,31 @@ export const workerMethods: Methods<'WorkerService', WorkerContext> = {
   },
 }
 
+/** Starts the report and the next lease in the same turn, so that they share a round of the log. */
+async function complete(
+  context: WorkerContext,
+  request: RequestOf<'CompleteTask'>,
+  call: CallContext,
+): Promise<Output<'CompleteTaskResponse'>> {
+  const report = (): Promise<Output<'FailTaskResponse'>> =>
+    endAttempt(context, request, (_, nowMs) => buildSuccessReport(request.completed ?? {}, nowMs))
+  if (!request.next) return { ...(await report()), assignments: [] }
+  const v = new Violations()
+  const held = parseLeaseReference(context, v, request)
+  v.check()
+  const leaseNext = prepareNextLease(context.gateway, held, request.next, call)
+  const [reporting, leasing] = [report(), leaseNext()]
+  // A refusal waits for the lease, which the worker then has to find (WORKER-6). The lease is not
+  // given back, because a retry may already have received it.
+  await Promise.allSettled([reporting, leasing])
+  return { ...(await reporting), assignments: await leasing }
+}
+
 async function endAttempt(
   context: WorkerContext,
   request: ReportRequest & Partial<Pick<RequestOf<'FailTask'>, 'failed'>>,
   reportOf: (v: Violations, nowMs: number) => AttemptReport,
-): Promise<Output<'CompleteTaskResponse'>> {
+): Promise<Output<'FailTaskResponse'>> {
   const v = new Violations()
   const held = parseLeaseReference(context, v, request)
   const report = reportOf(v, context.gateway.options.clock.wallMs())

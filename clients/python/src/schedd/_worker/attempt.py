@@ -21,7 +21,7 @@ from schedd._outcomes import (
     build_abandoned_outcome,
     build_timeout_outcome,
 )
-from schedd._retries import escape_id
+from schedd._retries import Call, escape_id
 from schedd._wire import Json
 from schedd._worker.fallback import FALLBACKS_MAX, choose_fallback
 from schedd._worker.task import Assignment, WorkerTask
@@ -50,6 +50,9 @@ _STOP_REASONS: dict[str, AbortCause] = {
     "REVOCATION_REASON_REPLACED": "REPLACED",
     "REVOCATION_REASON_TIMED_OUT": "TIMED_OUT",
 }
+
+SendSuccess = Callable[["WorkerAttempt", Call], Awaitable[Json]]
+"""Sends the report of a success, and may lease the next task for the attempt's slot with it."""
 
 
 @dataclass(frozen=True)
@@ -82,9 +85,11 @@ class WorkerAttempt:
         # This is set when the task was cancelled. The outcome is then ignored, but it is still
         # reported to free the task's slot in the queue's limits.
         self._is_cancelled = False
+        self._send_success: Optional[SendSuccess] = None
         self.is_overdue = False
 
-    async def run(self) -> None:
+    async def run(self, send_success: Optional[SendSuccess]) -> None:
+        self._send_success = send_success
         # If the lease took long to arrive, it may already have passed to another worker. Confirm it
         # before the handler starts.
         while monotonic() - self._renewed > self._context.lease_seconds / 2:
@@ -102,7 +107,8 @@ class WorkerAttempt:
                 await self._report_end(outcome)
             keeping.cancel()
             # A handler that outlives its attempt occupies its worker slot until it ends.
-            await self._wait_for_handler(self._handling, None)
+            if not self._handling.done():
+                await self._wait_for_handler(self._handling, None)
         finally:
             for pending in (keeping, self._alarm, self._overdue_alarm):
                 if pending is not None:
@@ -123,7 +129,8 @@ class WorkerAttempt:
 
     def abandon(self) -> None:
         """Gives up on the handler and reports that, as an expired lease would cost an attempt."""
-        self._abandoned.set_result(None)
+        if not self._abandoned.done():
+            self._abandoned.set_result(None)
 
     def _on_overdue(self, cause: AbortCause) -> None:
         if self._handling is None or self._handling.done() or self._context.kills_handlers:
@@ -260,7 +267,14 @@ class WorkerAttempt:
         calls = self._context.calls
         path = calls.path("tasks/" + escape_id("task_id", self._task.task_id, f":{verb}"))
         report = {"leaseToken": str(self._task.fencing_token), "lastProgress": last}
-        return await calls.write(path, {"report": report, **fields}, request_id)
+        request_id = request_id or new_request_id()
+        body = {"report": report, **fields, "requestId": request_id}
+        call = Call("POST", path, body, True, request_id)
+        if verb != "complete" or self._send_success is None or self._task._stop.cause is not None:
+            return await calls.call(call)
+        # The slot can be passed on only once, so a repeated report goes alone.
+        send_success, self._send_success = self._send_success, None
+        return await send_success(self, call)
 
 
 def compute_retry_pause(error: SchedulerError) -> float:

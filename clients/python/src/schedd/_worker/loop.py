@@ -136,12 +136,13 @@ class AsyncWorker:
             "queues": plan.queues,
             "handlers": [] if "*" in plan.handlers else plan.handlers,
         }
-        if settings is None:
-            return Pool(plan, self._context, poll_fields, None)
         own = {name: handlers[name] for name in plan.handlers}
+        runs_batches = any(isinstance(one, Batch) for one in own.values())
+        if settings is None:
+            return Pool(plan, self._context, poll_fields, None, runs_batches=runs_batches)
         processes = ProcessPool(settings, plan.concurrency, own)
         context = replace(self._context, run=processes.run_attempt, kills_handlers=True)
-        return Pool(plan, context, poll_fields, processes)
+        return Pool(plan, context, poll_fields, processes, runs_batches=runs_batches)
 
     async def run(self) -> None:
         """Works until `stop`, SIGTERM or SIGINT, and returns when it has stopped."""

@@ -1,10 +1,14 @@
-"""Defines Pool, a set of slots that polls for as many tasks as it has room for."""
+"""Defines Pool, a set of slots that polls for as many tasks as it has room for.
+
+On a backlog it rarely polls, because the report of each success leases the next task for its slot.
+"""
 
 import asyncio
 import contextlib
 import logging
 import math
-from dataclasses import dataclass, field
+from collections.abc import Awaitable
+from dataclasses import dataclass, field, replace
 from typing import Optional
 
 from schedd._async.calls import new_request_id
@@ -53,6 +57,8 @@ class Pool:
         context: AttemptContext,
         poll_fields: Json,
         processes: Optional[ProcessPool],
+        *,
+        runs_batches: bool,
     ) -> None:
         self.plan = plan
         self.processes = processes
@@ -62,6 +68,11 @@ class Pool:
         """Whether the last poll succeeded. It is None until the first poll has ended."""
         self._context = context
         self._poll_fields = poll_fields
+        self._runs_batches = runs_batches
+        settings = context.calls.settings
+        self._single_try = replace(settings, backoff=replace(settings.backoff, max_tries=1))
+        # The number of free slots that the open poll may fill.
+        self._polled_count = 0
         self._is_stopping = False
         self._retries: Optional[Retries] = None
         self._pause = 0.0
@@ -72,7 +83,7 @@ class Pool:
         """Begins to poll. It resolves `accepted` when each of `pools` has ended its first poll."""
         self._has_room = asyncio.Event()
         if self.processes is not None:
-            self.processes.start(self._has_room.set)
+            self.processes.start(self._wake_if_needed)
         self.polling = asyncio.ensure_future(self._poll_until_stopped(accepted, pools))
         return self.polling
 
@@ -105,9 +116,10 @@ class Pool:
             if poll is None or not poll.may_hold_tasks:
                 is_first = self.is_connected is None
                 poll = self._new_poll(FIRST_POLL_SECONDS if is_first else POLL_SECONDS)
+            self._polled_count = max(0, poll.call.fields["maxTasks"])
             try:
                 pause = await self._lease(poll)
-                poll, self.is_connected = None, True
+                poll, self.is_connected, self._polled_count = None, True, 0
             except SchedulerError as error:
                 if error.code == "INVALID_ARGUMENT" and "reportsTimeouts" in error.message:
                     self._reports_timeouts_from, poll = monotonic() + OLDER_NODE_SECONDS, None
@@ -141,12 +153,18 @@ class Pool:
         with contextlib.suppress(asyncio.TimeoutError):
             await asyncio.wait_for(self._has_room.wait(), seconds)
 
+    def _wake_if_needed(self) -> None:
+        if self._count_free_slots() > 0 or (self.processes and self.processes.is_broken):
+            self._has_room.set()
+
     def _new_poll(self, wait: float) -> _Poll:
-        request_id = new_request_id()
         room = min(self._count_free_slots(), LEASE_TASKS_MAX)
-        if room <= 0:
-            room, wait = NO_TASKS, 0
-        body = {**self._poll_fields, "maxTasks": room, "wait": f"{wait}s", "requestId": request_id}
+        return self._build_poll(room, wait) if room > 0 else self._build_poll(NO_TASKS, 0)
+
+    def _build_poll(self, room: int, wait: float) -> _Poll:
+        request_id = new_request_id()
+        body = {**self._poll_fields, "maxTasks": room, "requestId": request_id}
+        body["wait"] = f"{wait}s" if wait else None
         body["overdueCount"] = (self._reports_overdue and self._count_overdue()) or None
         if monotonic() >= self._reports_timeouts_from:
             body["reportsTimeouts"] = True
@@ -157,22 +175,76 @@ class Pool:
         """Polls and starts the leased tasks. Returns the seconds to pause before the next poll."""
         calls = self._context.calls
         self._retries = Retries(calls.settings, poll.call.wait)
-        assignments = (await calls.call(poll.call, self._retries)).get("assignments", ())
-        for assignment in assignments:
-            attempt = WorkerAttempt(self._context, decode(Assignment, assignment), poll.asked)
-            work = asyncio.ensure_future(attempt.release() if self._is_stopping else attempt.run())
-            self.attempts[work] = attempt
-            work.add_done_callback(self._remove_attempt)
+        answer = await calls.call(poll.call, self._retries)
+        self._start_attempts(answer, poll)
         # Back off if a poll returns early and empty, as it does on a node that is stopping. The
         # first pauses are short, because a test cluster also ends polls whenever its clock moves,
         # and then waits for the next poll.
-        is_early = not assignments and monotonic() - poll.asked < poll.call.wait / 2
+        is_early = not answer.get("assignments") and monotonic() - poll.asked < poll.call.wait / 2
         longer = min(max(2 * self._pause, PAUSE_SECONDS_FIRST), PAUSE_SECONDS_MAX)
         self._pause = longer if is_early else 0
         return self._pause
 
+    def _start_attempts(self, answer: Json, poll: _Poll) -> None:
+        for json in answer.get("assignments", ()):
+            assignment = decode(Assignment, json)
+            attempt = WorkerAttempt(self._context, assignment, poll.asked)
+            # Tasks that arrive one at a time would make batches smaller.
+            leases_next = assignment.may_lease_next and not self._runs_batches
+            send = self._send_success if leases_next else None
+            self._occupy(attempt, attempt.release() if self._is_stopping else attempt.run(send))
+
+    def _occupy(self, attempt: WorkerAttempt, until: Awaitable[None]) -> None:
+        """Takes up a slot until the work has ended. A worker that stops waits for it."""
+        work = asyncio.ensure_future(until)
+        self.attempts[work] = attempt
+        work.add_done_callback(self._remove_attempt)
+
+    async def _send_success(self, attempt: WorkerAttempt, report: Call) -> Json:
+        """Reports a success, and asks for the slot's next task in the first try.
+
+        After a failure the two are repeated separately. Otherwise the new lease could expire while
+        the shard of the finished task is down.
+        """
+        calls = self._context.calls
+        # The attempt still counts, so too few free slots mean that a job process has gone.
+        if self._is_stopping or self._count_free_slots() < self._polled_count:
+            return await calls.call(report)
+        poll = self._build_poll(1, 0)
+        wanted = {**poll.call.fields, "namespace": calls.settings.namespace}
+        both = replace(report, fields={**report.fields, "next": wanted})
+        try:
+            answer = await calls.call(both, Retries(self._single_try))
+        except SchedulerError as error:
+            is_invalid = error.code == "INVALID_ARGUMENT"
+            if not is_invalid:
+                self._occupy(attempt, self._recover_lease(poll, error))
+            # Nodes before 0.8.0 refuse `next`, and the lease may have come from another node.
+            if error.try_again == "no" and not (is_invalid and "next" in error.message):
+                raise
+            await asyncio.sleep(error.retry_after.total_seconds())
+            return await calls.call(report)
+        self._start_attempts(answer, poll)
+        return answer
+
+    async def _recover_lease(self, poll: _Poll, failure: SchedulerError) -> None:
+        """Repeats the poll of a report that has failed, since it may have leased a task."""
+        if failure.try_again == "sameRequestId":
+            # The lease may still be on its way into the log, where an early retry would miss it.
+            await asyncio.sleep(poll.asked + POLL_SECONDS - monotonic())
+        call = replace(poll.call, fields={**poll.call.fields, "wait": f"{FIRST_POLL_SECONDS}s"})
+        while True:
+            try:
+                self._start_attempts(await self._context.calls.call(call), poll)
+                return
+            except SchedulerError as error:
+                self._context.on_error(error)
+                if self._is_stopping or error.code == "INVALID_ARGUMENT":
+                    return
+                await asyncio.sleep(compute_retry_pause(error))
+
     def _remove_attempt(self, work: "asyncio.Task[None]") -> None:
         del self.attempts[work]
-        self._has_room.set()
+        self._wake_if_needed()
         if not work.cancelled() and work.exception() is not None:
             logger.error("an attempt could not be run", exc_info=work.exception())

@@ -27,6 +27,7 @@ class Assignment:
     last_attempt: bool = False
     overrun_limit: Optional[timedelta] = None
     """This is set if the cluster lets a handler overrun its timeout, and accepts a late success."""
+    may_lease_next: bool = False
 
 
 class StopSignal:
