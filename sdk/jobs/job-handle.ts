@@ -101,7 +101,10 @@ export class JobHandle<Result = unknown> {
     }
     const task = this.#checkJob(await retryThroughOutages(wait, bounds))
     if (task.state !== 'COMPLETED') throw new JobFailed(name, task)
-    const result = await retryThroughOutages(() => client.getTaskResult(this.id, call), bounds)
+    // The node hides the result from a caller who may not read it. Asking for it gives that caller
+    // the proper error.
+    const result =
+      task.result ?? (await retryThroughOutages(() => client.getTaskResult(this.id, call), bounds))
     return (await readResult(result, output, (why) => this.#unusable(why))) as Result
   }
 
