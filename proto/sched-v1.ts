@@ -20,6 +20,8 @@ export const hotMethods: ReadonlySet<string> = new Set([
   '/sched.v1.TaskService/BatchCancelTasks',
   '/sched.v1.TaskService/CreateGroup',
   '/sched.v1.TaskService/AddChildren',
+  '/sched.v1.TaskService/WaitTask',
+  '/sched.v1.TaskService/StreamCalls',
   '/sched.v1.ScheduleService/CreateSchedule',
   '/sched.v1.ScheduleService/BatchCreateSchedules',
   '/sched.v1.WorkerService/PollTasks',

@@ -55,6 +55,7 @@ import {
   reflectionMethod,
 } from './reflection/reflection-service.ts'
 import { withBoundedRequests } from './request/bounded-requests.ts'
+import { CallStreams, type StreamedMethod } from './request/call-streams.ts'
 import { tracedMethod, withCallerTrace } from './request/caller-trace.ts'
 import type { CallContext, Proof } from './request/context.ts'
 import { withFieldLevels } from './request/field-levels.ts'
@@ -263,12 +264,17 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     certificate: certificates.findName(call),
   })
   const createUnaryHandler = (path: string) => {
-    const maxMs = longPolls.has(path) ? waitMaxMs : deadlineMaxMs
+    const maxMs = findDeadlineMaxMs(path)
     const readsTrace = path === tracedMethod && node.environment.tracer !== undefined
     const limits = { clock: node.clock, maxMs, readsTrace, proofOf: guard && proofOf }
     return unary(limits, findHandler(api, path), onError)
   }
-  const createStreamHandler = (path: string, open = api.streams[path]) => {
+  const calls = new CallStreams({ clock: node.clock, methods: listStreamedMethods(api), onError })
+  const streams: Api['streams'] = {
+    ...api.streams,
+    'TaskService/StreamCalls': (call) => calls.serve(call as never, guard && proofOf(call)),
+  }
+  const createStreamHandler = (path: string, open = streams[path]) => {
     // grpc-js answers UNIMPLEMENTED for a method without a handler.
     if (open === undefined) return undefined
     if (guard === undefined) return serverStream(open, onError)
@@ -278,7 +284,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     )
   }
   for (const name of serviceNames) {
-    const definition = withBoundedRequests(serviceDefinition(name) as unknown as ServiceDefinition)
+    const definition = defineService(name)
     const methods = Object.entries(definition).map(
       ([method, { requestStream, responseStream }]) => {
         const path = `${name}/${method}`
@@ -323,9 +329,29 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
       gateway.stop(workersGraceMs)
       maps.stop()
       await gateway.waitForGrants()
+      calls.stop()
       await shutDown(server, shutdownGraceMs).finally(() => gateway.close())
     },
   }
+}
+
+function defineService(name: ServiceName): ServiceDefinition {
+  return withBoundedRequests(serviceDefinition(name) as unknown as ServiceDefinition)
+}
+
+function listStreamedMethods(api: Api): Map<string, StreamedMethod> {
+  const methods = new Map<string, StreamedMethod>()
+  for (const [name, definition] of Object.entries(defineService('TaskService'))) {
+    if (definition.responseStream) continue
+    const path = `TaskService/${name}`
+    const maxMs = findDeadlineMaxMs(path)
+    methods.set(name, { definition, handle: findHandler(api, path), maxMs })
+  }
+  return methods
+}
+
+function findDeadlineMaxMs(path: string): number {
+  return longPolls.has(path) ? waitMaxMs : deadlineMaxMs
 }
 
 function findHandler({ unary: known }: Api, path: string): Handler {

@@ -9,15 +9,17 @@ import {
   type Metadata,
 } from '@grpc/grpc-js'
 import { monotonicMs, wallMs } from '../base/clock.ts'
+import { CallStreamer, type EncodedCall, type StartedCall } from './call-stream.ts'
 import { Channel } from './channel.ts'
 import { describeChannel, isUrl } from './endpoints.ts'
 import {
   type CallInfo,
   createCancelledError,
   convertCallError,
+  invalidArgument,
   SchedulerError,
 } from '../base/errors.ts'
-import type { Method } from './methods.ts'
+import { type Method, methodOf } from './methods.ts'
 import type { ClientSecurity } from './security.ts'
 import { Slots } from './slots.ts'
 
@@ -66,6 +68,9 @@ export class Connection {
   private channel: Channel
   /** The open server streams. They have no deadline, so `close` cancels them. */
   private readonly streams = new Set<{ cancel(): void }>()
+  private readonly streamer = new CallStreamer((metadata) =>
+    this.isConnected ? this.duplex(methodOf('StreamCalls'), metadata) : undefined,
+  )
   /** When a call first found the channel without a connection. */
   private connectingSinceMs: number | undefined
   private readonly metadata: () => Metadata
@@ -88,8 +93,12 @@ export class Connection {
     this.channel = this.newChannel()
   }
 
+  private get isConnected(): boolean {
+    return this.channel.client.getChannel().getConnectivityState(false) === connectivityState.READY
+  }
+
   private channelForCall(): Channel {
-    if (this.channel.client.getChannel().getConnectivityState(false) === connectivityState.READY) {
+    if (this.isConnected) {
       this.connectingSinceMs = undefined
       return this.channel
     }
@@ -122,26 +131,30 @@ export class Connection {
       if (this.isClosed) {
         throw new SchedulerError('CLOSED', 'the connection is closed', { tryAgain: 'yes' })
       }
-      const call = this.channelForCall().start((client) =>
-        client.makeUnaryRequest(
-          method.path,
-          method.serialize,
-          method.deserialize,
-          request,
-          this.metadata(),
-          { deadline: wallMs() + Math.max(1, options.timeoutMs) },
-          (error, answer) => {
-            signal?.removeEventListener('abort', abort)
-            if (error === null && answer !== undefined) resolve(answer)
-            else if (signal?.aborted === true) reject(createCancelledError(signal, callInfo))
-            else
-              reject(this.toSchedulerError(error ?? { code: 13, details: 'no answer' }, callInfo))
-          },
-        ),
-      )
+      const encoded: EncodedCall = {
+        method,
+        request: encodeRequest(method, request),
+        metadata: this.metadata(),
+        timeoutMs: Math.max(1, options.timeoutMs),
+        done: (error, answer) => {
+          signal?.removeEventListener('abort', abort)
+          if (error === null && answer !== undefined) resolve(answer)
+          else if (signal?.aborted === true) reject(createCancelledError(signal, callInfo))
+          else reject(this.toSchedulerError(error ?? { code: 13, details: 'no answer' }, callInfo))
+        },
+      }
+      const call = this.streamer.tryStart(encoded) ?? this.startUnary(encoded)
       const abort = (): void => call.cancel()
       signal?.addEventListener('abort', abort, { once: true })
     })
+  }
+
+  private startUnary({ method, request, metadata, timeoutMs, done }: EncodedCall): StartedCall {
+    const { path, deserialize } = method
+    const options = { deadline: wallMs() + timeoutMs }
+    return this.channelForCall().start((client) =>
+      client.makeUnaryRequest(path, () => request, deserialize, request, metadata, options, done),
+    )
   }
 
   /** Yields a server stream. Throws a SchedulerError if it breaks or is idle for `silentMs`. */
@@ -188,10 +201,10 @@ export class Connection {
   }
 
   /** Opens a bidirectional stream. The caller handles its errors and ends it. */
-  duplex(method: Method): ClientDuplexStream<object, object> {
+  duplex(method: Method, metadata: Metadata = this.metadata()): ClientDuplexStream<object, object> {
     const { path, serialize, deserialize } = method
     return this.channelForCall().start((client) =>
-      client.makeBidiStreamRequest(path, serialize, deserialize, this.metadata()),
+      client.makeBidiStreamRequest(path, serialize, deserialize, metadata),
     )
   }
 
@@ -214,6 +227,15 @@ export class Connection {
   close(): void {
     this.isClosed = true
     for (const stream of this.streams) stream.cancel()
+    this.streamer.close()
     this.channel.close()
+  }
+}
+
+function encodeRequest(method: Method, request: object): Buffer {
+  try {
+    return method.serialize(request)
+  } catch (error) {
+    throw invalidArgument('request', (error as Error).message)
   }
 }

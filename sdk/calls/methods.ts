@@ -7,7 +7,7 @@ import {
   messageType,
 } from '../../proto/index.ts'
 
-type Streaming = 'WatchShardMap' | 'WatchEvents' | 'PollTasks'
+type Streaming = 'WatchShardMap' | 'WatchEvents' | 'PollTasks' | 'StreamCalls'
 
 type Named = {
   [Request in keyof MessageInputs]: Request extends `${infer Name}Request`
@@ -23,6 +23,7 @@ export type RequestOf<M extends MethodName> = MessageInputs[`${M}Request` & keyo
 export type ResponseOf<M extends MethodName> = MessageOutputs[`${M}Response` & keyof MessageOutputs]
 
 export interface Method {
+  readonly name: string
   readonly path: string
   readonly serialize: (request: object) => Buffer
   readonly deserialize: (bytes: Buffer) => object
@@ -45,6 +46,7 @@ function loadMethods(): Map<string, Method> {
     for (const [name, definition] of Object.entries(service)) {
       const { fields } = messageType(`${name}Request` as keyof MessageInputs)
       found.set(name, {
+        name,
         path: definition.path,
         serialize: definition.requestSerialize,
         deserialize: definition.responseDeserialize,

@@ -412,7 +412,12 @@ test('ACCESS-1: every method has a role, but those that everybody needs', () => 
   const isOfKeys = (path: string): boolean => path.startsWith('AccessService/')
   assert.deepEqual(
     free.filter((path) => !isOfKeys(path)),
-    ['WorkerService/PollTasks', 'ClusterService/GetShardMap', 'ClusterService/WatchShardMap'],
+    [
+      'TaskService/StreamCalls',
+      'WorkerService/PollTasks',
+      'ClusterService/GetShardMap',
+      'ClusterService/WatchShardMap',
+    ],
   )
   assert.deepEqual(findMethodRule('NewService/Anything'), { role: 'ROLE_OPERATOR', of: 'cluster' })
 })

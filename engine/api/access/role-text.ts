@@ -4,6 +4,7 @@ import { findMethodRule } from './roles.ts'
 
 /** Calls whose role is checked by their handler or depends on the request. */
 const specialRoles: Readonly<Record<string, string>> = {
+  'TaskService/StreamCalls': 'the one that each call needs',
   'WorkerService/PollTasks': '`worker`',
   'OperationService/CancelOperation': 'the one that starts such an operation',
   'AccessService/GetCaller': 'any',

@@ -89,6 +89,8 @@ const methods: Readonly<Record<string, MethodRule>> = {
   'ClusterService/WatchShardMap': anybody,
   // The stream checks the role once its first message names the namespace.
   'WorkerService/PollTasks': anybody,
+  // Each call on the stream is authorized by the rule of its own method.
+  'TaskService/StreamCalls': anybody,
   // Reflection describes only the API, and reveals nothing about the cluster.
   'ServerReflection/ServerReflectionInfo': anybody,
 }

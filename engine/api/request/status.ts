@@ -144,8 +144,13 @@ export function serverStream(
 function timeLeftMs(call: ServerUnaryCall<unknown, unknown>, { maxMs }: CallLimits): number {
   const deadline = call.getDeadline()
   const atMs = deadline instanceof Date ? deadline.getTime() : deadline
-  // The client set no deadline. A long poll gets the maximum, since its request has a timeout.
-  if (!Number.isFinite(atMs)) return maxMs > deadlineMaxMs ? maxMs : defaultDeadlineMs
   // Use the system clock and not the injected clock, because gRPC computed the deadline from it.
-  return Math.min(Math.max(1, atMs - systemClock.wallMs()), maxMs)
+  return chooseTimeoutMs(atMs - systemClock.wallMs(), maxMs)
+}
+
+/** Returns how long a call may take. `askedMs` is infinite if its client set no deadline. */
+export function chooseTimeoutMs(askedMs: number, maxMs: number): number {
+  if (Number.isFinite(askedMs)) return Math.min(Math.max(1, askedMs), maxMs)
+  // A long poll gets the maximum, since its request has a timeout.
+  return maxMs > deadlineMaxMs ? maxMs : defaultDeadlineMs
 }
