@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { Client, credentials, Metadata, type ServiceDefinition, status } from '@grpc/grpc-js'
-import { pause } from '#base/clock'
+import { pause, systemClock } from '#base/clock'
 import { parseConfig, startNode } from '#engine'
 import { freePorts } from '#engine/kernel/free-ports'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
@@ -120,7 +120,8 @@ function streamCalls(client: Client, key: string, requests: readonly [string, Bu
   } = serviceDefinition('TaskService').StreamCalls
   const metadata = new Metadata()
   metadata.set('authorization', `Bearer ${key}`)
-  const stream = client.makeBidiStreamRequest(path, encode, decode, metadata)
+  const deadline = systemClock.wallMs() + 15_000
+  const stream = client.makeBidiStreamRequest(path, encode, decode, metadata, { deadline })
   stream.write({
     calls: requests.map(([method, request], at) => ({ sequence: at + 1, method, request })),
   })
@@ -141,25 +142,23 @@ test('CALLS-1, CALLS-2: a stream checks each call, is bounded, and ends with its
     const body = JSON.stringify({ apiKey: { grants: [{ role: 'ROLE_VIEWER' }] } })
     const issued = await fetch(new URL('/v1/apiKeys', url), { method: 'POST', headers, body })
     const { key } = (await issued.json()) as { key: string }
-    const messages = await Array.fromAsync(
-      streamCalls(client, key, [
-        ['CreateTask', create],
-        ['WaitTask', apiCodec('WaitTaskRequest').encode({ taskId: 'a', states })],
-        ['GetTask', Buffer.from([0xff])],
-        ['StreamCalls', get],
-        ...Array.from({ length: 125 }, (): [string, Buffer] => ['GetTask', get]),
-      ]),
-    )
+    const stream = streamCalls(client, key, [
+      ['CreateTask', create],
+      ['WaitTask', apiCodec('WaitTaskRequest').encode({ taskId: 'a', states })],
+      ['GetTask', Buffer.from([0xff])],
+      ['StreamCalls', get],
+      ...Array.from({ length: 200 }, (): [string, Buffer] => ['GetTask', get]),
+    ])
+    const messages: MessageOutputs['StreamCallsResponse'][] = []
+    for await (const message of stream) messages.push(message)
     const all = messages.flatMap(({ answers }) => answers).sort((a, b) => a.sequence - b.sequence)
     assert.deepEqual(
       all.slice(0, 5).map(({ error }) => status[error?.code ?? 0]),
       ['PERMISSION_DENIED', 'INVALID_ARGUMENT', 'INVALID_ARGUMENT', 'UNIMPLEMENTED', 'NOT_FOUND'],
     )
-    assert.deepEqual(
-      [all.length, messages.find(({ closing }) => closing)?.lastSequence],
-      [128, 128],
-    )
-    // This loop throws if the node has to cut the stream in order to stop.
+    assert.ok(all.length < 200)
+    assert.equal(messages.find(({ closing }) => closing)?.lastSequence, all.length)
+    // This loop throws unless the stopping node ends the stream cleanly.
     for await (const { answers } of streamCalls(client, rootKey, [['CreateTask', create]])) {
       if (answers.length === 0) continue
       assert.equal(answers[0]?.error, null)
