@@ -92,6 +92,13 @@ export class WorkerAttempt {
     return Boolean(this.assignment.overrunLimit)
   }
 
+  /**
+   * Whether its slot may be offered before its result is committed, without disturbing the order.
+   */
+  get mayLeaseNext(): boolean {
+    return this.assignment.mayLeaseNext
+  }
+
   abort(cause: AbortCause): void {
     if (this.controller.signal.aborted) return
     const reason = new AttemptAborted(cause)

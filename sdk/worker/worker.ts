@@ -102,6 +102,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private state: State = 'new'
   private stream: WorkerStream | undefined
   private running = 0
+  /**
+   * The finished attempts for whose results the next task may be waiting. While all slots have one,
+   * the worker asks for nothing, which keeps the order exact for a worker with one slot.
+   */
+  private readonly keepingSlots = new Set<WorkerAttempt>()
   /** Credits granted to the current node that it has not used. */
   private credits = 0
   private sequence = 0
@@ -319,6 +324,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   /** A slot is offered together with its result, so that one commit can serve both (CLIENT-11). */
   private giveCredit(): void {
+    if (this.keepingSlots.size >= this.concurrency) return
     const free = this.concurrency - this.running
     const room = Math.min(free, 2 * this.concurrency - this.attempts.size) - this.credits
     if (this.state !== 'running' || room <= 0) return
@@ -352,6 +358,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     // `stop` has abandoned this handler, and has already set the attempt's outcome.
     if (attempt.outcome !== undefined) return
     attempt.outcome = outcome
+    if (!attempt.mayLeaseNext) this.keepingSlots.add(attempt)
     if (attempt.isRevoked && !outcome.completed?.acceptLate) this.forget(attempt)
     else this.reportOutcome(attempt)
     this.giveCredit()
@@ -434,6 +441,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   private forget(attempt: WorkerAttempt): void {
     this.attempts.delete(attempt.name)
+    this.keepingSlots.delete(attempt)
     this.giveCredit()
     if (this.attempts.size === 0) this.idle?.()
   }

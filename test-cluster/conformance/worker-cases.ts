@@ -268,7 +268,7 @@ export const workerCases: readonly Case[] = [
       await s.ok('startWorker', { concurrency: 2, leaseTtlMs: longLeaseMs })
       for (const position of [2, 3]) {
         const run = await s.started(position)
-        const { count } = await s.admin.countTasks({ states: ['READY'] })
+        const { count } = await s.admin.countTasks({ states: ['PENDING', 'READY'] })
         assert.deepEqual([count, s.runs.length], [4 - position, position])
         await s.finish(run, done)
       }

@@ -76,7 +76,7 @@ function classifyMessage({ hello, keepalive, report }: FromWorker): Kind {
 
 /** Returns a key that is the same for a message and its response. */
 function computeExchangeKey(
-  message: Partial<Omit<FromWorker, 'message'> & Omit<FromNode, 'message'>>,
+  message: Partial<Omit<FromWorker, 'message' | 'batch'> & Omit<FromNode, 'message' | 'batch'>>,
 ): string {
   const report = message.report ?? message.reportResult
   if (report) return `report ${report.sequence}`

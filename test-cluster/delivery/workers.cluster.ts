@@ -79,9 +79,9 @@ test('a worker gets the tasks of its handlers, up to its credits, and reports th
   assert.equal(mails.assigned.length, 2, 'no more than it has credits for')
   mails.write({ credit: { count: 5 } })
   await eventually('the third', () => mails.assigned.length === 3)
-  assert.equal((await client.getTask('other')).state, 'READY')
   // The one that waits is for another handler.
   await awaitStats('1,4,BLOCK_REASON_NO_WORKER')
+  assert.equal((await client.getTask('other')).state, 'READY')
   const { workers } = await client.call('ListWorkers', { namespace })
   assert.deepEqual(
     workers.map(({ workerId, nodeId, credits }) => [workerId, nodeId, credits]),

@@ -127,7 +127,7 @@ export const leaseMutants: readonly Mutant[] = [
     id: 'stopped-handler-succeeds',
     rule: 'CLIENT-25',
     file: 'sdk/worker/worker-signal.ts',
-    find: 'watch.wasRead = true',
+    find: 'this[watchKey].wasRead = true',
     replace: '',
     effect: 'a handler that gave up at its signal completes its task',
   },

@@ -55,7 +55,7 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'scheduler-runs-alone',
     rule: 'cost',
     file: 'engine/node/dispatch/wakeup-scheduler.ts',
-    find: 'Math.max(nextMs, this.pausedUntilMs) - nowMs',
+    find: 'Math.max(this.nextMs, this.pausedUntilMs) - this.clock.monotonicMs()',
     replace: '0',
     effect: 'at a steady rate each task pays for log writes of its own',
   },

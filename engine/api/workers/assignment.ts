@@ -1,18 +1,19 @@
 // Builds the message that hands a leased task to a worker.
 
+import type { ResourceView } from '#engine/catalog/resource-view'
 import { toDuration } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { progressToWire } from '#engine/shard/family-output'
 import { leaseToWire, taskToWire } from '#engine/shard/task-output'
 import type { TaskTracer } from '#engine/shard/task-tracer'
-import { countedAttempts, idOf, limits, type TaskRecord } from '#machine'
+import { countedAttempts, idOf, limits, namespaceOf, type TaskRecord } from '#machine'
 import { findReportedWait } from '../tasks/awaited-tasks.ts'
 
 export function buildAssignment(
   task: TaskRecord,
   shard: number,
   clockMs: number,
-  tracer?: TaskTracer,
+  { tracer, view }: { readonly tracer?: TaskTracer | undefined; readonly view?: ResourceView } = {},
 ): Output<'WorkerAssignment'> {
   const { lease, definition, key } = task
   const { maxAttempts } = definition.retry
@@ -27,7 +28,20 @@ export function buildAssignment(
     // For a schedule's run, the task id consists of the schedule's id and the scheduled time.
     idempotencyKey: idOf(key),
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
+    mayLeaseNext: !mayHoldBackOthers(task, view),
     overrunLimit: lease?.overrun === undefined ? null : toDuration(limits.overrunMsMax),
-    mayLeaseNext: false,
   }
+}
+
+/**
+ * Returns whether other tasks may be waiting for this one to end. The offers show them only after
+ * its result, so a lease that came with that result could give their turn to a less urgent task.
+ */
+function mayHoldBackOthers({ key, definition }: TaskRecord, view?: ResourceView): boolean {
+  const { queue, extra } = definition
+  if (extra?.orderingKey !== undefined || extra?.concurrencyKey !== undefined) return true
+  const namespace = namespaceOf(key)
+  const ofQueue = view?.queue(namespace, queue)?.message.rateLimit?.maxConcurrentDispatches
+  const ofNamespace = view?.namespace(namespace)?.message.quotas?.maxConcurrentDispatches
+  return Number(ofQueue ?? 0) > 0 || Number(ofNamespace ?? 0) > 0
 }

@@ -229,24 +229,8 @@ function toLeased(
   shard: number,
   clockMs: number,
 ): Leased {
-  const assignment = buildAssignment(task, shard, clockMs, gateway.options.tracer)
-  const mayLeaseNext = !mayHoldBackOthers(gateway, task)
-  return {
-    key: task.key,
-    token: task.lease?.token ?? 0,
-    assignment: { ...assignment, mayLeaseNext },
-  }
-}
-
-/**
- * Returns whether other tasks may be waiting for this one to end. The offers show them only after
- * its result, so a lease that came with that result could give their turn to a less urgent task.
- */
-function mayHoldBackOthers(gateway: WorkerGateway, { key, definition }: TaskRecord): boolean {
-  const { queue, extra } = definition
-  if (extra?.orderingKey !== undefined || extra?.concurrencyKey !== undefined) return true
-  const limit = gateway.options.view?.queue(namespaceOf(key), queue)?.message.rateLimit
-  return (limit?.maxConcurrentDispatches ?? 0) > 0
+  const assignment = buildAssignment(task, shard, clockMs, gateway.options)
+  return { key: task.key, token: task.lease?.token ?? 0, assignment }
 }
 
 async function findEarlierLeases(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Leased[]> {

@@ -106,6 +106,8 @@ export class PollStream {
     worker.lastMessageWallMs = this.gateway.options.clock.wallMs()
     if (message.batch) {
       const { reports = [], creditCount = 0 } = message.batch
+      const max = streamLimits.reportsMax
+      if (reports.length > max) throw invalid('batch.reports', `has more than ${max} entries`)
       for (const report of reports) this.report(worker, report)
       if (creditCount !== 0) this.credit(worker, creditCount)
     } else if (message.credit) this.credit(worker, message.credit.count ?? 0)

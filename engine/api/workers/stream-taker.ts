@@ -1,6 +1,7 @@
 // Turns a streaming worker's credits into orders, and the leased tasks into assignments.
 
 import type { Clock } from '#base/clock'
+import type { ResourceView } from '#engine/catalog/resource-view'
 import type { WorkOrder, WorkPick } from '#engine/scheduler/work-calls'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { TaskRecord } from '#machine'
@@ -22,6 +23,7 @@ export interface StreamTakerOptions {
   readonly nodeId: number
   readonly clock: Clock
   readonly tracer?: TaskTracer | undefined
+  readonly view?: ResourceView
   readonly onSettled: () => void
 }
 
@@ -64,7 +66,7 @@ export class StreamTaker implements Taker {
 
   #assign(task: TaskRecord, { link, clockMs, tookMs }: Leases): void {
     const worker = this.#worker
-    const { clock, tracer } = this.#options
+    const { clock } = this.#options
     const { lease, key } = task
     if (lease === undefined) return
     const { token } = lease
@@ -78,6 +80,7 @@ export class StreamTaker implements Taker {
     }
     worker.credits -= 1
     worker.hold({ key, token, shard: link.group })
-    worker.stream.send({ assignment: buildAssignment(task, link.group, clockMs, tracer) })
+    const assignment = buildAssignment(task, link.group, clockMs, this.#options)
+    worker.stream.send({ assignment })
   }
 }

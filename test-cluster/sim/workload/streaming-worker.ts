@@ -17,6 +17,7 @@ export interface HeldLease {
 
 interface Attempt {
   readonly lease: HeldLease
+  readonly mayLeaseNext: boolean
   isDone: boolean
 }
 
@@ -100,9 +101,9 @@ export class StreamingWorker {
     else if (message.goAway) void this.#reconnect()
   }
 
-  async #work({ task, attempt }: MessageOutputs['WorkerAssignment']): Promise<void> {
+  async #work({ task, attempt, mayLeaseNext }: MessageOutputs['WorkerAssignment']): Promise<void> {
     const lease = { taskId: task?.taskId ?? '', leaseToken: attempt?.leaseToken ?? '' }
-    const running = { lease, isDone: false }
+    const running = { lease, mayLeaseNext, isDone: false }
     this.#credits -= 1
     this.#sequence += 1
     const sequence = String(this.#sequence)
@@ -129,7 +130,9 @@ export class StreamingWorker {
   /** Sends the reports together with credits for the free slots (CLIENT-11). */
   #send(reports: MessageInputs['WorkerReport'][]): void {
     const { capacity } = this.#options
-    const free = capacity - [...this.#attempts.values()].filter(({ isDone }) => !isDone).length
+    const free =
+      capacity -
+      [...this.#attempts.values()].filter((one) => !(one.isDone && one.mayLeaseNext)).length
     const creditCount = Math.min(free, 2 * capacity - this.#attempts.size) - this.#credits
     if (!this.#isWelcomed || reports.length + creditCount === 0) return
     this.#credits += creditCount
