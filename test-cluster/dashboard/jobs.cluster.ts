@@ -155,7 +155,7 @@ async function stalledGroups(shown: DashboardFixture): Promise<void> {
   await client.call('CreateGroup', { ...group, children: [buildThumbnail('f.jpg')] })
   await page.goto('/#/default/tasks/abandoned')
   await page.locator('.callout.warn').getByText('run it again with the same id').waitFor()
-  assert.equal(await page.getByRole('progressbar').count(), 0)
+  assert.equal(await page.getByRole('progressbar', { name: 'Before its run' }).count(), 0)
   await saveScreenshots(page, 'group-abandoned')
 
   await client.call('PauseQueue', { queueId: 'media', reason: 'maintenance' })

@@ -18,7 +18,7 @@ export interface IdentityProvider {
   /** The lifetime of newly issued ID tokens. */
   tokenSeconds: number
   givesRefreshTokens: boolean
-  /** If true, the provider answers every request with 503. */
+  /** If true, the provider answers requests for tokens with 503. */
   isDown: boolean
   renewalCount: number
 }
@@ -50,7 +50,7 @@ export async function startIdentityProvider(
   })
   const answer = provider.callback()
   server.on('request', (request, response) => {
-    if (state.isDown) response.writeHead(503).end()
+    if (state.isDown && request.url === '/token') response.writeHead(503).end()
     else if (request.url?.startsWith('/interaction/')) void logIn(provider, request, response)
     else void answer(request, response)
   })
