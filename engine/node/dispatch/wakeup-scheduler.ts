@@ -41,15 +41,14 @@ export class WakeupScheduler {
   private readonly onError: (error: unknown) => void
   private readonly due = new Set<Pumped>()
   private readonly hurried = new Set<Pumped>()
-  private readonly all = new Set<Pumped>()
+  /** The timer of each sleeping scheduler, with the monotonic time at which it fires. */
+  private readonly alarms = new Map<Pumped, { readonly atMs: number; readonly timer: Timer }>()
   private scheduled = false
   /** The earliest monotonic time of the next run. */
   private nextMs = Number.NEGATIVE_INFINITY
   private pausedUntilMs = Number.NEGATIVE_INFINITY
   private pacer: Pacer | undefined
   private runTimer: Timer | undefined
-  private timer: Timer | undefined
-  private timerAtMs = Number.POSITIVE_INFINITY
   private stopped = false
 
   constructor(clock: Clock, onError: (error: unknown) => void) {
@@ -57,12 +56,9 @@ export class WakeupScheduler {
     this.onError = onError
   }
 
-  add(pumped: Pumped): void {
-    this.all.add(pumped)
-  }
-
   remove(pumped: Pumped): void {
-    this.all.delete(pumped)
+    this.alarms.get(pumped)?.timer.cancel()
+    this.alarms.delete(pumped)
     this.due.delete(pumped)
   }
 
@@ -111,26 +107,25 @@ export class WakeupScheduler {
     if (waitMs <= 0) this.clock.soon(this.run)
   }
 
-  /** Runs all active schedulers at `wallMs`, or earlier. */
-  wakeAt(wallMs: number): void {
+  /** Runs a scheduler at `wallMs`, or earlier. It must then ask again for any later time. */
+  wakeAt(pumped: Pumped, wallMs: number): void {
     if (this.stopped) return
     this.clock.expect?.(wallMs)
     const delayMs = Math.min(Math.max(1, Math.ceil(wallMs - this.clock.wallMs())), sleepMaxMs)
     const atMs = this.clock.monotonicMs() + delayMs
-    if (atMs >= this.timerAtMs) return
-    this.timer?.cancel()
-    this.timerAtMs = atMs
-    this.timer = this.clock.after(delayMs, this.wake)
+    const alarm = this.alarms.get(pumped)
+    if (alarm !== undefined && alarm.atMs <= atMs) return
+    alarm?.timer.cancel()
+    const timer = this.clock.after(delayMs, () => {
+      this.alarms.delete(pumped)
+      if (pumped.active !== false) this.soon(pumped)
+    })
+    this.alarms.set(pumped, { atMs, timer })
   }
 
   stop(): void {
     this.stopped = true
-    this.timer?.cancel()
-  }
-
-  private readonly wake = (): void => {
-    this.timerAtMs = Number.POSITIVE_INFINITY
-    for (const pumped of this.all) if (pumped.active !== false) this.soon(pumped)
+    for (const { timer } of this.alarms.values()) timer.cancel()
   }
 
   private readonly run = (): void => {

@@ -172,6 +172,8 @@ export class ShardSet {
     // exists.
     const parts: { scheduler?: LeaderScheduler } = {}
     const pump = (): void => parts.scheduler && this.wake(parts.scheduler)
+    const wakeAt = (wallMs: number): void =>
+      parts.scheduler && options.wakeups.wakeAt(parts.scheduler, wallMs)
     const countTerm = this.counters.watch(replica)
     const handle = options.host.addRaftGroup({
       id: raftGroup,
@@ -195,7 +197,7 @@ export class ShardSet {
     const session = this.executing.sessionWith(raftGroup)
     const limits = this.limits.createShardLimits(raftGroup, replica, pump)
     const { hosts, keys } = this.limits.createResourceQueues()
-    const sources = this.createWorkSources(handle, replica, { pump, limits, keys })
+    const sources = this.createWorkSources(handle, replica, { pump, wakeAt, limits, keys })
     const scheduler = new LeaderScheduler({
       ...sources,
       handle,
@@ -219,12 +221,11 @@ export class ShardSet {
       schedules: this.schedules,
       allowsOwedRuns: () => options.allows('owedRuns'),
       warn: options.warn,
-      wakeAt: (wallMs) => options.wakeups.wakeAt(wallMs),
+      wakeAt,
     })
     parts.scheduler = scheduler
     replica.bind(handle, () => scheduler.active && pump())
     this.listenTo(replica, handle, sources.work)
-    options.wakeups.add(scheduler)
     const local = new LocalShard({
       handle,
       replica,
@@ -320,9 +321,9 @@ export class ShardSet {
   private createWorkSources(
     handle: RaftGroupHandle,
     replica: ShardReplica,
-    of: Pick<WorkerMatcherOptions, 'pump' | 'limits' | 'keys'>,
+    of: Pick<WorkerMatcherOptions, 'pump' | 'wakeAt' | 'limits' | 'keys'>,
   ): { readonly work: WorkerMatcher; readonly stealing: WorkStealingSource } {
-    const { clock, wakeups } = this.options
+    const { clock } = this.options
     const machine = (): ShardReplica['machine'] => replica.machine
     const work = new WorkerMatcher({
       handle,
@@ -331,7 +332,6 @@ export class ShardSet {
       holds: this.holds,
       random: this.jitter,
       ...of,
-      wakeAt: (wallMs) => wakeups.wakeAt(wallMs),
     })
     const isFull = (): boolean => this.executing.room <= 0
     const stealing = new WorkStealingSource({ handle, machine, clock, isFull, pump: of.pump })
