@@ -21,7 +21,11 @@ const indexedStates: ReadonlySet<string> = new Set(['RETRYING', ...terminalState
 /** This queue holds most tasks, so an index would be no faster than a full scan. */
 const unindexedQueue = 'default'
 
+/** The number of terms of each kind that are cached. */
+const cachedTermsMax = 2_000
+
 const createdTerm = createTermFunction('created')
+const blockedTerm = createTermFunction('blocked')
 
 export const indexTermOf = {
   label: (namespace: string, key: string, value: string): number =>
@@ -42,7 +46,7 @@ export const indexTermOf = {
   unfinishedChildren: createTermFunction('unfinished'),
   unsuccessfulChildren: createTermFunction('unsuccessful'),
   /** The tasks that wait for others, and so are not in the due index at their own time. */
-  blocked: (namespace: string): number => cachedTerm(namespace, 'blocked', ''),
+  blocked: (namespace: string): number => blockedTerm(namespace, ''),
   /** Every task of a namespace (creation-index.ts). */
   created: (namespace: string): number => createdTerm(namespace, ''),
 } as const
@@ -100,34 +104,21 @@ function addConnection(terms: number[], namespace: string, { spec }: TaskDefinit
 }
 
 /**
- * Creates the term function for one kind of name. It caches its last result, because consecutive
- * tasks mostly share the name.
+ * Creates the term function for one kind of name. It caches its results, because queues, hosts and
+ * states recur, and hashing one costs as much as writing a whole row.
  */
 function createTermFunction<Name extends string = string>(
   kind: string,
 ): (namespace: string, name: Name) => number {
-  let last = { namespace: '', name: '', term: -1 }
+  const byNamespace = new Map<string, Map<Name, number>>()
+  let addedCount = 0
   return (namespace, name) => {
-    if (last.term < 0 || name !== last.name || namespace !== last.namespace) {
-      last = { namespace, name, term: cachedTerm(namespace, kind, name) }
-    }
-    return last.term
+    const found = byNamespace.get(namespace)?.get(name)
+    if (found !== undefined) return found
+    addedCount += 1
+    if (addedCount % cachedTermsMax === 0) byNamespace.clear()
+    const term = hash53(`${namespace}\n${kind}\n${name}`)
+    byNamespace.set(namespace, (byNamespace.get(namespace) ?? new Map()).set(name, term))
+    return term
   }
-}
-
-/**
- * The size of the term cache. Queues, hosts and states recur, and hashing one costs as much as
- * writing a whole row.
- */
-const cachedTermsMax = 10_000
-const hashed = new Map<string, number>()
-
-function cachedTerm(namespace: string, kind: string, name: string): number {
-  const text = `${namespace}\n${kind}\n${name}`
-  const found = hashed.get(text)
-  if (found !== undefined) return found
-  if (hashed.size >= cachedTermsMax) hashed.clear()
-  const term = hash53(text)
-  hashed.set(text, term)
-  return term
 }
