@@ -64,6 +64,7 @@ const comparableWithVersions = [
   'midnight',
   'burst',
   'cron',
+  'precision',
   'ingest',
   'single',
   'single-schedules',

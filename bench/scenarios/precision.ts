@@ -33,6 +33,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
     await subject.sink.clear()
   })
 
+  await options.barrier.wait()
   const leadership = await watchLeadership(subject)
   const prefix = `precision-${options.run}-`
   const meter = await subject.startMeter()
