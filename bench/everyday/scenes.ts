@@ -146,7 +146,10 @@ async function runChecked(
 ): Promise<ScenarioResult> {
   const queue = await system.openQueue(language, `everyday-${queueCount++}`)
   try {
-    const phase = await applyLoad(queue).finally(() => queue.stopWorker())
+    const loading = applyLoad(queue)
+    await Promise.allSettled([loading])
+    await queue.stopWorker()
+    const phase = await loading
     const { count, warmUpCount, perSecond, costs, delayedSyncs } = phase
     const seen = new IdBitmap('', warmUpCount + count)
     for (const { number } of queue.listRuns()) seen.mark(`${number}`)

@@ -105,7 +105,7 @@ export class PollStream {
     worker.lastMessageAtMs = this.gateway.options.clock.monotonicMs()
     worker.lastMessageWallMs = this.gateway.options.clock.wallMs()
     if (message.batch) {
-      const { reports = [], creditCount = 0 } = message.batch
+      const { reports, creditCount } = message.batch
       const max = streamLimits.reportsMax
       if (reports.length > max) throw invalid('batch.reports', `has more than ${max} entries`)
       for (const report of reports) this.report(worker, report)
