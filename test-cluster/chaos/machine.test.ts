@@ -35,7 +35,8 @@ function machineNamed(name: string): { readonly machine: Machine; readonly data:
 
 /** Runs a script under the machine's faults and returns its output. */
 function run(machine: Machine, cwd: string, script: string): string {
-  const env = { ...process.env, ...machine.env }
+  // Writing a coverage report would count as another write of the script.
+  const env = { ...process.env, ...machine.env, NODE_V8_COVERAGE: '' }
   return execFileSync(process.execPath, ['-e', script], { cwd, env, encoding: 'utf8' }).trim()
 }
 
