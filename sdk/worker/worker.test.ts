@@ -403,6 +403,18 @@ test('after reconnecting, a worker lists its leases and resends unconfirmed outc
   assert.ok(third.reports('a')[0]?.completed)
 })
 
+test('a slot that comes free between two connections is offered on the next one', async (t) => {
+  const { handler, contexts, end } = held()
+  // The worker reports the lost connection before it waits to open the next.
+  const { gateway, stream } = await start(t, handler, { onError: () => end('done') })
+  stream.assign('a')
+  await until(() => contexts.length === 1)
+  stream.cut()
+  const second = await gateway.stream(1)
+  second.welcome()
+  await until(() => second.reports('a').length === 1 && second.credits === 2)
+})
+
 test('a stopping worker finishes its running tasks, and releases those it has not started', async (t) => {
   const { handler, contexts, end } = held()
   const { worker, stream } = await start(t, handler)

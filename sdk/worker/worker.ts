@@ -324,12 +324,13 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   /** A slot is offered together with its result, so that one commit can serve both (CLIENT-11). */
   private giveCredit(): void {
-    if (this.keepingSlots.size >= this.concurrency) return
+    // Without a stream, credits would be counted but never sent. The next welcome offers the slots.
+    if (this.stream === undefined || this.keepingSlots.size >= this.concurrency) return
     const free = this.concurrency - this.running
     const room = Math.min(free, 2 * this.concurrency - this.attempts.size) - this.credits
     if (this.state !== 'running' || room <= 0) return
     this.credits += room
-    this.stream?.write({ credit: { count: room } })
+    this.stream.write({ credit: { count: room } })
   }
 
   private handleAssignment(assignment: Assignment): void {
