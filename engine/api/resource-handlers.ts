@@ -2,6 +2,7 @@
 // ConfigService that applies such files. The handlers are built on the real resource store, and
 // again on a scratch copy of it for each dry run.
 
+import { defined } from '#base/assert'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { createTimeSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
@@ -39,11 +40,14 @@ export function resourceHandlers(context: ResourceServicesContext): Handlers {
   }
   const applier = new ConfigApply({ ...context, handlersOn })
   const sources = createTimeSources(() => context.view, context.random)
+  const schedules = scheduleService(context)
+  const countSchedules = defined(schedules['ScheduleService/CountSchedules'], 'it is served')
+  const config = { ...context, applier, countSchedules }
   return {
     ...serve('JobService', { ...context, sources, cache: new ScheduleCache(sources) }, jobMethods),
     ...definitionHandlers(context),
-    ...scheduleService(context),
-    ...serve('ConfigService', { ...context, applier }, configMethods, applicationMethods),
+    ...schedules,
+    ...serve('ConfigService', config, configMethods, applicationMethods),
   }
 }
 

@@ -77,6 +77,7 @@ import type { Warn } from './service/leader-job.ts'
 import { targetMethods } from './targets/target-service.ts'
 import { taskService } from './tasks/task-handlers.ts'
 import { awaitedMethods } from './workers/awaited-service.ts'
+import { AdoptedQueues } from './workers/adopted-queues.ts'
 import { WorkerGateway } from './workers/gateway.ts'
 import { listAllWorkers, workerListMethods, workersHere } from './workers/list-workers.ts'
 import { type PollCall, PollStream } from './workers/poll-stream.ts'
@@ -145,7 +146,8 @@ export function buildApiHandlers(node: ApiNode): Api {
   const guard = createAccessGuard(node, warn)
   const workers = () => listAllWorkers(node)
   const findVersions = createVersionFinder({ ...context, workers })
-  const gateway = new WorkerGateway({ ...context, nodeId: node.self, tracer, findVersions })
+  const ofDeploys = { findVersions, adopted: new AdoptedQueues(context) }
+  const gateway = new WorkerGateway({ ...context, ...ofDeploys, nodeId: node.self, tracer })
   node.cluster.workersHere = () => workersHere(gateway)
   node.cluster.rootKeyId = guard?.callers.rootKeyId ?? ''
   const metadata = new MetadataReader(() => node.metadata, clock)

@@ -95,7 +95,7 @@ export const resourceLimits = {
   joinTokensMax: 1_000,
   /** Jobs that applications have declared, over all namespaces. */
   jobsMax: 10_000,
-  /** Declarations that wait for the workers of other revisions to go, over all namespaces. */
+  /** The stored declarations of applications, over all namespaces. */
   declarationsMax: 1_000,
   /** Bytes of one value. */
   valueBytesMax: 256 << 10,

@@ -187,8 +187,8 @@ These limits apply to all namespaces together. Creating more fails with \`OVERLO
 | namespaces | {catalog/resource-table#namespacesMax} |
 | queues | {catalog/resource-table#queuesMax} |
 | jobs | {catalog/resource-table#jobsMax} |
-| declarations that wait for old workers | {catalog/resource-table#declarationsMax} |
-| those of one application | {api/config/waiting-declarations#perApplicationMax} |
+| stored declarations of applications | {catalog/resource-table#declarationsMax} |
+| those of one application | {api/config/stored-declarations#perApplicationMax} |
 | keys with their own limit, weight or pause | {catalog/resource-table#keysMax} |
 | calendars | {catalog/resource-table#calendarsMax} |
 | acknowledged problems | {catalog/resource-table#acknowledgementsMax} |

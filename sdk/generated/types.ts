@@ -3259,8 +3259,8 @@ export interface Problem {
    */
   readonly severity: AlertSeverity
   /**
-   * What the problem is about: a `queue`, `schedule`, `receiver`, `worker`, `rule`, `namespace` or
-   * `cluster`.
+   * What the problem is about: a `queue`, `schedule`, `receiver`, `worker`, `application`, `rule`,
+   * `namespace` or `cluster`.
    */
   readonly subjectKind: string
   /**
@@ -4169,6 +4169,11 @@ export type ProblemKind =
   | 'FORECAST_LATE'
   /** A notification rule cannot send its messages. It has no count. */
   | 'RULE_BROKEN'
+  /**
+   * An application's declaration has waited for 15 minutes, or its workers have run that long
+   * without one. It counts the waiting changes, or those workers.
+   */
+  | 'DEPLOY_WAITING'
 
 /** Where a rate comes from. */
 export type ForecastBasis =

@@ -61,14 +61,38 @@ export function unchecked<T>(): StandardSchema<KeptByJson<T>, T> {
   return { '~standard': { version: 1, vendor: 'schedd', validate } }
 }
 
-/** Returns the JSON Schema of what a schema accepts, as text, or '' if its library has none. */
+/**
+ * Returns the JSON Schema of what a schema accepts, as text, or '' if its library has none. The
+ * same code gives the same text in every process.
+ */
 export function toJsonSchema(schema: StandardSchema | undefined): string {
   // These options are zod's. Without them, one Date would keep it from describing the whole input.
   const libraryOptions = { unrepresentable: 'any' }
   const options = { target: 'draft-2020-12', libraryOptions } as const
   try {
-    return JSON.stringify(schema?.['~standard'].jsonSchema?.input(options)) ?? ''
+    const described = schema?.['~standard'].jsonSchema?.input(options)
+    return JSON.stringify(withoutDefaults(described)) ?? ''
   } catch {
     return ''
   }
+}
+
+/** The keywords whose values map names, which may well include `default`, to schemas. */
+const namingKeywords = new Set(['properties', 'patternProperties', '$defs', 'definitions'])
+/** The keywords whose values are data rather than schemas. */
+const dataKeywords = new Set(['const', 'enum', 'examples'])
+
+/**
+ * Removes the keyword `default`. A library writes the result of a computed default there, such as
+ * the time or the host's name, and nothing tells that from a constant.
+ */
+function withoutDefaults(node: unknown, isByName = false): unknown {
+  if (Array.isArray(node)) return node.map((one) => withoutDefaults(one))
+  if (typeof node !== 'object' || node === null) return node
+  const entries = Object.entries(node).flatMap(([key, value]) => {
+    if (isByName) return [[key, withoutDefaults(value)]]
+    if (key === 'default') return []
+    return [[key, dataKeywords.has(key) ? value : withoutDefaults(value, namingKeywords.has(key))]]
+  })
+  return Object.fromEntries(entries)
 }

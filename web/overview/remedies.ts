@@ -43,6 +43,7 @@ export function chooseDetailsLink(
       return ['See receiver', { page: 'receivers' }]
     case 'NO_WORKER':
     case 'WORKER_STUCK':
+    case 'DEPLOY_WAITING':
       return ['See workers', { page: 'workers' }]
     case 'FORECAST_LATE':
       return ['See forecast', { page: 'forecast', query: { queue } }]

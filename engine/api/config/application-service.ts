@@ -52,15 +52,19 @@ import {
   storeJobs,
   withDeclaredPolicy,
 } from './declared-jobs.ts'
+import { type StaleScheduleContext, warnOfStaleSchedules } from './stale-schedules.ts'
 import {
-  dropObsoleteDeclarations,
-  isDeclarationStored,
-  mayBeRetried,
-  storeDeclaration,
-} from './waiting-declarations.ts'
+  type Declaring as DeclaringIn,
+  findSparedResources,
+  isStoredAsWaiting,
+  storeAsCurrent,
+  storeAsWaiting,
+} from './stored-declarations.ts'
+import { mayBeRetried } from './waiting-declarations.ts'
 
 type Change = MessageOutputs['ResourceChange']
-type Context = QueueContext & { readonly applier: ConfigApply }
+type Context = QueueContext & StaleScheduleContext & { readonly applier: ConfigApply }
+type Declaring = DeclaringIn<Context>
 
 /** The label that holds a hash of the declaration from which the resource was last written. */
 const declaredLabel = 'schedd/declared'
@@ -89,13 +93,6 @@ interface Work {
   readonly jobs: JobDifferences
 }
 
-interface Declaring {
-  readonly context: Context
-  readonly request: DeclareRequest
-  readonly facts: DeclarationFacts
-  readonly call: CallContext
-}
-
 export const applicationMethods: Methods<'ConfigService', Context> = {
   async DeclareApplication(context, request, call) {
     const v = new Violations()
@@ -122,25 +119,35 @@ export const applicationMethods: Methods<'ConfigService', Context> = {
     const declaring = { context, request, facts, call }
     // A client that declares no jobs may be older than that kind of resource.
     const isShown = ({ kind }: Change): boolean => jobs.length > 0 || kind !== 'RESOURCE_KIND_JOB'
+    const isRepeated = others.length > 0 && isStoredAsWaiting(declaring)
+    const stale = isRepeated ? [] : await warnOfStaleSchedules(context, ofJobs.changed, call)
     if (others.length === 0) {
-      const deletions = planDeletions(declaring, undeclared, { workers: here, jobs, declared })
-      const work = { writes: [...missing, ...changed], deletions, jobs: ofJobs }
-      const made = await applyChanges(declaring, work)
-      if (!made.some(mayBeRetried)) await dropObsoleteDeclarations(context, facts, call)
-      const changes = [...made.filter(isShown), ...foreign]
+      const spared = findSparedResources(declaring)
+      const gone = undeclared.filter(
+        ({ kind, id }) => !(kind === kinds.queue ? spared.queue : spared.schedule).has(id),
+      )
+      const goneJobs = ofJobs.undeclared.filter(({ jobId }) => !spared.job.has(jobId))
+      const made = await applyChanges(declaring, {
+        writes: [...missing, ...changed],
+        deletions: planDeletions(declaring, gone, { workers: here, jobs, declared }),
+        jobs: { ...ofJobs, undeclared: goneJobs },
+      })
+      if (!made.some(mayBeRetried)) await storeAsCurrent(declaring)
+      const changes = [...made.filter(isShown), ...stale, ...foreign]
       return { changes, deferred: [], otherWorkers: [], knowsJobs, warnings }
     }
 
     const newJobs = { ...ofJobs, changed: [], undeclared: [] }
     const made = await applyChanges(declaring, { writes: missing, deletions: [], jobs: newJobs })
     const waiting = { writes: changed, deletions: undeclared, jobs: ofJobs }
-    // Keep the declaration even if nothing is deferred. The old instances remove what it has just
-    // created, if they declare again before its first worker has connected.
-    if (knowsJobs) warnings.push(...(await keepDeclaration(declaring, waiting)))
+    // Keep the declaration even if nothing is deferred. Otherwise the old instances would remove
+    // what it has just created, if they declared again before its first worker (RESOURCE-10).
+    if (knowsJobs && !isRepeated) warnings.push(...(await keepDeclaration(declaring, waiting)))
     const deferred = describeDeferred(waiting).filter(isShown)
     const waitedFor = deferred.length === 0 ? [] : new Set(others.map(({ workerId }) => workerId))
     const otherWorkers = [...waitedFor].slice(0, workersNamedMax)
-    return { changes: [...made, ...foreign], deferred, otherWorkers, knowsJobs, warnings }
+    const changes = [...made, ...stale, ...foreign]
+    return { changes, deferred, otherWorkers, knowsJobs, warnings }
   },
 }
 
@@ -176,11 +183,9 @@ function describeDeferred({ writes, deletions, jobs }: Work): Change[] {
  * while the deploy is still listening. It does not throw, since the workers can start regardless.
  */
 async function keepDeclaration(declaring: Declaring, waiting: Work): Promise<Warning[]> {
-  const { context, request, facts, call } = declaring
-  if (isDeclarationStored(context, facts)) return []
   try {
     await validateWork(declaring, waiting)
-    await storeDeclaration(context, facts, request, call)
+    await storeAsWaiting(declaring, describeDeferred(waiting).length)
     return []
   } catch (error) {
     if (!isFinalError(error)) throw error

@@ -5,6 +5,7 @@
 
 import { compareText } from '#base/order'
 import { type Acknowledgement, decodeAcknowledgement, covers } from './acknowledgements.ts'
+import { findWaitingDeploys } from './deploy-problems.ts'
 import {
   findPredictedDelays,
   findPausedCluster,
@@ -31,7 +32,12 @@ const globalFinders = [
   findDisabledTargets,
   findBrokenRules,
 ]
-const namespaceFinders = [findPausedNamespace, findFailingReceivers, findStuckWorkers]
+const namespaceFinders = [
+  findPausedNamespace,
+  findFailingReceivers,
+  findStuckWorkers,
+  findWaitingDeploys,
+]
 const queueFinders = [
   findDeadLetters,
   findFailingAttempts,

@@ -26,6 +26,7 @@ export interface Problem {
     | 'schedule'
     | 'receiver'
     | 'worker'
+    | 'application'
     | 'rule'
     | 'namespace'
     | 'cluster'

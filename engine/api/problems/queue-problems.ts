@@ -6,6 +6,7 @@ import type { HoldReason } from '#engine/scheduler/backlog/task-hold'
 import { joinKey } from '#machine'
 import { lateDefaultMs } from '../forecast/prediction.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'
+import { takesFrom } from '../workers/worker-versions.ts'
 import {
   formatCount,
   formatNames,
@@ -101,7 +102,7 @@ export function findFailingAttempts(queue: QueueTotals, { criteria }: ProblemInp
 }
 
 const workersOf = ({ namespace, id }: QueueTotals, { survey }: ProblemInputs): ListedWorker[] =>
-  survey.workersOf(namespace).filter(({ queues, draining }) => !draining && queues.includes(id))
+  survey.workersOf(namespace).filter((one) => !one.draining && takesFrom(one, id))
 
 export function findMissingWorkers(queue: QueueTotals, scene: ProblemInputs): Problem[] {
   const { id, lateMs } = queue

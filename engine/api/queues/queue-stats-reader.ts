@@ -17,6 +17,7 @@ import type {
 } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'
+import { takesFrom } from '../workers/worker-versions.ts'
 
 type Queue = MessageOutputs['Queue']
 type QueueStats = MessageOutputs['QueueStats']
@@ -82,7 +83,7 @@ export async function readQueueStats(
   const { namespace, queueId: id } = queue
   const counting = readQueueNumbers(context, { namespace, id }, call)
   const [numbers, connected] = await Promise.all([counting, context.workers()])
-  const workers = connected.filter((one) => one.namespace === namespace && one.queues.includes(id))
+  const workers = connected.filter((one) => one.namespace === namespace && takesFrom(one, id))
   const free = workers.filter(({ draining, credits }) => !draining && credits > 0)
   const { byState, oldestDueMs } = numbers
   return {

@@ -58,7 +58,12 @@ import {
 } from './schedule-calls.ts'
 import { type CheckedSchedule, checkSchedule } from './schedule-input.ts'
 import { toSubmittedSchedule, runsLeft, templateToWire } from './schedule-output.ts'
-import { warnOfOldTarget, scheduleWarnings, warnOfSkippedPause } from './schedule-warnings.ts'
+import {
+  warnOfOldTarget,
+  warnOfReplacedJob,
+  scheduleWarnings,
+  warnOfSkippedPause,
+} from './schedule-warnings.ts'
 import { planContinuation } from './time-change.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 
@@ -306,6 +311,7 @@ async function tryUpdate(
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
   const checked = await checkSchedule(context, subject, merged, call)
   const ofRuns = update.updatePendingTasks ? [] : warnOfOldTarget(schedule, checked.template)
+  const ofJob = warnOfReplacedJob(context.view, schedule, checked.template)
   const nowMs = context.clock.wallMs()
   const isSameSpec = hasSameTimes(schedule, checked)
   // Ignore COMPLETED when only validating. ApplyResources validates every schedule with that state,
@@ -337,6 +343,7 @@ async function tryUpdate(
   const warnings = [
     ...collectWarnings(key, checked, subject.nowMs),
     ...ofRuns,
+    ...ofJob,
     ...continuation.warnings,
     ...(usesUpRuns ? [] : warnOfSkippedPause(schedule, step)),
   ]

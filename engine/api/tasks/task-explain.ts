@@ -74,6 +74,7 @@ export function findPause(
 export interface WorkerInterests {
   readonly namespace: string
   readonly queues: readonly string[]
+  readonly adoptedQueues?: readonly string[]
   readonly handlers: readonly string[]
   readonly overdueCount?: number
 }
@@ -314,7 +315,8 @@ function describeWorkerWait(
   const which = handler === '' ? '' : ` with the handler ${handler}`
   const waits = `it waits until a worker of queue ${queue}${which} asks for it`
   const workers = all.filter(
-    (one) => one.namespace === namespaceOf(key) && one.queues.includes(queue),
+    (one) =>
+      one.namespace === namespaceOf(key) && [one.queues, one.adoptedQueues].flat().includes(queue),
   )
   // A worker that lists no handlers accepts tasks for any handler.
   const isKnown = workers.some(

@@ -19,15 +19,22 @@ import type { Router } from '#engine/cluster/router'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toDuration } from '#engine/kernel/wire-time'
-import type { AwaitWorkAnswer, HeldTask, Stop, WorkerVersions } from '#engine/scheduler/work-calls'
+import type {
+  AwaitWorkAnswer,
+  HeldTask,
+  Interest,
+  Stop,
+  WorkerVersions,
+} from '#engine/scheduler/work-calls'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import { idOf, splitKey } from '#machine'
 import { shardOf } from '#proto'
+import type { AdoptedQueues } from './adopted-queues.ts'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { PollingWorkers } from './polling-workers.ts'
 import { sessionLifeMs } from './session-life.ts'
-import { linkLimits, ShardLink, type Touch, type Touched } from './shard-link.ts'
+import { linkLimits, ShardLink, toInterestKey, type Touch, type Touched } from './shard-link.ts'
 import { StreamTaker } from './stream-taker.ts'
 import type { WaitingPoll } from './waiting-poll.ts'
 import { buildNotStartedReport, buildLostLeaseReport } from './worker-reports.ts'
@@ -49,6 +56,8 @@ export interface GatewayOptions {
   readonly view?: ResourceView
   /** Finds who else could read a task. If this is absent, an unreadable task fails at once. */
   readonly findVersions?: (held: HeldTask) => Promise<WorkerVersions>
+  /** If this is absent, a worker gets tasks only from the queues that it names. */
+  readonly adopted?: AdoptedQueues
 }
 
 export class WorkerGateway {
@@ -62,6 +71,7 @@ export class WorkerGateway {
   private linkList: readonly ShardLink[] | undefined
   private timer: Timer | undefined
   private stopGraceMs = 0
+  private catalogGeneration: number | undefined
   isStopping = false
 
   constructor(options: GatewayOptions) {
@@ -117,19 +127,45 @@ export class WorkerGateway {
       before.stream.end()
       this.remove(before)
     }
-    const pool = this.dispatcher.openPool(worker.interests, formatVersion(worker.info.labels))
+    this.addTaker(worker)
+    this.scheduleCheck()
+  }
+
+  private addTaker(worker: ConnectedWorker): void {
+    const version = formatVersion(worker.info.labels)
+    const pool = this.dispatcher.openPool(this.listInterests(worker), version)
     const onSettled = (): void => {
       if (this.isStopping) this.sendAwayIfSettled(worker)
     }
     const taker = new StreamTaker(worker, pool, { ...this.options, onSettled })
     this.takers.set(worker, taker)
     this.dispatcher.add(taker, pool)
-    this.scheduleCheck()
+  }
+
+  private listInterests({ interests, info }: ConnectedWorker): readonly Interest[] {
+    return [...interests, ...(this.options.adopted?.listInterests(info) ?? [])]
+  }
+
+  /** A deploy can change which queues a connected worker adopts (JOB-6). */
+  private followCatalog(): void {
+    const generation = this.options.view?.generation
+    if (generation === this.catalogGeneration) return
+    this.catalogGeneration = generation
+    for (const [worker, { pool }] of [...this.takers]) {
+      const names = this.listInterests(worker).map(toInterestKey)
+      if (names.join('\n') === pool.names.join('\n')) continue
+      this.removeTaker(worker)
+      this.addTaker(worker)
+    }
   }
 
   remove(worker: ConnectedWorker): void {
     worker.isClosed = true
     if (this.workers.get(worker.name) === worker) this.workers.delete(worker.name)
+    this.removeTaker(worker)
+  }
+
+  private removeTaker(worker: ConnectedWorker): void {
     const taker = this.takers.get(worker)
     if (taker === undefined) return
     this.takers.delete(worker)
@@ -374,6 +410,7 @@ export class WorkerGateway {
     this.timer = this.options.clock.after(checkIntervalMs, () => {
       this.timer = undefined
       this.dropSilent()
+      this.followCatalog()
       if (this.workers.size > 0) this.scheduleCheck()
     })
   }

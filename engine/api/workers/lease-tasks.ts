@@ -110,7 +110,8 @@ async function poll(
   if (wanted.sessions.length === 0) return []
   const { dispatcher, options } = gateway
   const { clock } = options
-  const pool = dispatcher.openPool(wanted.interests, formatVersion(wanted.worker.labels))
+  const interests = [...wanted.interests, ...(options.adopted?.listInterests(wanted.worker) ?? [])]
+  const pool = dispatcher.openPool(interests, formatVersion(wanted.worker.labels))
   try {
     const nowMs = clock.monotonicMs()
     const isShort = !wanted.isNext && wanted.untilMs - nowMs < announcedWithinMs

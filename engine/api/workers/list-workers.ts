@@ -25,12 +25,14 @@ export interface ListedWorker
   /** Nodes of version 0.5.0 omit this field and `polls`. */
   readonly overdueCount?: number
   readonly polls?: boolean
+  /** The further queues in which it runs its jobs (JOB-6). Nodes before 0.8.0 omit this. */
+  readonly adoptedQueues?: readonly string[]
 }
 
 export function workersHere({
   workers,
   pollers,
-  options: { nodeId },
+  options: { nodeId, adopted },
 }: WorkerGateway): ListedWorker[] {
   const connected = [...workers.values()].map((worker) => {
     const { info, credits, leases, lastMessageWallMs, isDraining, overdueCount } = worker
@@ -40,7 +42,10 @@ export function workersHere({
   })
   const unknown = { capacity: 0, credits: 0, clientVersion: '', draining: false }
   const polling = pollers.list().map((poller) => ({ ...poller, ...unknown, polls: true, nodeId }))
-  return [...connected, ...polling]
+  return [...connected, ...polling].map((worker) => {
+    const adoptedQueues = adopted?.listInterests(worker).map(({ queue }) => queue) ?? []
+    return adoptedQueues.length === 0 ? worker : { ...worker, adoptedQueues }
+  })
 }
 
 export async function listAllWorkers(

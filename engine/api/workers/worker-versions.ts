@@ -18,6 +18,7 @@ export interface ServingWorker {
   readonly namespace: string
   readonly workerId: string
   readonly queues: readonly string[]
+  readonly adoptedQueues?: readonly string[]
   /** An empty list means all handlers. */
   readonly handlers: readonly string[]
   readonly labels: Labels
@@ -29,12 +30,21 @@ export function formatVersion(labels: Labels): string {
   return `${declared} ${labels[versionLabel] ?? ''}`
 }
 
+/** Returns whether the worker has asked for this queue, or has adopted it (JOB-6). */
+export function takesFrom(
+  { queues, adoptedQueues }: Pick<ServingWorker, 'queues' | 'adoptedQueues'>,
+  queue: string,
+): boolean {
+  return queues.includes(queue) || adoptedQueues?.includes(queue) === true
+}
+
 /** Returns whether the worker takes new tasks with this handler from this queue. */
 export function isServing(
-  { namespace, queues, handlers, draining }: ServingWorker,
+  worker: ServingWorker,
   task: { readonly namespace: string; readonly queue: string; readonly handler: string },
 ): boolean {
-  if (draining || namespace !== task.namespace || !queues.includes(task.queue)) return false
+  const { namespace, handlers, draining } = worker
+  if (draining || namespace !== task.namespace || !takesFrom(worker, task.queue)) return false
   return task.handler === '' || handlers.length === 0 || handlers.includes(task.handler)
 }
 
