@@ -10,6 +10,7 @@ import {
   type Status,
   statusDetailsKey,
 } from '../../proto/index.ts'
+import { shareAcrossCopies } from './shared-classes.ts'
 
 /**
  * Whether retrying the call may help. `sameRequestId` means that the write may already have been
@@ -35,6 +36,10 @@ export interface SchedulerErrorDetails {
 
 /** The error that every SDK call rejects with. */
 export class SchedulerError extends Error {
+  static {
+    shareAcrossCopies(SchedulerError, 'SchedulerError')
+  }
+
   override readonly name = 'SchedulerError'
   /**
    * The error code. It either comes from the server, such as `TASK_NOT_FOUND` or `OVERLOADED` (see

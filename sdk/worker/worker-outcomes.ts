@@ -2,6 +2,7 @@
 
 import { type MessageInputs, readDuration } from '../../proto/index.ts'
 import { invalidArgument } from '../base/errors.ts'
+import { shareAcrossCopies } from '../base/shared-classes.ts'
 import { wireDuration, wireTime } from '../base/wire-values.ts'
 
 /**
@@ -9,6 +10,10 @@ import { wireDuration, wireTime } from '../base/wire-values.ts'
  * milliseconds or a text such as `90s`, and can be up to 366 days.
  */
 export class RetryAfter extends Error {
+  static {
+    shareAcrossCopies(RetryAfter, 'RetryAfter')
+  }
+
   override readonly name: string = 'RetryAfter'
   readonly delayMs: number
 
@@ -20,6 +25,10 @@ export class RetryAfter extends Error {
 
 /** Throw this to fail the task without further retries. The task becomes a dead letter. */
 export class NonRetryableError extends Error {
+  static {
+    shareAcrossCopies(NonRetryableError, 'NonRetryableError')
+  }
+
   override readonly name: string = 'NonRetryableError'
 }
 
@@ -71,6 +80,10 @@ export interface SnoozeOptions {
  * retry limit.
  */
 export class Snooze extends Error {
+  static {
+    shareAcrossCopies(Snooze, 'Snooze')
+  }
+
   override readonly name: string = 'Snooze'
   /**
    * When to run the task again, as a delay in milliseconds or as a time. It must be 1 second to 366
@@ -102,6 +115,10 @@ export type AbortCause =
 
 /** The `reason` of a handler's aborted signal. */
 export class AttemptAborted extends Error {
+  static {
+    shareAcrossCopies(AttemptAborted, 'AttemptAborted')
+  }
+
   override readonly name: string = 'AttemptAborted'
   override readonly cause: AbortCause
 
