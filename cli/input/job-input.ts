@@ -25,12 +25,16 @@ export function findInputProblems(schemaJson: string, inputJson: string): string
 }
 
 /**
- * Languages disagree about formats. For example, Python's `date-time` need not have an offset. And
- * zod compiles patterns without the `u` flag, so a class such as `\p{L}` would match no letter.
+ * Languages disagree about formats. For example, Python's `date-time` need not have an offset. A
+ * pattern has lost its flags, such as `i`, and a bad one can take minutes for a short text.
  */
 function dropUnreliableRule(key: string, value: unknown): unknown {
-  if (typeof value !== 'string') return value
-  return key === 'format' || (key === 'pattern' && /\\p\{/i.test(value)) ? undefined : value
+  return typeof value === 'string' && (key === 'format' || key === 'pattern') ? undefined : value
+}
+
+/** The schema does not say whether the job trims a text before it checks the length. */
+function mayPassIfTrimmed({ code, input }: { code: string; input?: unknown }): boolean {
+  return code === 'too_big' && typeof input === 'string' && input !== input.trim()
 }
 
 function listProblems(schema: ZodType, input: unknown): string[] {
@@ -38,7 +42,9 @@ function listProblems(schema: ZodType, input: unknown): string[] {
   if (input === null && schema.safeParse({}).success) return []
   const issues = schema.safeParse(input, { reportInput: true }).error?.issues ?? []
   // zod refuses integers above 2^53, which jobs in Python and Go can take.
-  const real = issues.filter((issue) => !('origin' in issue && issue.origin === 'int'))
+  const real = issues
+    .filter((issue) => !('origin' in issue && issue.origin === 'int'))
+    .filter((issue) => !mayPassIfTrimmed(issue))
   return real.slice(0, problemsMax).map(({ path, message, input: found }) => {
     const text = found === undefined ? 'is required' : message.replace(/^Invalid input: /, '')
     return path.length === 0 ? text : `${path.join('.')}: ${text}`

@@ -46,6 +46,11 @@ test('the check names the wrong fields, and passes what a worker may accept', ()
   assert.deepEqual([check('', []), check('null', [])], [[], []])
   assert.deepEqual(check('{"order": 9007199254740993, "customer": 9007199254740993}'), [])
   assert.deepEqual(check('{"order": 7, "at": "2030-01-01T00:00:00", "format": "é", "x": 1}'), [])
+  const currency = JSON.stringify({ type: 'string', pattern: '^[a-z]{3}$', maxLength: 3 })
+  const counts = ['"EUR"', '" eur "', '"euro"'].map(
+    (one) => findInputProblems(currency, one)?.length,
+  )
+  assert.deepEqual(counts, [0, 0, 1])
   assert.equal(findInputProblems('{"not": {"type": "string"}}', '1'), undefined)
 })
 
