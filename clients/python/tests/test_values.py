@@ -405,6 +405,21 @@ class PydanticTest(unittest.TestCase):
         expected = [{"title": "X", "type": name} for name in ("integer", "number")]
         self.assertEqual([one["properties"]["x"] for one in defs.values()], expected)
 
+    def test_a_model_that_writes_other_keys_than_it_reads_arrives(self) -> None:
+        from pydantic import BaseModel, Field
+
+        class Written(BaseModel):
+            user_id: int = Field(default=0, serialization_alias="userId")
+
+        class Read(BaseModel):
+            plan_id: int = Field(validation_alias="planId")
+            order_id: int = Field(alias="orderId")
+            user: Written
+
+        for value in (Written(user_id=1), Read(planId=2, orderId=3, user=Written(user_id=1))):
+            job = job_taking(type(value))
+            self.assertEqual(decode_arguments(job, encode_payload(job, value)), {"value": value})
+
     def test_validation(self) -> None:
         from pydantic import BaseModel, Field, PositiveInt, SecretStr
 

@@ -3,6 +3,7 @@
 import contextlib
 import copy
 import dataclasses
+import inspect
 import json
 from collections.abc import Callable, Iterator, Mapping
 from typing import Annotated, Any, Literal, get_args, get_origin
@@ -39,33 +40,59 @@ def build_pydantic_codec(hint: Any, *, omits_unset: bool) -> Codec:
     from pydantic import TypeAdapter
 
     adapter = TypeAdapter(hint)
+    # Pydantic has this argument since 2.11.
+    can_read_names = "by_name" in inspect.signature(adapter.validate_json).parameters
 
     def load(data: Any, path: str) -> Any:
-        return _validate(lambda: adapter.validate_json(json.dumps(data)), path)
-
-    def write(value: Any, path: str, exclude_unset: bool = False) -> Any:
+        text = json.dumps(data)
         try:
-            return adapter.dump_python(
-                value, mode="json", by_alias=True, round_trip=True, exclude_unset=exclude_unset
-            )
+            return _validate(lambda: adapter.validate_json(text), path)
+        except TypeMismatch:
+            if can_read_names:
+                with contextlib.suppress(ValueError):
+                    return adapter.validate_json(text, by_name=True)
+            raise
+
+    def write(value: Any, path: str, **options: Any) -> Any:
+        try:
+            return adapter.dump_python(value, mode="json", round_trip=True, **options)
         except ValueError as error:
             raise TypeMismatch(path, str(error)) from error
 
-    def write_set_fields(value: Any, path: str) -> Any:
-        pinned = _pin_computed_defaults(value)
-        return attach_defaults(write(pinned, path, exclude_unset=True), write(pinned, path))
+    def write_checked(value: Any, path: str, check: Callable[[Any], None], omits: bool) -> Any:
+        """Returns data whose arrival passes `check`. With `omits`, it leaves out unset fields."""
+
+        def attempt(by_alias: bool) -> Any:
+            source = _pin_computed_defaults(value) if omits else value
+            data = write(source, path, by_alias=by_alias)
+            if omits:
+                own = write(source, path, by_alias=by_alias, exclude_unset=True)
+                data = attach_defaults(own, data)
+            check(load(data, path))
+            return data
+
+        try:
+            return attempt(by_alias=True)
+        except Exception:
+            # A model does not read the keys that it writes if a field has a `serialization_alias`
+            # or a `validation_alias`. It is then written with the names of its fields.
+            with contextlib.suppress(Exception):
+                return attempt(by_alias=False)
+            raise
 
     def dump(given: Any, path: str) -> Any:
         value = _validate(lambda: adapter.validate_python(given), path)
-        try:
-            data = write_set_fields(value, path) if omits_unset else write(value, path)
+
+        def check(arrived: Any) -> None:
             # A value that is not yet a model, such as a dict, is meant to arrive as what the
             # validation has made of it.
-            check_arrival(given if is_model(given) else value, load(data, path), path)
+            check_arrival(given if is_model(given) else value, arrived, path)
+
+        try:
+            return write_checked(value, path, check, omits_unset)
         except Exception as change:
             report_change(path, change)
             return dump_public_fields(value, path)
-        return data
 
     def dump_public_fields(value: Any, path: str) -> Any:
         """Gives up a subclass's fields, excluded fields and private attributes, but nothing else.
@@ -73,15 +100,14 @@ def build_pydantic_codec(hint: Any, *, omits_unset: bool) -> Codec:
         A SecretStr is still refused, because it would arrive as asterisks.
         """
 
-        def check(data: Any) -> Any:
-            check_arrival(adapter.dump_python(value), adapter.dump_python(load(data, path)), path)
-            return data
+        def check(arrived: Any) -> None:
+            check_arrival(adapter.dump_python(value), adapter.dump_python(arrived), path)
 
         if omits_unset:
             # This fails if a subclass has other defaults, or if the model cannot be copied.
             with contextlib.suppress(Exception):
-                return check(write_set_fields(value, path))
-        return check(write(value, path))
+                return write_checked(value, path, check, True)
+        return write_checked(value, path, check, False)
 
     return Codec(dump, load, lambda defs: _describe(adapter, defs))
 
