@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { z } from 'zod'
 import { all, application, chain, type Job, job, NonRetryableError } from '#sdk'
-import { startShardedCluster } from './testing/recorded-cluster.ts'
+import { dayMs, startMs, startShardedCluster } from './testing/recorded-cluster.ts'
 
 /** `double` fails for 8 until it is `fixed`, and its failure handler records what it gets. */
 async function working(t: TestContext, ...more: Job[]) {
@@ -101,4 +101,40 @@ test("a Python producer's step gets the result as one of its arguments", async (
     await add.handle((await client.groups.create({ task, children })).taskId).result(),
     7,
   )
+})
+
+test('only a step that takes no input can follow a result that it cannot read', async (t) => {
+  const odd = job('odd', { run: (kind: string): unknown => (kind === 'map' ? new Map() : kind) })
+  const declared = job('declared', { input: z.void(), run: (_, { task }) => task.payload ?? 'ran' })
+  const plain = job('plain', { run: () => 'ran' })
+  const optional = job('optional', { input: z.int().optional(), run: () => 'ran' })
+  const wrapped = job('wrapped', { run: (...args: unknown[]) => args.length })
+  await working(t, odd, declared, plain, optional, wrapped)
+  for (const kind of ['map', 'text']) {
+    assert.equal(await (await chain(odd.with(kind), declared).enqueue()).result(), 'ran')
+  }
+  assert.equal(await (await chain(odd.with('map'), plain).enqueue()).result(), 'ran')
+  for (const steps of [chain(odd.with('map'), optional), chain(odd.with('map'), wrapped)]) {
+    await assert.rejects((await steps.enqueue()).result(), { errorType: 'InvalidResult' })
+  }
+})
+
+test('a whole chain takes a start time and a priority', async (t) => {
+  const runs: string[] = []
+  const tick = job('tick', {
+    priority: 2,
+    run(_: void, { task }) {
+      runs.push(`${Math.floor((clock.now().getTime() - startMs) / dayMs)} at ${task.priority}`)
+    },
+  })
+  const { clock } = await working(t, tick)
+  const members = [tick.with(), tick.with(undefined, { in: '41d' })]
+  const first = all(members).next(tick.with())
+  // The chain starts later than the 30 days for which its last step would otherwise wait.
+  await chain(first, tick, tick).enqueue({ in: '40d', priority: 7 })
+  await chain(tick.with(), tick).enqueue({ at: startMs + 50 * dayMs })
+  await clock.advance('60d')
+  assert.deepEqual(runs, ['40 at 7', ...Array(4).fill('41 at 7'), '50 at 2', '50 at 2'])
+  await assert.rejects(first.enqueue({ in: '1h' }), /applies only to chains/)
+  await assert.rejects(chain(tick.with(), tick).enqueue({ in: '1h', at: startMs }), /two times/)
 })

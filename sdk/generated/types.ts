@@ -3907,7 +3907,10 @@ export type EndReason =
   | 'OUTCOME_UNKNOWN'
   /** A caller cancelled it (CANCELLED). */
   | 'CANCELLED_BY_REQUEST'
-  /** A later occurrence took its place, by the overlap policy (CANCELLED). */
+  /**
+   * A later occurrence took its place, by the overlap policy, or it was to run the failure handler
+   * of a job that has since been redriven or has succeeded (CANCELLED).
+   */
   | 'REPLACED'
   /** The start deadline passed (EXPIRED). */
   | 'START_DEADLINE'

@@ -57,6 +57,24 @@ export async function fetchChainedInput(
   throw unusable(`does not exist, because this task has not waited for "${member}"`)
 }
 
+/** The parts of a job's declaration that show whether it takes an input. */
+interface Taker {
+  readonly input?: object
+  readonly run?: (...args: never) => unknown
+}
+
+/**
+ * Returns whether the job is sure to ignore its input. To accept `undefined` is not enough: a job
+ * with an optional input must not run as if the step before had returned nothing.
+ */
+export function takesNoInput({ input, run }: Taker): boolean {
+  // Standard Schema cannot be asked this. zod and valibot name the kind of a schema in `type`.
+  if (input) return 'type' in input && (input.type === 'void' || input.type === 'undefined')
+  // `run.length` would also be 0 for a wrapper that passes on `...args`, or for a default value.
+  const source = String(run)
+  return /^[^(=]*\(\s*\)/.test(source) && !/\barguments\b|\[native code\]/.test(source)
+}
+
 function parseReference(payload: Uint8Array): Reference {
   const text = Buffer.from(payload).toString()
   const parsed = text.startsWith(prefix) ? parseJson(text.slice(prefix.length)) : undefined

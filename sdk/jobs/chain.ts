@@ -76,7 +76,7 @@ export function chain(first: Member | Group, ...steps: readonly Link[]): Group {
     return new Member({ ...planned, task, place: isLast ? planned.place : { after: [member] } })
   })
   const last = later.pop() as Member
-  return all([first, ...later]).next(last)
+  return new Group(all([first, ...later]), last['planned'], true)
 }
 
 function toStep(link: Link, position: number): Step {

@@ -22,6 +22,11 @@ interface EventTask {
   readonly started?: object | null
 }
 
+interface FailureEvent {
+  readonly task?: EventTask
+  readonly attempt?: { readonly error?: { readonly stack?: string } | null } | null
+}
+
 interface FailedJob {
   readonly name: string
   readonly declaration: Declaration
@@ -32,7 +37,7 @@ export async function readFailureEvent(
   job: FailedJob,
   callback: Reader,
 ): Promise<{ readonly input: unknown; readonly failure: JobFailed }[]> {
-  const ended = (callback.task.payload as { readonly task?: EventTask } | undefined)?.task
+  const { task: ended, attempt } = (callback.task.payload ?? {}) as FailureEvent
   if (!ended) throw new InvalidPayload(`${toFailureHandlerName(job.name)} is only for callbacks`)
   const { taskId, endReason = '', attemptCount = 0, lastError } = ended
   const task = {
@@ -41,6 +46,8 @@ export async function readFailureEvent(
     endReason: shortName('END_REASON_', endReason),
     attemptCount,
     lastError: { message: lastError?.message ?? '', errorType: lastError?.errorType ?? '' },
+    // If the task has failed while it waited, the error of an earlier attempt is not the cause.
+    errorStack: lastError?.errorType ? attempt?.error?.stack : '',
   }
   const payloads = await findPayloads(job, ended, callback).catch((error: unknown) => {
     if (error instanceof NonRetryableError) return undefined
@@ -62,12 +69,17 @@ export async function readFailureEvent(
 
 async function findPayloads(
   { name, declaration }: FailedJob,
-  { payload = '', contentType, started }: EventTask,
+  { payload = '', contentType, started, endReason }: EventTask,
   callback: Reader,
 ): Promise<Uint8Array[] | undefined> {
   const bytes = Buffer.from(payload, 'base64')
   if (contentType !== chainedContentType) {
     return declaration.digest ? await splitDigest(name, bytes) : [bytes]
+  }
+  // The step has failed without an input. If the step before has a result by now, then only
+  // because it was redriven, and that result is not the input of a failure.
+  if (endReason === 'END_REASON_DEPENDENCY_FAILED' || endReason === 'END_REASON_WAIT_TIMEOUT') {
+    return undefined
   }
   // The callback lists what the failed task waited for last. If that task has started jobs, these
   // are its own children, and one of them could pass for the step before by having its name.

@@ -7,7 +7,8 @@ import { invalidArgument } from '../base/errors.ts'
 import type { TaskInput } from '../generated/types.ts'
 import { type AnyIterable, type ChildInput, type GroupPolicy } from '../tasks/group-client.ts'
 import { positionMark, requireUnconsumed } from '../tasks/group-client.ts'
-import { elsewhere, oneOf, shape, text } from '../base/shape.ts'
+import { elsewhere, oneOf, shape, text, whole } from '../base/shape.ts'
+import { applyChainOptions, applyToChildren, type ChainOptions } from './chain-options.ts'
 import type { JobHandle } from './job-handle.ts'
 import { type Duration, optionalMs } from './durations.ts'
 
@@ -34,7 +35,7 @@ export interface MemberPlace {
   readonly runIfFailed?: boolean | undefined
 }
 
-export interface GroupEnqueueOptions {
+export interface GroupEnqueueOptions extends ChainOptions {
   /** The task id of the group's final job. By default a new id is generated. */
   readonly id?: string | undefined
   /**
@@ -106,8 +107,10 @@ export class Members {
 export class Group<Result = unknown> {
   private readonly before: Members
   private readonly planned: Planned<Result>
+  private readonly isChain: boolean
 
-  constructor(before: Members, planned: Planned<Result>) {
+  constructor(before: Members, planned: Planned<Result>, isChain = false) {
+    this.isChain = isChain
     this.before = before
     this.planned = planned
   }
@@ -119,9 +122,16 @@ export class Group<Result = unknown> {
     const [stray] = Object.entries(place).find(([, value]) => value !== undefined) ?? []
     if (stray)
       throw invalidArgument(stray, 'applies only to members; a top-level group takes an id instead')
-    const named = { ...(await this.planned.task), taskId: options.id ?? '' }
+    const ofChain = (['at', 'in', 'priority'] as const).find((key) => options[key] !== undefined)
+    if (ofChain && !this.isChain) {
+      throw invalidArgument(ofChain, 'applies only to chains: give it to the members of a group')
+    }
+    const last = applyChainOptions(await this.planned.task, options)
+    const named = { ...last, taskId: options.id ?? '' }
     const task: TaskInput = options.ifExists ? { ...named, ifExists: 'KEEP' } : named
-    const { taskId } = await client().groups.create({ task, ...toGroupContent(this.before) })
+    const { children: members, policy } = toGroupContent(this.before)
+    const children = ofChain ? applyToChildren(members, options) : members
+    const { taskId } = await client().groups.create({ task, children, policy })
     return handle(taskId)
   }
 }
@@ -157,4 +167,10 @@ async function toChildInput(member: GroupMember, position: string): Promise<Chil
 }
 
 const checkAll = shape<AllOptions>({ tolerate: elsewhere, timeout: elsewhere })
-const checkEnqueue = shape<GroupEnqueueOptions>({ id: text, ifExists: oneOf('keep') })
+const checkEnqueue = shape<GroupEnqueueOptions>({
+  id: text,
+  ifExists: oneOf('keep'),
+  at: elsewhere,
+  in: elsewhere,
+  priority: whole,
+})

@@ -1,10 +1,12 @@
 // The error for a job that has ended without a result.
 
+import { shareAcrossCopies } from '../base/shared-classes.ts'
 import type { Task, TaskState } from '../generated/types.ts'
 
 /** The fields of a task from which {@link JobFailed} is built. */
 export interface EndedTask extends Pick<Task, 'taskId' | 'state' | 'endReason' | 'attemptCount'> {
   readonly lastError: { readonly message: string; readonly errorType: string } | undefined
+  readonly errorStack?: string | undefined
 }
 
 /**
@@ -12,6 +14,10 @@ export interface EndedTask extends Pick<Task, 'taskId' | 'state' | 'endReason' |
  * skipped.
  */
 export class JobFailed extends Error {
+  static {
+    shareAcrossCopies(JobFailed, 'JobFailed')
+  }
+
   override readonly name: string = 'JobFailed'
   readonly job: string
   readonly taskId: string
@@ -24,6 +30,11 @@ export class JobFailed extends Error {
   readonly endReason: string
   /** The name of the error that the handler threw last. Empty if it threw none. */
   readonly errorType: string
+  /**
+   * In `onFailure`, the stack trace of the error that the handler threw last, up to 8 KiB. It is
+   * empty elsewhere, and if the handler threw none.
+   */
+  readonly errorStack: string
   readonly attemptCount: number
   /**
    * In `onFailure`, whether the input fits the job's schema. If it does not, the input is the
@@ -41,6 +52,7 @@ export class JobFailed extends Error {
     this.state = state
     this.endReason = endReason
     this.errorType = lastError?.errorType ?? ''
+    this.errorStack = task.errorStack ?? ''
     this.attemptCount = attemptCount
     this.hasValidInput = hasValidInput
   }

@@ -7,11 +7,11 @@ import { invalidArgument } from '../base/errors.ts'
 import type { HandlerTraits } from '../worker/worker-attempt.ts'
 import { batched, readBatchOutcomes } from '../worker/worker-batch.ts'
 import { dedupe } from '../worker/worker-dedupe.ts'
-import { UnreadablePayload } from '../worker/worker-outcomes.ts'
+import { NonRetryableError, UnreadablePayload } from '../worker/worker-outcomes.ts'
 import { extendContext } from '../worker/worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from '../worker/worker-types.ts'
 import { AwaitedJobs } from './awaited.ts'
-import { chainedContentType, fetchChainedInput } from './chain-input.ts'
+import { chainedContentType, fetchChainedInput, takesNoInput } from './chain-input.ts'
 import { parseDurationOption, optionalMs } from './durations.ts'
 import { readFailureEvent } from './failure-event.ts'
 import type { Declaration } from './job-options.ts'
@@ -86,6 +86,9 @@ async function readInput(job: ServedJob, task: WorkerTask, context: WorkerContex
     if (declaration.digest) return await decodeDigestEvents(job, payload)
     return await decodeInput(job, payload, 'the result of the step before')
   } catch (error) {
+    // A step without input can follow any job, whatever that has returned.
+    const isStep = task.contentType === chainedContentType
+    if (isStep && error instanceof NonRetryableError && takesNoInput(declaration)) return undefined
     // No code of the user has run, so the server may offer the task to a worker of another version.
     throw error instanceof InvalidPayload ? new UnreadablePayload(error.message) : error
   }
@@ -196,6 +199,11 @@ function buildFailureHandler(job: ServedJob, onFailure: FailureHandler<unknown>)
       await runMiddleware(job.middleware, call, () => onFailure(input, failure, context)).catch(
         (error: unknown) => errors.push(error),
       )
+      if (errors.length > 0 && !failure.hasValidInput) {
+        const what = `onFailure of the job ${job.name} has thrown, and had no valid input`
+        const when = 'as when an earlier step of its chain has failed'
+        job.warnOnce('input', `${what}, ${when}. Check failure.hasValidInput before you use it`)
+      }
     }
     if (errors.length > 0) throw errors[0]
     await starter.finish()

@@ -33,7 +33,8 @@ type Member struct {
 	// RunIfFailed lets the member run even if a member in After did not succeed.
 	RunIfFailed bool
 
-	before *Members
+	before  *Members
+	isChain bool
 	// err is an error from building the member. The call that sends the member returns it.
 	err error
 }

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"iter"
 	"strconv"
+	"time"
 )
 
 const (
@@ -62,13 +63,16 @@ func Chain(first Member, steps ...Step) Member {
 		step.task.Payload = append([]byte(chainedPrefix), link...)
 		members, err = append(members, Member{Task: step.task, After: []string{before}}), cmp.Or(err, step.err)
 	}
-	last := Member{Task: members[len(steps)].Task, err: err}
+	last := Member{Task: members[len(steps)].Task, isChain: true, err: err}
 	return All(members[:len(steps)]...).Next(last)
 }
 
 // Enqueue enqueues a group that [Chain] or [Members.Next] has built, and returns the id of its last
 // job. Pass that to the job's ByID to wait for the result. The options override those of the last
 // job, so an ID with [IfExistsKeep] makes the call safe to repeat.
+//
+// In a chain, At, In and Priority apply to all steps. A step that has a later time of its own keeps
+// that.
 func (m Member) Enqueue(ctx context.Context, client *Client, options ...EnqueueOptions) (id string, err error) {
 	own, err := atMostOne(options)
 	switch err = cmp.Or(m.err, err); {
@@ -81,7 +85,38 @@ func (m Member) Enqueue(ctx context.Context, client *Client, options ...EnqueueO
 	case len(own.Callbacks) > 0:
 		return "", invalid("Callbacks", "belong to the last job: give them to its Step or With")
 	}
+	if m.isChain {
+		m = applyChainOptions(m, own)
+		own.At, own.In = time.Time{}, 0
+	}
 	return client.Groups.Create(ctx, overrideTask(m.Task, own), *m.before)
+}
+
+// applyChainOptions gives a chain's start time and priority to a member and its descendants. The
+// later steps need the time too, because the limit on their wait counts from when they are due.
+func applyChainOptions(m Member, own EnqueueOptions) Member {
+	override(&m.Task.Priority, own.Priority)
+	hasStart := !own.At.IsZero() || own.In != 0
+	if hasStart && !estimateDueTime(m.Task.ScheduleTime, m.Task.Delay).After(estimateDueTime(own.At, own.In)) {
+		m.Task.ScheduleTime, m.Task.Delay = own.At, own.In
+	}
+	if m.before == nil || m.before.each == nil {
+		return m
+	}
+	members, each := *m.before, m.before.each
+	members.each = func(yield func(Member, error) bool) {
+		each(func(member Member, err error) bool { return yield(applyChainOptions(member, own), err) })
+	}
+	m.before = &members
+	return m
+}
+
+// estimateDueTime returns the zero time, which comes before any other, if neither is set.
+func estimateDueTime(at time.Time, delay time.Duration) time.Time {
+	if delay != 0 {
+		return time.Now().Add(delay)
+	}
+	return at
 }
 
 // chainLink is the payload of a step. Python's producers also set Into and With, because their

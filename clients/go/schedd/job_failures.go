@@ -21,6 +21,8 @@ import (
 // crash cannot lose it, and it is retried if it fails. OnFailure panics unless the job has the
 // option HasFailureHandler.
 //
+// The handler is not called once the job has been redriven, or is known to have succeeded.
+//
 // The handler also runs if the payload does not fit In: see [JobFailed.HasValidInput]. For a digest,
 // it is called for every event, even if some calls fail. [Job.Awaited] and [Job.Failures] describe
 // the members of the task that has failed.
@@ -34,7 +36,10 @@ func (d *Definition[In, Out]) OnFailure(app *Application, handle func(ctx contex
 	}
 	own.newFailureHandler = func(setup jobSetup) Handler {
 		return func(ctx context.Context, job *Job) (any, error) {
-			var event struct{ Task *Task }
+			var event struct {
+				Task    *Task
+				Attempt *Attempt
+			}
 			if protojson.Unmarshal(job.Task.Payload, &event) != nil || event.Task == nil {
 				return nil, d.newMismatchError("InvalidPayload", "the payload", errors.New("its failure handler takes only callbacks"))
 			}
@@ -46,10 +51,12 @@ func (d *Definition[In, Out]) OnFailure(app *Application, handle func(ctx contex
 			var firstError error
 			for _, part := range d.splitPayload(payload) {
 				failure := newJobFailed(d.name, event.Task)
-				input, mismatch := strictjson.Unmarshal[In](part.data)
-				if failure.HasValidInput = hasPayload && mismatch == nil; mismatch != nil {
-					_ = json.Unmarshal(part.data, &input) // This fills the fields that fit.
+				// If the task has failed while it waited, the error of an earlier attempt is not the cause.
+				if event.Attempt != nil && event.Attempt.Error != nil && !hasFailedWaiting(event.Task) {
+					failure.Stack = event.Attempt.Error.Stack
 				}
+				input, fits := decodeLeniently[In](part.data)
+				failure.HasValidInput = hasPayload && fits
 				_, err := callThrough(ctx, setup.middleware, &JobCall{d.name, CallFailure, input, job}, func(ctx context.Context) (None, error) {
 					return None{}, handle(ctx, job, input, failure)
 				})
@@ -60,11 +67,27 @@ func (d *Definition[In, Out]) OnFailure(app *Application, handle func(ctx contex
 	}
 }
 
+// decodeLeniently returns the input, or else those of its fields that fit. A method of In that
+// panics may be why the job has failed, and must not keep the failure handler from running.
+func decodeLeniently[In any](data []byte) (input In, fits bool) {
+	defer func() { _ = recover() }()
+	input, mismatch := strictjson.Unmarshal[In](data)
+	if mismatch != nil {
+		_ = json.Unmarshal(data, &input)
+	}
+	return input, mismatch == nil
+}
+
+func hasFailedWaiting(task *Task) bool {
+	return task.EndReason == EndReasonDependencyFailed || task.EndReason == EndReasonWaitTimeout
+}
+
 // readFailedPayload returns the payload of the task that a callback reports.
 func (d *Definition[In, Out]) readFailedPayload(ctx context.Context, callback *Job, failed *Task) ([]byte, error) {
 	members := callback.AwaitedTasks(findWatch(ctx).inner)
 	// If a step of a chain has started jobs, the callback lists those instead of the step before.
-	if failed.Started != nil {
+	// A step that has failed while it waited had no input, even if the step before was redriven since.
+	if failed.Started != nil || hasFailedWaiting(failed) {
 		members = func(func(*AwaitedTask, error) bool) {}
 	}
 	return d.resolvePayload(failed, members)

@@ -174,6 +174,8 @@ type JobFailed struct {
 	Message      string
 	ErrorType    string
 	AttemptCount int
+	// Stack is set only for [Definition.OnFailure], and only if the last error had one, as a panic does.
+	Stack string
 	// HasValidInput is set only for [Definition.OnFailure]. If it is false there, the payload did not
 	// fit the job, and the input has only those fields that could be decoded.
 	HasValidInput bool

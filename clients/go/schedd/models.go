@@ -647,7 +647,8 @@ const (
 	EndReasonOutcomeUnknown = "END_REASON_OUTCOME_UNKNOWN"
 	// A caller cancelled it (CANCELLED).
 	EndReasonCancelledByRequest = "END_REASON_CANCELLED_BY_REQUEST"
-	// A later occurrence took its place, by the overlap policy (CANCELLED).
+	// A later occurrence took its place, by the overlap policy, or it was to run the failure
+	// handler of a job that has since been redriven or has succeeded (CANCELLED).
 	EndReasonReplaced = "END_REASON_REPLACED"
 	// The start deadline passed (EXPIRED).
 	EndReasonStartDeadline = "END_REASON_START_DEADLINE"

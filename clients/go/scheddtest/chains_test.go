@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 	"time"
 
@@ -68,4 +69,46 @@ func brokenChain(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applicat
 		expect(t, []any{last.State, last.AttemptCount, len(told)}, "[TASK_STATE_FAILED 0 1]")
 		expect(t, <-told, want)
 	}
+}
+
+func laterChain(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	tick := schedd.Define[none, none]("tick", schedd.JobOptions{Priority: 2})
+	priorities := make(chan int, 10)
+	tick.Handle(app, func(_ context.Context, job *schedd.Job, _ none) (none, error) {
+		priorities <- int(job.Task.Priority)
+		return none{}, nil
+	})
+	cluster.Work(app)
+	members := schedd.All(tick.With("", none{}), tick.With("", none{}, schedd.EnqueueOptions{In: 42 * day}))
+	steps := schedd.Chain(members.Next(tick.With("", none{})), tick.Step(), tick.Step())
+	must(steps.Enqueue(t.Context(), app.Client, schedd.EnqueueOptions{In: 40 * day, Priority: 7}))
+	for _, step := range []struct{ days, runs int }{{39, 0}, {2, 1}, {2, 5}} {
+		cluster.Advance(time.Duration(step.days) * day)
+		expect(t, len(priorities), fmt.Sprint(step.runs))
+	}
+	for range len(priorities) {
+		expect(t, <-priorities, "7")
+	}
+}
+
+// fragile is an input that no worker can decode.
+type fragile struct{}
+
+func (*fragile) UnmarshalJSON([]byte) error { panic("the file is gone") }
+
+func panickingInput(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	consume := schedd.Define[fragile, none]("consume", schedd.JobOptions{Retry: oneAttempt, HasFailureHandler: true})
+	consume.Handle(app, func(context.Context, *schedd.Job, fragile) (none, error) { return none{}, nil })
+	told := make(chan string, 10)
+	consume.OnFailure(app, func(_ context.Context, _ *schedd.Job, _ fragile, why *schedd.JobFailed) error {
+		told <- fmt.Sprint(why.HasValidInput, strings.Contains(why.Stack, "UnmarshalJSON"))
+		return nil
+	})
+	cluster.Work(app)
+	must(app.Client.Tasks.Create(t.Context(), schedd.Task{Target: schedd.ToWorker("consume"), Payload: []byte("{}")}))
+	cluster.Advance(time.Minute)
+	if len(told) != 1 {
+		t.Fatalf("the failure handler was called %d times", len(told))
+	}
+	expect(t, <-told, "false true")
 }

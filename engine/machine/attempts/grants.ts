@@ -10,6 +10,7 @@ import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from '../command.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { failIfInDoubt } from '../tasks/lost-period.ts'
+import { cancelIfFailureIsOver } from '../tasks/outdated-failures.ts'
 import { isOutOfTurn } from '../dispatch/ordering-waits.ts'
 import { requeue } from '../dispatch/queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from '../records/records.ts'
@@ -39,6 +40,7 @@ function tryGrant(
   const task = state.tasks.read(key)
   if (task === undefined || !isReady(task, state.clockMs)) return false
   if (cancelIfAncestorCancelled(state, task)) return false
+  if (cancelIfFailureIsOver(state, task)) return false
   if (failIfInDoubt(state, task)) return false
   if (hasMissedStartDeadline(task, state.clockMs)) {
     expireTask(state, task)

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Mapping
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, NoReturn, TypeVar
 
 from schedd._async.client import AsyncClient
 from schedd._jobs.calls import MemberFailure, MemberResult
 from schedd._jobs.chained_input import CHAINED
 from schedd._jobs.codecs import TypeMismatch
-from schedd._jobs.signature import InvalidResult
+from schedd._jobs.signature import InvalidPayload, InvalidResult
 from schedd._worker.task import WorkerTask
 from schedd.models import AttemptError, AwaitedTask, GroupProgress
 
@@ -68,7 +68,27 @@ def _decode_arguments(job: Job[..., R], one: AwaitedTask) -> Mapping[str, object
     if one.content_type == CHAINED:
         return {}
     what = f'the input of "{one.name}"'
-    return job._definition.signature.decode_arguments(one.payload, what).arguments
+    try:
+        return job._definition.signature.decode_arguments(one.payload, what).arguments
+    except InvalidPayload:
+        raise
+    except Exception as error:
+        return _LostArguments(error)
+
+
+class _LostArguments(Mapping[str, object]):
+    """Stands for arguments whose constructor now raises, as when the member has removed its file.
+
+    Only a job that reads them gets the error. Most need only the result.
+    """
+
+    def __init__(self, error: Exception) -> None:
+        self._error = error
+
+    def _fail(self, *_: object) -> NoReturn:
+        raise self._error
+
+    __getitem__ = __iter__ = __len__ = _fail
 
 
 def _decode_result(job: Job[..., R], one: AwaitedTask) -> R:

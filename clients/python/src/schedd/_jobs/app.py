@@ -18,7 +18,7 @@ from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import QueueFields, TaskFields
 from schedd._inputs import encode_task
 from schedd._jobs.calls import JobFailed
-from schedd._jobs.chained_input import fetch_input
+from schedd._jobs.chained_input import CHAINED, fetch_input
 from schedd._jobs.declaration import Declaration, is_refusal_of_jobs
 from schedd._jobs.generated_options import QueueOptions
 from schedd._jobs.groups import All, Member
@@ -33,7 +33,7 @@ from schedd._sync.awaited import AwaitedJobs
 from schedd._wire import check_names, encode
 from schedd._worker.batches import Batch
 from schedd._worker.blocking import Worker
-from schedd._worker.handlers import Handler
+from schedd._worker.handlers import Handler, handler_name_of
 from schedd._worker.loop import AsyncWorker, JobSettings
 from schedd._worker.options import WorkerOptions
 from schedd._worker.process_pool import ProcessSettings
@@ -213,7 +213,8 @@ class App(Producer):
 
         It gets a JobRun, and the job runs at its one `yield`, which raises what the job raises. It
         may raise another exception instead, but it cannot make a failed job succeed. A function
-        that returns a context manager works too.
+        that returns a context manager works too. After the `yield`, `run.result` is what the job
+        has returned.
         """
         check_middleware(function)
         self._middleware.append(function)
@@ -316,6 +317,15 @@ class App(Producer):
         return AppWorker(self.client, handlers, declaration if declare else None, options, settings)
 
     async def _fetch_input(self, task: WorkerTask) -> None:
+        job = self._jobs.get(handler_name_of(task))
+        if (
+            job
+            and not job._definition.signature._parameters
+            and task.record.content_type == CHAINED
+        ):
+            # A step without input can follow any job, whatever that has returned.
+            task._input = b""
+            return
         await fetch_input(lambda: self.client, task)
 
     def _add(

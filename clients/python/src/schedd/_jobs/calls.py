@@ -72,6 +72,8 @@ class JobFailed(Exception):
     """The job's name."""
     arguments: Mapping[str, Any] = field(default_factory=dict)
     """In a failure handler, the job's arguments by name."""
+    traceback: str = field(default="", repr=False)
+    """In a failure handler, the last 8 KiB of the last attempt's traceback, if that has raised."""
 
     def __post_init__(self) -> None:
         # Pickle rebuilds an exception from `args`.

@@ -28,6 +28,10 @@ def encode_reference(member: str, into: Optional[str], bound: Mapping[str, Any])
     return PREFIX + json.dumps(reference, separators=(",", ":")).encode()
 
 
+def has_failed_waiting(task: Task) -> bool:
+    return task.end_reason in ("DEPENDENCY_FAILED", "WAIT_TIMEOUT")
+
+
 def parse_failed_task(callback: WorkerTask) -> Task:
     try:
         return decode(Task, json.loads(callback.record.payload)["task"])
@@ -51,7 +55,9 @@ async def fetch_input(get_client: Callable[[], Client], task: WorkerTask) -> Non
             reference = _parse_reference(failed.payload)
             task._input = _build_payload(reference, None)
             # If the step has started jobs, the callback lists those and not the step before it.
-            if failed.started is None:
+            # A step that has failed while it waited had no input, even if the step before it has
+            # been redriven since.
+            if failed.started is None and not has_failed_waiting(failed):
                 result = await asyncio.to_thread(_find_result, get_client(), task, reference)
                 value = _parse_result(result, reference["member"])
                 task._input, task._has_input = _build_payload(reference, value), True

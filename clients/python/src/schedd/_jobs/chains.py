@@ -48,7 +48,7 @@ def chain(first: First, /, *later: Any) -> Group[Any]:  # type: ignore[misc]
     _check_order([first._last if isinstance(first, Group) else first, *calls])
     members: list[Member] = [first]
     members += [replace(call, predecessors=(_name(at),)) for at, call in enumerate(calls[:-1])]
-    return All(members).next(calls[-1])
+    return Group(All(members), calls[-1], is_chain=True)
 
 
 def _name(position: int) -> str:

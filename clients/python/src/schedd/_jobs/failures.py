@@ -8,24 +8,29 @@ from typing import Any, Optional
 
 from schedd._async.runtime import await_fully
 from schedd._jobs.calls import build_job_failure
-from schedd._jobs.chained_input import parse_failed_task
+from schedd._jobs.chained_input import has_failed_waiting, parse_failed_task
 from schedd._jobs.job import Definition
 from schedd._jobs.middleware import Invoker, JobRun
-from schedd._jobs.signature import InvalidPayload
+from schedd._wire import decode
 from schedd._worker.task import WorkerTask
+from schedd.models import Attempt
 
 
 def call_failure_handler(job: Definition, invoker: Invoker, callback: WorkerTask) -> Any:
     """Calls it once, or once for each event of a digest. Returns a coroutine if it is async."""
     failed = parse_failed_task(callback)
+    # If the task has failed while it waited, the error of an earlier attempt is not the cause.
+    traceback = "" if has_failed_waiting(failed) else _read_traceback(callback)
 
     def call(payload: bytes) -> Any:
         assert job.on_failure is not None
         failure = build_job_failure(failed)
-        failure.has_valid_input = False
+        failure.has_valid_input, failure.traceback = False, traceback
         arguments = job.signature.decode_raw_arguments(payload)
         if callback._has_input:
-            with contextlib.suppress(InvalidPayload):
+            # Building an argument runs its constructor, which may raise anything: for example, it
+            # may open a file that the job has removed.
+            with contextlib.suppress(Exception):
                 arguments, failure.has_valid_input = job.signature.decode_arguments(payload), True
         failure.arguments = job.signature.flatten(arguments)
         args, kwargs = (arguments.args, arguments.kwargs) if job.own_on_failure else ((), {})
@@ -35,6 +40,11 @@ def call_failure_handler(job: Definition, invoker: Invoker, callback: WorkerTask
     if job.digest is None:
         return call(callback._input)
     return _call_for_each(call, iter(_split_events(callback._input)))
+
+
+def _read_traceback(callback: WorkerTask) -> str:
+    attempt = decode(Attempt, json.loads(callback.record.payload).get("attempt") or {})
+    return attempt.error.stack if attempt.error else ""
 
 
 def _split_events(payload: bytes) -> list[bytes]:

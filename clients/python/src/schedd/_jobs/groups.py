@@ -6,7 +6,7 @@ These are plain values. Nothing is sent before `enqueue` or `app.start_jobs` is 
 import inspect
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass, replace
-from typing import Generic, Literal, Optional, TypeVar, Union
+from typing import TYPE_CHECKING, Any, Generic, Literal, Optional, TypeVar, Union
 
 from schedd import _blocking
 from schedd._async import runtime
@@ -15,9 +15,18 @@ from schedd._children import POSITION_MARK, AnyIterable, Child, claim_name, ensu
 from schedd._durations import Duration, parse_duration
 from schedd._errors import invalid_argument
 from schedd._jobs.calls import Submission
+from schedd._jobs.chain_options import (
+    ChainChildren,
+    ChainOptions,
+    apply_chain_fields,
+    parse_chain_options,
+)
 from schedd._jobs.producer import JobCall, R_co
 from schedd._sync.handles import Handle
 from schedd.models import GroupPolicy
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 R = TypeVar("R")
 Member = Union[JobCall[object], "Group[object]", Child]
@@ -60,50 +69,79 @@ class All:
 class Group(Generic[R_co]):
     """Members and their final job. As a member of another group, it takes that job's name."""
 
-    def __init__(self, before: All, last: JobCall[R_co]) -> None:
+    def __init__(self, before: All, last: JobCall[R_co], *, is_chain: bool = False) -> None:
         self._before = before
         self._last = last
+        self._is_chain = is_chain
 
     def enqueue(
-        self, *, task_id: Optional[str] = None, if_exists: Optional[Literal["keep"]] = None
+        self,
+        *,
+        task_id: Optional[str] = None,
+        if_exists: Optional[Literal["keep"]] = None,
+        **options: "Unpack[ChainOptions]",
     ) -> Handle[R_co]:
         """Stores the group and all its members, and returns the handle of the final job.
 
         With `if_exists="keep"`, an existing group with this id is completed if a crash left it
-        incomplete, and is otherwise left unchanged.
+        incomplete, and is otherwise left unchanged. A chain also takes `at` or `delay`, and
+        `priority`, which apply to all its steps.
         """
-        app, submission = self._last.app, self._build_submission(task_id, if_exists)
-        if not app._join_transaction(lambda: self._send(submission), submission):
-            self._send(submission)
+        app, fields = self._last.app, self._parse_options(options)
+        submission = self._build_submission(task_id, if_exists, fields)
+        children = self._list_children(fields)
+        if not app._join_transaction(lambda: self._send(submission, children), submission):
+            self._send(submission, children)
         return Handle(app.client, submission.receipts[0], self._last.signature)
 
     async def aenqueue(
-        self, *, task_id: Optional[str] = None, if_exists: Optional[Literal["keep"]] = None
+        self,
+        *,
+        task_id: Optional[str] = None,
+        if_exists: Optional[Literal["keep"]] = None,
+        **options: "Unpack[ChainOptions]",
     ) -> AsyncHandle[R_co]:
         """The asyncio version of `enqueue`. The members may be an async iterable."""
-        app, submission = self._last.app, self._build_submission(task_id, if_exists)
-        if not await app._ajoin_transaction(lambda: self._send(submission), submission):
+        app, fields = self._last.app, self._parse_options(options)
+        submission = self._build_submission(task_id, if_exists, fields)
+        children = self._list_children(fields)
+        if not await app._ajoin_transaction(lambda: self._send(submission, children), submission):
             submission.receipts[0].task_id = await app.async_client.groups.create(
-                submission.tasks[0], Children(self._before), policy=self._before._policy
+                submission.tasks[0], children, policy=self._before._policy
             )
         return AsyncHandle(app.async_client, submission.receipts[0], self._last.signature)
 
-    def _build_submission(self, task_id: Optional[str], if_exists: Optional[str]) -> Submission:
+    def _parse_options(self, options: ChainOptions) -> dict[str, Any]:
+        fields = parse_chain_options(options)
+        if fields and not self._is_chain:
+            why = "applies only to chains: give it to the members of a group"
+            raise invalid_argument(next(iter(fields)), why)
+        return fields
+
+    def _list_children(self, fields: dict[str, Any]) -> AnyIterable[Child]:
+        children = Children(self._before)
+        return ChainChildren(children, fields) if fields else children
+
+    def _build_submission(
+        self, task_id: Optional[str], if_exists: Optional[str], fields: dict[str, Any]
+    ) -> Submission:
         if self._last.name is not None or self._last.predecessors:
             why = "only a member can have a name or run after others: give this group a task_id"
             raise invalid_argument("named", why)
         if if_exists not in (None, "keep"):
             raise invalid_argument("if_exists", 'can only be "keep" for a group')
-        submission = Submission([self._last.fields], None, is_group=True)
+        submission = Submission(
+            [apply_chain_fields(self._last.fields, fields)], None, is_group=True
+        )
         if task_id is not None:
             submission.tasks[0]["task_id"] = task_id
         if if_exists:
             submission.tasks[0]["if_exists"] = "KEEP"
         return submission
 
-    def _send(self, submission: Submission) -> None:
+    def _send(self, submission: Submission, children: AnyIterable[Child]) -> None:
         submission.receipts[0].task_id = self._last.app.client.groups.create(
-            submission.tasks[0], Children(self._before), policy=self._before._policy
+            submission.tasks[0], children, policy=self._before._policy
         )
         submission.receipts[0].stage = "created"
 

@@ -9,7 +9,8 @@ import inspect
 import json
 import re
 import sys
-from collections.abc import Callable, Coroutine, Mapping
+import uuid
+from collections.abc import Callable, Coroutine, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Generic, Optional, TypeVar, Union, cast
@@ -53,6 +54,7 @@ R = TypeVar("R")
 
 # A handler's name may have 128 characters, and the failure handler appends ":failure" to the job's.
 NAME_CHARACTERS_MAX = 120
+_DECIDE_THE_ID = ("task_id", "dedupe", "ordering_key", "request_id", "if_exists")
 _VARIADIC = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
 
 
@@ -119,6 +121,7 @@ class Job(Generic[P, R]):
             is_batch=batch is not None,
             is_digest=digest is not None,
             strict=options.get("strict"),
+            injected=options.get("injected", ()),
         )
         self._app = app
         may_retry = build_retry_test(options.get("retry_on"))
@@ -152,19 +155,18 @@ class Job(Generic[P, R]):
 
     def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> Handle[R]:
         """Enqueues a call for a worker to run. An invalid argument raises `INVALID_ARGUMENT`."""
-        call = self.prepare(*args, **kwargs)
+        call = self._prepare(args, kwargs, is_sent_once=True)
         return self._app.enqueue_many([call], request_id=self._options.get("request_id"))[0]
 
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> AsyncHandle[R]:
         """The asyncio version of `enqueue`."""
-        call, request_id = self.prepare(*args, **kwargs), self._options.get("request_id")
+        call = self._prepare(args, kwargs, is_sent_once=True)
+        request_id = self._options.get("request_id")
         return (await self._app.aenqueue_many([call], request_id=request_id))[0]
 
     def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> JobCall[R]:
         """Checks the arguments, and returns a call for `app.enqueue_many` or a group."""
-        signature = self._definition.signature
-        named = signature.name_arguments(args, kwargs)
-        return JobCall(self._run_hooks(self._build_task(named), named), signature, self._app)
+        return self._prepare(args, kwargs, is_sent_once=False)
 
     def step(self, /, **arguments: object) -> Step[R]:
         """Returns a later step for `chain`, with these arguments.
@@ -240,6 +242,20 @@ class Job(Generic[P, R]):
         definition.own_on_failure = function
         return function
 
+    def _prepare(
+        self, args: Sequence[object], kwargs: Mapping[str, object], *, is_sent_once: bool
+    ) -> JobCall[R]:
+        signature = self._definition.signature
+        named = signature.name_arguments(args, kwargs)
+        fields = self._build_task(named)
+        # Hooks may record the id before a worker can start the job. What `prepare` returns cannot
+        # have one, because it may be enqueued twice, or become a member of a group.
+        if is_sent_once and self._app._enqueue_hooks:
+            given = {**self._options, **fields}
+            if not any(given.get(key) for key in _DECIDE_THE_ID):
+                fields["task_id"] = str(uuid.uuid4())
+        return JobCall(self._run_hooks(fields, named), signature, self._app)
+
     def _refuse_digest(self, what: str) -> None:
         if self._definition.digest is not None:
             why = f"is a digest, whose events share a task: it cannot {what}"
@@ -279,7 +295,8 @@ class Job(Generic[P, R]):
             return cast(TaskFields, fields)
         signature = self._definition.signature
         own = {key: dict(fields.get(key) or {}) for key in ("labels", "metadata")}
-        new = NewJob(self.name, signature.flatten(signature._bind(named)), **own)
+        arguments = signature.flatten(signature._bind(named))
+        new = NewJob(self.name, arguments, own["labels"], own["metadata"], fields.get("task_id"))
         for hook in self._app._enqueue_hooks:
             hook(new)
         encode_task(TaskFields, own)

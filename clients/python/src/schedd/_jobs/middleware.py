@@ -41,6 +41,12 @@ class JobRun:
     """The attempt. In a batch it is that of the first item."""
     arguments: Mapping[str, Any] = field(default_factory=dict)
     """The job's arguments by name, with defaults. It is empty for a batch or a digest."""
+    result: Any = field(default=None, init=False, compare=False)
+    """What the function has returned. It is None until then, and if the function raises."""
+
+    def _keep_result(self, result: object) -> object:
+        object.__setattr__(self, "result", result)
+        return result
 
 
 Around = Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]]
@@ -116,7 +122,7 @@ class Invoker:
             manager: AbstractContextManager[object], begin: Callable[[], Any]
         ) -> object:
             with manager:
-                return await await_fully(begin())
+                return run._keep_result(await await_fully(begin()))
 
         if inspect.iscoroutinefunction(function):
             return await_inside(self._surround(run), lambda: function(*run.args, **run.kwargs))
@@ -124,7 +130,7 @@ class Invoker:
             stack.enter_context(self._surround(run))
             returned = function(*run.args, **run.kwargs)
             if not inspect.iscoroutine(returned):
-                return returned
+                return run._keep_result(returned)
             # A decorator can make a coroutine function look like a plain one. The middleware has
             # begun, and has to end after the coroutine and in the thread in which it began.
             if not is_in_handler_thread():
@@ -132,7 +138,7 @@ class Invoker:
             if run.task.transaction is not None:
                 # This refuses the coroutine, which could not use this thread's transaction.
                 resolve_result(returned)
-            return await_from_thread(returned, self._around)
+            return run._keep_result(await_from_thread(returned, self._around))
 
     def judge(self, task: WorkerTask, error: BaseException) -> None:
         """Marks the error as permanent if `retry_on` rules out a retry."""

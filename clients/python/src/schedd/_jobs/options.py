@@ -4,7 +4,7 @@ Most options are declared in `generated_options.py`. This module adds those that
 """
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any, Literal, Optional, cast
@@ -83,6 +83,8 @@ class JobOptions(JobDefaults, When, total=False):
 
     True selects the application's store.
     """
+    injected: Sequence[str]
+    """The parameters that a decorator below `@app.job` supplies, and that callers leave out."""
     has_failure_handler: bool
     """Set this in a declaration if producers do not import the code with its `on_failure`."""
 

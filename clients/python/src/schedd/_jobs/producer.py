@@ -70,6 +70,12 @@ class NewJob:
     """The arguments by name, with defaults. A chain's step lacks the result that it waits for."""
     labels: dict[str, str]
     metadata: dict[str, str]
+    task_id: Optional[str] = None
+    """The id that the task will have, or None if that is not known yet.
+
+    `enqueue` chooses it, unless the cluster has to: for a digest, and with `dedupe`, `ordering_key`
+    or `request_id`. In `prepare` and `chain`, it is known only if the call has a `task_id`.
+    """
 
 
 EnqueueHook = Callable[[NewJob], object]

@@ -29,6 +29,7 @@ from schedd._wire import Json
 from schedd.models import TaskResult
 
 JSON = "application/json"
+DECORATOR_ADVICE = "; if the job's decorator supplies a parameter, name that in injected=[…]"
 
 logger = logging.getLogger("schedd.worker")
 
@@ -62,6 +63,7 @@ class Signature:
         is_batch: bool,
         is_digest: bool = False,
         strict: Optional[bool] = None,
+        injected: Sequence[str] = (),
     ) -> None:
         self.strictness = Strictness(name, strict)
         self.sends_defaults = False
@@ -70,7 +72,8 @@ class Signature:
         self._function = function
         self._takes_list = is_batch or is_digest
         self._returns_list = is_batch
-        self._signature = _read_signature(function)
+        self._signature = _drop_parameters(_read_signature(function), injected)
+        self._decorator_advice = DECORATOR_ADVICE if hasattr(function, "__wrapped__") else ""
         self._parameters = self._signature.parameters
         kinds = {one.kind: key for key, one in self._parameters.items()}
         self._var_positional = kinds.get(inspect.Parameter.VAR_POSITIONAL)
@@ -122,7 +125,8 @@ class Signature:
             return build_codec(hint, is_result=key == "return")
         except TypeError as error:
             if key == "return" or self._is_needed(key):
-                raise TypeError(f"job {self._name}: {key}: {error}") from None
+                advice = "" if key == "return" else self._decorator_advice
+                raise TypeError(f"job {self._name}: {key}: {error}{advice}") from None
             # A parameter such as a callback can still be used in direct calls of the function.
             return _build_refusing_codec(str(error), self._parameters[key].default is None)
 
@@ -142,7 +146,7 @@ class Signature:
                 raise invalid_argument("arguments", why)
             named[self._var_positional] = args[len(names) :]
         for key in named.keys() & kwargs.keys():
-            raise invalid_argument(key, "is given twice")
+            raise invalid_argument(key, f"is given twice{self._decorator_advice}")
         for key in kwargs.keys() & self._parameters.keys():
             # Python would put such a keyword into `**kwargs`, but in a payload its name is taken.
             is_nameless = self._parameters[key].kind == inspect.Parameter.POSITIONAL_ONLY
@@ -163,7 +167,9 @@ class Signature:
         try:
             data, payload = self._dump(codec, value, "INPUT_CHANGES", whole)
         except TypeMismatch as mismatch:
-            raise invalid_argument(mismatch.path or whole, mismatch.why) from mismatch.__cause__
+            is_missing = mismatch.path in self._parameters and mismatch.path not in named
+            why = mismatch.why + (self._decorator_advice if is_missing else "")
+            raise invalid_argument(mismatch.path or whole, why) from mismatch.__cause__
         if self.sends_defaults:
             insert_defaults(data)
             payload = serialize_json(data)
@@ -303,6 +309,16 @@ def _read_signature(function: Callable[..., Any]) -> inspect.Signature:
         # By default this would evaluate the annotations, which may name classes defined later.
         return inspect.signature(function, annotation_format=Format.FORWARDREF)
     return inspect.signature(function)
+
+
+def _drop_parameters(signature: inspect.Signature, injected: Sequence[str]) -> inspect.Signature:
+    if isinstance(injected, str) or not set(injected) <= signature.parameters.keys():
+        known = ", ".join(signature.parameters) or "none"
+        raise invalid_argument(
+            "injected", f"give a list of the job's parameters; there are: {known}"
+        )
+    kept = [one for key, one in signature.parameters.items() if key not in injected]
+    return signature.replace(parameters=kept)
 
 
 def _build_refusing_codec(why: str, is_optional: bool) -> Codec:
