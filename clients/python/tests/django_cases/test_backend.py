@@ -12,7 +12,7 @@ from django.tasks.exceptions import TaskResultDoesNotExist
 from django.tasks.signals import task_finished
 from django.utils import translation
 
-from schedd import SchedulerError
+from schedd import Retry, SchedulerError
 from schedd._jobs.app import all_apps
 from schedd.contrib.django import app
 from schedd.contrib.django._app import DjangoApp
@@ -133,6 +133,41 @@ def test_a_large_argument_is_refused_while_the_transaction_can_roll_back(schedd)
             mail.enqueue("x" * 300_000)
         mail.enqueue("x" * 200_000)
     assert schedd.client.tasks.count().count == 1
+
+
+def test_what_a_node_refuses_is_refused_while_the_transaction_can_roll_back(schedd):
+    # Each pair has the last value that a node accepts, and the first that it refuses.
+    limits = {
+        "timeout": [("1d", "1d 1s"), ("1s", timedelta(milliseconds=999))],
+        "start_deadline": [("366d", "367d")],
+        "retention": [("1m", "59s")],
+        "delay": [("3653d", "3654d")],
+        "jitter": [("24h", "25h")],
+        "concurrency_key": [("é" * 64, "é" * 65)],
+        "ordering_key": [("x" * 128, "x" * 129)],
+        "fairness": [[{"key": "x" * n} for n in (128, 129)]],
+        "dedupe": [
+            [{"key": "x" * n} for n in (200, 201)],
+            [{"key": "x", "window": span} for span in ("30d", "31d")],
+        ],
+        "retry": [
+            [Retry(attempts=n) for n in (1000, 1001)],
+            [Retry(after=["1s"] * n) for n in (32, 33)],
+            [Retry(max_age=span) for span in ("366d", "367d")],
+            [Retry(min_backoff=span, max_backoff="7d") for span in ("1d", "2d")],
+            [Retry(max_backoff=span) for span in ("7d", "8d")],
+        ],
+        "labels": [({"a/b": ""}, {"a b": ""}), [{"a": "x" * n} for n in (255, 256)]],
+        "metadata": [[dict.fromkeys(keys, "x" * 4000) for keys in ("abcd", "abcde")]],
+    }
+    for name, pairs in limits.items():
+        for accepted, refused in pairs:
+            with pytest.raises(SchedulerError, match="INVALID_ARGUMENT"):
+                mail.using(**{name: refused}).enqueue("")
+            with transaction.atomic():
+                mail.using(**{name: accepted}).enqueue("")
+                with pytest.raises(SchedulerError, match=name):
+                    mail.using(**{name: refused}).enqueue("")
 
 
 def test_a_refusal_after_the_commit_costs_no_other_job(schedd):

@@ -4,6 +4,7 @@ import functools
 import logging
 import warnings
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from datetime import datetime, timezone
 from typing import Any, Optional, TypedDict, Union
 
 import django
@@ -13,7 +14,17 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import DEFAULT_DB_ALIAS, connections
 from django.utils.module_loading import autodiscover_modules, import_string
 
-from schedd import App, JobDefaults, Middleware, QueueFields, QueueOptions, SchedulerError
+from schedd import (
+    App,
+    AsyncClient,
+    AsyncWorker,
+    Client,
+    JobDefaults,
+    Middleware,
+    QueueFields,
+    QueueOptions,
+    SchedulerError,
+)
 from schedd._durations import Duration
 from schedd._errors import invalid_argument
 from schedd._jobs.calls import Submission
@@ -21,14 +32,24 @@ from schedd._jobs.middleware import check_middleware
 from schedd._jobs.producer import EnqueueHook, NewJob, check_enqueue_hook
 from schedd._outbox_rows import PayloadLimit, build_row
 from schedd._settings import ApiKey, Tls
+from schedd._task_limits import check_limits
 from schedd._wire import check_names
 from schedd._worker.task import running_tasks
+from schedd.contrib.django._eager.attempts import in_eager_job
+from schedd.contrib.django._eager.cluster import EagerCluster
 from schedd.contrib.django._receiver import DjangoStore
-from schedd.contrib.django._unsent import find_in_outbox, find_uncommitted, send_on_commit
+from schedd.contrib.django._unsent import (
+    find_in_outbox,
+    find_uncommitted,
+    send_on_commit,
+    warn_if_in_test_case,
+)
 from schedd.models import Task
 from schedd.outbox import enqueue_tasks
 
 JOB_MODULES = ("jobs", "tasks")
+# These keys are read at each use, so that a test can change them with `override_settings`.
+EAGER_KEYS = ("EAGER", "EAGER_PROPAGATES")
 
 ONCE_WARNING = (
     "a job with once=True calls schedd after its commit. If that call fails, no retry repeats it: "
@@ -66,6 +87,10 @@ class Setting(TypedDict, total=False):
     """The alias of the database whose transactions `enqueue` and `once` use."""
     OUTBOX: bool
     """If true, `enqueue` in a transaction writes to the outbox instead of awaiting the commit."""
+    EAGER: bool
+    """If true, `enqueue` runs the job at once, in the caller's thread and transaction."""
+    EAGER_PROPAGATES: bool
+    """If true, an eager `enqueue` raises the exception that has ended the job."""
 
 
 class DjangoApp(App):
@@ -91,6 +116,29 @@ class DjangoApp(App):
         self._has_outbox = outbox
         self._payload_limit = PayloadLimit()
         self._has_warned_of_zone = False
+        self._eager_cluster = EagerCluster(self, lambda: _read_switch("EAGER_PROPAGATES"))
+
+    @property
+    def client(self) -> Client:
+        return self._eager_cluster.client if self._is_eager else super().client
+
+    @property
+    def async_client(self) -> AsyncClient:
+        return self._eager_cluster.async_client if self._is_eager else super().async_client
+
+    @property
+    def _is_eager(self) -> bool:
+        # A test that has started a cluster gets it, even if the project's other tests are eager.
+        return self._test_id is None and _read_switch("EAGER")
+
+    def declare(self) -> None:
+        if not self._is_eager:
+            super().declare()
+
+    def _build_worker(self, *args: Any, **kwargs: Any) -> AsyncWorker:
+        if self._is_eager:
+            raise ImproperlyConfigured("SCHEDD: EAGER: is on, so jobs never reach a worker")
+        return super()._build_worker(*args, **kwargs)
 
     def _choose_time_zone(self, job: str) -> Optional[str]:
         # Django's zone cannot be the default, because that would move the schedules of projects
@@ -118,6 +166,11 @@ class DjangoApp(App):
     def _join_transaction(
         self, write: Callable[[], object], submission: Optional[Submission] = None
     ) -> bool:
+        if self._is_eager:
+            for fields in submission.tasks if submission is not None else ():
+                build_row(fields, None, "")
+                check_limits(fields, None)
+            return False
         connection = connections[self._database]
         if connection.connection is None or connection.autocommit:
             return False
@@ -127,6 +180,7 @@ class DjangoApp(App):
             raise invalid_argument("group", "cannot go by the outbox: enqueue a job that starts it")
         for fields in submission.tasks if submission is not None else ():
             self._payload_limit.check(self.client, fields)
+        warn_if_in_test_case(connection, submission)
         # Tests bypass the outbox, because no relay runs there to forward its rows.
         if submission is not None and self._has_outbox and self._test_id is None:
             namespace = self.client._calls.settings.namespace
@@ -137,11 +191,13 @@ class DjangoApp(App):
         if submission is not None:
             # Validate the tasks and choose their ids now, while the transaction can still roll
             # back.
+            now = None if self._test_id else datetime.now(timezone.utc)
             for fields, receipt in zip(submission.tasks, submission.receipts):
                 receipt.task_id, receipt.stage = (
                     build_row(fields, None, "")["taskId"],
                     "uncommitted",
                 )
+                check_limits(fields, now)
                 fields["task_id"] = receipt.task_id or None
         if self._test_id is None and any(task.transaction for task in running_tasks.get() or ()):
             warnings.warn(ONCE_WARNING, RuntimeWarning, stacklevel=1)
@@ -152,7 +208,7 @@ class DjangoApp(App):
         """Finds a task that waits for this thread's commit, or for the outbox relay."""
         connection = connections[self._database]
         task = find_uncommitted(connection, task_id)
-        if task is None and self._has_outbox:
+        if task is None and self._has_outbox and not self._is_eager:
             task = find_in_outbox(connection, task_id)
         return task
 
@@ -164,11 +220,21 @@ class DjangoApp(App):
 
     async def _around_coroutine(self, run: Callable[[], Awaitable[Any]]) -> Any:
         """Gives the attempt its own ORM thread and connections, like an async view."""
+        if in_eager_job.get():
+            return await run()
         async with ThreadSensitiveContext():  # type: ignore[no-untyped-call]
             try:
                 return await run()
             finally:
                 await sync_to_async(connections.close_all)()
+
+
+def _read_switch(key: str) -> bool:
+    value = getattr(settings, "SCHEDD", {}).get(key)
+    # The text "False" from an environment variable must not make a production server eager.
+    if value is not None and not isinstance(value, bool):
+        raise ImproperlyConfigured(f"SCHEDD: {key}: must be True or False, not {value!r}")
+    return bool(value)
 
 
 def _import_when_called(path: str) -> EnqueueHook:
@@ -189,6 +255,9 @@ def configured_app() -> DjangoApp:
             raise ImproperlyConfigured('name the application: SCHEDD = {"NAME": "shop"}')
         if setting.get("DATABASE", DEFAULT_DB_ALIAS) not in connections:
             raise ImproperlyConfigured("SCHEDD: DATABASE: must be a key of DATABASES")
-        return DjangoApp(**{key.lower(): one for key, one in setting.items() if one is not None})
+        for key in EAGER_KEYS:
+            _read_switch(key)
+        given = {key: one for key, one in setting.items() if key not in EAGER_KEYS}
+        return DjangoApp(**{key.lower(): one for key, one in given.items() if one is not None})
     except SchedulerError as error:
         raise ImproperlyConfigured(f"SCHEDD: {error.message}") from None

@@ -18,6 +18,7 @@ from schedd._receiver.claims import (
     build_sqlite_statements,
 )
 from schedd._sync.stores import claim_and_work
+from schedd.contrib.django._eager.attempts import in_eager_job
 from schedd.receiver import Done, Receiver, Result
 
 
@@ -67,6 +68,10 @@ class DjangoStore:
 
     def once(self, key: str, token: int, work: Callable[[Any], Done]) -> Result:
         connection = connections[self._using]
+        if in_eager_job.get():
+            # An eager job is never delivered twice, and may run inside its caller's transaction.
+            with transaction.atomic(self._using):
+                return work(connection)
         with transaction.atomic(self._using, durable=True), connection.cursor() as cursor:
             ended = claim_and_work(
                 cursor,

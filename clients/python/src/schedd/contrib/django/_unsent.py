@@ -1,8 +1,10 @@
 """Tracks the tasks that a transaction has enqueued and the cluster does not have yet."""
 
 import base64
+import contextlib
 import json
 import logging
+import warnings
 import weakref
 from collections.abc import Callable
 from typing import Any, Optional
@@ -13,6 +15,11 @@ from schedd import SchedulerError
 from schedd._jobs.calls import Submission
 from schedd.models import AttemptError, Target, Task, WorkerTarget
 from schedd.outbox import TABLE
+
+TEST_CASE_WARNING = (
+    "{} will not run, or will not see this test's data, because a TestCase never commits. Add "
+    '"EAGER": True to the setting SCHEDD, or use a TransactionTestCase with a TestCluster'
+)
 
 logger = logging.getLogger("schedd.app")
 
@@ -66,6 +73,20 @@ def send_on_commit(
     hook = CommitHook(write, submission, pending)
     pending.add(hook)
     transaction.on_commit(hook, using=connection.alias)
+
+
+def warn_if_in_test_case(connection: Any, submission: Optional[Submission]) -> None:
+    # Django has no public way to ask this. If it renames these, only the warning is lost.
+    blocks = getattr(connection, "atomic_blocks", ())
+    if not any(getattr(block, "_from_testcase", False) for block in blocks):
+        return
+    job = submission.tasks[0].get("worker") if submission and submission.tasks else None
+    text = TEST_CASE_WARNING.format(f"the job {job}" if job else "a schedule's job")
+    # A suite that turns warnings into errors has to keep passing.
+    with contextlib.suppress(RuntimeWarning):
+        warnings.warn(text, RuntimeWarning, stacklevel=1)
+        return
+    logger.warning(text)
 
 
 def find_uncommitted(connection: Any, task_id: str) -> Optional[Task]:
