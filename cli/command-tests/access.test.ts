@@ -52,3 +52,24 @@ test('a file with more than the key is refused, and not printed', async () => {
   assert.match(stderr, /with-a-sentence/)
   assert.doesNotMatch(stderr, /schedd_abc_x/)
 })
+
+test('a key for an application comes with its namespace and its environment', async () => {
+  node.answers = {
+    ListNodes: { nodes: [{ adminAddress: '10.0.0.1:7402' }, { adminAddress: '10.0.1.1:7402' }] },
+    CreateNamespace: {},
+    CreateApiKey: { apiKey: { apiKeyId: 'abc' }, key: 'schedd_abc_x' },
+  }
+  const made = await run(['key', 'create', '--app', 'shop'])
+  const lines = [
+    'SCHEDD_ENDPOINTS=http://10.0.0.1:7402,http://10.0.1.1:7402',
+    'SCHEDD_NAMESPACE=shop',
+    'SCHEDD_API_KEY=schedd_abc_x',
+  ]
+  assert.equal(made.stdout, `${lines.join('\n')}\n`, made.stderr)
+  const [, created, key] = node.calls.map(({ request }) => request)
+  assert.partialDeepStrictEqual(created, { namespace: { namespace: 'shop' } })
+  const grants = ['ROLE_ADMIN', 'ROLE_WORKER'].map((role) => ({ namespace: 'shop', role }))
+  assert.partialDeepStrictEqual(key, { apiKey: { grants } })
+  // An unset shell variable must not make the application an admin of every namespace.
+  assert.equal((await run(['key', 'create', '--app', ''])).code, exitCodes.usage)
+})

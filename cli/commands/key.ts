@@ -1,6 +1,7 @@
 // `schedctl key …`, `subject …` and `whoami`: access control.
 
 import { apiKeyKind, callerKind, parseGrant, subjectKind } from '../views/access-kinds.ts'
+import { formatEnvironment, listApplicationGrants, prepareApplication } from './key-environment.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { assertChanges, flags, listMaskPaths } from '../options/request-options.ts'
@@ -21,14 +22,37 @@ export const keyCommands = [
   command({
     usage: 'create',
     summary: 'create an API key; it is shown only once',
-    options: { ...keyOptions, '--request-id <id>': 'repeat an earlier run and show its key again' },
-    async run({ write, out }, options) {
-      if (options.grant.length === 0) {
+    options: {
+      ...keyOptions,
+      '--app <namespace>':
+        "create this namespace if needed, and print an application's environment",
+      '--request-id <id>': 'repeat an earlier run and show its key again',
+    },
+    notes: 'With --app, the roles are admin and worker in that namespace, unless you give --grant.',
+    async run(session, { app, ...options }) {
+      const { write, out } = session
+      const isByDefault = app !== undefined && options.grant.length === 0
+      const grant = isByDefault ? listApplicationGrants(app) : options.grant
+      if (grant.length === 0) {
         throw new UsageError('--grant is needed', 'a key without a role can do nothing', grantHelp)
       }
-      const { apiKey, key } = await write('CreateApiKey', { apiKey: parseKeyFields(options) })
+      const fields = parseKeyFields({ ...options, grant })
+      // The key comes last, so that no error can hide a key that has been created.
+      const variables = app === undefined ? undefined : await prepareApplication(session, app)
+      const { apiKey, key } = await write('CreateApiKey', { apiKey: fields })
+      const environment = variables && { ...variables, SCHEDD_API_KEY: key }
       const summary = `key/${apiKey?.apiKeyId} created; it is shown only now:`
-      await out.reveal(apiKeyKind, { ...(await toProtoJson('ApiKey', apiKey)), key }, summary, key)
+      const item = {
+        ...(await toProtoJson('ApiKey', apiKey)),
+        key,
+        ...(environment && { environment }),
+      }
+      await out.reveal(
+        apiKeyKind,
+        item,
+        summary,
+        environment ? formatEnvironment(environment) : key,
+      )
     },
   }),
   command({

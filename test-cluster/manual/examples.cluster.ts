@@ -32,7 +32,11 @@ const sharing = [
   inDocs('operate', 'monitoring', 'troubleshooting'),
   inDocs('operate', 'notifications', 'backup', 'security', 'tracing'),
   inDocs('operate', 'recovery', 'scale'),
-  [...inDocs('reference', 'methods'), ...inDocs('operate', 'access')],
+  [
+    ...inDocs('reference', 'methods'),
+    ...inDocs('operate', 'access'),
+    ...inDocs('guides', 'first-job'),
+  ],
   ['sdk/README.md', ...inDocs('reference', 'openapi', 'groups')],
 ]
 
