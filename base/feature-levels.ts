@@ -98,6 +98,8 @@ export const rulesSince = {
   lateSuccessesPrevail: 12,
   /** Pausing a schedule does not shorten somebody else's pause (pause-rule.ts). */
   longerPausesStay: 12,
+  /** A task keeps the log of the last attempt that logged something and then snoozed. */
+  snoozesKeepLogs: 12,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

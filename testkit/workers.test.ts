@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { describe, it } from 'node:test'
-import { type SchedulerClient, Snooze } from '#sdk'
+import { type SchedulerClient, Snooze, type WorkerHandler } from '#sdk'
 import { dayMs, hourMs, startShardedCluster, startMs } from './testing/recorded-cluster.ts'
 
 const hourly = { scheduleId: 'hourly', cron: '0 * * * *', task: { worker: {} } }
@@ -37,6 +37,24 @@ describe('workers of a test cluster', () => {
     await client.batchCreateTasks(hours(20).map(() => ({ delayMs: hourMs, worker: {} })))
     await clock.advance('2d')
     assert.deepEqual(times, [...Array(20).fill(hourMs), hourMs + dayMs])
+  })
+
+  it('keep the log of a snooze, in its place among the attempts', async (t) => {
+    const { schedd, client, clock } = await startShardedCluster(t)
+    const ends = [new Error('failed'), new Snooze(hourMs), undefined]
+    const run: WorkerHandler = (_, { log }) => {
+      const end = ends.shift()
+      log.info(end?.name ?? 'done')
+      if (end !== undefined) throw end
+    }
+    await schedd.startWorker({ handlers: { run }, onHandlerError() {} })
+    const { taskId } = await client.createTask({ worker: {} })
+    await clock.advance('2h')
+    const { lines } = await client.taskLog(taskId)
+    assert.deepEqual(
+      lines.map(({ message }) => message),
+      ['Error', 'Snooze', 'done'],
+    )
   })
 
   it('are told of a timeout, and keep their lease until then', async (t) => {

@@ -279,6 +279,8 @@ export interface TouchedLease {
   readonly output?: AttemptOutput | undefined
   /** The leader sets this at the attempt's timeout, to begin the lease's overrun (LEASE-10). */
   readonly hasTimedOut?: boolean | undefined
+  /** True if the worker has begun to shut down (ATTEMPT-4). */
+  readonly isStopping?: boolean | undefined
 }
 
 /** Reports the progress of running attempts. Reports under a stale lease are ignored (LEASE-4). */
@@ -345,6 +347,8 @@ export interface AttemptResult {
    * `backoffMs`.
    */
   readonly isInterrupted?: boolean | undefined
+  /** True if the cause of the interruption was a lease that could not be renewed (ATTEMPT-4). */
+  readonly isLeaseLost?: boolean | undefined
   /**
    * The task's key, for a success that is to count even if its lease has ended (LEASE-9). Only a
    * leased task can be found by its number. Other results leave the key out to keep entries small.

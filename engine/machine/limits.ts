@@ -6,6 +6,8 @@ import { assert } from '#base/assert'
 export const limits = {
   /** The number of attempts kept in a task's record. Older ones are dropped, but still counted. */
   attemptsKeptMax: 10,
+  /** How many attempts in a row may be broken off before further ones count (ATTEMPT-4). */
+  interruptionsInRowMax: 10,
   /** The number of requests that a record remembers in order to recognise repetitions. */
   idempotencyRecordsMax: 8,
   /** The length at which an attempt's error text is truncated. */
@@ -118,3 +120,4 @@ assert(
 )
 assert(2 * limits.waitMaxMs * 65_536 < Number.MAX_SAFE_INTEGER, 'a wait is exact in integers')
 assert(limits.attemptsKeptMax >= 1, 'the last attempt is always kept')
+assert(limits.interruptionsInRowMax <= limits.attemptsKeptMax, 'the row is counted in the record')

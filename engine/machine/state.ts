@@ -211,7 +211,7 @@ function estimateTaskBytes(task: TaskRecord): number {
   let bytes =
     recordBytes + estimateDefinitionBytes(task.definition) + event + tasks.collectedBytes(task)
   for (const { response, output } of task.attempts) bytes += response.length + logBytes(output)
-  return bytes + logBytes(task.lease?.output)
+  return bytes + logBytes(task.lease?.output) + logBytes(task.extra?.snoozed?.output)
 }
 
 // ---- tasks

@@ -153,6 +153,8 @@ export interface TouchedTask extends HeldTask {
   readonly output?: AttemptOutput | undefined
   /** Marks the attempt as past its timeout. Only the leader itself sets this. */
   readonly hasTimedOut?: boolean
+  /** True if the worker has begun to shut down (ATTEMPT-4). */
+  readonly isStopping?: boolean
 }
 
 export interface WorkerVersions {

@@ -61,9 +61,9 @@ export function planTouch(
     of: (sessionId: number) => Command,
   ): number[] => sessionIds.map((sessionId) => commands.push(of(sessionId)) - 1)
   const touchedAt = touches.map((touched) => {
-    const { token, started, progress, output, hasTimedOut } = touched
+    const { token, started, progress, output, hasTimedOut, isStopping } = touched
     const { task, sessionIds } = resolveReportedLease(machine, touched)
-    const items = [{ task, token, started, progress, output, hasTimedOut }]
+    const items = [{ task, token, started, progress, output, hasTimedOut, isStopping }]
     return pushPerSession(sessionIds, (sessionId) => ({ type: 'TouchLeases', sessionId, items }))
   })
   let bytes = commands.length * itemBytes

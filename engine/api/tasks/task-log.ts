@@ -76,7 +76,9 @@ function collectLogLines(task: TaskRecord): FoundLine[] {
   const { attempts, lease } = task
   // A cancelled task keeps its lease until the handler stops (LEASE-7), but that attempt is already
   // in `attempts`. Do not list its lines twice.
-  const all = lease === undefined || hasEnded(task) ? attempts : [...attempts, lease]
+  const recorded = lease === undefined || hasEnded(task) ? attempts : [...attempts, lease]
+  const snoozed = task.extra?.snoozed
+  const all = snoozed ? [...recorded, snoozed].sort((a, b) => a.token - b.token) : recorded
   return all.flatMap(({ attempt, token, output }) =>
     (output?.log ?? []).map((line) => ({ ...line, attempt, token })),
   )

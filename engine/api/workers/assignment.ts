@@ -8,6 +8,7 @@ import { leaseToWire, taskToWire } from '#engine/shard/task-output'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import { countedAttempts, idOf, limits, namespaceOf, type TaskRecord } from '#machine'
 import { findReportedWait } from '../tasks/awaited-tasks.ts'
+import { countLostWorkers } from './lost-workers.ts'
 
 export function buildAssignment(
   task: TaskRecord,
@@ -28,6 +29,7 @@ export function buildAssignment(
     // For a schedule's run, the task id consists of the schedule's id and the scheduled time.
     idempotencyKey: idOf(key),
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
+    lostWorkerCount: countLostWorkers(task),
     mayLeaseNext: !mayHoldBackOthers(task, view),
     overrunLimit: lease?.overrun === undefined ? null : toDuration(limits.overrunMsMax),
   }

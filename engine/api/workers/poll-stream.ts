@@ -49,6 +49,8 @@ export class PollStream {
   private reports = 0
   private isOver = false
   private renewing = false
+  /** True if the worker is stopping, and some of its leases may not say so yet. */
+  private mustMarkLeases = false
   /** The sequence number of the newest keepalive that arrived during the current renewal. */
   private next: string | undefined
   private finish: (error?: Error) => void = () => {}
@@ -115,8 +117,11 @@ export class PollStream {
     else if (message.keepalive) {
       worker.overdueCount = Math.max(0, message.keepalive.overdueCount ?? 0)
       this.keepalive(worker, message.keepalive.sequence ?? '0')
-    } else if (message.drain) worker.isDraining = true
-    else throw invalid('message', 'is not one that this version knows; hello comes only once')
+      if (this.mustMarkLeases) this.markLeases(worker)
+    } else if (message.drain) {
+      worker.isDraining = true
+      this.markLeases(worker)
+    } else throw invalid('message', 'is not one that this version knows; hello comes only once')
   }
 
   private async handleHello(hello: WireHello): Promise<void> {
@@ -157,6 +162,19 @@ export class PollStream {
     if (!Number.isInteger(count) || count < 1) throw invalid('credit.count', 'must be at least 1')
     worker.addCredits(count)
     this.gateway.dispatcher.dispatch()
+  }
+
+  /**
+   * Records in each lease that its worker is stopping. If the platform then kills the worker, its
+   * tasks lose no attempt (ATTEMPT-4). After a failure, the next keepalive tries again.
+   */
+  private markLeases(worker: ConnectedWorker): void {
+    this.mustMarkLeases = false
+    for (const { key, token, shard } of worker.leases.values()) {
+      const touch = { key, token, started: false, isStopping: true }
+      const marking = this.gateway.link(shard).touch({ type: 'touch', touch })
+      marking.catch(() => (this.mustMarkLeases = true))
+    }
   }
 
   private keepalive(worker: ConnectedWorker, sequence: string): void {

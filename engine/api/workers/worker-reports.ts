@@ -56,7 +56,7 @@ export function buildFailureReport(
   if (!(askedMs >= 0)) v.add('failed.retry_after', 'must not be negative')
   const retryAfterMs = Math.min(askedMs, snoozeMsMax)
   if (report.interrupted && !permanent)
-    return { ...buildInterruptedReport(message, nowMs), retryAfterMs }
+    return { ...buildInterruptedReport(report, nowMs), retryAfterMs }
   const text = message === '' ? 'the worker reported a failure without a message' : message
   const bytes = Buffer.from(stack)
   const failure: AttemptReport = {
@@ -111,20 +111,25 @@ export function buildNotStartedReport(nowMs: number, why: string): AttemptReport
   return { ...buildBaseReport(nowMs), outcome: 'NOT_SENT', error: `never begun: ${why}` }
 }
 
+export const restartedWorkerError = 'the worker connected again and holds the lease no more'
+
 /** Reports an unknown outcome, because the worker reconnected without this lease. */
 export function buildLostLeaseReport(nowMs: number): AttemptReport {
-  const error = 'the worker connected again and holds the lease no more'
+  const error = restartedWorkerError
   return { ...buildBaseReport(nowMs), outcome: 'BROKEN_OFF', error, details: lostDetails }
 }
 
-/** Reports that the worker's shutdown interrupted the handler, which may have done some work. */
-function buildInterruptedReport(message: string, nowMs: number): AttemptReport {
-  const error = `outcome unknown: cut off, since the worker stops${message && `: ${message}`}`
+/** Reports that the worker has interrupted the handler, which may have done some work. */
+function buildInterruptedReport(failed: WireFailed, nowMs: number): AttemptReport {
+  const { message = '', leaseLost = false } = failed
+  const why = leaseLost ? 'the worker could not renew its lease' : 'the worker stops'
+  const error = `outcome unknown: cut off, since ${why}${message && `: ${message}`}`
   const report = {
     outcome: 'BROKEN_OFF',
     error,
     details: lostDetails,
     isInterrupted: true,
+    ...(leaseLost && { isLeaseLost: true }),
   } as const
   return { ...buildBaseReport(nowMs), ...report }
 }

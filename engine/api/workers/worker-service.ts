@@ -181,7 +181,7 @@ async function heartbeat(
   const session = ttlMs > 0 ? { id, ttlMs: sessionLifeMs(ttlMs) } : { id }
   const [renewed, touched] = await Promise.all([
     link.touch({ type: 'session', session }),
-    link.touch({ type: 'touch', touch }),
+    link.touch({ type: 'touch', touch: request.stopping ? { ...touch, isStopping: true } : touch }),
   ])
   if (!renewed.isGood || touched.task?.lease?.token !== token) {
     return answerEndedLease(context, held, touched.task)

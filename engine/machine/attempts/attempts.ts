@@ -16,6 +16,7 @@ import type {
   TouchedLease,
   TouchLeases,
 } from '../command.ts'
+import { isInterruption } from './interruptions.ts'
 import { isCompletedBy, maySucceedLate } from './late-success.ts'
 import { noSession } from './leases.ts'
 import { isRuleActive } from '../level.ts'
@@ -83,6 +84,9 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
 }
 
 function applyProgress(state: State, task: LeasedRecord, touched: TouchedLease): void {
+  if (touched.isStopping === true && task.lease.isStopping !== true) {
+    extendLease(state, task, { ...task.lease, isStopping: true })
+  }
   const { lease } = task
   if (touched.hasTimedOut === true && lease.overrun === 'ALLOWED') {
     const deadlineMs = lease.deadlineMs + limits.overrunMsMax
@@ -142,7 +146,7 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
       return
     case 'TIMED_OUT':
     case 'BROKEN_OFF':
-      if (result.isInterrupted === true && isRuleActive(state, 'stopsAreFree')) {
+      if (isInterruption(state, task, result)) {
         retryInterrupted(state, task, attempt, result.backoffMs)
       } else
         retryOrFail(
@@ -266,6 +270,18 @@ function buildUnreportedResult(
   }
 }
 
+/** Builds the result of an attempt whose worker said that it is stopping, and then fell silent. */
+function buildKilledResult(state: State, task: TaskRecord, lease: Lease): AttemptResult {
+  return {
+    ...buildUnreportedResult(state, task, lease),
+    outcome: 'BROKEN_OFF',
+    status: 0,
+    error: 'outcome unknown: its worker fell silent while it was stopping, and was probably killed',
+    startedAtMs: lease.grantedAtMs,
+    details: { kind: 'LEASE_LOST', errorType: '', contentType: '', truncated: false },
+  }
+}
+
 /**
  * Derives a backoff jitter from the task's number. The state machine has no source of randomness,
  * but tasks that fail together must not all retry at the same moment.
@@ -314,9 +330,18 @@ function release(
       addExtra(t, { released: { token, outcome } })
     }
     if (outcome === 'SNOOZED') addExtra(t, { snoozeCount: (t.extra?.snoozeCount ?? 0) + 1 })
+    if (outcome === 'SNOOZED') keepSnoozedLog(state, t, attempt)
     if (next.resetsAttempts === true) addExtra(t, { attemptsBefore: t.attemptCount })
     if (next.agesAnew === true) addExtra(t, { agesFromMs: next.notBeforeMs })
   })
+}
+
+/** Keeps the log of an attempt that has snoozed, if it has one. Call it inside `changeTask`. */
+function keepSnoozedLog(state: State, task: TaskRecord, snoozed: AttemptRecord): void {
+  const { attempt, token, output } = snoozed
+  if (output === undefined || output.log.length === 0) return
+  if (isRuleActive(state, 'snoozesKeepLogs'))
+    addExtra(task, { snoozed: { attempt, token, output } })
 }
 
 /**
@@ -368,6 +393,7 @@ export function loseLease(state: State, key: string): void {
   else if (success !== undefined) complete(state, task, success)
   else if (lease.sessionId === noSession)
     complete(state, task, buildUnreportedResult(state, task, lease))
+  else if (lease.isStopping === true) complete(state, task, buildKilledResult(state, task, lease))
   else {
     const decision = decideAfterUnknownOutcome(task, state.clockMs + waitAfterLossMs(state, task))
     const error = isRuleActive(state, 'lossesAreExplained') ? describeLostLease(lease) : ''
@@ -398,10 +424,7 @@ function decideAfterUnknownOutcome(task: TaskRecord, notBeforeMs: number): Retry
   return isOnce ? { again: false, reason: 'OUTCOME_UNKNOWN' } : decideRetry(task, notBeforeMs)
 }
 
-/**
- * Retries an attempt that was interrupted because its node or worker was shutting down. The attempt
- * is recorded, but does not count against the retry policy.
- */
+/** Records an attempt without counting it against the retry policy, and retries (ATTEMPT-4). */
 function retryInterrupted(
   state: State,
   task: TaskRecord,

@@ -219,6 +219,8 @@ export interface Lease {
   readonly overrun?: (typeof overrunStages)[number] | undefined
   /** A late success, which completes the task if this attempt does not succeed (LEASE-9). */
   readonly earlierSuccess?: AttemptRecord | undefined
+  /** True once the worker has said that it is stopping, and so may be killed (ATTEMPT-4). */
+  readonly isStopping?: boolean | undefined
 }
 
 export const overrunStages = ['ALLOWED', 'BEGUN'] as const
@@ -362,6 +364,17 @@ export interface TaskExtra {
    */
   readonly slot?: (typeof slotStates)[number] | undefined
   readonly cancelMark?: CancelMark | undefined
+  readonly snoozed?: SnoozedAttempt | undefined
+}
+
+/**
+ * The last attempt that logged something and then snoozed. A snooze leaves no attempt record, but
+ * its log often says what the task is waiting for.
+ */
+export interface SnoozedAttempt {
+  readonly attempt: number
+  readonly token: number
+  readonly output: AttemptOutput
 }
 
 /** What an undo needs to know about a task that a bulk operation has cancelled (UNDO-1). */

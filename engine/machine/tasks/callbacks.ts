@@ -104,8 +104,9 @@ function snapshotTask(task: TaskRecord, includesPayload: boolean): TaskRecord {
   })
   const copy = { ...rest, definition: { ...definition, spec }, attempts, requests: [] }
   if (extra === undefined) return copy
-  const { collected: _, ...withoutEvents } = extra
-  return { ...copy, extra: { ...(includesPayload ? extra : withoutEvents), cause: undefined } }
+  const { snoozed: _log, ...withEvents } = extra
+  const { collected: _events, ...withoutEvents } = withEvents
+  return { ...copy, extra: { ...(includesPayload ? withEvents : withoutEvents), cause: undefined } }
 }
 
 const noBytes = new Uint8Array(0)

@@ -193,6 +193,7 @@ function randomTouch(prng: Prng, leader: Machine): Command {
     token: token - (prng.chance({ numerator: 1, denominator: 6 }) ? 1 : 0),
     progress: prng.pick([undefined, 'half', 'whole']),
     ...(leader.appliedIndex % 2 === 0 && { hasTimedOut: true }),
+    ...(leader.appliedIndex % 3 === 0 && { isStopping: true }),
     output: prng.pick([
       undefined,
       { done: 1, total: 2, log: [{ ...logLine, number: prng.range(0, 4) }] },
@@ -253,7 +254,7 @@ function randomResult(prng: Prng, task: number, token: number): AttemptResult {
     ...prng.pick([
       ...[{}, {}, { backoffMs: 40 }, { details }, { details, backoffMs: 900 }],
       { backoffMs: 9_000, agesAnew: true },
-      { backoffMs: 0, isInterrupted: true },
+      { backoffMs: 0, isInterrupted: true, ...(token % 2 === 0 && { isLeaseLost: true }) },
     ]),
   }
 }

@@ -7,6 +7,7 @@ import type { AttemptResult, Command, Outcome } from '../command.ts'
 import { createMachine } from '../create-machine.ts'
 import type { Machine } from '../machine.ts'
 import type {
+  AttemptOutput,
   AttemptRecord,
   Callback,
   CallbackEvent,
@@ -292,6 +293,8 @@ export class ScenarioPlayer {
         task: task.number,
         token,
         hasTimedOut,
+        isStopping: line.words.includes('stopping'),
+        output: parseLog(line),
         started: line.words.includes('started'),
       }
       const progress = line.options.get('progress')
@@ -372,6 +375,7 @@ export class ScenarioPlayer {
         : {}),
       ...(line.options.get('ages') === 'anew' ? { agesAnew: true } : {}),
       ...(line.options.get('by') === 'stop' ? { isInterrupted: true } : {}),
+      ...(line.options.get('by') === 'outage' ? { isInterrupted: true, isLeaseLost: true } : {}),
       ...(line.words.includes('late') ? { key: task.key } : {}),
     }
     return { type: 'CompleteAttempts', sessionId: parseSessionId(line), results: [result] }
@@ -386,6 +390,13 @@ function parseLine(text: string): Line {
     options.set(name, value)
   }
   return { verb: verb as string, words: rest.filter((one) => !one.includes('=')), options }
+}
+
+/** Parses the option `log=<message>`. */
+function parseLog({ options }: Line): AttemptOutput | undefined {
+  const message = options.get('log')
+  if (message === undefined) return undefined
+  return { done: 0, total: 0, log: [{ number: 0, atMs: 0, level: 'INFO', message }] }
 }
 
 /** Parses a session name such as `s3` into its id. */
@@ -463,6 +474,7 @@ function describeExtra(extra: TaskExtra): string {
   if (redriveCount > 0) told.push(`redriven ${redriveCount}, after ${attemptsBefore} attempts`)
   else if (attemptsBefore > 0) told.push(`${attemptsBefore} attempts not counted`)
   if (snoozeCount > 0) told.push(`snoozed ${snoozeCount}`)
+  for (const { message } of extra.snoozed?.output.log ?? []) told.push(`logged ${message}`)
   if (reservation !== undefined) told.push(`holds ${reservation.key}`)
   if (cause !== undefined) {
     const { task, event } = cause

@@ -50,6 +50,7 @@ export const result = layout<AttemptResult>({
   agesAnew: optional(flag, { since: 6, bit: 2 }),
   // This is safe to drop, because below its level the state machine ignores it (`stopsAreFree`).
   isInterrupted: optional(flag, { since: 10, isDroppable: true, bit: 4 }),
+  isLeaseLost: optional(flag, { since: 12, isDroppable: true, bit: 8 }),
   key: optional(text, { since: 11, isDroppable: true }),
 })
 
@@ -147,6 +148,7 @@ const declared: Declarations = {
         // lease.
         output: optional(attemptOutput, { since: 10, isDroppable: true }),
         hasTimedOut: optional(flag, { since: 11, isDroppable: true, none: 0 }),
+        isStopping: optional(flag, { since: 12, isDroppable: true, none: 0 }),
       }),
     ),
   },

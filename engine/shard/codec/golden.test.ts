@@ -234,7 +234,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
     workers.workerGrant,
     { ...workers.workerGrant, mayOverrun: true },
   ],
-  TouchLeases: [workers.touched, workers.timedOut],
+  TouchLeases: [workers.touched, workers.timedOut, workers.stopping],
   ExpireTasks: [{ type: 'ExpireTasks', keys: ['default/a'] }],
   RaiseLevel: [{ type: 'RaiseLevel', level: 10 }],
   EndWaits: [{ type: 'EndWaits', keys: ['default/a', 'default/b'], notes: ['x', ''] }],
@@ -414,6 +414,7 @@ const firstCases: readonly Case[] = [
     .workerLeases(task.lease)
     .map((lease, i) => ofTask(`leased.${i + 1}`, { ...task, lease })),
   ...workers.buildWorkerTasks(task).map((worked, i) => ofTask(`worked.${i + 1}`, worked)),
+  ofTask('stopping', workers.buildStoppingTask(task)),
   ofTask('targetDisabled', { ...task, state: 'FAILED', endReason: 'TARGET_DISABLED' }),
   { name: 'claim', bytes: encodeReservation(held), value: held, read: decodeReservation },
   { name: 'claim.cut', bytes: encodeReservation(cut), value: cut, read: decodeReservation },

@@ -16,6 +16,7 @@ import {
   overrunStages,
   type ReleasedAttempt,
   slotStates,
+  type SnoozedAttempt,
   type TaskExtra,
   type TaskOrigin,
   type TaskRecord,
@@ -70,7 +71,7 @@ export const attempt = recordLayout<AttemptRecord>(15, {
   lateSuccessAtMs: optional(number, { since: 11 }),
 })
 
-const lease = recordLayout<Lease>(13, {
+const lease = recordLayout<Lease>(14, {
   sessionId: number,
   nodeId: number,
   token: number,
@@ -84,6 +85,7 @@ const lease = recordLayout<Lease>(13, {
   output: optional(attemptOutput, { since: 10 }),
   overrun: optional(oneOf(overrunStages, 'overrun stage'), { since: 11 }),
   earlierSuccess: optional(attempt, { since: 12 }),
+  isStopping: optional(flag, { since: 12, none: 0 }),
 })
 
 export const request = recordLayout<IdempotencyRecord>(3, {
@@ -112,7 +114,13 @@ const cancelMark = recordLayout<CancelMark>(4, {
   removedCount: number,
 })
 
-const extra = recordLayout<TaskExtra>(13, {
+const snoozed = recordLayout<SnoozedAttempt>(3, {
+  attempt: number,
+  token: number,
+  output: attemptOutput,
+})
+
+const extra = recordLayout<TaskExtra>(14, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -131,6 +139,7 @@ const extra = recordLayout<TaskExtra>(13, {
   collected: optional(recordLayout(2, { events: listOf(bytes), countMax: number }), { since: 10 }),
   slot: optional(oneOf(slotStates, 'slot state'), { since: 11 }),
   cancelMark: optional(cancelMark, { since: 12 }),
+  snoozed: optional(snoozed, { since: 12 }),
 })
 
 /**

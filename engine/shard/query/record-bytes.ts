@@ -11,6 +11,7 @@ const fixedBytes = 512
 export function recordBytes(task: TaskRecord): number {
   const { attempts, lease } = task
   let bytes = fixedBytes + contentBytes(task) + logBytes(lease?.output)
+  bytes += logBytes(task.extra?.snoozed?.output)
   for (const { response, error, output } of attempts) {
     bytes += fixedBytes + response.length + error.length + logBytes(output)
   }

@@ -131,7 +131,23 @@ export function buildDeferredResults(
       sessionId: 7,
       results: [{ ...result, outcome: 'SUCCEEDED', key: 'n/a' }],
     },
+    {
+      type: 'CompleteAttempts',
+      sessionId: workerSession,
+      results: [{ ...result, outcome: 'BROKEN_OFF', isInterrupted: true, isLeaseLost: true }],
+    },
   ]
+}
+
+export function buildStoppingTask(task: TaskRecord): TaskRecord {
+  const snoozed = { attempt: 2, token: 3, output: { done: 4, total: 5, log: [] } }
+  const lease = task.lease && { ...task.lease, isStopping: true }
+  return { ...task, lease, extra: { ...plainTask, snoozed } }
+}
+
+export const stopping: typeof touched = {
+  ...touched,
+  items: [{ task: 12, token: 345, started: false, isStopping: true }],
 }
 
 export const timedOut: typeof touched = {

@@ -133,6 +133,7 @@ const result = complete<AttemptResult>({
   resetsAttempts: maybe(yes),
   agesAnew: maybe(yes),
   isInterrupted: maybe(yes),
+  isLeaseLost: maybe(yes),
   key: maybe(text),
 })
 
@@ -252,6 +253,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
         progress: maybe(text),
         output: maybe(output),
         hasTimedOut: maybe(yes),
+        isStopping: maybe(yes),
       }),
     ),
   }),
@@ -307,6 +309,7 @@ const lease = complete<Lease>({
   output: maybe(output),
   overrun: maybe(fc.constantFrom(...overrunStages)),
   earlierSuccess: maybe(attempt),
+  isStopping: maybe(yes),
 })
 
 const requests = list(
@@ -355,6 +358,7 @@ const taskExtra = complete<TaskExtra>({
   cancelMark: maybe(
     complete({ operation: text, state, nextAttemptAtMs: natural, removedCount: natural }),
   ),
+  snoozed: maybe(complete({ attempt: natural, token: natural, output })),
 })
 
 export const task: fc.Arbitrary<TaskRecord> = complete({ ...taskFields, extra: maybe(taskExtra) })
