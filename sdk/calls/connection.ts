@@ -112,6 +112,15 @@ export class Connection {
     return this.channel
   }
 
+  /** Makes later calls use a new socket. The calls in flight continue on the old one. */
+  reconnect(): void {
+    if (this.isClosed || !this.isConnected) return
+    this.streamer.close()
+    this.channel.close()
+    this.channel = this.newChannel()
+    this.connectingSinceMs = undefined
+  }
+
   toSchedulerError(failure: { code: number; details: string }, callInfo: CallInfo): SchedulerError {
     // With a proxy, the channel's target is the proxy's address.
     const target = this.channel.client.getChannel().getTarget().replace(/^dns:/, '')

@@ -12,8 +12,9 @@ import { retryThroughOutages } from '../calls/call-retry-state.ts'
 import { elsewhere, flag, listOf, shape, text, whole } from '../base/shape.ts'
 import { pick, withoutUnset } from '../base/wire-values.ts'
 import type { StopOptions, WorkerSettings } from '../worker/worker-types.ts'
-import { newWorkerId, Worker } from '../worker/worker.ts'
+import { leaseTtlMsDefault, newWorkerId, stopMsDefault, Worker } from '../worker/worker.ts'
 import { Outage } from '../worker/worker-outage.ts'
+import { Suspects } from '../worker/worker-suspects.ts'
 import { refuseBullmqOptions } from './bullmq-names.ts'
 import { type ApplicationLog, type Declarable, Declarer, type DeclareResult } from './declarer.ts'
 import { type Duration, optionalMs } from './durations.ts'
@@ -26,6 +27,7 @@ import { createJobQueue, type JobQueue } from './job-tasks.ts'
 import type { Handlers, JobDefaults, Middleware } from './job-types.ts'
 import type { Implementation, Job } from './job.ts'
 import { buildPoolId, planPools, type PoolSettings } from './pools.ts'
+import { exitBeforeRetries, listenForStop } from './work-process.ts'
 
 export interface ApplicationOptions<Jobs extends readonly Job[]> {
   /**
@@ -88,8 +90,8 @@ export interface WorkSettings extends PoolSettings, Pick<WorkerSettings<object>,
    */
   readonly batchWaitMax?: Duration
   /**
-   * Receives messages about the changes that the application makes or fails to make. By default
-   * they are written to standard error.
+   * Receives messages about the changes that the application makes or fails to make, and the
+   * worker's errors unless there is an `onError`. By default they are written to standard error.
    */
   readonly log?: ApplicationLog
 }
@@ -122,7 +124,10 @@ export interface RunningApplication extends AsyncDisposable {
   stop(options?: StopOptions): Promise<void>
 }
 
-const signals = ['SIGTERM', 'SIGINT'] as const
+interface Launched {
+  readonly running: RunningApplication
+  readonly workers: readonly Worker[]
+}
 
 /** Groups jobs, and connects them to a cluster. It connects when it is first used. */
 export function application<const Jobs extends readonly Job[]>(
@@ -197,26 +202,29 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
   }
 
   /**
-   * Declares the queues and schedules, and runs jobs until SIGTERM or SIGINT. A second signal ends
-   * the process immediately.
+   * Declares the queues and schedules, and runs jobs until SIGTERM or SIGINT. A further signal, at
+   * least two seconds later, ends the process immediately. If a job ignores its abort and is still
+   * running five seconds after this has returned, the process is ended too.
    */
   async work(...[options]: WorkArguments<Jobs>): Promise<void> {
     const controller = new AbortController()
     const { signal } = controller
     const stopRequested = new Promise((resolve) => signal.addEventListener('abort', resolve))
-    const end = (): void => {
-      for (const name of signals) process.off(name, end)
-      controller.abort()
-    }
-    for (const name of signals) process.on(name, end)
+    const unlisten = listenForStop(() => controller.abort())
     try {
-      const running = await this.launch(options ?? {}, signal)
+      const { running, workers } = await this.launch(options ?? {}, signal)
       await stopRequested
       await running.stop()
+      const { leaseTtl, leaseTtlMs = leaseTtlMsDefault, log = this.logToConsole } = options ?? {}
+      const ttlMs = optionalMs(leaseTtl, 'leaseTtl') ?? leaseTtlMs
+      const warn = (message: string): void => log('WARNING', message)
+      exitBeforeRetries(() => countRunning(workers), ttlMs, warn)
     } catch (error) {
       if (!signal.aborted) throw error
     } finally {
-      end()
+      // After a signal, the listener stays until a duplicate of it can no longer arrive.
+      if (!signal.aborted) unlisten()
+      controller.abort()
     }
   }
 
@@ -224,8 +232,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
    * Starts like `work`, but leaves signal handling to the caller. Resolves once the worker is
    * taking jobs.
    */
-  start(...[options]: WorkArguments<Jobs>): Promise<RunningApplication> {
-    return this.launch(options ?? {}, new AbortController().signal)
+  async start(...[options]: WorkArguments<Jobs>): Promise<RunningApplication> {
+    return (await this.launch(options ?? {}, new AbortController().signal)).running
   }
 
   /** Closes the client if the application created it. A process can exit without calling this. */
@@ -237,7 +245,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
    * Declares and starts the worker. Aborting `signal` cancels a start that is still waiting for the
    * cluster.
    */
-  private async launch(options: WorkOptions, signal: AbortSignal): Promise<RunningApplication> {
+  private async launch(options: WorkOptions, signal: AbortSignal): Promise<Launched> {
     refuseBullmqOptions(options, checkWork, '')
     checkWork(options, '')
     const { declare = true, log = this.logToConsole } = options
@@ -248,8 +256,10 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const health = options.health && (await serveHealth(options.health, listPools))
     const stopped = new AbortController()
     const stop = async (own?: StopOptions): Promise<void> => {
-      stopped.abort()
       const stopOptions = { ...(deadlineMs === undefined ? {} : { deadlineMs }), ...own }
+      const count = countRunning(workers)
+      if (count > 0 && !stopped.signal.aborted) log('INFO', describeStop(count, stopOptions))
+      stopped.abort()
       await Promise.all(workers.map((worker) => worker.stop(stopOptions)))
       health?.close().closeAllConnections()
     }
@@ -268,7 +278,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     }
     if (declare) repeat(declareOnce, onFailure, call.signal)
     const healthPort = (health?.address() as AddressInfo | undefined)?.port
-    return { healthPort, stop, [Symbol.asyncDispose]: () => stop() }
+    return { running: { healthPort, stop, [Symbol.asyncDispose]: () => stop() }, workers }
   }
 
   /** Creates one worker for each pool. */
@@ -280,7 +290,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     }
     const labels = { ...options.labels, 'schedd/application': name, 'schedd/revision': revision }
     const common = withoutUnset<Omit<WorkerSettings<object>, 'handlers'>>({
-      ...pick(options, 'onError', 'onHandlerError'),
+      ...pick(options, 'onHandlerError'),
+      onError: options.onError ?? ((error) => log('WARNING', error.message)),
       leaseTtlMs: optionalMs(leaseTtl, 'leaseTtl') ?? leaseTtlMs,
       namespace: client['namespace'],
       labels: version === undefined ? labels : { ...labels, 'schedd/version': version },
@@ -290,9 +301,13 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       ({ suffix, ...pool }) =>
         new Worker({ ...common, ...pool, client, workerId: buildPoolId(workerId, suffix) }),
     )
-    // The pools lose their connections together, which is one outage to the user.
-    const outage = new Outage()
-    for (const worker of workers) worker['outage'] = outage
+    // The pools lose their connections together, which is one outage to the user. They also crash
+    // together.
+    const [outage, suspects] = [new Outage(), new Suspects()]
+    for (const worker of workers) {
+      worker['outage'] = outage
+      worker['suspects'] = suspects
+    }
     return workers
   }
 
@@ -349,6 +364,15 @@ function repeat(
     repeat(call, onFailure, signal)
   }
   setTimeout(again, 45_000 + 30_000 * Math.random()).unref()
+}
+
+function countRunning(workers: readonly Worker[]): number {
+  return workers.reduce((sum, { health }) => sum + health.running, 0)
+}
+
+function describeStop(count: number, { deadlineMs = stopMsDefault }: StopOptions): string {
+  const unless = `unless they end within ${deadlineMs / 1_000} s`
+  return `the worker is stopping: its running jobs (${count}) are handed back ${unless}`
 }
 
 function warnOnce(log: ApplicationLog): ServedJob['warnOnce'] {

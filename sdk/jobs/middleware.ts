@@ -2,6 +2,7 @@
 // comes out.
 
 import { NonRetryableError, RetryAfter, Snooze, UnretriedError } from '../worker/worker-outcomes.ts'
+import { isCausedBy } from '../worker/worker-attempt.ts'
 import { findWatch } from '../worker/worker-signal.ts'
 import type { WorkerContext } from '../worker/worker-types.ts'
 import type { JobCall, Middleware, RetryOn } from './job-types.ts'
@@ -52,6 +53,7 @@ export function applyRetryOn(
   const isVerdict = [RetryAfter, Snooze, NonRetryableError].some((type) => thrown instanceof type)
   // A handler that was told to stop may throw anything, which says nothing about the job.
   if (isVerdict || findWatch(context).signal.aborted) return thrown
+  if (isCausedBy(thrown, context.stopping.reason)) return thrown
   const isRetried = typeof retryOn === 'function' ? retryOn(thrown) : isNamed(retryOn, thrown)
   return isRetried ? thrown : new UnretriedError(thrown)
 }

@@ -50,16 +50,21 @@ export class ScriptedStream {
     this.send({ welcome: { leaseTtl: wireMs(this.ttlMs), keepaliveInterval, lostLeases } })
   }
 
-  assign(taskId: string, task: object = {}): void {
+  assign(taskId: string, task: object = {}, more: object = {}): void {
     const attempt = { attemptNumber: 1, leaseToken: '7' }
     const target = { worker: { handler: 'mail' } }
     this.send({
-      assignment: { task: { taskId, target, ...task }, attempt, idempotencyKey: taskId },
+      assignment: { task: { taskId, target, ...task }, attempt, idempotencyKey: taskId, ...more },
     })
   }
 
   get hello(): NonNullable<Request['hello']> | undefined {
     return this.heard.find(({ hello }) => hello)?.hello ?? undefined
+  }
+
+  /** The address and port from which the worker has connected. */
+  get peer(): string {
+    return this.call.getPeer()
   }
 
   get credits(): number {

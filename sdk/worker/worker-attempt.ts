@@ -3,6 +3,7 @@
 import type { MessageInputs, MessageOutputs } from '../../proto/index.ts'
 import { encodeResult } from '../base/handler-result.ts'
 import { inProcessSpan, type Processing } from '../base/tracing.ts'
+import { msOf } from '../base/wire-values.ts'
 import { taskOf } from '../generated/from-wire.ts'
 import {
   type AbortCause,
@@ -46,7 +47,7 @@ export interface HandlerTraits {
 
 export type Handlers = Readonly<Record<string, WorkerHandler<never> & HandlerTraits>>
 
-interface Reporting {
+export interface Reporting {
   readonly started: () => void
   /** Sends a progress report. Returns false if the worker is not connected. */
   readonly progress: (progress: MessageInputs['AttemptProgress']) => boolean
@@ -62,6 +63,7 @@ export class WorkerAttempt {
   /** How often the server has refused the outcome as invalid, and a fallback has replaced it. */
   fallbackCount = 0
   private readonly assignment: MessageOutputs['WorkerAssignment']
+  private readonly stopping: AbortSignal
   private readonly controller = new AbortController()
   private readonly watch: SignalWatch = new ControllerWatch(this.controller)
   /** Whether the server has ended the attempt. Only a success is then still worth reporting. */
@@ -77,8 +79,10 @@ export class WorkerAttempt {
   /** The attempt's log and progress. It is created when the handler first uses either. */
   output: AttemptOutput | undefined
 
-  constructor(assignment: MessageOutputs['WorkerAssignment']) {
+  /** `stopping` is aborted when the worker begins to shut down. */
+  constructor(assignment: MessageOutputs['WorkerAssignment'], stopping: AbortSignal) {
     this.assignment = assignment
+    this.stopping = stopping
     this.taskId = assignment.task?.taskId ?? ''
     this.leaseToken = assignment.attempt?.leaseToken ?? '0'
   }
@@ -99,8 +103,25 @@ export class WorkerAttempt {
     return this.assignment.mayLeaseNext
   }
 
+  /** The number of attempts in a row, just before this one, that have lost their worker. */
+  get lostWorkerCount(): number {
+    return this.assignment.lostWorkerCount
+  }
+
+  get timeoutMs(): number {
+    return msOf(this.assignment.task?.attemptTimeout) ?? Infinity
+  }
+
+  get isLast(): boolean {
+    return this.assignment.lastAttempt
+  }
+
+  get isAborted(): boolean {
+    return this.controller.signal.aborted
+  }
+
   abort(cause: AbortCause): void {
-    if (this.controller.signal.aborted) return
+    if (this.isAborted) return
     const reason = new AttemptAborted(cause)
     const { onOverdue } = this
     if (onOverdue !== undefined) {
@@ -112,8 +133,12 @@ export class WorkerAttempt {
     this.controller.abort(reason)
   }
 
-  /** Resolves with the outcome; never rejects. */
-  async run(handlers: Handlers, report: Reporting): Promise<ReportedOutcome> {
+  /** Calls the handler after `delayMs`, and resolves with the outcome. It never rejects. */
+  async run(handlers: Handlers, report: Reporting, delayMs = 0): Promise<ReportedOutcome> {
+    if (delayMs > 0) {
+      await new Promise((resolve) => setTimeout(resolve, delayMs))
+      if (this.isAborted) return { released: {} }
+    }
     const shown = setTimeout(report.started, reportRunningAfterMs)
     this.onOverdue = report.overdue
     try {
@@ -132,11 +157,13 @@ export class WorkerAttempt {
       const acceptLate = this.mayOverrun && seenStop === undefined
       return { completed: { ...(await encodeResult(result)), acceptLate } }
     } catch (error) {
+      // The handler has made way for the shutdown before it had to.
+      if (isCausedBy(error, this.stopping.reason)) this.abort('WORKER_STOPPED')
       if (this.isFailure(error)) this.notifyHandlerError(report.failed, error)
       // Wait until the handler has really ended. The report lets the next attempt start, and the
       // two must not overlap.
       if (this.mayOverrun && this.abortReason?.cause === 'TIMED_OUT') await this.watch.handlerEnd
-      return errorToOutcome(error, this.abortReason?.cause)
+      return this.convertError(error)
     } finally {
       clearTimeout(shown)
       this.output?.close()
@@ -144,6 +171,16 @@ export class WorkerAttempt {
       this.onOverdue = undefined
       this.isOverdue = false
     }
+  }
+
+  /** A lost lease interrupts a handler as a shutdown does, but is reported as such (ATTEMPT-4). */
+  private convertError(thrown: unknown): ReportedOutcome {
+    const cause = this.abortReason?.cause
+    if (cause !== 'LEASE_LOST') return errorToOutcome(thrown, cause)
+    const outcome = errorToOutcome(thrown, 'WORKER_STOPPED')
+    return outcome.failed?.interrupted
+      ? { failed: { ...outcome.failed, leaseLost: true } }
+      : outcome
   }
 
   private get abortReason(): AttemptAborted | undefined {
@@ -157,7 +194,7 @@ export class WorkerAttempt {
   private isFailure(thrown: unknown): boolean {
     const reason = this.abortReason
     if (reason === undefined || reason.cause === 'TIMED_OUT') return !(thrown instanceof Snooze)
-    const isAbort = thrown === reason || (thrown instanceof Error && thrown.cause === reason)
+    const isAbort = isCausedBy(thrown, reason) || isCausedBy(thrown, this.stopping.reason)
     return !isAbort && !(thrown instanceof Snooze)
   }
 
@@ -185,6 +222,7 @@ export class WorkerAttempt {
       return this.output
     }
     const context: Omit<WorkerContext, 'signal'> = {
+      stopping: this.stopping,
       attemptNumber: attempt?.attemptNumber ?? 1,
       lastAttempt,
       idempotencyKey,
@@ -196,6 +234,12 @@ export class WorkerAttempt {
     }
     return addWatchedSignal(context, this.watch)
   }
+}
+
+/** Returns whether a handler has thrown a signal's reason, or an `AbortError` that wraps it. */
+export function isCausedBy(thrown: unknown, reason: unknown): boolean {
+  if (reason === undefined) return false
+  return thrown === reason || (thrown instanceof Error && thrown.cause === reason)
 }
 
 export function logFailure(error: unknown, attempt: FailedAttempt): void {

@@ -10,7 +10,12 @@ import type { WorkerContext, WorkerTask } from './worker-types.ts'
 const task = { taskId: 'a', payload: { to: 'x' } } as unknown as WorkerTask<{ to: string }>
 
 function attempt(fencingToken: number, signal = new AbortController().signal): WorkerContext {
-  const context = { attemptNumber: 1, lastAttempt: false, heartbeat: () => {} }
+  const context = {
+    stopping: new AbortController().signal,
+    attemptNumber: 1,
+    lastAttempt: false,
+    heartbeat: () => {},
+  }
   const log = { debug() {}, info() {}, warning() {}, error() {} }
   return { ...context, log, progress() {}, signal, fencingToken, idempotencyKey: 'a' }
 }

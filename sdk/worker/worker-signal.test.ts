@@ -20,14 +20,16 @@ async function runStopped(
 ): Promise<string> {
   const task = wholeMessage('Task', { taskId: 'a' })
   const overrunLimit = { seconds: '300', nanos: 0 }
-  const attempt = new WorkerAttempt({
+  const assignment = {
     task,
     overrunLimit,
     attempt: null,
     idempotencyKey: 'a',
     lastAttempt: false,
     mayLeaseNext: false,
-  })
+    lostWorkerCount: 0,
+  }
+  const attempt = new WorkerAttempt(assignment, new AbortController().signal)
   const reporting = { started() {}, progress: () => true, overdue() {}, failed() {} }
   const running = attempt.run({ '*': handler }, reporting)
   await begun
@@ -42,7 +44,7 @@ test('CLIENT-25: returning after an abort is a success only if the handler never
   const unaware: WorkerHandler = (_, { attemptNumber }) => nextTurn(attemptNumber)
   const causes = ['TIMED_OUT', 'LEASE_LOST', 'WORKER_STOPPED', 'REPLACED'] as const
   const outcomes = await Promise.all(causes.map((cause) => runStopped(aware, cause)))
-  assert.deepEqual(outcomes, ['failed', 'failed', 'interrupted', 'counts in time'])
+  assert.deepEqual(outcomes, ['failed', 'interrupted', 'interrupted', 'counts in time'])
   for (const cause of causes) assert.equal(await runStopped(unaware, cause), 'counts late')
   const command = Object.assign(aware, { throwsIfStopped: true })
   assert.equal(await runStopped(command, 'LEASE_LOST'), 'counts late')

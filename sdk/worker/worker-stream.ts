@@ -33,6 +33,8 @@ export interface StreamEvents {
   readonly overdueCount: () => number
   /** Called when all leases have been renewed until `ttlMs` after `sentMs`. */
   readonly onRenewed: (sentMs: number, ttlMs: number) => void
+  /** Called when a keepalive is late by more than half the lease time, `ttlMs`. */
+  readonly onStall: (lateMs: number, ttlMs: number) => void
   readonly onAssignment: (assignment: Assignment) => void
   readonly onRevocation: (revocation: Revocation) => void
   readonly onReportResult: (result: ReportResult) => void
@@ -41,6 +43,7 @@ export interface StreamEvents {
 }
 
 export class WorkerStream {
+  private readonly connection: Connection
   private readonly callInfo: CallInfo
   private readonly events: StreamEvents
   private readonly call: ClientDuplexStream<object, object>
@@ -61,6 +64,7 @@ export class WorkerStream {
 
   constructor(connection: Connection, hello: Hello, events: StreamEvents) {
     this.callInfo = { endpoint: connection.address }
+    this.connection = connection
     this.events = events
     this.call = connection.duplex(methodOf('PollTasks'))
     this.call.on('data', (message: MessageOutputs['PollTasksResponse']) => this.dispatch(message))
@@ -68,10 +72,7 @@ export class WorkerStream {
       this.end(connection.toSchedulerError(error as never, this.callInfo)),
     )
     this.call.on('end', () => this.end(this.createLostError('the stream ended')))
-    this.silence = setTimeout(
-      () => this.end(this.createLostError('no welcome in time')),
-      welcomeMsMax,
-    )
+    this.silence = setTimeout(() => this.endSilent('no welcome in time'), welcomeMsMax)
     this.call.write({ hello: { ...hello, acceptsBatches: true } })
   }
 
@@ -100,6 +101,15 @@ export class WorkerStream {
       this.keepalive()
       this.barrier = { sequence: this.sequence, pass }
     })
+  }
+
+  /**
+   * Gives up the connection along with the stream. If a firewall has forgotten the connection, a
+   * new stream on it would be just as silent, and gRPC notices that only after the leases are lost.
+   */
+  private endSilent(details: string): void {
+    this.connection.reconnect()
+    this.end(this.createLostError(details))
   }
 
   private end(error: SchedulerError): void {
@@ -133,11 +143,12 @@ export class WorkerStream {
     const intervalMs = Math.max(100, msOf(welcome.keepaliveInterval) ?? ttlMs / 4)
     clearTimeout(this.silence)
     const silentMs = ttlMs * silentShare
-    this.silence = setTimeout(
-      () => this.end(this.createLostError('no keepalive was answered')),
-      silentMs,
-    )
+    this.silence = setTimeout(() => this.endSilent('no keepalive was answered'), silentMs)
+    let dueMs = monotonicMs() + intervalMs
     this.keepalives = setTimeout(() => {
+      const lateMs = monotonicMs() - dueMs
+      dueMs += lateMs + intervalMs
+      if (lateMs > ttlMs / 2) this.events.onStall(lateMs, ttlMs)
       this.keepalive()
       if (!this.isOver) this.keepalives?.refresh()
     }, intervalMs)

@@ -27,6 +27,13 @@ export interface WorkerContext {
    * a success, unless the cause is `REPLACED`.
    */
   readonly signal: AbortSignal
+  /**
+   * This signal is aborted as soon as the worker begins to shut down. The handler may still run
+   * until the stop timeout. A long one can save its place and call `stopping.throwIfAborted()`,
+   * which hands the task to another worker without using up an attempt. If it returns instead, the
+   * task is completed.
+   */
+  readonly stopping: AbortSignal
   /** The number of this attempt, starting at 1. */
   readonly attemptNumber: number
   /**
@@ -130,8 +137,8 @@ export interface WorkerSettings<Payloads extends object> {
   /**
    * Called for errors outside handlers, such as a lost connection or a result that came too late.
    * The worker keeps running. An outage is reported once, and again only if its cause changes. By
-   * default only two cases are logged: a handler that ignores its signal, and an outcome that the
-   * server rejected as invalid.
+   * default a plain worker logs only what affects a task, such as a lost lease, a blocked event
+   * loop or a handler that ignores its signal. An application logs all errors.
    */
   readonly onError?: (error: SchedulerError) => void
   /**

@@ -379,6 +379,34 @@ test('handlers are aborted when their leases are not renewed', async (t) => {
   end(undefined)
 })
 
+test('a worker gives up the connection of a stream that has fallen silent', async (t) => {
+  const { gateway, stream } = await start(t, () => {}, { ttlMs: 500 })
+  const { peer } = stream
+  stream.isResponding = false
+  assert.notEqual((await gateway.stream(1)).peer, peer)
+})
+
+test('tasks that lost a worker run together, unless one must run apart (CLIENT-31)', async (t) => {
+  const once = { lostWorkerCount: 1 }
+  const [twice, last] = [{ lostWorkerCount: 2 }, { ...once, lastAttempt: true }]
+  const pairs = [
+    [once, once, 'runs'],
+    [twice, {}, 'runs'],
+    [once, twice, 'is put off'],
+    [last, once, 'is put off'],
+  ] as const
+  for (const [first, second, expected] of pairs) {
+    const { handler, end } = held()
+    const mail: Handler = (task, context) => task.taskId === 'first' && handler(task, context)
+    const { stream } = await start(t, mail, { ttlMs: 60_000, onError() {} })
+    stream.assign('first', {}, first)
+    stream.assign('second', {}, second)
+    await until(() => stream.reports('second').length > 0)
+    assert.equal(stream.reports('second')[0]?.snoozed ? 'is put off' : 'runs', expected)
+    end(undefined)
+  }
+})
+
 test('after reconnecting, a worker lists its leases and resends unconfirmed outcomes (CLIENT-12)', async (t) => {
   const { handler, contexts, end } = held()
   const { gateway, stream } = await start(t, handler)

@@ -7,6 +7,7 @@
 //       permanently. The lease token makes the report idempotent.
 
 import { randomUUID } from 'node:crypto'
+import { setMaxListeners } from 'node:events'
 import { hostname } from 'node:os'
 import { isInTime, monotonicMs } from '../base/clock.ts'
 import { Cluster } from '../calls/cluster.ts'
@@ -20,10 +21,16 @@ import { createClientSecurity, type SecurityOptions } from '../calls/security.ts
 import { elsewhere, shape } from '../base/shape.ts'
 import { createWarningEmitter, type Warning } from '../base/warnings.ts'
 import { shortName, wireDuration } from '../base/wire-values.ts'
-import { type Handlers, logFailure, overdueAfterMs, WorkerAttempt } from './worker-attempt.ts'
+import {
+  type Handlers,
+  logFailure,
+  overdueAfterMs,
+  type Reporting,
+  WorkerAttempt,
+} from './worker-attempt.ts'
 import { chooseFallback, fallbacksMax } from './worker-fallback.ts'
 import { Outage } from './worker-outage.ts'
-import { buildAbandonedOutcome, type AttemptAborted } from './worker-outcomes.ts'
+import { AttemptAborted, buildAbandonedOutcome, errorToOutcome, Snooze } from './worker-outcomes.ts'
 import {
   type Assignment,
   type HeldLease,
@@ -32,15 +39,21 @@ import {
   type Revocation,
   WorkerStream,
 } from './worker-stream.ts'
+import {
+  computeStartPauseMs,
+  drawSuspectDelayMs,
+  mustRunApart,
+  Suspects,
+} from './worker-suspects.ts'
 import type { StopOptions, WorkerHealth, WorkerOptions } from './worker-types.ts'
 
 export const concurrencyDefault = 10
 export const concurrencyMax = 10_000
-const stopMsDefault = 30_000
+export const stopMsDefault = 30_000
 const graceMsDefault = 1_000
 /** How long `stop` waits for a node to acknowledge the reports about abandoned handlers. */
 const lastReportsMsMax = 1_000
-const leaseTtlMsDefault = 15_000
+export const leaseTtlMsDefault = 15_000
 const clientVersion = '@schedd/client 0.8.0'
 
 /**
@@ -97,8 +110,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     string,
     { readonly attempt: WorkerAttempt; kind: ReportKind }
   >()
-  /** An application replaces this with one that all its pools share. */
+  /** An application replaces these two with ones that all its pools share. */
   private outage = new Outage()
+  private suspects = new Suspects()
+  /** This is aborted when the worker begins to stop. All handlers share its signal. */
+  private readonly shutdown = new AbortController()
   private state: State = 'new'
   private stream: WorkerStream | undefined
   private running = 0
@@ -136,6 +152,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       const why = `of ${concurrency} leaves no room for a batch of ${name}`
       throw invalidArgument('concurrency', `${why}: give at least ${batch.size}`)
     }
+    setMaxListeners(0, this.shutdown.signal)
     this.options = options
     this.concurrency = concurrency
     this.workerId = options.workerId ?? newWorkerId()
@@ -209,6 +226,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       },
       overdueCount: () => this.countOverdue(),
       onRenewed: (sentMs, ttlMs) => this.handleRenewal(sentMs, ttlMs),
+      onStall: (lateMs, ttlMs) => this.reportStall(lateMs, ttlMs),
       onAssignment: (assignment) => this.handleAssignment(assignment),
       onRevocation: (revocation) => this.handleRevocation(revocation),
       onReportResult: (result) => this.handleReportResult(result),
@@ -246,7 +264,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
       // A finished attempt is still reported. Its lease may be gone only because its outcome was
       // already recorded.
-      if (attempt?.outcome === undefined) attempt?.abort('LEASE_LOST')
+      if (attempt !== undefined) this.loseLease(attempt)
     }
     for (const attempt of this.attempts.values()) this.reportOutcome(attempt)
     if (this.state === 'draining') this.stream?.write({ drain: {} })
@@ -306,7 +324,24 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       this.leaseTimer = setTimeout(() => this.watchLeaseDeadline(), Math.ceil(leftMs))
       return
     }
-    for (const attempt of this.attempts.values()) attempt.abort('LEASE_LOST')
+    for (const attempt of this.attempts.values()) this.loseLease(attempt)
+  }
+
+  private loseLease(attempt: WorkerAttempt): void {
+    if (attempt.isAborted || attempt.outcome !== undefined) return
+    attempt.abort('LEASE_LOST')
+    const what = `the lease of task ${attempt.taskId} was lost, or could not be renewed in time`
+    this.reportProblem('LEASE_LOST', `${what}, so its handler was told to stop`)
+  }
+
+  /** Nothing else would explain why a handler that computes is run again and again. */
+  private reportStall(lateMs: number, ttlMs: number): void {
+    if (this.attempts.size === 0) return
+    const message =
+      `the worker could not renew its leases for ${Math.round(lateMs / 1_000)} s, and they last ` +
+      `${ttlMs / 1_000} s: a handler blocks the event loop, or the process was suspended. Move ` +
+      'such work to a thread, or raise the lease time above the longest such call'
+    this.reportProblem('WORKER_STALLED', message)
   }
 
   private handleRevocation({ taskId, leaseToken, reason }: Revocation): void {
@@ -317,7 +352,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const isHeld = cause === 'REPLACED' || (cause === 'TIMED_OUT' && attempt.mayOverrun)
     if (cause === 'CANCELLED' || cause === 'TERMINATED') attempt.isCancelled = true
     else if (!isHeld) attempt.isRevoked = true
-    attempt.abort(cause)
+    if (cause === 'LEASE_LOST') this.loseLease(attempt)
+    else attempt.abort(cause)
   }
 
   // ---- attempts
@@ -334,27 +370,44 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   }
 
   private handleAssignment(assignment: Assignment): void {
-    const attempt = new WorkerAttempt(assignment)
+    const attempt = new WorkerAttempt(assignment, this.shutdown.signal)
     this.credits = Math.max(0, this.credits - 1)
     if (this.attempts.has(attempt.name)) return
     this.attempts.set(attempt.name, attempt)
     if (this.state !== 'running' || this.running >= this.concurrency) {
       attempt.outcome = { released: {} }
       this.reportOutcome(attempt)
-      return
-    }
-    void this.run(attempt)
+    } else if (attempt.lostWorkerCount > 0) this.runSuspect(attempt)
+    else void this.run(attempt)
   }
 
-  private async run(attempt: WorkerAttempt): Promise<void> {
+  /** Runs a task that has lost its last worker, or puts it off (CLIENT-31). */
+  private runSuspect(attempt: WorkerAttempt): void {
+    if (!this.suspects.admit(attempt)) {
+      attempt.outcome = errorToOutcome(new Snooze(drawSuspectDelayMs()))
+      this.reportOutcome(attempt)
+      return
+    }
+    const isApart = mustRunApart(attempt)
+    if (isApart) {
+      const message =
+        `task ${attempt.taskId} has lost its worker before, and now runs apart from other such ` +
+        'tasks: if this worker crashes too, that task is the likely cause'
+      this.reportProblem('WORKER_LOST', message)
+    }
+    void this.run(attempt, isApart ? computeStartPauseMs(attempt) : 0)
+  }
+
+  private async run(attempt: WorkerAttempt, delayMs = 0): Promise<void> {
     this.running += 1
     const { handlers } = this.options as { handlers: object }
-    const outcome = await attempt.run(handlers as Handlers, {
+    const reporting: Reporting = {
       started: () => this.report(attempt, 'started', { started: {} }),
       progress: (progress) => this.report(attempt, 'progress', { progress }),
       overdue: (reason) => this.reportOverdueHandler(attempt, reason),
       failed: this.options.onHandlerError ?? logFailure,
-    })
+    }
+    const outcome = await attempt.run(handlers as Handlers, reporting, delayMs)
     this.running -= 1
     // `stop` has abandoned this handler, and has already set the attempt's outcome.
     if (attempt.outcome !== undefined) return
@@ -399,7 +452,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     const { attempt, kind } = pending
     const error = status && convertItemError(status, {}, '')
     if (kind !== 'outcome') {
-      if (error?.code === 'STALE_LEASE') attempt.abort('LEASE_LOST')
+      if (error?.code === 'STALE_LEASE') this.loseLease(attempt)
       // Treat permanently rejected progress as stored, so that it is not sent again.
       if (kind === 'progress') attempt.output?.settle(!error || reportRefusals.has(error.code))
     } else if (error === null) this.forget(attempt)
@@ -443,6 +496,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private forget(attempt: WorkerAttempt): void {
     this.attempts.delete(attempt.name)
     this.keepingSlots.delete(attempt)
+    if (attempt.lostWorkerCount > 0) this.suspects.remove(attempt)
     this.giveCredit()
     if (this.attempts.size === 0) this.idle?.()
   }
@@ -456,6 +510,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     }
     this.state = 'draining'
     this.stream?.write({ drain: {} })
+    this.shutdown.abort(new AttemptAborted('WORKER_STOPPED'))
     for (const { batch } of Object.values(this.options.handlers as Handlers)) batch?.flush()
     // Assignments that were in transit arrive before `caughtUp` resolves, and are released.
     const isIdle = async (): Promise<void> => {

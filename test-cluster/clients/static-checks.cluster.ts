@@ -45,6 +45,7 @@ test('gofmt and go vet find nothing, and the client uses only the standard libra
   if (go === undefined || GOWORK === undefined) return
   assert.equal(await go.run('git ls-files ":/*.go" | xargs gofmt -s -l', goModule), '')
   assert.equal(await go.run('go list -m all', goModule), 'schedd.invalid/schedd.git/clients/go\n')
-  const vet = 'go vet ./... ./internal/pgtest; go vet ../../test-cluster/soak/worker.go'
-  await go.run(vet, goModule, { GOWORK })
+  const programs = ['soak/worker.go', 'worker-processes/program.go']
+  const vets = programs.map((path) => `go vet ../../test-cluster/${path}`)
+  await go.run(['go vet ./... ./internal/pgtest', ...vets].join('; '), goModule, { GOWORK })
 })

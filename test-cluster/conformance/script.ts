@@ -29,6 +29,7 @@ export interface Request {
   readonly requestIds?: readonly string[]
   readonly pageToken?: string
   readonly next?: object | null
+  readonly stopping?: boolean
 }
 
 export interface SeenCall {

@@ -295,6 +295,23 @@ export const workerCases: readonly Case[] = [
     },
   },
   {
+    name: 'stop: the lease is kept at an older node, which refuses to hear of the stop',
+    async run(s) {
+      const asOlderNode = refuse(invalid('stopping', 'is not a field'))
+      s.script.always('renew', (call) =>
+        call.request.stopping ? asOlderNode(call) : call.forward(),
+      )
+      const run = await startRunningTask(s, 2 * shortLeaseMs)
+      const stopping = s.ok('stopWorker', { deadlineMs: waitMsMax })
+      await s.script.waitForCalls('renew', s.script.calls('renew').length + 3)
+      const announced = s.script.calls('renew').slice(-2)
+      assert.ok(!announced.every(({ request }) => request.stopping), 'it repeats the refused field')
+      await s.finish(run, done)
+      await stopping
+      await assertDoneOnce(s)
+    },
+  },
+  {
     name: 'stop: an idle worker leaves no long poll behind that takes a task',
     async run(s) {
       await s.ok('startWorker', { concurrency: 1, leaseTtlMs: longLeaseMs })

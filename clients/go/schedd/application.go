@@ -144,12 +144,16 @@ func (a *Application) implement(job AnyJob, batchSize int, newHandler handlerMak
 	own.newHandler, own.batchSize = newHandler, batchSize
 }
 
-// Work calls Run, and also stops at SIGTERM or SIGINT. A second signal ends the process at once,
-// unless the program handles signals itself.
+// Signals closer together than this count as one. A terminal signals the whole process group, and a
+// wrapper process may forward the same signal again.
+const signalDebounce = 2 * time.Second
+
+// Work calls Run, and also stops at SIGTERM or SIGINT. A further signal, at least two seconds later,
+// ends the process at once, unless the program handles signals itself.
 func (a *Application) Work(ctx context.Context) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(ctx, stop)
+	context.AfterFunc(ctx, func() { time.AfterFunc(signalDebounce, stop) })
 	return a.Run(ctx)
 }
 

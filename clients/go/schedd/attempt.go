@@ -35,9 +35,10 @@ type assignment struct {
 		AttemptNumber int
 		LeaseToken    int64
 	}
-	IdempotencyKey string
-	LastAttempt    bool
-	OverrunLimit   time.Duration
+	IdempotencyKey  string
+	LastAttempt     bool
+	OverrunLimit    time.Duration
+	LostWorkerCount int
 }
 
 // attempt runs one handler, keeps its lease alive and reports its outcome.
@@ -52,6 +53,8 @@ type attempt struct {
 	// mayOverrun means that the cluster waits for the handler beyond its timeout, and accepts a late
 	// success.
 	mayOverrun bool
+	// lostWorkerCount is how many attempts in a row, just before this one, have lost their worker.
+	lostWorkerCount int
 	// isRevoked means that a node has ended the attempt, so only a success is still worth a report.
 	isRevoked atomic.Bool
 	// isCancelled means that the task was cancelled. The outcome is then ignored, but it is still
@@ -61,11 +64,12 @@ type attempt struct {
 
 func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 	return &attempt{
-		worker:     w,
-		taskID:     leased.Task.ID,
-		name:       object{"leaseToken": leased.Attempt.LeaseToken},
-		askedAt:    askedAt,
-		mayOverrun: leased.OverrunLimit > 0,
+		worker:          w,
+		taskID:          leased.Task.ID,
+		name:            object{"leaseToken": leased.Attempt.LeaseToken},
+		askedAt:         askedAt,
+		mayOverrun:      leased.OverrunLimit > 0,
+		lostWorkerCount: leased.LostWorkerCount,
 		job: &Job{
 			Task:           leased.Task,
 			Attempt:        leased.Attempt.AttemptNumber,
@@ -81,6 +85,19 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 
 func (a *attempt) run(values context.Context) {
 	w := a.worker
+	if a.lostWorkerCount > 0 {
+		if !w.suspects.admit(a.mustRunApart()) {
+			a.deliver(context.Background(), buildSnoozeReport(drawSuspectDelay()))
+			return
+		}
+		defer w.suspects.leave()
+	}
+	if a.mustRunApart() {
+		const format = "task %s has lost its worker before, and now runs apart from other such tasks: " +
+			"if this worker crashes too, that task is the likely cause"
+		w.config.OnError(fmt.Errorf(format, a.taskID))
+		sleep(w.leasing, a.computeStartPause())
+	}
 	if w.leasing.Err() != nil || a.leaseLeft(a.askedAt) <= 0 {
 		a.release()
 		return
@@ -198,6 +215,13 @@ func (a *attempt) handle(ctx context.Context) report {
 	outcome := <-done
 	// Stopping on request is not reported as a handler error, unless the cause is a timeout.
 	cause := context.Cause(ctx)
+	if cause == nil && a.job.hasMadeWay(failure) {
+		cause = ErrWorkerStopped
+	}
+	if cause == ErrLeaseLost {
+		const format = "the handler of task %s was told to stop: %w"
+		a.worker.config.OnError(fmt.Errorf(format, a.taskID, cause))
+	}
 	hasObeyed := cause != nil && cause != ErrAttemptTimedOut && errors.Is(failure, cause)
 	if outcome.verb == ":fail" && !hasObeyed {
 		a.worker.config.OnHandlerError(a.job, failure)
@@ -206,6 +230,9 @@ func (a *attempt) handle(ctx context.Context) report {
 	// RetryAfter, which the handler returns deliberately.
 	if failed, ok := outcome.fields["failed"].(object); ok && failed["permanent"] == nil && failed["retryAfter"] == nil {
 		failed["interrupted"], failed["timedOut"] = cause == ErrWorkerStopped, cause == ErrAttemptTimedOut
+		if cause == ErrLeaseLost {
+			failed["interrupted"], failed["leaseLost"] = true, true
+		}
 	}
 	return outcome
 }
@@ -240,13 +267,20 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 	expiry := time.AfterFunc(a.leaseLeft(a.askedAt), func() { abort(ErrLeaseLost) })
 	defer expiry.Stop()
 	isOlderNode := false
-	for sentAt := a.askedAt; a.awaitHeartbeat(ctx, sentAt.Add(interval)); {
+	// Once the lease says that its worker is stopping, a kill costs no attempt (ATTEMPT-4). The
+	// channel is nil after a node has heard that, or has refused to hear it.
+	stopping := a.job.Stopping()
+	for sentAt := a.askedAt; a.awaitHeartbeat(ctx, sentAt.Add(interval), stopping); {
 		fields := object{}
 		unsent, version := a.job.output.unsent()
 		if unsent != nil && isOlderNode {
 			unsent = &attemptProgress{Progress: unsent.Progress}
 		}
 		fields["progress"] = unsent
+		announcesStop := stopping != nil && a.worker.leasing.Err() != nil
+		if announcesStop {
+			fields["stopping"] = true
+		}
 		r := a.worker.client.newReport(a.taskID, a.name, report{":heartbeat", fields})
 		// Keep each try short, so that there is time to renew at another node if this one is
 		// silent.
@@ -258,6 +292,12 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 		}
 		tries := a.worker.client.newTries()
 		err := tries.run(ctx, r, &answer)
+		if announcesStop && (err == nil || err.Code == ErrInvalidArgument) {
+			stopping = nil
+			if err != nil {
+				continue // Nodes before 0.8.0 refuse the field.
+			}
+		}
 		if err != nil && err.Code == ErrInvalidArgument && unsent != nil && !isOlderNode {
 			// Nodes before 0.6.0 accept only the progress text. Drop the rest, or the lease would
 			// expire.
@@ -288,14 +328,15 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 	}
 }
 
-// awaitHeartbeat waits until a heartbeat is due or the handler has new output. It returns false if
-// ctx ends.
-func (a *attempt) awaitHeartbeat(ctx context.Context, dueAt time.Time) bool {
+// awaitHeartbeat waits until a heartbeat is due, the handler has new output or stopping is closed.
+// It returns false if ctx ends.
+func (a *attempt) awaitHeartbeat(ctx context.Context, dueAt time.Time, stopping <-chan struct{}) bool {
 	if !sleep(ctx, min(outputInterval, time.Until(dueAt))) {
 		return false
 	}
 	select {
 	case <-a.job.output.changed:
+	case <-stopping:
 	case <-time.After(time.Until(dueAt)):
 	case <-ctx.Done():
 	}

@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -43,6 +44,35 @@ func TestInvalidConfigurationsNameTheirField(t *testing.T) {
 		}
 		equal(t, refusal.Violations[0].Field, try.field)
 	}
+}
+
+func TestOneTimeoutGivesUpAllIdleConnections(t *testing.T) {
+	t.Parallel()
+	// The server answers only a connection's first request, as if a firewall then forgot it.
+	var seen sync.Map
+	var together sync.WaitGroup
+	together.Add(2)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, isForgotten := seen.LoadOrStore(r.RemoteAddr, true); isForgotten {
+			<-r.Context().Done()
+		} else if strings.HasSuffix(r.URL.Path, "together") {
+			together.Done()
+			together.Wait()
+		}
+		_, _ = w.Write([]byte(`{}`))
+	}))
+	defer server.Close()
+	client := must(NewClient(Config{Endpoints: []string{server.URL}}))
+	isAnswered := func(path string, timeout time.Duration) bool {
+		r := client.newRequest(http.MethodGet, path, nil)
+		r.attemptTimeout = timeout
+		return client.newTries().next(t.Context(), r, &struct{}{}) == nil
+	}
+	other := make(chan bool)
+	go func() { other <- isAnswered("together", time.Minute) }()
+	equal(t, isAnswered("together", time.Minute) && <-other, true)
+	equal(t, isAnswered("lost", 100*time.Millisecond), false)
+	equal(t, isAnswered("again", time.Minute), true)
 }
 
 func TestEnvironmentNamesTheNodesAndTheirAuthority(t *testing.T) {

@@ -43,6 +43,11 @@ func simplifyFailure(failed object, why string) (change string) {
 		delete(failed, "unreadable")
 		return "it becomes a dead letter without being offered to other workers"
 	}
+	// Nodes before 0.8.0 refuse this field.
+	if failed["leaseLost"] == true {
+		delete(failed, "leaseLost")
+		return "it is reported as if the worker had stopped"
+	}
 	asked, _ := failed["retryAfter"].(time.Duration)
 	for _, most := range []time.Duration{waitMax, olderRetryAfterMax} {
 		if asked > most {

@@ -53,6 +53,21 @@ type Job struct {
 	starts *starts
 }
 
+// Stopping returns a channel that is closed as soon as the worker begins to shut down. The handler
+// may still run until the stop timeout. A long one can save its place and return
+// [ErrWorkerStopped], which hands the task to another worker without using up an attempt.
+func (j *Job) Stopping() <-chan struct{} {
+	if j.worker == nil {
+		return nil
+	}
+	return j.worker.leasing.Done()
+}
+
+// hasMadeWay returns whether a handler's error hands its task back after [Job.Stopping].
+func (j *Job) hasMadeWay(err error) bool {
+	return j.worker != nil && j.worker.leasing.Err() != nil && errors.Is(err, ErrWorkerStopped)
+}
+
 // JSONHandler decodes the payload for a handler. If it cannot be decoded, the task fails
 // permanently.
 func JSONHandler[Payload any](handle func(context.Context, *Job, Payload) (any, error)) Handler {

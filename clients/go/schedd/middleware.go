@@ -87,7 +87,7 @@ func applyRetryOn(ctx context.Context, job *Job, retryOn func(error) bool, err e
 	}
 	later, snooze := (*retryAfterError)(nil), (*snoozeError)(nil)
 	isMisuse := errors.Is(err, errNextNotCalled) || errors.Is(err, errNextCalledTwice)
-	if isMisuse || errors.As(err, &later) || errors.As(err, &snooze) || retryOn(err) {
+	if isMisuse || job.hasMadeWay(err) || errors.As(err, &later) || errors.As(err, &snooze) || retryOn(err) {
 		return err
 	}
 	return Permanent(err)

@@ -60,7 +60,7 @@ func (a *Application) buildWorkers(client *Client, labels map[string]string) (wo
 		workers = append(workers, worker)
 	}
 	for _, worker := range workers {
-		worker.outage = workers[0].outage
+		worker.outage, worker.suspects = workers[0].outage, workers[0].suspects
 		if len(workers) > 1 {
 			worker.config.Labels["schedd/pools"] = strconv.Itoa(len(workers))
 		}

@@ -94,6 +94,9 @@ func (t *tries) next(ctx context.Context, r *request, answer any) *Error {
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		t.timeouts++
+		// A firewall that has forgotten this connection has forgotten the idle ones too. Trying them
+		// one by one would take longer than a lease lasts.
+		t.client.http.CloseIdleConnections()
 	}
 	if err.TryAgain == TryAgainSameRequestID && t.maybeApplied == nil {
 		t.maybeApplied = err

@@ -91,8 +91,9 @@ type Worker struct {
 	runningCount atomic.Int32
 	// hasConnected means that a node has answered a poll, and isConnected that it was the latest.
 	hasConnected, isConnected atomic.Bool
-	// outage is shared by all pools of an application.
-	outage *outage
+	// outage and suspects are shared by all pools of an application.
+	outage   *outage
+	suspects *suspects
 	// hasOtherHandlers means that the application has handlers that this worker lacks.
 	hasOtherHandlers bool
 	// overdueCount is the number of handlers that keep running although their context has ended.
@@ -167,7 +168,8 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	}
 	config.Handlers = handlers
 	return &Worker{
-		client: c, config: config, slots: make(chan struct{}, config.Concurrency), outage: &outage{},
+		client: c, config: config, slots: make(chan struct{}, config.Concurrency),
+		outage: &outage{}, suspects: &suspects{},
 		leasing: newStage(), handling: newStage(), waiting: newStage(), reporting: newStage(),
 	}, nil
 }
@@ -184,6 +186,10 @@ func (w *Worker) Run(ctx context.Context) error {
 	}
 	defer w.reporting.end(nil)
 	defer context.AfterFunc(ctx, func() {
+		if count := w.runningCount.Load(); count > 0 {
+			const message = "schedd worker is stopping: its running jobs are handed back unless they end in time"
+			w.config.logger().Info(message, "jobs", count, "timeout", w.config.StopTimeout)
+		}
 		deadline, cancel := context.WithTimeout(context.Background(), w.config.StopTimeout)
 		defer cancel()
 		_ = w.Shutdown(deadline) // Run reports the end.

@@ -1,5 +1,6 @@
 """If this breaks, an answer is misread, or a broken one ends a call with a foreign exception."""
 
+import asyncio
 import contextlib
 import http.client
 import io
@@ -8,6 +9,7 @@ import json
 import os
 import random
 import socket
+import socketserver
 import threading
 import time
 import unittest
@@ -16,7 +18,10 @@ from datetime import timedelta
 from typing import Any, Optional, cast
 
 from schedd import Backoff, Client, SchedulerError, Worker
-from schedd._http import HEAD_BYTES_MAX, BadResponse, HttpResponse, ResponseParser
+from schedd._async.runtime import AsyncTransport
+from schedd._blocking import Transport
+from schedd._clock import monotonic
+from schedd._http import HEAD_BYTES_MAX, BadResponse, HttpResponse, NoAnswer, ResponseParser
 from schedd._retries import Call
 
 SEED = int(os.environ.get("SEED", "1"))
@@ -171,6 +176,46 @@ class ForeignServerTest(unittest.TestCase):
             running.start()
             running.join(60)
         self.assertFalse(running.is_alive())
+
+
+class ForgottenConnectionTest(unittest.TestCase):
+    """The server answers only a connection's first request, as if a firewall then forgot it."""
+
+    def setUp(self) -> None:
+        both = threading.Barrier(2)
+
+        class Forgetful(socketserver.StreamRequestHandler):
+            def handle(self) -> None:
+                if self.rfile.readline() == b"together\n":
+                    both.wait()
+                self.wfile.write(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n")
+                with contextlib.suppress(OSError):
+                    self.rfile.read()
+
+        server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Forgetful)
+        server.daemon_threads = True
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        with Client(f"127.0.0.1:{server.server_address[1]}") as client:
+            self.endpoint = client._calls.settings.nodes.current
+
+    def test_one_timeout_gives_up_all_idle_connections(self) -> None:
+        blocking, awaiting = Transport(None), AsyncTransport(None)
+
+        async def check(exchange: Any) -> None:
+            def send(request: bytes, seconds: float = 30) -> Any:
+                return exchange(self.endpoint, request, monotonic() + seconds)
+
+            await asyncio.gather(send(b"together\n"), send(b"together\n"))
+            with self.assertRaises(NoAnswer):
+                await send(b"lost\n", 1)
+            self.assertEqual((await send(b"again\n")).status, 200)
+            await awaiting.close()
+
+        asyncio.run(check(awaiting.exchange))
+        asyncio.run(check(lambda *given: asyncio.to_thread(blocking.exchange, *given)))
+        blocking.close()
 
 
 def ok(answer: object) -> bytes:

@@ -77,14 +77,20 @@ class Transport:
         except OSError as error:
             # Before Python 3.10, socket.timeout is not a TimeoutError.
             cause = TimeoutError("timed out") if isinstance(error, socket.timeout) else error
+            if connection is not None and isinstance(cause, TimeoutError):
+                # A firewall that has forgotten this connection has forgotten the idle ones too.
+                self._drop_idle()
             raise NoAnswer(cause, was_sent=connection is not None) from error
         finally:
             if connection is not None:
                 self._release(endpoint, connection, response is not None and response.is_reusable)
 
     def close(self) -> None:
+        self.is_closed = True
+        self._drop_idle()
+
+    def _drop_idle(self) -> None:
         with self._lock:
-            self.is_closed = True
             while self._idle:
                 self._idle.pop()[2].close()
 

@@ -108,6 +108,10 @@ class _Pool:
             connection.writer.transport.abort()
         return None
 
+    def drop_idle(self) -> None:
+        while self.idle:
+            self.idle.pop()[1].writer.transport.abort()
+
 
 class AsyncTransport:
     """Sends HTTP requests over a pool of keep-alive connections."""
@@ -134,13 +138,15 @@ class AsyncTransport:
         try:
             return await await_with_deadline(deadline, send_and_receive())
         except OSError as error:
+            if was_sent and isinstance(error, TimeoutError):
+                # A firewall that has forgotten this connection has forgotten the idle ones too.
+                # Trying them one by one would take longer than a lease lasts.
+                pool.drop_idle()
             raise NoAnswer(error, was_sent=was_sent) from error
 
     async def close(self) -> None:
         self.is_closed = True
-        idle = self._pool().idle
-        while idle:
-            idle.pop()[1].writer.transport.abort()
+        self._pool().drop_idle()
         # The sockets are closed in the loop's next turn.
         await asyncio.sleep(0)
 

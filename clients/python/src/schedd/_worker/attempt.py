@@ -6,8 +6,9 @@ server does. A handler is therefore aborted before another worker can get its ta
 
 import asyncio
 import math
+import threading
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from typing import Any, Optional
 
@@ -19,11 +20,18 @@ from schedd._outcomes import (
     AttemptAborted,
     Outcome,
     build_abandoned_outcome,
+    build_snooze,
     build_timeout_outcome,
 )
 from schedd._retries import Call, escape_id
 from schedd._wire import Json
 from schedd._worker.fallback import FALLBACKS_MAX, choose_fallback
+from schedd._worker.suspects import (
+    Suspects,
+    compute_start_pause,
+    draw_suspect_delay,
+    must_run_apart,
+)
 from schedd._worker.task import Assignment, WorkerTask
 
 # The worker learns of a cancellation only from a heartbeat's response, so it sends heartbeats at
@@ -64,13 +72,16 @@ class AttemptContext:
     on_error: Callable[[SchedulerError], None]
     kills_handlers: bool = False
     """Whether `run` kills a handler that ignores its abort, so that none is ever overdue."""
+    stopping: threading.Event = field(default_factory=threading.Event)
+    """This is set when the worker begins to shut down. All handlers share it."""
+    suspects: Suspects = field(default_factory=Suspects)
 
 
 class WorkerAttempt:
     def __init__(self, context: AttemptContext, assignment: Assignment, asked: float) -> None:
         """`asked` is when the request for the lease was first sent, on the monotonic clock."""
         self._context = context
-        self._task = WorkerTask(assignment)
+        self._task = WorkerTask(assignment, stopping=context.stopping)
         self._renewed = asked
         # The attempt's `deadline_time` is not used, because it is on the server's clock and
         # includes the time for reporting.
@@ -86,9 +97,37 @@ class WorkerAttempt:
         # reported to free the task's slot in the queue's limits.
         self._is_cancelled = False
         self._send_success: Optional[SendSuccess] = None
+        # This is set once a node has heard that the worker is stopping, or has refused to hear it.
+        self._has_announced_stop = False
         self.is_overdue = False
 
     async def run(self, send_success: Optional[SendSuccess]) -> None:
+        if self._task._assignment.lost_worker_count > 0:
+            await self._run_suspect()
+        else:
+            await self._run(send_success)
+
+    async def _run_suspect(self) -> None:
+        """Runs a task that has lost its last worker, or puts it off (CLIENT-31)."""
+        suspects, assignment = self._context.suspects, self._task._assignment
+        if not suspects.admit(assignment):
+            await self._report_end(build_snooze(draw_suspect_delay(), False))
+            return
+        try:
+            if must_run_apart(assignment):
+                message = (
+                    f"task {self._task.task_id} has lost its worker before, and now runs apart "
+                    "from other such tasks: if this worker crashes too, that task is the likely "
+                    "cause"
+                )
+                self._context.on_error(SchedulerError("WORKER_LOST", message))
+                await asyncio.sleep(compute_start_pause(assignment))
+            # Its result leases no next task, which could be a suspect and would be put off.
+            await self._run(None)
+        finally:
+            suspects.leave()
+
+    async def _run(self, send_success: Optional[SendSuccess]) -> None:
         self._send_success = send_success
         # If the lease took long to arrive, it may already have passed to another worker. Confirm it
         # before the handler starts.
@@ -126,6 +165,12 @@ class WorkerAttempt:
             self._handling.cancel()
             loop = asyncio.get_running_loop()
             self._overdue_alarm = loop.call_later(OVERDUE_SECONDS, self._on_overdue, cause)
+            if cause == "LEASE_LOST":
+                message = (
+                    f"the lease of task {self._task.task_id} was lost, or could not be renewed in "
+                    "time, so its handler was told to stop"
+                )
+                self._context.on_error(SchedulerError("LEASE_LOST", message))
 
     def abandon(self) -> None:
         """Gives up on the handler and reports that, as an expired lease would cost an attempt."""
@@ -156,7 +201,8 @@ class WorkerAttempt:
         is_first = True
         while not self._is_revoked:
             await asyncio.sleep(min(HEARTBEAT_SECONDS_MIN, self._seconds_to_renewal(interval)))
-            if is_first or self._task._output.has_update or self._seconds_to_renewal(interval) <= 0:
+            has_news = is_first or self._task._output.has_update or self._must_announce_stop()
+            if has_news or self._seconds_to_renewal(interval) <= 0:
                 is_first = False
                 await self._heartbeat()
                 self._set_alarm()
@@ -164,11 +210,22 @@ class WorkerAttempt:
     def _seconds_to_renewal(self, interval: float) -> float:
         return self._renewed + interval - monotonic()
 
+    def _must_announce_stop(self) -> bool:
+        """Once the lease says that its worker is stopping, a kill costs no attempt (ATTEMPT-4)."""
+        return self._context.stopping.is_set() and not self._has_announced_stop
+
     async def _heartbeat(self) -> None:
         sent, update = monotonic(), self._task._output.build_update()
+        stopping = self._must_announce_stop()
         try:
-            answer = await self._send("heartbeat", {"progress": update.json}, None)
+            fields = {"progress": update.json, "stopping": stopping or None}
+            answer = await self._send("heartbeat", fields, None)
         except SchedulerError as error:
+            if error.code == "INVALID_ARGUMENT" and stopping:
+                # Nodes before 0.8.0 refuse the field.
+                self._has_announced_stop = True
+                await self._heartbeat()
+                return
             if error.code == "INVALID_ARGUMENT" and self._task._output.fall_back_to_text():
                 await self._heartbeat()
                 return
@@ -182,6 +239,7 @@ class WorkerAttempt:
         # The response's `leaseTtl` is ignored. It shrinks as the attempt's timeout approaches, and
         # the alarm handles that timeout separately.
         self._renewed = sent
+        self._has_announced_stop |= stopping
         self._task._output.confirm(update)
         cause = _STOP_REASONS.get(answer.get("stopReason", ""))
         if cause is not None or answer.get("cancelRequested"):

@@ -56,6 +56,10 @@ def _simplify_failure(outcome: Outcome, why: str) -> Optional[Fallback]:
         # Nodes before 0.7.0 refuse this field.
         final = build_failure({**failed, "unreadable": None}, outcome.wait)
         return Fallback(final, "no other worker is asked to read its payload")
+    if failed.get("leaseLost"):
+        # Nodes before 0.8.0 refuse this field.
+        plain = build_failure({**failed, "leaseLost": None}, outcome.wait)
+        return Fallback(plain, "it is reported as if the worker had stopped")
     if any(failed.get(name) for name in NEWER_FIELDS):
         older = {**failed, **dict.fromkeys(NEWER_FIELDS)}
         return Fallback(build_failure(older, outcome.wait), "it counts as an ordinary failure")

@@ -139,7 +139,12 @@ def _convert_error(handlers: Handlers, task: WorkerTask, error: BaseException) -
     if not has_obeyed and not isinstance(error, Snooze):
         handlers.on_failure(error, task)
     verdict = task._verdict[1] if task._verdict and task._verdict[0] is error else None
-    return convert_error_to_outcome(error, task._stop.cause, verdict)
+    # A handler may make way for a shutdown before it is aborted.
+    has_made_way = isinstance(error, AttemptAborted) and error.cause == "WORKER_STOPPED"
+    cause = task._stop.cause or (
+        "WORKER_STOPPED" if has_made_way and task.stopping.is_set() else None
+    )
+    return convert_error_to_outcome(error, cause, verdict)
 
 
 def _find_handler(handlers: Mapping[str, OwnHandler], name: str) -> OwnHandler:

@@ -90,6 +90,7 @@ class _Server:
     ) -> None:
         self.handlers = build_handlers(handlers, prepare=prepare)
         self._link = link
+        self._stopping = threading.Event()
         self._attempts: dict[AttemptKey, tuple[WorkerTask, asyncio.Task[Outcome]]] = {}
 
     def run(self) -> None:
@@ -114,6 +115,9 @@ class _Server:
                 if isinstance(message, messages.Exit):
                     self.handlers.threads.close()
                     return
+                if isinstance(message, messages.Stopping):
+                    self._stopping.set()
+                    continue
                 receive = self._start if isinstance(message, messages.Run) else self._abort
                 loop.call_soon_threadsafe(receive, message)
         # The worker has died. Its tasks will go to other workers, so they must not go on here.
@@ -123,7 +127,7 @@ class _Server:
         self._attempts = {}
         for assignment in run.assignments:
             key = (assignment.task.task_id, assignment.attempt.lease_token)
-            task = WorkerTask(assignment, _ForwardedOutput(self._link, key))
+            task = WorkerTask(assignment, _ForwardedOutput(self._link, key), self._stopping)
             handling = asyncio.ensure_future(run_attempt(self.handlers, task))
             self._attempts[key_of(task)] = (task, handling)
         # The worker has collected this batch already. These callbacks run after the attempts above

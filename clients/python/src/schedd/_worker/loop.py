@@ -48,6 +48,9 @@ STALL_TEXT = (
     "event loop, or a native call holds the interpreter's lock. Raise lease_ttl above the longest "
     "such call, or run the worker with --processes"
 )
+STOP_TEXT = (
+    "worker %s is stopping: its running jobs (%d) are handed back unless they end within %g s"
+)
 
 logger = logging.getLogger("schedd.worker")
 
@@ -232,10 +235,14 @@ class AsyncWorker:
         if self._polling is None:
             return
         self._stop_requested.set()
+        self._context.stopping.set()
+        if count := len(self._list_attempts()):
+            logger.info(STOP_TEXT, self.worker_id, count, seconds)
         self._handlers.flush()
         for pool in self._pools:
             pool.stop_polling()
             if pool.processes is not None:
+                pool.processes.announce_stop()
                 pool.processes.collector.flush()
         await self._wait_until_idle(seconds)
         for attempt in self._list_attempts():

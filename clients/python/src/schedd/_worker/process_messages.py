@@ -36,6 +36,10 @@ class Abort(NamedTuple):
     cause: AbortCause
 
 
+class Stopping(NamedTuple):
+    """Says that the worker has begun to shut down."""
+
+
 class Exit(NamedTuple):
     """Asks an idle process to exit."""
 
@@ -60,7 +64,7 @@ class Done(NamedTuple):
     memory_bytes: int
 
 
-ToProcess = Union[Run, Abort, Exit]
+ToProcess = Union[Run, Abort, Stopping, Exit]
 ToWorker = Union[Ready, Logged, Progressed, Done]
 
 

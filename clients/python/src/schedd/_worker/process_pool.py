@@ -89,6 +89,10 @@ class ProcessPool:
         self._has_changed = asyncio.Event()
         self._keepers = [asyncio.ensure_future(self._keep_process()) for _ in range(self._count)]
 
+    def announce_stop(self) -> None:
+        for process in self._processes:
+            process.announce_stop()
+
     async def close(self) -> None:
         """Lets the idle processes exit, and kills the others."""
         for keeper in self._keepers:
@@ -221,6 +225,7 @@ class _Process:
     def run(self, tasks: Sequence[WorkerTask]) -> "asyncio.Future[Sequence[Outcome]]":
         self.tasks = {key_of(task): task for task in tasks}
         self._outcomes = self._loop.create_future()
+        self.announce_stop()
         self._writer.write(messages.pack(messages.Run([task._assignment for task in tasks])))
         grace = self._loop.time() + self._settings.kill_after.total_seconds()
         self._deadlines = {
@@ -231,6 +236,11 @@ class _Process:
         for key, task in self.tasks.items():
             task._stop.listen(functools.partial(self._abort, key))
         return self._outcomes
+
+    def announce_stop(self) -> None:
+        """Tells the running job that the worker is stopping. `run` tells any later one."""
+        if not self._is_ending and any(task.stopping.is_set() for task in self.tasks.values()):
+            self._writer.write(messages.pack(messages.Stopping()))
 
     def _abort(self, key: AttemptKey, cause: AbortCause) -> None:
         if key not in self.tasks or self._is_ending:

@@ -28,6 +28,8 @@ class Assignment:
     overrun_limit: Optional[timedelta] = None
     """This is set if the cluster lets a handler overrun its timeout, and accepts a late success."""
     may_lease_next: bool = False
+    lost_worker_count: int = 0
+    """The number of attempts in a row, just before this one, that have lost their worker."""
 
 
 class StopSignal:
@@ -63,7 +65,12 @@ class WorkerTask:
     if not TYPE_CHECKING:
         __getattr__ = _celery_names.build_getattr(_celery_names.TASK)
 
-    def __init__(self, assignment: Assignment, output: Optional[AttemptOutput] = None) -> None:
+    def __init__(
+        self,
+        assignment: Assignment,
+        output: Optional[AttemptOutput] = None,
+        stopping: Optional[threading.Event] = None,
+    ) -> None:
         self._assignment = assignment
         self.record: Task = assignment.task
         """The whole task, with its labels, metadata and undecoded payload."""
@@ -76,6 +83,12 @@ class WorkerTask:
         """The number of this attempt, starting at 1."""
         self.last_attempt: bool = assignment.last_attempt
         """True if a failure ends the task. If False, the task may still get too old to retry."""
+        self.stopping: threading.Event = stopping or threading.Event()
+        """An event that is set as soon as the worker begins to shut down.
+
+        The handler may still run until the stop timeout. A long one can save its place and call
+        `raise_if_stopping`. If it returns instead, the task is completed.
+        """
         self._stop = StopSignal()
         self._may_overrun = bool(assignment.overrun_limit)
         self.progress: Optional[str] = None
@@ -138,6 +151,11 @@ class WorkerTask:
         """Raises AttemptAborted if the handler has to stop. Call it between steps of long work."""
         if self.abort_cause is not None:
             raise AttemptAborted(self.abort_cause)
+
+    def raise_if_stopping(self) -> None:
+        """Hands the task to another worker if this one is stopping. That uses up no attempt."""
+        if self.stopping.is_set():
+            raise AttemptAborted("WORKER_STOPPED")
 
     def sleep(self, duration: Duration) -> None:
         """Blocks like `time.sleep`, but raises AttemptAborted once the handler has to stop."""
