@@ -48,8 +48,18 @@ export async function get<Name extends keyof MessageOutputs>(
   signal?: AbortSignal,
 ): Promise<Message<Name>> {
   const init = signal === undefined ? {} : { signal }
-  const read = (): Promise<object> => call('GET', at + formatQueryString(query), init)
+  const read = (): Promise<object> => send(at + formatQueryString(query), init)
   return (await (unqueuedPaths.includes(at) ? read() : withReadSlot(read))) as Message<Name>
+}
+
+/** Calls a method that only reads, but is a POST because its request is too long for a URL. */
+export async function readWithBody<Name extends keyof MessageOutputs>(
+  at: string,
+  request: object,
+  signal: AbortSignal,
+): Promise<Message<Name>> {
+  const init = { ...withJson(request), method: 'POST', signal }
+  return (await withReadSlot(() => send(at, init))) as Message<Name>
 }
 
 function formatQueryString(query: Query): string {
@@ -90,15 +100,18 @@ export async function remove(at: string, query: Query = {}): Promise<void> {
   await call('DELETE', at + formatQueryString(query), {})
 }
 
+/** Makes a change, and lets the pages know of it. */
 async function call(method: string, at: string, init: RequestInit): Promise<object> {
-  const response = await fetchSignedIn(at, { ...init, method })
+  const body: Body = await send(at, { ...init, method })
+  apiEvents.dispatchEvent(new Event('changed'))
+  warn((body.warnings ?? []).map(({ field, message }) => `${field}: ${message}`))
+  return body
+}
+
+async function send(at: string, init: RequestInit): Promise<object> {
+  const response = await fetchSignedIn(at, { method: 'GET', ...init })
   const body = (await response.json().catch(() => ({}))) as Body
-  if (response.ok) {
-    if (method === 'GET') return body
-    apiEvents.dispatchEvent(new Event('changed'))
-    warn((body.warnings ?? []).map(({ field, message }) => `${field}: ${message}`))
-    return body
-  }
+  if (response.ok) return body
   if (response.status === 401) apiEvents.dispatchEvent(new Event('unauthenticated'))
   const { status = 'UNKNOWN', message = `the node answered ${response.status}` } = body.error ?? {}
   const violations = (body.error?.details ?? []).flatMap((each) => each.fieldViolations ?? [])

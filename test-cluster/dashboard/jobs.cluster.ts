@@ -1,8 +1,10 @@
 // Tests jobs in the dashboard. A failure means that a job's figures are wrong, that a job which
-// nobody can run looks fine, or that a failed or stalled group hides its cause.
+// nobody can run looks fine, or that a failed chain, a stalled group or a waiting deploy hides its
+// cause.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { application, chain, job, NonRetryableError } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { seedJobs } from './sample-data.ts'
 import {
@@ -44,6 +46,7 @@ async function list(shown: DashboardFixture): Promise<void> {
   await page.goto('/#/default/jobs/export-album')
   await page.getByText('No worker takes this job from the queue default').waitFor()
   await page.getByRole('link', { name: /^Waiting\s*3/ }).click()
+  await page.getByRole('heading', { level: 1, name: 'Tasks' }).waitFor()
   await page
     .getByRole('link', { name: /^export-album \S+$/ })
     .nth(2)
@@ -55,7 +58,11 @@ async function list(shown: DashboardFixture): Promise<void> {
 async function run(shown: DashboardFixture): Promise<void> {
   const { page, client } = shown
   await page.goto('/#/default/jobs/thumbnail')
-  await page.getByRole('row', { name: 'unsupported format in /photos/party.heic' }).waitFor()
+  await page.getByRole('row', { name: /"party.heic" .* format in \/photos\/party.heic/ }).waitFor()
+  await page.getByRole('row', { name: '{ "file": "5.jpg" } completed' }).waitFor()
+  await page.getByText('The charts show the 8 ended tasks of this job').waitFor()
+  await page.getByRole('img', { name: 'Ended tasks' }).locator('canvas').waitFor()
+  await saveScreenshots(page, 'job')
   assert.match(await page.getByRole('main').innerText(), /Attempts\s+2\s+Timeout\s+10 min/)
 
   await page.getByRole('button', { name: 'Run' }).click()
@@ -178,6 +185,65 @@ async function missingScript({ page }: DashboardFixture): Promise<void> {
   await page.getByRole('button', { name: 'Reload' }).click()
   await page.getByRole('heading', { level: 1, name: 'Settings' }).waitFor()
 }
+
+test('an application shows its inputs, its chains, its processes and its deploy', async (t) => {
+  const shown = await joinDashboard(t)
+  if (shown === undefined) return
+  const { client, page, namespace } = shown
+  const row = (name: string | RegExp) => page.getByRole('row', { name })
+  let isRepaired = false
+  const buildAlbums = (version: string, priority: number) => {
+    const download = job('download', { priority, run: ({ file }: { file: string }) => file })
+    const detect = job('detect', {
+      run(file: string) {
+        if (!isRepaired) throw new NonRetryableError('the model is missing')
+        return file
+      },
+    })
+    const notify = job('notify', { run: (file: string) => file })
+    const app = application({ name: 'albums', version, client, jobs: [download, detect, notify] })
+    const pools = { concurrency: 4, jobConcurrency: { detect: 1, notify: 2 } }
+    const start = () => app.start({ ...pools, workerId: version, log() {}, onHandlerError() {} })
+    return { download, detect, notify, start }
+  }
+  const { download, detect, notify, start } = buildAlbums('v1', 0)
+  await using old = await start()
+  const first = download.with({ file: '<b>beach</b>' })
+  await chain(first, detect, notify, notify).enqueue({ id: 'upload' })
+  await client.waitTask('upload')
+
+  await page.goto(`/#/${namespace}/tasks?kind=worker&target=download`)
+  await row('{ "file": "<b>beach</b>" }').getByRole('link').waitFor()
+  await saveScreenshots(page, 'job-tasks')
+  await row('{ "file": "<b>beach</b>" }').getByRole('link').click()
+  await row('#0 download (this task)').waitFor()
+  await page.getByRole('link', { name: '#3 notify' }).click()
+  await row('#3 notify (this task) The result of step #2').waitFor()
+  const steps = (await row(/^#\d /).allInnerTexts()).join('|').replaceAll(/\s+/g, ' ')
+  assert.match(steps, /^#0 download .*completed .*\|#1 detect .* is missing\|#2 .*\|#3 notify/)
+  assert.equal(steps.match(/is missing/g)?.length, 1)
+  assert.doesNotMatch(await page.getByRole('main').innerText(), /result-of|Children/)
+  await checkPage(page, 'chain')
+  isRepaired = true
+  await page.getByRole('button', { name: 'Retry 2 failed' }).click()
+  await page.getByRole('button', { name: 'Retry 2 dead letters' }).click()
+  await page.getByText('4 of 4 steps completed').waitFor()
+
+  await using _ = await buildAlbums('v2', 5).start()
+  await page.goto(`/#/${namespace}/jobs/download`)
+  await page.getByText(/albums runs 2 revisions: \w+ \(v1\) in 1 process, \w+ \(v2\)/).waitFor()
+  await saveScreenshots(page, 'job-deploy')
+  await page.getByRole('link', { name: 'See its workers' }).click()
+  for (const version of ['v1', 'v2']) {
+    await row(new RegExp(`^${version} .* albums ${version} revision \\w+ idle 0 of 7`)).waitFor()
+  }
+  assert.equal(await row(/revision/).count(), 2)
+  await page.getByText('3 pools').first().click()
+  await page.getByText('job notify: 0 of 2').first().waitFor()
+  await checkPage(page, 'worker-processes')
+  await old.stop()
+  await row(/^v1 /).waitFor({ state: 'detached' })
+})
 
 test('a group shows its failed children first, and goes on when they are retried', async (t) => {
   const shown = await joinDashboard(t)

@@ -230,6 +230,8 @@ async function roles(t: TestContext, guarded: Guarded): Promise<void> {
   t.after(() => broken.close())
   await client.createTask({ taskId: 'lost', webhook: broken.url, payload: 'private', delayMs: 0 })
   await client.waitTask('lost')
+  const input = { worker: { handler: 'mail' }, payload: 'private input', delayMs: 3_600_000 }
+  await client.createTask({ ...input, taskId: 'letter' })
   const ofEditor = { task: ['Retry', 'Duplicate'], groups: [], list: ['Retry'], receivers: [] }
   const expected = {
     VIEWER: { task: [], groups: [], list: [], receivers: [] },
@@ -248,6 +250,9 @@ async function roles(t: TestContext, guarded: Guarded): Promise<void> {
       const task = await buttonsAt(page, 'tasks/lost', 'Timeline')
       const showsContents = (await page.getByText('private').count()) > 0
       assert.equal(showsContents, role !== 'VIEWER')
+      await page.goto('/#/default/tasks?kind=worker&target=mail')
+      const name = role === 'VIEWER' ? 'mail letter pending' : 'mail letter private input pending'
+      await page.getByRole('row', { name }).waitFor()
       const receivers = await buttonsAt(page, 'receivers', 'fails most attempts')
       const list = await buttonsAt(page, 'dead-letters', 'the receiver answered 400')
       const groups = await buttonsAt(page, 'failures', 'HTTP 400 from')

@@ -3,6 +3,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { invoke, patch, path, post } from '../api.ts'
+import { routeToWorkers } from '../application-label.ts'
 import { resumeCluster } from '../cluster/pause.ts'
 import { Action } from '../controls.ts'
 import { FormButton, type Values } from '../form.ts'
@@ -43,8 +44,9 @@ export function chooseDetailsLink(
       return ['See receiver', { page: 'receivers' }]
     case 'NO_WORKER':
     case 'WORKER_STUCK':
-    case 'DEPLOY_WAITING':
       return ['See workers', { page: 'workers' }]
+    case 'DEPLOY_WAITING':
+      return ['See workers', routeToWorkers(id)]
     case 'FORECAST_LATE':
       return ['See forecast', { page: 'forecast', query: { queue } }]
     case 'RULE_BROKEN':

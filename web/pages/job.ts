@@ -1,4 +1,5 @@
-// The page of one job: how it is doing, its recent failures, its policy, and a way to run it.
+// The page of one job: how it is doing, its newest tasks and failures, its policy, and a way to
+// run it.
 
 import { type ComponentChildren, h } from 'preact'
 import { get, path } from '../api.ts'
@@ -9,6 +10,7 @@ import {
   codeBlock,
   details,
   errorAlert,
+  loaded,
   longText,
   mainAndAside,
   page,
@@ -21,6 +23,7 @@ import {
 } from '../controls.ts'
 import { pairLines } from '../form-input.ts'
 import { durationMs, formatSpan, payload, toBase64 } from '../format.ts'
+import { JobCharts } from '../jobs/job-charts.ts'
 import {
   formatDuration,
   formatFailureRate,
@@ -31,13 +34,26 @@ import {
   linkToJobTasks,
   renderWorkers,
 } from '../jobs/job-figures.ts'
+import { listNewestTasks } from '../jobs/job-tasks.ts'
 import { runJobButton } from '../jobs/run-job.ts'
 import type { Task } from '../messages.ts'
 import { useFresh } from '../resources/resource-list.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
-import { idOf, nameCell, noteLine, timeCell } from '../tasks/cells.ts'
+import {
+  dueCell,
+  idOf,
+  inputLine,
+  nameCell,
+  noteLine,
+  stateCell,
+  timeCell,
+} from '../tasks/cells.ts'
+import { useInputs } from '../tasks/inputs.ts'
 import { plural } from '../wording.ts'
+import { WaitingDeploys } from '../workers/waiting-deploys.ts'
+
+const newestCountMax = 10
 
 export function JobPage({ route, session }: PageProps): ComponentChildren {
   const { namespace, id } = route
@@ -62,13 +78,16 @@ export function JobPage({ route, session }: PageProps): ComponentChildren {
     [allTasks, mayRun && runJobButton(route, job)],
     errorAlert(error),
     warnIfUnserved(route, job),
+    h(WaitingDeploys, { route, application: job.application }),
     renderFigures(route, job),
+    h(JobCharts, { route, job }),
     mainAndAside(
       [
         card(
           { title: 'Recent failures', actions: recentFailures.length > 0 && byCause },
-          renderFailures(route, recentFailures),
+          h(Failures, { route, session, tasks: recentFailures }),
         ),
+        card('Newest tasks', h(NewestTasks, { route, session, job })),
         schema && card('Input', codeBlock(payload(toBase64(schema)), 'JSON Schema')),
       ],
       card('Policy', renderPolicy(route, job)),
@@ -102,9 +121,38 @@ function renderFigures(route: Route, job: Job): ComponentChildren {
   )
 }
 
-function renderFailures(route: Route, tasks: readonly Task[]): ComponentChildren {
+function NewestTasks({ job, ...props }: PageProps & { readonly job: Job }): ComponentChildren {
+  const { route } = props
+  const live = useFresh(`newest ${route.namespace} ${job.jobId} ${job.queue}`, 2 * jobPollMs, () =>
+    listNewestTasks(job, { states: [], countMax: newestCountMax }),
+  )
+  const inputOf = useInputs(props, live.value?.tasks ?? [])
+  return loaded(live, ({ tasks, isCut }) => {
+    const none = `It has none ${isCut ? 'among the newest tasks of' : 'in'} queue ${job.queue}.`
+    return table(tasks, { keyOf: idOf, none }, [
+      {
+        title: 'Task',
+        isLong: true,
+        cell: (task) => [nameCell(route, task), inputLine(inputOf(task))],
+      },
+      { title: 'State', cell: stateCell },
+      { title: 'Due or ended', cell: dueCell },
+    ])
+  })
+}
+
+function Failures({
+  tasks,
+  ...props
+}: PageProps & { readonly tasks: readonly Task[] }): ComponentChildren {
+  const { route } = props
+  const inputOf = useInputs(props, tasks)
   return table(tasks, { keyOf: idOf, none: 'None of its stored tasks has failed.' }, [
-    { title: 'Task', isLong: true, cell: (task) => nameCell(route, task) },
+    {
+      title: 'Task',
+      isLong: true,
+      cell: (task) => [nameCell(route, task), inputLine(inputOf(task))],
+    },
     {
       title: 'Failed',
       cell: (task) => [timeCell(task.endTime), noteLine(plural(task.attemptCount, 'attempt'))],

@@ -18,6 +18,7 @@ import { searchField } from '../paged.ts'
 import { listAll, useFresh, withDescription } from '../resources/resource-list.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
+import { WaitingDeploys } from '../workers/waiting-deploys.ts'
 
 export function Jobs({ route }: PageProps): ComponentChildren {
   const at = path`/v1/namespaces/${route.namespace}/jobs`
@@ -32,6 +33,7 @@ export function Jobs({ route }: PageProps): ComponentChildren {
   return page(
     { title: 'Jobs', lead: 'Failure rate and duration are those of the tasks that ended last.' },
     null,
+    h(WaitingDeploys, { route }),
     toolbar(searchField(route, 'name', 'Job, application or queue')),
     loaded(live, (jobs) => {
       const byName = Map.groupBy(jobs, ({ jobId }) => jobId)

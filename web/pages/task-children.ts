@@ -32,7 +32,7 @@ export function Children({
   task,
   ...props
 }: PageProps & { readonly task: Task }): ComponentChildren {
-  const { route, session } = props
+  const { route } = props
   const { namespace, id } = route
   const view =
     views.find(({ name }) => name === route.query['children']) ??
@@ -53,20 +53,8 @@ export function Children({
     href: linkTo(route, { id, query: { children: name } }),
     isCurrent: name === view.name,
   }))
-  const failedCount = childCount(task, 'failedCount')
-  const mayRetry =
-    task.state !== 'TASK_STATE_CANCELLED' && session.mayCall(retry.all.method, namespace)
-  const look = { label: `Retry ${count(failedCount)} failed`, subject: `Children of ${id}` }
   const actions = [
-    mayRetry &&
-      failedCount > 0 &&
-      h(BulkButton, {
-        ...look,
-        route,
-        kind: retry,
-        filter: { parentId: id, includeDescendants: true },
-        after: reload,
-      }),
+    retryChildrenButton(props, task, reload),
     h('a', { class: 'button', href: linkTo(route, { query: { parent: id } }) }, 'Search'),
   ]
   const none = totalCount > 0 ? 'None on this page. Ended ones may have been deleted.' : 'None.'
@@ -83,6 +71,21 @@ export function Children({
       pager,
     ),
   ]
+}
+
+/** Renders the button that retries a task's failed children and all failed tasks below them. */
+export function retryChildrenButton(
+  { route, session }: PageProps,
+  task: Task,
+  after: () => Promise<void>,
+): ComponentChildren {
+  const failedCount = childCount(task, 'failedCount')
+  const mayRetry =
+    task.state !== 'TASK_STATE_CANCELLED' && session.mayCall(retry.all.method, route.namespace)
+  if (!mayRetry || failedCount === 0) return false
+  const look = { label: `Retry ${count(failedCount)} failed`, subject: `Children of ${idOf(task)}` }
+  const filter = { parentId: idOf(task), includeDescendants: true }
+  return h(BulkButton, { ...look, route, kind: retry, filter, after })
 }
 
 function renderProgressBar(group: Progress, isStarted: boolean): ComponentChildren {

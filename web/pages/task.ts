@@ -31,6 +31,7 @@ import { TaskActions } from '../tasks/task-actions.ts'
 import { renderRequest, timeline } from '../tasks/timeline.ts'
 import { inDisplayZone, verdict } from '../tasks/verdict.ts'
 import { NewTask } from './new-task.ts'
+import { Chain, loadChain } from './task-chain.ts'
 import { Children } from './task-children.ts'
 
 export function TaskPage({ route, session }: PageProps): ComponentChildren {
@@ -45,17 +46,22 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
       get<'ExplainTaskResponse'>(`${at}:explain`, {}, signal),
       mayReadLog ? get<'GetTaskLogResponse'>(`${at}/log`, {}, signal) : undefined,
     ])
-    return { task: task ?? {}, attempts, explanations, log: log?.lines ?? [] }
+    const steps = await loadChain(namespace, task ?? {}, signal)
+    return { task: task ?? {}, attempts, explanations, steps, log: log?.lines ?? [] }
   })
   usePageSubject(value && formatTaskTitle(value.task))
   // If the task has been deleted, show "Not found" instead of its last known state.
   if (value === undefined || error?.status === 'NOT_FOUND') return pendingPage(error)
-  const { task, attempts, explanations, log } = value
+  const { task, attempts, explanations, steps, log } = value
   const mayChange = session.mayCall('TaskService/UpdateTask', namespace)
   const duplicate = (): void => setOriginal(task)
   const command = schedctl('task get', [id], { namespace, output: 'json' })
   const hasSucceededLate = explanations.some(({ code }) => code === 'LATE_SUCCESS')
   const hasStarted = attempts.length > 0 || task.inFlightAttempt !== undefined
+  const endsChain = steps?.at(-1)?.taskId === id
+  // The children that the last step of a chain has waited for are the other steps.
+  const showsChildren = endsChain ? task.started !== undefined : listChildGroups(task).length > 0
+  const offersRetry = endsChain && !showsChildren
   return page(
     {
       title: [taskTitle(task), ' ', pill(formatEnum(task.state, 'TASK_STATE'))],
@@ -79,7 +85,8 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
     verdict(route, task, explanations),
     mainAndAside(
       [
-        listChildGroups(task).length > 0 && h(Children, { key: at, route, session, task }),
+        steps && h(Chain, { route, session, steps, offersRetry, reload }),
+        showsChildren && h(Children, { key: at, route, session, task }),
         card('Timeline', timeline(task, attempts, mayChange, log)),
         !hasStarted && card('Request', renderRequest(task, mayChange)),
       ],

@@ -19,7 +19,15 @@ import { go, linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
 import { toTaskState } from '../task-summary.ts'
-import { dueCell, idOf, nameCell, stateCell, taskColumns, timeCell } from '../tasks/cells.ts'
+import {
+  dueCell,
+  idOf,
+  inputLine,
+  nameCell,
+  stateCell,
+  taskColumns,
+  timeCell,
+} from '../tasks/cells.ts'
 import { FilterBar } from '../tasks/filter-bar.ts'
 import {
   type Filter,
@@ -29,6 +37,7 @@ import {
   readTimeField,
   withTimeRange,
 } from '../tasks/filter.ts'
+import { useInputs } from '../tasks/inputs.ts'
 import { pairLines } from '../form-input.ts'
 import { type Bounds, useRangedPages } from '../tasks/ranged-pages.ts'
 import { NewTask } from './new-task.ts'
@@ -46,6 +55,7 @@ export function Tasks(props: PageProps): ComponentChildren {
   const [isNew, setNew] = useState(false)
   const { paged, order, download } = useTasks(route)
   const { items: rows = [], reload } = paged
+  const inputOf = useInputs(props, rows)
   const selection = useSelection(rows.map(idOf))
   const filter = withTimeRange(
     parseTaskFilter(route.query),
@@ -78,7 +88,7 @@ export function Tasks(props: PageProps): ComponentChildren {
       table(
         rows,
         { keyOf: idOf, none, selection: mayChange ? selection : undefined },
-        buildColumns(route),
+        buildColumns(route, inputOf),
       ),
     ),
     h(SelectedActions, { ...props, kinds, rows, selection, after: reload }),
@@ -196,12 +206,12 @@ function orderNote(route: Route, order: Order): ComponentChildren {
 
 // ----------------------------------------------------------------------------------------- table
 
-function buildColumns(route: Route): Column<Task>[] {
+function buildColumns(route: Route, inputOf: (task: Task) => string): Column<Task>[] {
   return [
     {
       title: 'Task',
       isLong: true,
-      cell: (row) => nameCell(route, row),
+      cell: (row) => [nameCell(route, row), inputLine(inputOf(row))],
     },
     { title: 'State', cell: stateCell },
     { title: 'Queue', cell: ({ queue }) => queue },

@@ -3,8 +3,11 @@
 import { type ComponentChildren, h } from 'preact'
 import { get, path } from '../api.ts'
 import {
+  breakable,
   callout,
   empty,
+  loaded,
+  longText,
   meter,
   page,
   pill,
@@ -15,52 +18,63 @@ import {
 } from '../controls.ts'
 import { count } from '../format.ts'
 import { useLive } from '../live.ts'
-import type { Message } from '../messages.ts'
-import { pagedCard, searchField, usePages } from '../paged.ts'
+import { searchField } from '../paged.ts'
+import { listAll } from '../resources/resource-list.ts'
 import type { Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
 import { noteLine } from '../tasks/cells.ts'
 import { pairLines } from '../form-input.ts'
 import { plural } from '../wording.ts'
-
-type Worker = Message<'Worker'>
+import {
+  collectFromPools,
+  groupIntoProcesses,
+  type Worker,
+  type WorkerProcess,
+} from '../workers/processes.ts'
+import { WaitingDeploys } from '../workers/waiting-deploys.ts'
 
 export function Workers({ route }: PageProps): ComponentChildren {
-  const { queue: queues = '', labels: labelSelector = '' } = route.query
+  const { queue = '', labels: labelSelector = '' } = route.query
   const at = path`/v1/namespaces/${route.namespace}/workers`
-  const query = { queues, labelSelector }
-  const paged = usePages<'ListWorkersResponse', Worker>(route, at, query, ({ workers }) => workers)
+  // The server's pages and its filter by queue would both separate the pools of a process.
+  const live = useLive(`processes ${at} ${labelSelector}`, 3_000, async () =>
+    groupIntoProcesses(await listAll<Worker>(at, 'workers', { labelSelector })),
+  )
+  const isWanted = (row: WorkerProcess): boolean =>
+    queue === '' || collectFromPools(row, 'queues').includes(queue)
   const none =
-    queues + labelSelector === ''
+    queue + labelSelector === ''
       ? empty(
           'No worker is connected',
           'A worker is your own process that pulls tasks from a queue. Webhooks need none.',
         )
       : empty('No matching workers')
-  const queueLinks = (worker: Worker): ComponentChildren =>
-    worker.queues?.map((id, i) => [i > 0 && ', ', resourceLink(route, 'queues', id)])
+  const queueLinks = (row: WorkerProcess): ComponentChildren =>
+    collectFromPools(row, 'queues').map((id, i) => [
+      i > 0 && ', ',
+      resourceLink(route, 'queues', id),
+    ])
   return page(
     { title: 'Workers', lead: 'The processes that pull tasks, and how busy they are.' },
     null,
+    h(WaitingDeploys, { route }),
     h(UnservedQueues, { route }),
     toolbar(searchField(route, 'queue', 'Queue'), searchField(route, 'labels', 'Labels: zone=a')),
-    pagedCard(paged, (rows) =>
-      table(rows, { keyOf: (row) => `${row.workerId} ${row.address}`, none }, [
+    loaded(live, (processes) => {
+      const list = table(processes.filter(isWanted), { keyOf: ({ key }) => key, none }, [
         { title: 'Worker', isLong: true, cell: renderName },
+        { title: 'Version', isLong: true, cell: renderVersion },
         { title: 'State', cell: renderState },
-        { title: 'In flight', cell: renderLoad },
-        { title: 'Queues', isLong: true, cell: queueLinks },
-        { title: 'Handlers', isLong: true, cell: ({ handlers }) => handlers?.join(', ') || 'any' },
+        { title: 'In flight', isLong: true, cell: renderLoad },
         {
-          title: 'Connected',
-          cell: ({ connectTime, nodeId }) => [
-            relativeTime(connectTime),
-            noteLine(`to node ${nodeId}`),
-          ],
+          title: 'Queues and handlers',
+          isLong: true,
+          cell: (row) => [queueLinks(row), noteLine(renderHandlers(row))],
         },
-        { title: 'Last heard', cell: ({ lastSeenTime }) => relativeTime(lastSeenTime) },
-      ]),
-    ),
+        { title: 'Connected', cell: renderConnection },
+      ])
+      return h('div', { class: 'card' }, list)
+    }),
   )
 }
 
@@ -97,19 +111,58 @@ function UnservedQueues({ route }: { readonly route: Route }): ComponentChildren
     )
 }
 
-function renderName({ workerId, address, clientVersion, labels }: Worker): ComponentChildren {
-  const note = [address, clientVersion, ...pairLines(labels)].filter(Boolean).join(', ')
-  return [workerId, noteLine(note)]
+function renderName({ id, host, labels, pools }: WorkerProcess): ComponentChildren {
+  const note = [host, pools[0]?.clientVersion, ...pairLines(labels)].filter(Boolean).join(', ')
+  return [id, noteLine(note)]
 }
 
-function renderState({ draining, inFlightCount = 0, capacity = 0 }: Worker): ComponentChildren {
-  if (draining === true) return pill('draining')
-  if (inFlightCount === 0) return pill('idle')
-  return capacity > 0 && inFlightCount >= capacity ? pill('full', 'warn') : pill('working', 'busy')
+function renderVersion({ application, version, revision }: WorkerProcess): ComponentChildren {
+  const name = `${application} ${version}`.trim()
+  return [name || '–', revision && noteLine('revision ', breakable(revision))]
 }
 
-function renderLoad({ workerId, inFlightCount = 0, capacity }: Worker): ComponentChildren {
-  if (capacity === undefined) return count(inFlightCount)
-  const text = `${count(inFlightCount)} of ${count(capacity)}`
-  return [h('div', null, text), meter(inFlightCount, capacity, `Load of ${workerId}`)]
+const isFull = ({ inFlightCount = 0, capacity = 0 }: Worker): boolean =>
+  capacity > 0 && inFlightCount >= capacity
+
+function renderState({ pools }: WorkerProcess): ComponentChildren {
+  if (pools.every(({ draining }) => draining)) return pill('draining')
+  if (pools.every(({ inFlightCount }) => !inFlightCount)) return pill('idle')
+  if (pools.every(isFull)) return pill('full', 'warn')
+  // Tasks wait for a full pool, however many slots the other pools have free.
+  const fullCount = pools.filter(isFull).length
+  return [pill('working', 'busy'), fullCount > 0 && noteLine(`${plural(fullCount, 'pool')} full`)]
+}
+
+function renderLoad({ id, pools }: WorkerProcess): ComponentChildren {
+  const sum = (field: 'inFlightCount' | 'capacity'): number =>
+    pools.reduce((total, pool) => total + (pool[field] ?? 0), 0)
+  const [inFlightCount, capacity] = [sum('inFlightCount'), sum('capacity')]
+  // A worker that polls does not tell its capacity.
+  if (capacity === 0) return count(inFlightCount)
+  const lines = pools.map((pool) =>
+    noteLine(
+      `${pool.purpose || 'shared'}: ${count(pool.inFlightCount)} of ${count(pool.capacity)}`,
+    ),
+  )
+  return [
+    h('div', null, `${count(inFlightCount)} of ${count(capacity)}`),
+    meter(inFlightCount, capacity, `Load of ${id}`),
+    pools.length > 1 && h('details', null, h('summary', null, `${pools.length} pools`), lines),
+  ]
+}
+
+function renderHandlers(row: WorkerProcess): ComponentChildren {
+  const takesAny = row.pools.some(({ handlers = [] }) => handlers.length === 0)
+  return takesAny ? 'any handler' : longText(collectFromPools(row, 'handlers').join(', '))
+}
+
+function renderConnection({ pools }: WorkerProcess): ComponentChildren {
+  const sortTimes = (field: 'connectTime' | 'lastSeenTime'): string[] =>
+    pools.flatMap((pool) => pool[field] ?? []).sort((a, b) => Date.parse(a) - Date.parse(b))
+  const nodes = [...new Set(pools.map(({ nodeId }) => nodeId))]
+  return [
+    relativeTime(sortTimes('connectTime')[0]),
+    noteLine(`to ${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`),
+    noteLine('heard ', relativeTime(sortTimes('lastSeenTime').at(-1))),
+  ]
 }

@@ -22,6 +22,11 @@ export function targetLine(task: Task, before = ''): ComponentChildren {
   return clippedLine(before + targetText(task.target))
 }
 
+/** Renders the beginning of a task's input, which `useInputs` provides. */
+export function inputLine(text: string): ComponentChildren {
+  return text && noteLine(h('span', { class: 'one-line input', title: text }, text))
+}
+
 function clippedLine(text: string): ComponentChildren {
   return noteLine(h('span', { class: 'one-line', title: text }, text))
 }

@@ -10,6 +10,7 @@ import { clockTime, dateTime, formatDay } from '../zone.ts'
 import { pairLines } from '../form-input.ts'
 import { attemptLog, type LogLine } from './attempt-log.ts'
 import { hasRun, findActiveWait } from './family.ts'
+import { chainedContentType, describeChainedInput } from './input-text.ts'
 import { causeText, sentence } from './words.ts'
 
 type Attempt = Message<'Attempt'>
@@ -189,13 +190,15 @@ export function renderRequest(
   const { webhook, queue } = task.target ?? {}
   const method = formatEnum(webhook?.method, 'HTTP_METHOD').toUpperCase() || 'POST'
   const headers = maskHeaders((webhook ?? queue)?.headers ?? {})
-  const type = task.contentType === undefined ? [] : [`content-type: ${task.contentType}`]
+  const hasType = task.contentType !== undefined && task.contentType !== chainedContentType
+  const type = hasType ? [`content-type: ${task.contentType}`] : []
   const head = [
     webhook === undefined ? targetText(task.target) : `${method} ${webhook.url}`,
     ...type,
     ...pairLines(headers, ': '),
   ]
-  const text = [head.join('\n'), payload(task.payload)].filter(Boolean).join('\n\n')
+  const body = describeChainedInput(task) ?? payload(task.payload)
+  const text = [head.join('\n'), body].filter(Boolean).join('\n\n')
   return [
     codeBlock(text, 'Request'),
     !showsContents &&
