@@ -79,3 +79,27 @@ test('a step that has never run gets no input, also after its chain was mended',
     ['ada MAX_ATTEMPTS'],
   )
 })
+
+test('a success that is reported too late drops the failure handler, but no other callback', async (t) => {
+  const { client, clock } = await startShardedCluster(t)
+  const callbacks = ['charge:failure', 'audit'].map((handler) => ({
+    events: ['DEAD_LETTER' as const],
+    worker: { handler },
+  }))
+  const worker = { handler: 'charge' }
+  await client.createTask({ taskId: 'a', worker, deliveryGuarantee: 'AT_MOST_ONCE', callbacks })
+  const lease = async () => {
+    const { assignments } = await client.call('LeaseTasks', { workerId: 'w', queues: ['default'] })
+    return assignments
+  }
+  const [first] = await lease()
+  await clock.advance('1m')
+  const report = { taskId: 'a', leaseToken: first?.attempt?.leaseToken ?? '' }
+  const success = client.call('CompleteTask', { report, completed: { acceptLate: true } })
+  await assert.rejects(success, { code: 'STALE_LEASE' })
+  const leased = [...(await lease()), ...(await lease())]
+  assert.deepEqual(
+    leased.map(({ task }) => task?.target?.worker?.handler),
+    ['audit'],
+  )
+})
