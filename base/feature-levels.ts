@@ -96,6 +96,8 @@ export const rulesSince = {
   largeTasksCountAsSeveral: 12,
   /** A late success completes its task even if a later attempt was granted (LEASE-9). */
   lateSuccessesPrevail: 12,
+  /** A job's failure handler does not begin once the failure is over (CALLBACK-3). */
+  failureHandlersCheckTheirJob: 12,
   /** Pausing a schedule does not shorten somebody else's pause (pause-rule.ts). */
   longerPausesStay: 12,
   /** A task keeps the log of the last attempt that logged something and then snoozed. */

@@ -16,7 +16,7 @@ import { hasEnded } from './task-rules.ts'
 export function cancelIfFailureIsOver(state: State, callback: TaskRecord): boolean {
   const cause = callback.extra?.cause
   if (cause?.event !== 'DEAD_LETTER' && cause?.event !== 'MISSED') return false
-  if (!isRuleActive(state, 'lateSuccessesPrevail')) return false
+  if (!isRuleActive(state, 'failureHandlersCheckTheirJob')) return false
   // The clients reserve this ending for the failure handlers of jobs.
   if (callback.definition.extra?.handler?.endsWith(':failure') !== true) return false
   const task = state.tasks.read(cause.task.key)
