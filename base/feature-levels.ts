@@ -144,6 +144,8 @@ export const shardsSince = {
   undo: 12,
   /** One coordinator hands out the permits for all limits of a namespace (LIMIT-21). */
   permits: 12,
+  /** Applied declarations are kept, and workers learn the form of a task's input (JOB-4). */
+  safeDeploys: 12,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

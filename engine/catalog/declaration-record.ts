@@ -8,6 +8,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { memoized } from '#engine/kernel/caches'
 import { defaultQueue } from '#engine/kernel/default-names'
+import { computeInputForm } from '#engine/kernel/input-form'
 import { childKey, joinKey, keyPrefix } from '#machine'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader } from './resource-store.ts'
@@ -115,6 +116,7 @@ export function isRollingOut(declaration: StoredDeclaration, nowMs: number): boo
 export interface JobOutline {
   readonly queue: string
   readonly hasFailureHandler: boolean
+  readonly form: string
 }
 
 /** The names in a declaration, without its settings and schemas. */
@@ -127,9 +129,9 @@ export interface DeclarationOutline {
 
 const outlineRecord = memoized((record: ResourceRecord): DeclarationOutline => {
   const { resources, jobs } = decodeDeclaredRequest(decodeDeclaration(record))
-  const outlines = jobs.map(({ jobId, taskTemplate, hasFailureHandler }) => {
+  const outlines = jobs.map(({ jobId, taskTemplate, hasFailureHandler, inputSchema }) => {
     const queue = taskTemplate?.queue || defaultQueue
-    return [jobId, { queue, hasFailureHandler }] as const
+    return [jobId, { queue, hasFailureHandler, form: computeInputForm(inputSchema) }] as const
   })
   const queues = resources.flatMap(({ queue }) => queue?.queueId ?? [])
   return {

@@ -320,7 +320,10 @@ export class LocalShard implements ShardHandlers {
     this.assertIsLeader()
     const { replica, reasons } = this
     const known = { rates: replica.rates, reasons, written: () => replica.waitUntilFlushed() }
-    return await this.conditionReader.answer({ ...this.source, ...known }, query)
+    const answer = await this.conditionReader.answer({ ...this.source, ...known }, query)
+    if (query.readsDetails !== true) return answer
+    const unreadable = this.options.work?.unreadable.countWaiting(this.options.clock.wallMs()) ?? []
+    return { ...answer, unreadable }
   }
 
   async retained(request: RetainedRequest): Promise<RetainedTasks> {

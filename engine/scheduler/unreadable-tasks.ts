@@ -1,13 +1,17 @@
-// Decides what happens to a task whose payload a worker could not read. During a deploy, workers of
-// two versions serve the same queue, and often only one of them understands a payload.
-//   JOB-4. An unreadable task fails only when every version that could take it has refused it.
-//       Until then it is postponed for at least a second each time, and uses up no attempt.
+// Decides what happens to a task whose payload a worker could not read whole. During a deploy,
+// workers of two versions serve the same queue, and often only one of them understands a payload.
+// The other finds it invalid, or would have to ignore one of its fields.
+//   JOB-4. Such a task waits until every version that could take it has refused it, and no fitting
+//       worker is expected any more. Until then it is postponed for at least a second each time,
+//       and uses up no attempt. It then runs without the field if any version can do that, and
+//       otherwise it fails.
 //
 // The refusals are kept in the leader's memory only. A new leader offers the task to each version
 // once more, which costs a little time and nothing else.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
-import type { TaskRecord } from '#machine'
+import { siblingKey, type TaskRecord } from '#machine'
+import type { UnreadableCount } from './backlog/shard-conditions.ts'
 import type { WorkerVersions } from './work-calls.ts'
 
 export const unreadableLimits = {
@@ -18,39 +22,71 @@ export const unreadableLimits = {
   headStartMs: 1_000,
   /** The maximum number of such tasks that one worker's request passes over. */
   passedOverMax: 100,
-  /** The task fails after this long, even if some version has never asked for it. */
+  /** The wait ends after this long, even if some version has never asked for the task. */
   refusedMsMax: 86_400_000,
   /** The maximum number of tasks whose refusals one shard remembers. */
   tasksMax: 10_000,
-  /** A task that nobody has refused for this long has most likely run, and may be forgotten. */
+  /** A task that nobody has refused for this long has most likely ended, and may be forgotten. */
   idleMsMax: 120_000,
 } as const
 
 interface Refusals {
-  readonly versions: Set<string>
+  /** The versions that have refused the task, and whether each could run it by ignoring a field. */
+  readonly versions: Map<string, boolean>
   readonly firstMs: number
   readonly lastMs: number
+  /** True if the wait is over, so that the next worker may ignore fields. */
+  readonly isWaived: boolean
+  /** True if some version has yet to refuse the task. Otherwise a head start would help nobody. */
+  readonly hasUntried: boolean
+  readonly queue: string
+  readonly handler: string
 }
 
 export class UnreadableTasks {
   /** The refusals by task number, with the least recently refused task first. */
   readonly #refusals = new Map<number, Refusals>()
 
-  /** Returns the report to record: a snooze, or the worker's own permanent failure (JOB-4). */
+  /** Returns the report to record: a snooze, a release, or the worker's own failure (JOB-4). */
   decide(
     task: TaskRecord,
     report: AttemptReport,
-    { own, others }: WorkerVersions,
+    { own, others, canIgnoreFields = false, expectedUntilMs = 0 }: WorkerVersions,
     nowMs: number,
   ): AttemptReport {
     const { waitMsMin, waitMsMax, refusedMsMax } = unreadableLimits
-    const { versions = new Set<string>(), firstMs = nowMs } = this.#refusals.get(task.number) ?? {}
+    const wasWaived = this.mayIgnoreFields(task, nowMs)
+    const before = this.#refusals.get(task.number)
+    const { versions = new Map<string, boolean>(), firstMs = nowMs } = before ?? {}
     this.#refusals.delete(task.number)
-    versions.add(own)
-    if (others.every((one) => versions.has(one)) || nowMs - firstMs > refusedMsMax) return report
-    if (this.#makeRoom(nowMs)) this.#refusals.set(task.number, { versions, firstMs, lastMs: nowMs })
+    versions.set(own, canIgnoreFields)
+    const hasUntried = others.some((one) => !versions.has(one))
+    const isExhausted = !hasUntried && nowMs >= expectedUntilMs
+    const isWaived = isExhausted || nowMs - firstMs > refusedMsMax
+    if (isWaived && ![own, ...others].some((one) => versions.get(one))) return report
+    if (this.#makeRoom(nowMs)) {
+      const { queue, extra } = task.definition
+      const job = { queue: siblingKey(task.key, queue), handler: extra?.handler ?? '' }
+      this.#refusals.set(task.number, {
+        ...job,
+        versions,
+        firstMs,
+        lastMs: nowMs,
+        isWaived,
+        hasUntried,
+      })
+      // The task keeps its place in the line, so an argument that a deploy has removed delays
+      // nothing. A worker that refuses it even then must not get it back in a tight loop.
+      if (isWaived && canIgnoreFields && !wasWaived) return { ...report, outcome: 'NOT_SENT' }
+    }
     const backoffMs = Math.min(waitMsMin * 2 ** (task.extra?.snoozeCount ?? 0), waitMsMax)
     return { ...report, outcome: 'SNOOZED', backoffMs, agesAnew: true }
+  }
+
+  /** Returns whether the worker that gets the task now may ignore the fields that it lacks. */
+  mayIgnoreFields({ number }: TaskRecord, nowMs: number): boolean {
+    const refusals = this.#refusals.get(number)
+    return refusals?.isWaived === true && !isIdle(refusals, nowMs)
   }
 
   /**
@@ -60,7 +96,27 @@ export class UnreadableTasks {
   isKeptFrom(version: string | undefined, task: TaskRecord, nowMs: number): boolean {
     if (this.#refusals.size === 0 || version === undefined) return false
     if (nowMs >= task.nextAttemptAtMs + unreadableLimits.headStartMs) return false
-    return this.#refusals.get(task.number)?.versions.has(version) === true
+    const refusals = this.#refusals.get(task.number)
+    const canIgnoreFields = refusals?.versions.get(version)
+    if (refusals === undefined || canIgnoreFields === undefined) return false
+    return refusals.isWaived ? !canIgnoreFields : refusals.hasUntried
+  }
+
+  countWaiting(nowMs: number): UnreadableCount[] {
+    const waiting = [...this.#refusals.values()].filter(
+      (one) => !one.isWaived && !isIdle(one, nowMs),
+    )
+    const byJob = Map.groupBy(waiting, ({ queue, handler }) => `${queue} ${handler}`)
+    return [...byJob.values()].map((some) => {
+      const { queue, handler } = some[0] as Refusals
+      const sinceMs = Math.min(...some.map(({ firstMs }) => firstMs))
+      return { queue, handler, count: some.length, sinceMs }
+    })
+  }
+
+  /** Call this when a worker has run the task. */
+  forget(taskNumber: number): void {
+    this.#refusals.delete(taskNumber)
   }
 
   clear(): void {
@@ -73,11 +129,15 @@ export class UnreadableTasks {
    * fail. This way some fail, and make room for the rest.
    */
   #makeRoom(nowMs: number): boolean {
-    const { tasksMax, idleMsMax } = unreadableLimits
-    for (const [number, { lastMs }] of this.#refusals) {
-      if (this.#refusals.size < tasksMax || nowMs - lastMs < idleMsMax) break
+    const { tasksMax } = unreadableLimits
+    for (const [number, refusals] of this.#refusals) {
+      if (this.#refusals.size < tasksMax || !isIdle(refusals, nowMs)) break
       this.#refusals.delete(number)
     }
     return this.#refusals.size < tasksMax
   }
+}
+
+function isIdle({ lastMs }: Refusals, nowMs: number): boolean {
+  return nowMs - lastMs >= unreadableLimits.idleMsMax
 }

@@ -141,6 +141,8 @@ export interface LeaseWorkAnswer extends Partial<Announcement> {
   readonly passedOver?: readonly number[]
   /** The leased tasks. The session in each task's lease shows which worker it is for. */
   readonly tasks: readonly TaskRecord[]
+  /** The keys of the tasks whose worker may ignore the fields that it does not know (JOB-4). */
+  readonly waived?: readonly string[]
   /** True if a size or count limit was reached, so more tasks may be waiting. */
   readonly isCut: boolean
   /** The shard's replicated clock at the time of the response. */
@@ -162,6 +164,10 @@ export interface WorkerVersions {
   readonly own: string
   /** All versions that take this task, or are expected to do so soon. */
   readonly others: readonly string[]
+  /** True if the worker could run the task by ignoring a field of its input. */
+  readonly canIgnoreFields?: boolean
+  /** Until this time, a worker that has the form of the task's input may yet start. */
+  readonly expectedUntilMs?: number
 }
 
 export interface ReportedTask extends HeldTask {

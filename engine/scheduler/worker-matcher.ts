@@ -97,7 +97,7 @@ export class WorkerMatcher {
   private readonly starts: MissedStarts
   private readonly timeouts: AttemptTimeouts
   private readonly conditions: StartConditions
-  private readonly unreadable: UnreadableTasks
+  readonly unreadable: UnreadableTasks
   /**
    * The longest TTL of a worker session opened here in this term. The scheduler needs it to protect
    * sessions from clock jumps (LEADER-5).
@@ -201,11 +201,13 @@ export class WorkerMatcher {
     }
     const tasks = await this.leaseReserved(reservations, timeoutMs)
     const { passedOver } = picker
+    const waived = tasks.filter((task) => unreadable.mayIgnoreFields(task, this.asOfMs))
     // Older gateways take a short answer to mean that nothing else waits, unless it is marked.
     const isCut = picker.isCut || tasks.length < reservations.flatMap((one) => one.tasks).length
     return {
       ...announcer.announce(interests),
       tasks,
+      ...(waived.length > 0 && { waived: waived.map(({ key }) => key) }),
       isCut,
       passedOver,
       clockMs: machine().clockMs,

@@ -74,6 +74,8 @@ export function planTouch(
     const record = task === 0 ? undefined : machine.readTask(key)
     const isOver = record === undefined || record.state === 'CANCELLED'
     const late = isOver ? prepareLateSuccess(machine, reported) : undefined
+    const hasRun = versions === undefined && reported.report.outcome !== 'NOT_SENT'
+    if (hasRun) of.unreadable?.forget(task)
     const givenBack =
       versions && !isOver && of.unreadable?.decide(record, reported.report, versions, asOfMs)
     const report = givenBack || reported.report
@@ -222,7 +224,7 @@ function applyRetryRules(task: TaskRecord, report: AttemptReport): AttemptReport
 function wasRecorded(task: TaskRecord | undefined, reported: ReportedTask): boolean {
   const { token, report, unreadable } = reported
   const released = task?.extra?.released
-  if (released?.token === token && unreadable !== undefined) return released.outcome === 'SNOOZED'
+  if (released?.token === token && unreadable !== undefined) return true
   if (released?.token === token) return released.outcome === report.outcome
   const attempt = task?.attempts.find((one) => one.token === token)
   if (task === undefined || attempt === undefined) return false

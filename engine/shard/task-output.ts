@@ -1,5 +1,6 @@
 // Converts task and attempt records to the messages of the public API, and to callback payloads.
 
+import { withoutInputForm } from '#engine/kernel/input-form'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import {
@@ -69,6 +70,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     queue: definition.queue,
     target: targetToWire(spec.target, showsHeaders),
     payload: view.full ? resolvePayload(task, spec.payload, view.shard) : noBytes,
+    contentType: withoutInputForm(spec.contentType),
     scheduleTime: toTimestamp(definition.fireAtMs),
     priority: definition.priority,
     metadata: view.full ? spec.metadata : {},

@@ -4177,6 +4177,11 @@ export type ProblemKind =
    * without one. It counts the waiting changes, or those workers.
    */
   | 'DEPLOY_WAITING'
+  /**
+   * The workers of a queue give tasks back, because they cannot read their input whole. It counts
+   * these tasks.
+   */
+  | 'UNREADABLE'
 
 /** Where a rate comes from. */
 export type ForecastBasis =

@@ -11,6 +11,7 @@ import type { CallOptions } from '../calls/options.ts'
 import { toWireQueue } from '../resources/queue-client.ts'
 import type { Resource } from '../config/resource-parts.ts'
 import { wireScheduleOf } from '../resources/schedule-codec.ts'
+import { withoutForm } from './input-form.ts'
 import { hasSchedule } from './job-options.ts'
 import type { Job } from './job.ts'
 
@@ -66,7 +67,9 @@ export class Declarer {
       if (!hasSchedule(declaration)) continue
       const [id, input] = [`${name}:${job.name}`, declaration.scheduleInput]
       const schedule = await job['buildSchedule'](id, declaration, input, 'scheduleInput')
-      resources.push({ schedule: wireScheduleOf(schedule) })
+      // With the form, each change of the schema would write the schedule, and undo edits to it.
+      const task = { ...schedule.task, contentType: withoutForm(schedule.task?.contentType ?? '') }
+      resources.push({ schedule: wireScheduleOf({ ...schedule, task }) })
     }
     return new Declarer(name, { resources, jobs: sorted.map((job) => job['describe']()) })
   }

@@ -4,16 +4,17 @@
 import { OmittedResult } from '../base/handler-result.ts'
 import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../base/errors.ts'
-import type { HandlerTraits } from '../worker/worker-attempt.ts'
+import type { AssignedForm, HandlerTraits } from '../worker/worker-attempt.ts'
 import { batched, readBatchOutcomes } from '../worker/worker-batch.ts'
 import { dedupe } from '../worker/worker-dedupe.ts'
-import { NonRetryableError, UnreadablePayload } from '../worker/worker-outcomes.ts'
+import { NonRetryableError, UnknownField, UnreadablePayload } from '../worker/worker-outcomes.ts'
 import { extendContext } from '../worker/worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from '../worker/worker-types.ts'
 import { AwaitedJobs } from './awaited.ts'
 import { chainedContentType, fetchChainedInput, takesNoInput } from './chain-input.ts'
 import { parseDurationOption, optionalMs } from './durations.ts'
 import { readFailureEvent } from './failure-event.ts'
+import { findIgnoredField, formOf, withoutForm } from './input-form.ts'
 import type { Declaration } from './job-options.ts'
 import type { FailureHandler, JobCall, JobContext, Middleware } from './job-types.ts'
 import { toFailureHandlerName } from './job.ts'
@@ -55,7 +56,7 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
   const { name, declaration, warnOnce } = job
   const run: WorkerHandler & HandlerTraits = buildRunner(job)
   const failure = toFailureHandlerName(name)
-  const handler: WorkerHandler = async (task, context) => {
+  const runAssigned = async (task: WorkerTask, context: WorkerContext, form?: AssignedForm) => {
     if (declaration.onFailure && !task.callbacks.some((one) => one.worker?.handler === failure)) {
       warnOnce(
         'callback',
@@ -63,7 +64,12 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
           `it was created before the job ${name} was declared with a failure handler`,
       )
     }
-    const value = await run({ ...task, payload: await readInput(job, task, context) }, context)
+    const payload = await readInput(job, task, context)
+    if (form?.inputForm) checkForm(job, task, form)
+    const value = await run(
+      { ...task, payload, contentType: withoutForm(task.contentType) },
+      context,
+    )
     if (value instanceof OmittedResult) {
       const what = `the job ${name} (${task.taskId}) has completed, but its result was left out`
       const wanted = declaration.output ? 'JSON that fits its output schema' : 'JSON, or nothing'
@@ -73,7 +79,25 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
     // text.
     return typeof value === 'string' ? { toJSON: () => value } : value
   }
-  return Object.assign(handler, { batch: run.batch, decodesPayload: true } satisfies HandlerTraits)
+  const handler: WorkerHandler = (task, context) => runAssigned(task, context)
+  const traits: HandlerTraits = { batch: run.batch, decodesPayload: true, runAssigned }
+  return Object.assign(handler, traits)
+}
+
+/** Gives back a valid task if this version of the job would ignore a part of it (CLIENT-35). */
+function checkForm(job: ServedJob, task: WorkerTask, assigned: AssignedForm): void {
+  const { input, digest } = job.declaration
+  const form = formOf(input)
+  // The events of a digest may come from several versions, but the task names only one form.
+  if (form.id === '' || (form.id === assigned.inputForm && !digest)) return
+  const given: unknown = JSON.parse(new TextDecoder().decode(task.payloadBytes) || 'null')
+  const inputs: unknown[] = digest && Array.isArray(given) ? given : [given]
+  const field = inputs.map((one) => findIgnoredField(form, one)).find((one) => one !== undefined)
+  if (field === undefined) return
+  if (!assigned.mayIgnoreFields)
+    throw new UnknownField(`the job ${job.name} has no field ${field} here`)
+  const what = `the job ${job.name} (${task.taskId}) runs without the field ${field} of its input`
+  job.warnOnce('field', `${what}, which no worker knows`)
 }
 
 async function readInput(job: ServedJob, task: WorkerTask, context: WorkerContext) {

@@ -12,6 +12,7 @@ import type { BatchOutcomes } from '../worker/worker-batch.ts'
 import { Step } from './chain.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
 import { Member, type Planned } from './group.ts'
+import { formOf } from './input-form.ts'
 import { findOtherJob, type HandleOwner, JobHandle } from './job-handle.ts'
 import { checkDeclaration, checkScheduleOptions, type Declaration } from './job-options.ts'
 import {
@@ -277,7 +278,7 @@ export class Job<
     }
     const content = {
       payload: checked.json,
-      contentType: checked.json === '' ? '' : 'application/json',
+      contentType: checked.json === '' ? '' : formOf(this.declaration.input).contentType,
       concurrencyKey: typeof key === 'function' ? key(checked.value) : (key ?? ''),
       ...this.buildDigestFields(checked, options),
     }
@@ -314,7 +315,7 @@ export class Job<
     }
     return {
       payload: json || 'null',
-      contentType: 'application/json',
+      contentType: formOf(this.declaration.input).contentType,
       delayMs: parseDurationOption(digest.wait, 'digest.wait'),
       dedupe: { key, onConflict: 'COLLECT', maxCount: digest.max ?? 0 },
     }

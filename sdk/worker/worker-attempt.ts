@@ -13,6 +13,7 @@ import {
   errorToOutcome,
   type ReportedOutcome,
   Snooze,
+  UnknownField,
   UnretriedError,
 } from './worker-outcomes.ts'
 import { AttemptOutput, createLog, formatLogValue } from './worker-output.ts'
@@ -32,6 +33,12 @@ export const overdueAfterMs = 5_000
  * worker treats them.
  */
 export interface HandlerTraits {
+  /** It is called in place of the handler, and also gets what users' handlers do not see. */
+  readonly runAssigned?: (
+    task: WorkerTask,
+    context: WorkerContext,
+    form: AssignedForm,
+  ) => Promise<unknown>
   /** The handler decodes `payloadBytes` itself, and reports malformed payloads in its own way. */
   readonly decodesPayload?: boolean
   /** The handler does not run tasks that name no handler, even if it is the worker's only one. */
@@ -44,6 +51,8 @@ export interface HandlerTraits {
    */
   readonly batch?: { readonly size: number; readonly flush: () => void } | undefined
 }
+
+export type AssignedForm = Pick<MessageOutputs['WorkerAssignment'], 'inputForm' | 'mayIgnoreFields'>
 
 export type Handlers = Readonly<Record<string, WorkerHandler<never> & HandlerTraits>>
 
@@ -147,7 +156,7 @@ export class WorkerAttempt {
       const context = this.createContext(report.progress)
       const result = await inProcessSpan(
         () => describeProcessSpan(task, context),
-        () => handler(task, context),
+        () => handler.runAssigned?.(task, context, this.assignment) ?? handler(task, context),
       )
       const seenStop = this.watch.wasRead && !handler.throwsIfStopped ? this.abortReason : undefined
       // A handler that has read its signal may have returned early, so this is not a success
@@ -192,6 +201,7 @@ export class WorkerAttempt {
    * neither is stopping on an aborted signal, unless the cause was a timeout.
    */
   private isFailure(thrown: unknown): boolean {
+    if (thrown instanceof UnknownField) return false
     const reason = this.abortReason
     if (reason === undefined || reason.cause === 'TIMED_OUT') return !(thrown instanceof Snooze)
     const isAbort = isCausedBy(thrown, reason) || isCausedBy(thrown, this.stopping.reason)
@@ -268,7 +278,7 @@ function describeProcessSpan(task: WorkerTask<never>, context: WorkerContext): P
     },
     traceContext: context.traceContext,
     isInRequest: false,
-    isFailure: (thrown) => !(thrown instanceof Snooze),
+    isFailure: (thrown) => !(thrown instanceof Snooze || thrown instanceof UnknownField),
   }
 }
 

@@ -45,6 +45,11 @@ export class UnreadablePayload extends NonRetryableError {
   override readonly name: string = 'InvalidPayload'
 }
 
+/** The worker could run the job only by ignoring a field of its input, and gives the task back. */
+export class UnknownField extends UnreadablePayload {
+  override readonly name: string = 'UnknownField'
+}
+
 /** Makes a handler's error permanent. The error keeps its own type, message and stack. */
 export class UnretriedError extends NonRetryableError {
   readonly thrown: unknown

@@ -28,6 +28,8 @@ async function runStopped(
     lastAttempt: false,
     mayLeaseNext: false,
     lostWorkerCount: 0,
+    inputForm: '',
+    mayIgnoreFields: false,
   }
   const attempt = new WorkerAttempt(assignment, new AbortController().signal)
   const reporting = { started() {}, progress: () => true, overdue() {}, failed() {} }

@@ -44,6 +44,7 @@ export function chooseDetailsLink(
       return ['See receiver', { page: 'receivers' }]
     case 'NO_WORKER':
     case 'WORKER_STUCK':
+    case 'UNREADABLE':
       return ['See workers', { page: 'workers' }]
     case 'DEPLOY_WAITING':
       return ['See workers', routeToWorkers(id)]

@@ -37,6 +37,8 @@ type assignment struct {
 	}
 	IdempotencyKey  string
 	LastAttempt     bool
+	InputForm       string
+	MayIgnoreFields bool
 	OverrunLimit    time.Duration
 	LostWorkerCount int
 }
@@ -63,6 +65,7 @@ type attempt struct {
 }
 
 func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
+	leased.Task.ContentType = withoutForm(leased.Task.ContentType)
 	return &attempt{
 		worker:          w,
 		taskID:          leased.Task.ID,
@@ -71,14 +74,16 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 		mayOverrun:      leased.OverrunLimit > 0,
 		lostWorkerCount: leased.LostWorkerCount,
 		job: &Job{
-			Task:           leased.Task,
-			Attempt:        leased.Attempt.AttemptNumber,
-			LastAttempt:    leased.LastAttempt,
-			IdempotencyKey: leased.IdempotencyKey,
-			FencingToken:   leased.Attempt.LeaseToken,
-			worker:         w,
-			output:         newOutput(),
-			starts:         &starts{},
+			Task:            leased.Task,
+			Attempt:         leased.Attempt.AttemptNumber,
+			LastAttempt:     leased.LastAttempt,
+			IdempotencyKey:  leased.IdempotencyKey,
+			FencingToken:    leased.Attempt.LeaseToken,
+			worker:          w,
+			output:          newOutput(),
+			starts:          &starts{},
+			inputForm:       leased.InputForm,
+			mayIgnoreFields: leased.MayIgnoreFields,
 		},
 	}
 }
@@ -223,7 +228,7 @@ func (a *attempt) handle(ctx context.Context) report {
 		a.worker.config.OnError(fmt.Errorf(format, a.taskID, cause))
 	}
 	hasObeyed := cause != nil && cause != ErrAttemptTimedOut && errors.Is(failure, cause)
-	if outcome.verb == ":fail" && !hasObeyed {
+	if outcome.verb == ":fail" && !hasObeyed && !isUnknownField(failure) {
 		a.worker.config.OnHandlerError(a.job, failure)
 	}
 	// After an abort, any error is assumed to result from the abort, except for Permanent and

@@ -137,6 +137,8 @@ func (a *Application) resources() ([]object, error) {
 		}
 		if schedule != nil {
 			a.Defaults.applyTo(&schedule.Task)
+			// With the form, each change of the input type would write the schedule, and undo edits.
+			schedule.Task.ContentType = withoutForm(schedule.Task.ContentType)
 			schedules = append(schedules, object{"schedule": schedule})
 		}
 	}

@@ -172,7 +172,9 @@ func (d *Definition[In, Out]) buildTemplate(input In, field string) (TaskTemplat
 		return TaskTemplate{}, err
 	}
 	t := d.buildPolicy()
-	t.Payload, t.ContentType = payload, detectContentType(payload, "")
+	if t.Payload = payload; len(payload) > 0 {
+		t.ContentType = d.findContentType()
+	}
 	if d.computeKey != nil {
 		t.ConcurrencyKey = d.computeKey(input)
 	}

@@ -51,6 +51,9 @@ type Job struct {
 	worker *Worker
 	output *output
 	starts *starts
+	// These fields say whether a job has to give back an input that it cannot read whole.
+	inputForm       string
+	mayIgnoreFields bool
 }
 
 // Stopping returns a channel that is closed as soon as the worker begins to shut down. The handler

@@ -69,7 +69,7 @@ func (d *Definition[In, Out]) toDigestEvent(input In, task Task) (Task, error) {
 	if task.ID != "" || task.Delay != 0 || !task.ScheduleTime.IsZero() || task.Dedupe != (Dedupe{}) {
 		return Task{}, d.refuseForDigest("take the options ID, In, At and Dedupe")
 	}
-	task.Delay, task.ContentType = d.digest.Wait, "application/json"
+	task.Delay, task.ContentType = d.digest.Wait, d.findContentType()
 	task.Dedupe = Dedupe{Key: d.name, OnConflict: DedupeCollect, MaxCount: d.digest.Max}
 	if d.digest.Key != nil {
 		task.Dedupe.Key = d.digest.Key(input)

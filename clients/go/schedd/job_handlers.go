@@ -160,6 +160,9 @@ func (d *Definition[In, Out]) readInputs(ctx context.Context, job *Job) ([]In, e
 		if inputs[i], err = d.decodeInput(part.data, part.name); err != nil {
 			return nil, &unreadableError{err}
 		}
+		if err = d.checkForm(job, part.data); err != nil {
+			return nil, err
+		}
 	}
 	return inputs, nil
 }

@@ -89,6 +89,25 @@ func unreadablePayloads(t *testing.T, cluster *scheddtest.Cluster, app *schedd.A
 	expect(t, <-told, "InvalidPayload false")
 }
 
+func unknownFields(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	type item struct{ SKU string }
+	type sizedItem struct {
+		SKU  string
+		Size int `json:",omitempty"`
+	}
+	older, newer := schedd.Define[[]item, string]("pack"), schedd.Define[[]sizedItem, string]("pack")
+	older.Handle(app, func(_ context.Context, job *schedd.Job, _ []item) (string, error) { return job.Task.ContentType, nil })
+	app.Worker.OnHandlerError = func(_ *schedd.Job, err error) { t.Errorf("no handler has failed: %v", err) }
+	cluster.Work(app)
+	ctx, client := t.Context(), app.Client
+	sized := must(newer.Enqueue(ctx, client, []sizedItem{{"a", 0}, {"b", 2}}))
+	expect(t, must(must(newer.Enqueue(ctx, client, []sizedItem{{"a", 0}})).Result(ctx)), "application/json")
+	cluster.Advance(time.Minute)
+	expect(t, must(client.Tasks.Get(ctx, sized.ID)).SnoozeCount > 0, "true")
+	cluster.Advance(15 * time.Minute)
+	expect(t, must(sized.Result(ctx)), "application/json")
+}
+
 func failedMembers(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
 	check, summary := schedd.Define[bool, none]("check"), schedd.Define[int, none]("summary", schedd.JobOptions{HasFailureHandler: true})
 	check.Handle(app, func(_ context.Context, _ *schedd.Job, isBad bool) (_ none, err error) {

@@ -42,7 +42,7 @@ func TestJobs(t *testing.T) {
 		{"policy", declaredPolicy}, {"ids", sharedIDs}, {"upgrade", unreadablePayloads}, {"members", failedMembers},
 		{"pools", pools}, {"middleware", middleware}, {"retries", namedErrors}, {"health", health},
 		{"chain", chain}, {"broken", brokenChain}, {"results", anyResult}, {"arguments", anyArgument},
-		{"later", laterChain}, {"fragile", panickingInput},
+		{"fields", unknownFields}, {"later", laterChain}, {"fragile", panickingInput},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
 	}
@@ -117,7 +117,9 @@ func misfits(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application)
 	cluster.Work(app)
 	ctx, client := t.Context(), app.Client
 	var failed *schedd.JobFailed
-	errors.As(errorOf(must(schedd.Define[older, float64]("divide").Enqueue(ctx, client, older{1})).Result(ctx)), &failed)
+	unfit := must(schedd.Define[older, float64]("divide").Enqueue(ctx, client, older{1}))
+	cluster.Advance(16 * time.Minute) // Until then, it waits for a worker of its producer's version.
+	errors.As(errorOf(unfit.Result(ctx)), &failed)
 	expect(t, []any{failed.ErrorType, failed.Message}, "[InvalidPayload the payload does not fit the job divide: By: is missing]")
 	infinite := must(divide.Enqueue(ctx, client, newer{1, 0}, schedd.EnqueueOptions{ID: "d"}))
 	expect(t, errorOf(infinite.Result(ctx)),

@@ -471,6 +471,32 @@ class WorkersTest(unittest.TestCase):
         self.advance("20m")
         self.assertEqual(handle.result(WAIT), "red")
 
+    def test_an_argument_is_dropped_only_when_no_worker_may_use_it(self) -> None:
+        old, new, errors = self.app, self.new_app(), []
+
+        @old.job(name="refund")
+        def refund_all(order: int) -> str:
+            return f"all as {current_task().record.content_type}"
+
+        @new.job(name="refund")
+        def refund(order: int, cents: int = 0) -> str:
+            return f"{cents} cents"
+
+        self.work(on_handler_error=lambda *given: errors.append(given))
+        partial, whole = refund.enqueue(1, cents=5), refund.enqueue(2)
+        self.assertEqual(whole.result(WAIT), "all as application/json")
+        self.advance("5s")
+        self.assertGreater(old.client.tasks.get(partial.id).snooze_count, 0)
+        # The pause saves the worker from refusing the task four times a minute.
+        old.client.queues.pause(self.name)
+        self.advance("15m")
+        with self.assertLogs("schedd.worker", "WARNING") as logs:
+            old.client.queues.resume(self.name)
+            self.advance("20s")
+            self.assertEqual(partial.result(WAIT), "all as application/json")
+        self.assertIn("without its argument cents", logs.output[0])
+        self.assertEqual(errors, [])
+
     def test_the_failure_handler_of_a_digest_reaches_every_event(self) -> None:
         told = []
 

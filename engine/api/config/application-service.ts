@@ -50,6 +50,7 @@ import {
   parseJobs,
   removeJobs,
   storeJobs,
+  withDeclaredForm,
   withDeclaredPolicy,
 } from './declared-jobs.ts'
 import { type StaleScheduleContext, warnOfStaleSchedules } from './stale-schedules.ts'
@@ -137,8 +138,9 @@ export const applicationMethods: Methods<'ConfigService', Context> = {
       return { changes, deferred: [], otherWorkers: [], knowsJobs, warnings }
     }
 
+    const early = missing.map((one) => withDeclaredForm(one, request.jobs))
     const newJobs = { ...ofJobs, changed: [], undeclared: [] }
-    const made = await applyChanges(declaring, { writes: missing, deletions: [], jobs: newJobs })
+    const made = await applyChanges(declaring, { writes: early, deletions: [], jobs: newJobs })
     const waiting = { writes: changed, deletions: undeclared, jobs: ofJobs }
     // Keep the declaration even if nothing is deferred. Otherwise the old instances would remove
     // what it has just created, if they declared again before its first worker (RESOURCE-10).

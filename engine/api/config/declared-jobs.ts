@@ -7,6 +7,7 @@ import { buildJobKey, jobCodec, type JobMessage } from '#engine/catalog/job-reco
 import { type ResourceChange, resourceLimits } from '#engine/catalog/resource-table'
 import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
+import { computeInputForm, withInputForm } from '#engine/kernel/input-form'
 import type { Violations } from '#engine/kernel/violations'
 import {
   apiLimits,
@@ -130,6 +131,22 @@ export function withDeclaredPolicy(
   // so undo an operator's edits when an application begins to declare its jobs.
   const queue = job.queue === defaultQueue ? template.queue : merged.queue
   return { ...resource, message: { ...resource.message, taskTemplate: { ...merged, queue } } }
+}
+
+/**
+ * Names the form of the input in a schedule that is created while older workers still run. Clients
+ * leave it out, since each change of a schema would otherwise undo an operator's edits.
+ */
+export function withDeclaredForm<Resource extends GivenResource>(
+  resource: Resource,
+  jobs: JobDeclarations['jobs'],
+): Resource {
+  const template = templateOf(resource)
+  const job = template && jobs.find(({ jobId }) => jobId === findHandler(resource))
+  if (template === undefined || job === undefined) return resource
+  const contentType = withInputForm(template.contentType, computeInputForm(job.inputSchema))
+  const taskTemplate = { ...template, contentType }
+  return { ...resource, message: { ...resource.message, taskTemplate } }
 }
 
 export interface JobDifferences {

@@ -72,7 +72,7 @@ export async function storeAsCurrent(declaring: Declaring): Promise<void> {
   // Half of the records are left for declarations that wait, since those would be lost without one.
   const hasRoom = context.store.table.countOf('declaration') < resourceLimits.declarationsMax / 2
   // An older node would take any record for a waiting one.
-  if (hasRoom && context.router.allows('allFields')) {
+  if (hasRoom && context.router.allows('safeDeploys')) {
     const surplus = findSurplus(others)
     const replaced = ended.filter((one) => !surplus.includes(one)).map(planReplacement)
     const write = planWrite(declaring, { state: 'current' })

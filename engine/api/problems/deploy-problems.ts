@@ -1,5 +1,5 @@
 // Finds the entries of the problem list that concern a deploy: a declaration that keeps waiting,
-// and workers whose revision was never declared.
+// workers whose revision was never declared, and tasks that no worker can read whole.
 
 import {
   decodeDeclaration,
@@ -12,10 +12,15 @@ import { applicationLabel } from '#engine/catalog/job-record'
 import { keyPrefix } from '#machine'
 import type { ListedWorker } from '../workers/list-workers.ts'
 import { formatCount, formatNames, type Problem, type ProblemText } from './problem.ts'
+import { queueSubject } from './queue-problems.ts'
 import type { ProblemInputs } from './scene.ts'
+import type { QueueTotals } from './survey.ts'
 
 /** A deploy that has had no workers for this long was given up, and needs no more attention. */
 const abandonedAfterMs = 86_400_000
+
+/** In an ordinary deploy, a fitting worker takes a refused task within this time. */
+const unreadableGraceMs = 10_000
 
 type Finding = Pick<Problem, 'count' | 'sinceMs' | 'words'>
 
@@ -88,4 +93,22 @@ function findUndeclared(
     command: `worker list --selector ${applicationLabel}=${application}`,
   })
   return { count: workers.length, sinceMs, words }
+}
+
+export function findUnreadableTasks(queue: QueueTotals, { nowMs }: ProblemInputs): Problem[] {
+  const { id, unreadable } = queue
+  const sinceMs = Math.min(...unreadable.map((one) => one.sinceMs))
+  if (nowMs < sinceMs + unreadableGraceMs) return []
+  const count = unreadable.reduce((sum, one) => sum + one.count, 0)
+  const jobs = formatNames([...new Set(unreadable.map(({ handler }) => handler))].sort())
+  const words = (): ProblemText => ({
+    title: `${formatCount(count, 'task waits', 'tasks wait')} for another version in queue ${id}`,
+    detail: `Its workers would refuse the input of ${jobs}, or ignore a part of it.`,
+    remedy:
+      "Start workers of the producer's version, or pause the queue. Otherwise the tasks fail, or " +
+      'run without that part, about 15 minutes after they were enqueued.',
+    command: `worker list --queue ${id}`,
+  })
+  const subject = queueSubject(queue, 'unreadable')
+  return [{ ...subject, kind: 'UNREADABLE', severity: 'ERROR', count, sinceMs, words }]
 }

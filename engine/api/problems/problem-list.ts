@@ -5,7 +5,7 @@
 
 import { compareText } from '#base/order'
 import { type Acknowledgement, decodeAcknowledgement, covers } from './acknowledgements.ts'
-import { findWaitingDeploys } from './deploy-problems.ts'
+import { findUnreadableTasks, findWaitingDeploys } from './deploy-problems.ts'
 import {
   findPredictedDelays,
   findPausedCluster,
@@ -42,6 +42,7 @@ const queueFinders = [
   findDeadLetters,
   findFailingAttempts,
   findMissingWorkers,
+  findUnreadableTasks,
   findLateTasks,
   findMissedRuns,
   findFailingSchedules,

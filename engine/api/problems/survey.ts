@@ -14,6 +14,7 @@ import type {
   ConditionsQuery,
   QueueDetails,
   ShardConditions,
+  UnreadableCount,
 } from '#engine/scheduler/backlog/shard-conditions'
 import type { HoldReason } from '#engine/scheduler/backlog/task-hold'
 import { type QualifiedName, splitKey } from '#machine'
@@ -46,6 +47,7 @@ export class QueueTotals {
   readonly paused: PausedGroup[] = []
   readonly failing: ScheduleGroup<FailingSchedule>[] = []
   readonly missed: Missed[] = []
+  readonly unreadable: UnreadableCount[] = []
 
   constructor(name: QualifiedName) {
     this.namespace = name.namespace
@@ -142,6 +144,8 @@ export class Survey {
     for (const group of answer.failing ?? [])
       this.getOrCreateTotals(group.queue).failing.push(group)
     for (const row of answer.missed ?? []) this.getOrCreateTotals(row.queue).missed.push(row)
+    for (const row of answer.unreadable ?? [])
+      this.getOrCreateTotals(row.queue).unreadable.push(row)
     for (const [namespace, stats] of answer.receivers ?? []) {
       const hosts = stats.map((one) => ({ ...one, host: targetOfHost(one.host) }))
       this.receivers.set(namespace, (this.receivers.get(namespace) ?? []).concat(hosts))

@@ -1,5 +1,6 @@
 // Maps a schedule's record to the Schedule message of the public API.
 
+import { withoutInputForm } from '#engine/kernel/input-form'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { tzdataVersion } from '#engine/schedule/index'
@@ -94,7 +95,9 @@ export function templateToWire(
   { taskTemplate }: ScheduleMessage,
 ): MessageOutputs['TaskTemplate'] {
   const { target, payload, contentType, labels, metadata } = specToWire(template.spec)
-  if (taskTemplate !== null) return { ...taskTemplate, payload }
+  if (taskTemplate !== null) {
+    return { ...taskTemplate, payload, contentType: withoutInputForm(taskTemplate.contentType) }
+  }
   // The oldest storage format has no template message, so derive it from the task definition.
   return {
     ...wholeMessage('TaskTemplate'),

@@ -3,6 +3,7 @@
 import { defaultQueue } from '#engine/kernel/default-names'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
+import { splitSpec } from '#engine/shard/codec/spec-parts'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
 import { camelCase } from '#proto'
@@ -37,6 +38,9 @@ export function mergeTask(
     // Storing that payload would hide later events, so keep the stored one.
     merged = { ...merged, payload: decodeSpec(before.spec).payload }
   }
+  // The stored content type also names the form of a job's input, which `current` does not show.
+  if (!named.has('payload') && !named.has('contentType'))
+    merged = { ...merged, contentType: splitSpec(before.spec).contentType }
   v.check()
   // A field that is named but unset reverts to the queue's value, as at creation.
   const full = Object.entries(options.inherit?.(merged) ?? merged)

@@ -1,6 +1,7 @@
 // Builds the message that hands a leased task to a worker.
 
 import type { ResourceView } from '#engine/catalog/resource-view'
+import type { Router } from '#engine/cluster/router'
 import { toDuration } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { progressToWire } from '#engine/shard/family-output'
@@ -9,6 +10,7 @@ import type { TaskTracer } from '#engine/shard/task-tracer'
 import { countedAttempts, idOf, limits, namespaceOf, type TaskRecord } from '#machine'
 import { findReportedWait } from '../tasks/awaited-tasks.ts'
 import { countLostWorkers } from './lost-workers.ts'
+import { readFormOfTask } from './worker-versions.ts'
 
 export function buildAssignment(
   task: TaskRecord,
@@ -30,9 +32,27 @@ export function buildAssignment(
     idempotencyKey: idOf(key),
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
     lostWorkerCount: countLostWorkers(task),
+    inputForm: '',
+    mayIgnoreFields: false,
     mayLeaseNext: !mayHoldBackOthers(task, view),
     overrunLimit: lease?.overrun === undefined ? null : toDuration(limits.overrunMsMax),
   }
+}
+
+/** Tells the worker whether it has to give the task back rather than ignore a field (JOB-4). */
+export function addInputForm(
+  assignment: Output<'WorkerAssignment'>,
+  task: TaskRecord,
+  router: Pick<Router, 'allows'>,
+  waived: readonly string[] | undefined,
+): Output<'WorkerAssignment'> {
+  const inputForm = readFormOfTask(task)
+  // An older leader would make a dead letter of a task that is given back for such a field.
+  if (inputForm === '' || !router.allows('safeDeploys')) return assignment
+  return Object.assign(assignment, {
+    inputForm,
+    mayIgnoreFields: waived?.includes(task.key) === true,
+  })
 }
 
 /**

@@ -25,6 +25,8 @@ const poolsMax = 1_000
 export interface Leases {
   readonly link: ShardLink
   readonly tasks: readonly TaskRecord[]
+  /** The keys of the tasks whose worker may ignore the fields that it does not know (JOB-4). */
+  readonly waived?: readonly string[] | undefined
   /** The shard's clock at its answer. */
   readonly clockMs: number
   readonly tookMs: number
@@ -223,7 +225,7 @@ export class Dispatcher {
       this.dispatch()
     }
     link.lease(parts.flatMap(({ orders }) => orders)).then(
-      ({ tasks, clockMs, passedOver }) => settle({ tasks, clockMs }, passedOver),
+      ({ tasks, waived, clockMs, passedOver }) => settle({ tasks, waived, clockMs }, passedOver),
       (error: unknown) => settle({ tasks: [], clockMs: 0, error }),
     )
   }

@@ -55,7 +55,7 @@ export interface GatewayOptions {
    */
   readonly view?: ResourceView
   /** Finds who else could read a task. If this is absent, an unreadable task fails at once. */
-  readonly findVersions?: (held: HeldTask) => Promise<WorkerVersions>
+  readonly findVersions?: (held: HeldTask, report: AttemptReport) => Promise<WorkerVersions>
   /** If this is absent, a worker gets tasks only from the queues that it names. */
   readonly adopted?: AdoptedQueues
 }
@@ -244,7 +244,7 @@ export class WorkerGateway {
       const { byReceiver } = held
       const plain = { key, token, report, ...(byReceiver === true ? { byReceiver } : {}) }
       const mayGiveBack = isUnreadable && byReceiver !== true
-      const unreadable = mayGiveBack ? await this.options.findVersions?.(held) : undefined
+      const unreadable = mayGiveBack ? await this.options.findVersions?.(held, report) : undefined
       const result = unreadable === undefined ? plain : { ...plain, unreadable }
       const touched = await this.link(this.shardOf(key)).touch({ type: 'result', result })
       worker?.drop(key, token)

@@ -17,7 +17,8 @@ import type { CallContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
 import { responseMarginMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
-import { buildAssignment } from './assignment.ts'
+import { addInputForm, buildAssignment } from './assignment.ts'
+import type { Leases } from './dispatcher.ts'
 import type { WorkerGateway } from './gateway.ts'
 import type { PollingWorker } from './polling-workers.ts'
 import { sessionLifeMs } from './session-life.ts'
@@ -164,8 +165,8 @@ async function waitForLeases(
   dispatcher.add(waiting, pool)
   if (clock.monotonicMs() >= untilMs) waiting.endIfIdle()
   try {
-    return (await waiting.result).flatMap(({ tasks, link, clockMs }) =>
-      tasks.map((task) => toLeased(gateway, task, link.group, clockMs)),
+    return (await waiting.result).flatMap(({ tasks, link, clockMs, waived }) =>
+      tasks.map((task) => toLeased(gateway, task, link.group, { clockMs, waived })),
     )
   } finally {
     gateway.polls.delete(waiting)
@@ -228,9 +229,10 @@ function toLeased(
   gateway: WorkerGateway,
   task: TaskRecord,
   shard: number,
-  clockMs: number,
+  { clockMs, waived }: Pick<Leases, 'clockMs' | 'waived'>,
 ): Leased {
-  const assignment = buildAssignment(task, shard, clockMs, gateway.options)
+  const plain = buildAssignment(task, shard, clockMs, gateway.options)
+  const assignment = addInputForm(plain, task, gateway.options.router, waived)
   return { key: task.key, token: task.lease?.token ?? 0, assignment }
 }
 
@@ -275,7 +277,7 @@ async function readLeases(
     lease !== undefined && state !== 'CANCELLED' && wanted.sessions.includes(lease.sessionId)
   return tasks.flatMap((task) =>
     task !== undefined && isStillHeld(task) && isOwn(task)
-      ? [toLeased(gateway, task, group, clockMs)]
+      ? [toLeased(gateway, task, group, { clockMs })]
       : [],
   )
 }

@@ -2,10 +2,11 @@
 
 import type { Clock } from '#base/clock'
 import type { ResourceView } from '#engine/catalog/resource-view'
+import type { Router } from '#engine/cluster/router'
 import type { WorkOrder, WorkPick } from '#engine/scheduler/work-calls'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { TaskRecord } from '#machine'
-import { buildAssignment } from './assignment.ts'
+import { addInputForm, buildAssignment } from './assignment.ts'
 import type { ConnectedWorker } from './connected-worker.ts'
 import type { Leases, Taker } from './dispatcher.ts'
 import { sessionLifeMs } from './session-life.ts'
@@ -22,6 +23,7 @@ const lateShare = 0.25
 export interface StreamTakerOptions {
   readonly nodeId: number
   readonly clock: Clock
+  readonly router: Router
   readonly tracer?: TaskTracer | undefined
   readonly view?: ResourceView
   readonly onSettled: () => void
@@ -64,7 +66,7 @@ export class StreamTaker implements Taker {
     this.#options.onSettled()
   }
 
-  #assign(task: TaskRecord, { link, clockMs, tookMs }: Leases): void {
+  #assign(task: TaskRecord, { link, clockMs, tookMs, waived }: Leases): void {
     const worker = this.#worker
     const { clock } = this.#options
     const { lease, key } = task
@@ -81,6 +83,6 @@ export class StreamTaker implements Taker {
     worker.credits -= 1
     worker.hold({ key, token, shard: link.group })
     const assignment = buildAssignment(task, link.group, clockMs, this.#options)
-    worker.stream.send({ assignment })
+    worker.stream.send({ assignment: addInputForm(assignment, task, this.#options.router, waived) })
   }
 }

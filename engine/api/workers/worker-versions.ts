@@ -1,10 +1,20 @@
 // Finds out which versions of an application could read a task that one of its workers could not.
 // A worker's labels give its version. The shard's leader decides what follows (JOB-4).
 
-import { isRollingOut, listDeclarations, revisionLabel } from '#engine/catalog/declaration-record'
+import {
+  isRollingOut,
+  listDeclarations,
+  outlineOf,
+  revisionLabel,
+  rolloutMsMax,
+  type StoredDeclaration,
+} from '#engine/catalog/declaration-record'
 import { applicationLabel } from '#engine/catalog/job-record'
+import type { AttemptReport } from '#engine/delivery/attempt'
+import { readInputForm } from '#engine/kernel/input-form'
 import type { HeldTask, WorkerVersions } from '#engine/scheduler/work-calls'
-import { splitKey } from '#machine'
+import { splitSpec } from '#engine/shard/codec/spec-parts'
+import { splitKey, type TaskRecord } from '#machine'
 import type { ServiceContext } from '../request/context.ts'
 import { locate, readShard } from '../request/shard-calls.ts'
 
@@ -13,6 +23,8 @@ type Labels = Readonly<Record<string, string>>
 /** The label for a change of code that does not change the declaration, and so the revision. */
 const versionLabel = 'schedd/version'
 const readTimeoutMs = 5_000
+/** The error type of a worker that could run the task only by ignoring a field of its input. */
+const unknownField = 'UnknownField'
 
 export interface ServingWorker {
   readonly namespace: string
@@ -50,11 +62,11 @@ export function isServing(
 
 export function createVersionFinder(
   context: ServiceContext & { readonly workers: () => Promise<readonly ServingWorker[]> },
-): (held: HeldTask) => Promise<WorkerVersions> {
+): (held: HeldTask, report: AttemptReport) => Promise<WorkerVersions> {
   // A deploy can make thousands of tasks unreadable at once. They share each round of calls.
   let listing: Promise<readonly ServingWorker[]> | undefined
   const listWorkers = () => (listing ??= context.workers().finally(() => (listing = undefined)))
-  return async ({ key }) => {
+  return async ({ key }, report) => {
     const { namespace, id } = splitKey(key)
     const { shard } = locate(context, namespace, id)
     const read = readShard(context, shard, { tasks: [key] }, { timeoutMs: readTimeoutMs })
@@ -70,14 +82,50 @@ export function createVersionFinder(
     const { labels = {} } = workers.find(({ workerId }) => workerId === task.lease?.worker) ?? {}
     const serving = workers.filter((worker) => isServing(worker, wanted))
     const others = new Set(serving.map((worker) => formatVersion(worker.labels)))
+    const declarations = listDeclarations(
+      context.store.table,
+      namespace,
+      labels[applicationLabel] ?? '',
+    )
+    const canIgnoreFields = report.details?.errorType === unknownField
+    const form = readFormOfTask(task)
+    const hasForm = (one: StoredDeclaration): boolean =>
+      outlineOf(one).jobs.get(wanted.handler)?.form === form
     // The producers of a new version are often deployed before its workers. A deploy step has then
     // announced that version, which counts until its first worker can speak for it.
-    const application = labels[applicationLabel] ?? ''
-    for (const declaration of listDeclarations(context.store.table, namespace, application)) {
+    for (const declaration of declarations) {
       const { revision } = declaration
       const hasWorkers = serving.some((worker) => worker.labels[revisionLabel] === revision)
-      if (!hasWorkers && isRollingOut(declaration, context.clock.wallMs())) others.add(revision)
+      const mayHelp = !canIgnoreFields || hasForm(declaration)
+      if (!hasWorkers && mayHelp && isRollingOut(declaration, context.clock.wallMs()))
+        others.add(revision)
     }
-    return { own: formatVersion(labels), others: [...others] }
+    const versions = { own: formatVersion(labels), others: [...others], canIgnoreFields }
+    const own = declarations.find(({ revision }) => revision === labels[revisionLabel])
+    // An undeclared worker's form is unknown, but it is another if the worker reports such a field.
+    const isOtherForm = own === undefined ? canIgnoreFields : !hasForm(own)
+    if (form === '' || !isOtherForm) return versions
+    // If only earlier deploys had the task's form, the field was removed on purpose. A task that
+    // would fail instead is always worth the wait, since its producer may be part of a rollback.
+    const orders = declarations.filter(hasForm).map(({ order = Infinity }) => order)
+    const wasRemoved = orders.length > 0 && Math.max(...orders) < (own?.order ?? 0)
+    if (canIgnoreFields && wasRemoved) return versions
+    // Even without a deploy step, a producer's workers should start soon after the producer.
+    return { ...versions, expectedUntilMs: (await findInputTime(context, task)) + rolloutMsMax }
   }
+}
+
+/** Returns the form of a task's input, or '' if its producer has named none. */
+export function readFormOfTask({ definition }: TaskRecord): string {
+  return readInputForm(splitSpec(definition.spec).contentType)
+}
+
+/** Returns when the producer wrote the input. A schedule's runs all have the schedule's input. */
+async function findInputTime(context: ServiceContext, task: TaskRecord): Promise<number> {
+  if (task.origin === undefined) return task.createdAtMs
+  const { namespace, id } = splitKey(task.origin.scheduleKey)
+  const { shard } = locate(context, namespace, id)
+  const read = { schedules: [task.origin.scheduleKey] }
+  const { schedules } = await readShard(context, shard, read, { timeoutMs: readTimeoutMs })
+  return schedules[0]?.createdAtMs ?? 0
 }

@@ -69,6 +69,8 @@ export interface ShardConditions {
   readonly missed?: readonly Missed[]
   readonly details?: readonly QueueDetails[]
   readonly receivers?: readonly (readonly [namespace: string, stats: readonly ReceiverStats[]])[]
+  /** This covers all queues, whatever the scopes. Version 0.7.0 does not send it. */
+  readonly unreadable?: readonly UnreadableCount[]
 }
 
 /**
@@ -93,6 +95,15 @@ export interface QueueDetails extends QueueSamples {
   readonly limitedBy: readonly HoldReason[]
   /** The number of due tasks that wait for a worker, for each handler. */
   readonly handlers: readonly (readonly [handler: string, count: number])[]
+}
+
+/** The tasks of one job that wait for a worker which can read them. */
+export interface UnreadableCount {
+  /** The queue as `namespace/queue`. */
+  readonly queue: string
+  readonly handler: string
+  readonly count: number
+  readonly sinceMs: number
 }
 
 interface ConditionSource extends TaskSource {

@@ -39,6 +39,10 @@ class NonRetryableError(Exception):
     """Fails the task without retries, which makes it a dead letter."""
 
 
+class UnknownField(NonRetryableError):
+    """The worker could run a job only by ignoring an argument, and gives the task back."""
+
+
 class RetryAfter(Exception):
     """Fails the attempt; the retry waits at least `delay`, up to 366 days.
 

@@ -5,6 +5,7 @@ import functools
 import inspect
 import logging
 from collections.abc import Awaitable, Callable, Iterator, Sequence
+from dataclasses import replace
 from datetime import timedelta
 from typing import Any, NamedTuple
 
@@ -12,11 +13,13 @@ from schedd._async.runtime import await_fully
 from schedd._dedupe import dedupe
 from schedd._errors import invalid_argument
 from schedd._jobs.failures import call_failure_handler
+from schedd._jobs.input_form import CONTENT_TYPE_PREFIX, JSON
 from schedd._jobs.job import Definition
 from schedd._jobs.middleware import Around, Invoker, JobRun, Middleware
 from schedd._jobs.retry_arguments import store_arguments
 from schedd._jobs.signature import InvalidPayload, to_content
 from schedd._jobs.starts import check_starts
+from schedd._outcomes import UnknownField
 from schedd._sync.client import Client
 from schedd._worker.batches import Batch, check_outcomes
 from schedd._worker.handlers import Handler
@@ -50,6 +53,7 @@ class JobHandlers:
             store_arguments, surroundings.get_client, job.signature
         )
         self._has_warned = False
+        self._has_warned_of_field = False
 
     def by_name(self, batch_wait_max: timedelta) -> dict[str, Handler]:
         job, handlers = self._job, dict[str, Handler]()
@@ -167,8 +171,26 @@ class JobHandlers:
                 self._has_warned = True
                 text = "task %s was enqueued without the failure handler of %s, which will not run"
                 logger.warning(text, task.task_id, job.name)
+        # Servers before 0.8.0 do not remove the form themselves.
+        if task.record.content_type.startswith(CONTENT_TYPE_PREFIX):
+            task.record = replace(task.record, content_type=JSON)
         try:
             yield task._input
-        except InvalidPayload as error:
+            self._check_form(task)
+        except (InvalidPayload, UnknownField) as error:
             task._verdict = (error, "unreadable")
             raise
+
+    def _check_form(self, task: WorkerTask) -> None:
+        """Gives back a valid task if this version would ignore a part of it (CLIENT-35)."""
+        job, form = self._job, task._assignment.input_form
+        # The events of a digest may come from several versions, but the task names only one form.
+        if not form or (form == job.signature.form.id and job.digest is None):
+            return
+        field = job.signature.find_ignored_field(task._input, is_digest=job.digest is not None)
+        if field is not None and not task._assignment.may_ignore_fields:
+            raise UnknownField(f"the job {job.name} has no argument {field} here")
+        if field is not None and not self._has_warned_of_field:
+            self._has_warned_of_field = True
+            text = "the job %s (%s) runs without its argument %s, which no worker knows"
+            logger.warning(text, job.name, task.task_id, field)

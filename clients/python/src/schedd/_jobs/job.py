@@ -278,7 +278,7 @@ class Job(Generic[P, R]):
         fields = self._build_policy()
         payload = definition.signature.encode_payload(named)
         if payload:
-            fields.update(payload=payload, content_type=JSON)
+            fields.update(payload=payload, content_type=definition.signature.form.content_type)
         if definition.digest is not None:
             (event,) = definition.signature.decode_arguments(payload).arguments.values()
             fields.update(definition.digest.build_fields(self.name, event))
@@ -323,12 +323,12 @@ class Job(Generic[P, R]):
         schema = None
         # A job that is only declared here may have annotations that this process cannot resolve.
         with contextlib.suppress(NameError):
-            schema = self._definition.signature.build_input_schema()
+            schema = self._definition.signature.form.schema_text
         return {
             "jobId": self.name,
             "taskTemplate": encode_task(TemplateFields, self._fields),
             "hasFailureHandler": self._definition.has_failure_handler,
-            "inputSchema": json.dumps(schema, separators=(",", ":")) if schema else None,
+            "inputSchema": schema,
         }
 
     def _build_policy(self) -> dict[str, Any]:
@@ -367,9 +367,13 @@ class Job(Generic[P, R]):
         when = _pick_options(options, When)
         if not when or is_schedule_off(when):
             return None
-        return self._build_schedule(
-            when, self._definition.signature.name_arguments((), options.get("arguments", {}))
-        )
+        named = self._definition.signature.name_arguments((), options.get("arguments", {}))
+        fields = self._build_schedule(when, named)
+        # With the form, each change of the signature would write the schedule, and undo edits.
+        task = cast("dict[str, Any]", fields["task"])
+        if "content_type" in task:
+            task["content_type"] = JSON
+        return fields
 
 
 @dataclass(frozen=True)

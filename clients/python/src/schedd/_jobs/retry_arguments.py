@@ -8,7 +8,7 @@ after the change, the lease expires and the task is retried with the new ones.
 from collections.abc import Callable, Mapping
 
 from schedd._errors import SchedulerError
-from schedd._jobs.signature import JSON, Signature
+from schedd._jobs.signature import Signature
 from schedd._outcomes import NonRetryableError
 from schedd._sync.client import Client
 from schedd._worker.task import WorkerTask
@@ -25,7 +25,8 @@ def store_arguments(
     """Changes the named arguments. It blocks, and keeps trying until the attempt is aborted."""
     while True:
         try:
-            _replace_payload(get_client(), task, signature.change_payload(task._input, changes))
+            payload = signature.change_payload(task._input, changes)
+            _replace_payload(get_client(), task, payload, signature.form.content_type)
             return
         except SchedulerError as error:
             # The attempt's own first heartbeat can change the task's version.
@@ -37,10 +38,12 @@ def store_arguments(
                 raise
 
 
-def _replace_payload(client: Client, task: WorkerTask, payload: bytes) -> None:
+def _replace_payload(client: Client, task: WorkerTask, payload: bytes, content_type: str) -> None:
     stored = client.tasks.get(task.task_id)
     running = stored.in_flight_attempt
     # An attempt that has lost its lease must not undo the progress of a later one. The etag makes
     # sure that the lease has not changed hands between this check and the update.
     if running and running.lease_token == task.fencing_token and not running.cancel_requested:
-        client.tasks.update(task.task_id, etag=stored.etag, payload=payload, content_type=JSON)
+        client.tasks.update(
+            task.task_id, etag=stored.etag, payload=payload, content_type=content_type
+        )

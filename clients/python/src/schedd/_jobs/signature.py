@@ -17,6 +17,7 @@ from schedd._content import OMITTED_PREFIX, RESULT_BYTES_MAX, Content, omitted_r
 from schedd._errors import invalid_argument
 from schedd._jobs.annotations import resolve_annotations
 from schedd._jobs.codecs import build_codec
+from schedd._jobs.input_form import InputForm
 from schedd._jobs.strictness import Strictness
 from schedd._outcomes import NonRetryableError
 from schedd._values.changes import collect_changes
@@ -133,6 +134,16 @@ class Signature:
     def build_input_schema(self) -> Optional[Json]:
         """Returns the JSON Schema of a payload, or None if a type cannot be described."""
         return _build_schema(self._codecs.input)
+
+    @cached_property
+    def form(self) -> InputForm:
+        return InputForm(self.build_input_schema())
+
+    def find_ignored_field(self, payload: bytes, *, is_digest: bool) -> Optional[str]:
+        """Returns the path of the first field of a valid payload that decoding would ignore."""
+        data = self._parse_payload(payload)
+        inputs = data if is_digest and isinstance(data, list) else [data]
+        return next(filter(None, map(self.form.find_ignored_field, inputs)), None)
 
     def name_arguments(
         self, args: Sequence[object], kwargs: Mapping[str, object]

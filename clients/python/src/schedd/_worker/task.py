@@ -28,6 +28,8 @@ class Assignment:
     overrun_limit: Optional[timedelta] = None
     """This is set if the cluster lets a handler overrun its timeout, and accepts a late success."""
     may_lease_next: bool = False
+    input_form: str = ""
+    may_ignore_fields: bool = False
     lost_worker_count: int = 0
     """The number of attempts in a row, just before this one, that have lost their worker."""
 

@@ -1,0 +1,26 @@
+// Tests which fields a worker would ignore. A failure means that a deploy drops an argument in
+// silence, or delays tasks that every worker can read whole.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { z } from 'zod'
+import { findIgnoredField, formOf } from './input-form.ts'
+
+test('an ignored field is found at any depth, and a renamed or free one is not', () => {
+  const mail = z.object({ kind: z.literal('mail') })
+  const push = z.object({ kind: z.literal('push'), sound: z.string().optional() })
+  const tree: z.ZodType = z.object({ leaves: z.lazy(() => z.array(tree)) })
+  const cases: [z.ZodType, unknown, string | undefined][] = [
+    [z.object({ a: z.int() }), { a: 1, cents: 5 }, 'cents'],
+    [z.object({ a: z.int() }).transform(({ a }) => ({ b: a })), { a: 1 }, undefined],
+    [z.object({}), { '$schedd:unset': [], constructor: 1 }, 'constructor'],
+    [z.looseObject({}), { any: { thing: 1 } }, undefined],
+    [z.record(z.string(), mail.nullable()), { x: null, y: { kind: 'mail', cc: 1 } }, 'y.cc'],
+    [z.array(z.union([mail, push])), [{ kind: 'push', sound: 'a' }], undefined],
+    [z.array(z.union([mail, push])), [{ kind: 'mail', sound: 'a' }], '[0].sound'],
+    [tree, { leaves: [{ leaves: [], colour: 1 }] }, 'leaves[0].colour'],
+  ]
+  for (const [schema, input, field] of cases) {
+    assert.equal(findIgnoredField(formOf(schema), input), field, JSON.stringify(input))
+  }
+})

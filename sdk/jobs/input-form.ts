@@ -1,0 +1,102 @@
+// The *form* of a job's input is a hash of its JSON Schema. Each task names the form that its
+// producer knew, so that a worker of another version does not run it without a new field.
+//   CLIENT-35. A worker gives back a task of another form if its own schema would ignore one of the
+//       task's fields. It runs the task, with a warning, only when the server says that no fitting
+//       worker is expected (JOB-4).
+
+import { createHash } from 'node:crypto'
+import { type StandardSchema, toJsonSchema } from './standard-schema.ts'
+
+const json = 'application/json'
+const prefix = `${json}; schedd-form=`
+/** A schema can refer to itself without ever going deeper into the value. */
+const depthMax = 64
+
+export interface InputForm {
+  /** It is '' if the job has no JSON Schema. */
+  readonly id: string
+  readonly contentType: string
+  readonly schema: unknown
+}
+
+const noForm: InputForm = { id: '', contentType: json, schema: undefined }
+const forms = new WeakMap<StandardSchema, InputForm>()
+
+/** Describing a schema takes long, so it is done only once. */
+export function formOf(input: StandardSchema | undefined): InputForm {
+  if (input === undefined) return noForm
+  let form = forms.get(input)
+  if (form === undefined) {
+    const text = toJsonSchema(input)
+    const id = createHash('sha256').update(text).digest('hex').slice(0, 12)
+    form = text === '' ? noForm : { id, contentType: prefix + id, schema: JSON.parse(text) }
+    forms.set(input, form)
+  }
+  return form
+}
+
+/** Servers before 0.8.0 do not remove the form themselves. */
+export const withoutForm = (contentType: string): string =>
+  contentType.startsWith(prefix) ? json : contentType
+
+interface Schema {
+  readonly $ref?: string
+  readonly $defs?: Readonly<Record<string, Schema>>
+  readonly anyOf?: readonly Schema[]
+  readonly oneOf?: readonly Schema[]
+  readonly type?: string | readonly string[]
+  readonly const?: unknown
+  readonly required?: readonly string[]
+  readonly properties?: Readonly<Record<string, Schema>>
+  readonly additionalProperties?: Schema | boolean
+  readonly prefixItems?: readonly Schema[]
+  readonly items?: Schema
+}
+
+/** Returns the path of the first field of a valid input that the form does not have. */
+export function findIgnoredField(form: InputForm, input: unknown): string | undefined {
+  const root = form.schema as Schema
+  const resolve = (schema: Schema | boolean | undefined): Schema => {
+    if (typeof schema !== 'object') return {}
+    const { $ref } = schema
+    if ($ref === undefined) return schema
+    return $ref === '#' ? root : (root.$defs?.[$ref.slice('#/$defs/'.length)] ?? {})
+  }
+  const find = (value: unknown, schema: Schema, depth: number): string | undefined => {
+    if (typeof value !== 'object' || value === null || depth > depthMax) return undefined
+    const choices = (schema.anyOf ?? schema.oneOf)?.map(resolve).filter((one) => mayFit(value, one))
+    if (choices !== undefined) {
+      const paths = choices.map((one) => find(value, one, depth + 1))
+      return paths.includes(undefined) ? undefined : paths[0]
+    }
+    const isList = Array.isArray(value)
+    for (const [key, part] of Object.entries(value)) {
+      const own = isList
+        ? (schema.prefixItems?.[Number(key)] ?? schema.items ?? {})
+        : findField(schema, key)
+      const path = own === undefined ? '' : find(part, resolve(own), depth + 1)
+      if (path !== undefined) return (isList ? `[${key}]` : `.${key}`) + path
+    }
+    return undefined
+  }
+  return find(input, resolve(root), 0)?.replace(/^\./, '')
+}
+
+/** Returns the schema of an object's field, or undefined if the field would be ignored. */
+function findField({ properties, additionalProperties }: Schema, key: string) {
+  if (properties !== undefined && Object.hasOwn(properties, key)) return properties[key]
+  // The Python client adds such keys, which are not arguments.
+  if (key.startsWith('$schedd:')) return {}
+  return additionalProperties ?? (properties === undefined ? {} : undefined)
+}
+
+/** Rules out the members of a union that cannot be the one that has accepted the value. */
+function mayFit(value: object, { type, required = [], properties = {} }: Schema): boolean {
+  const kind = Array.isArray(value) ? 'array' : 'object'
+  if (type !== undefined && ![type].flat().includes(kind)) return false
+  const hasOtherTag = Object.entries(value).some(([key, part]) => {
+    const tag = Object.hasOwn(properties, key) ? properties[key]?.const : undefined
+    return tag !== undefined && tag !== part
+  })
+  return !hasOtherTag && required.every((key) => Object.hasOwn(value, key))
+}

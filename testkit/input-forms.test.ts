@@ -1,0 +1,88 @@
+// Tests deploys that change a job's input, with real workers. A failure means that a job runs
+// without an argument that some worker would have used, fails for nothing, or waits for nothing.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { z } from 'zod'
+import { application, job } from '#sdk'
+import { startRecordingCluster } from './testing/recorded-cluster.ts'
+
+const order = z.object({ order: z.int() })
+const withCents = order.extend({ cents: z.int().optional() })
+
+async function openRefunds(t: TestContext) {
+  const { schedd, client, clock } = await startRecordingCluster(t)
+  const said: string[] = []
+  const define = <Input>(input: z.ZodType<Input, Input>) => {
+    const refund = job('refund', {
+      input,
+      retry: { attempts: 1 },
+      run: (given, { task }) => `${JSON.stringify(given)} ${task.contentType}`,
+    })
+    const app = application({ name: 'shop', jobs: [refund], client })
+    const log = (level: string, text: string): void => void (level !== 'INFO' && said.push(text))
+    const work = () => schedd.work(app, { log, onHandlerError: (e) => void said.push(String(e)) })
+    return { refund, work, declare: () => app.declare() }
+  }
+  const stateOf = async ({ id }: { id: string }) => (await client.getTask(id)).state
+  /** Lets time pass while the queue is paused, which saves four refusals of a task a minute. */
+  const skip = async (minutes: number) => {
+    await client.queues.pause('default')
+    await clock.advance(minutes * 60_000)
+    await client.queues.resume('default')
+    await clock.advance('2s')
+  }
+  return { client, clock, said, define, stateOf, skip }
+}
+
+test('CLIENT-35: a new argument waits for its worker, and is dropped only in the end', async (t) => {
+  const { client, clock, said, define, stateOf, skip } = await openRefunds(t)
+  const next = define(withCents)
+  await define(order).work()
+  const whole = await next.refund.enqueue({ order: 1 })
+  assert.equal(await whole.result(), '{"order":1} application/json')
+  const early = await next.refund.enqueue({ order: 2, cents: 5 })
+  await skip(10)
+  const late = await next.refund.enqueue({ order: 3, cents: 5 }, { in: '1s' })
+  await client.updateTask(late.id, { priority: 1 })
+  await clock.advance('15s')
+  const { problems } = await client.call('ListProblems', {})
+  assert.deepEqual(
+    problems.map(({ title }) => title),
+    ['2 tasks wait for another version in queue default'],
+  )
+  assert.deepEqual([await stateOf(early), said], ['RETRYING', []])
+
+  await skip(5)
+  assert.equal(await early.result(), '{"order":2} application/json')
+  assert.match(said.join('\n'), /^the job refund .* runs without the field cents[^\n]*$/)
+  await next.work()
+  await clock.advance('40s')
+  assert.equal(await late.result(), '{"order":3,"cents":5} application/json')
+  assert.deepEqual((await client.call('ListProblems', {})).problems, [])
+})
+
+test('JOB-4: an argument that a deploy has removed delays nothing', async (t) => {
+  const { client, define } = await openRefunds(t)
+  const old = define(withCents)
+  await old.declare()
+  await define(order).work()
+  const run = await old.refund.enqueue({ order: 1, cents: 5 })
+  assert.equal(await run.result(), '{"order":1} application/json')
+  const { attemptCount, snoozeCount, contentType } = await client.getTask(run.id)
+  assert.deepEqual([attemptCount, snoozeCount, contentType], [1, 0, 'application/json'])
+})
+
+test('JOB-4: a producer may start before its workers, without a deploy step', async (t) => {
+  const { clock, define, stateOf, skip } = await openRefunds(t)
+  await define(z.enum(['mail'])).work()
+  const next = define(z.enum(['mail', 'push']))
+  const run = await next.refund.enqueue('push')
+  const hopeless = await define(z.int()).refund.enqueue(7)
+  await clock.advance('2s')
+  await next.work()
+  await skip(15)
+  await clock.advance('20s')
+  assert.deepEqual([await stateOf(run), await stateOf(hopeless)], ['COMPLETED', 'FAILED'])
+})
