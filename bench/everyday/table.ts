@@ -7,9 +7,9 @@ import type { BenchArguments } from '../arguments.ts'
 import { closeAfter } from '../comparison.ts'
 import { computeSpread, type Figure } from '../distribution.ts'
 import { Lab } from '../lab.ts'
-import { totalMs } from '../process-usage.ts'
 import { formatFigure, formatSpread, printColumns } from '../report.ts'
 import type { JobSystem } from './job-queue.ts'
+import { divideJobTime } from './job-time.ts'
 import { runScene, type Scene, scenes, warmUpSystem } from './scenes.ts'
 import { startGraphile, startRedisPeers, wrapLab } from './systems.ts'
 
@@ -75,8 +75,7 @@ async function runSide(side: Side, chosen: readonly Scene[], options: BenchArgum
     for (const scene of chosen) {
       try {
         const { figures, faults, costs, tasks } = await runScene(system, scene, options)
-        const value = (totalMs(costs.nodes) * 1_000) / tasks
-        record(scene, [...figures, { name: 'server CPU', value, unit: 'µs/job' }], faults)
+        record(scene, [...figures, ...divideJobTime(costs, tasks)], faults)
       } catch (error) {
         if (error instanceof MissingTool) throw error
         record(scene, [], [`it did not finish: ${String(error)}`])
