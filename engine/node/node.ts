@@ -276,6 +276,7 @@ export class SchedNode implements NodeParts {
       isDrained: () => this.isDrained() || this.finishing !== undefined,
       isLagging: () => this.host.stats().tickDelayMs > 2 * config.timing.tickMs,
       hasPeakWork: () =>
+        this.background.isOverloaded ||
         this.background.postpones('move leaderships') ||
         this.shards.handles().some((handle) => handle.hasBacklog),
       warn: this.warn,

@@ -279,6 +279,10 @@ export class LocalShard implements ShardHandlers {
     return this.options.proposer.callCount
   }
 
+  get createdCount(): number {
+    return this.options.proposer.createdCount
+  }
+
   leadershipChanged(): void {
     this.conditionReader.reset()
   }
@@ -334,7 +338,7 @@ export class LocalShard implements ShardHandlers {
     const scan = defined(this.retainedScan, 'a served shard has retention bounds')
     const written = (): Promise<void> => this.replica.waitUntilFlushed()
     const { clock } = this.options
-    const { isPostponed } = this.replica
+    const isPostponed = this.replica.isTrimmingPostponed
     return await scan.answer(
       { ...this.source, nowMs: clock.wallMs(), clock, written, isPostponed },
       request,

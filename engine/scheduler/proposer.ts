@@ -7,7 +7,12 @@
 import { nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { notLeaderError, overloaded, SchedulerError } from '#engine/kernel/errors'
-import { type CommandFields, encodeBatch, isReport } from '#engine/shard/codec/command-codec'
+import {
+  type CommandFields,
+  countCreations,
+  encodeBatch,
+  isReport,
+} from '#engine/shard/codec/command-codec'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import type { Outcome } from '#machine'
 import type { RaftGroupHandle, ProposalOutcome } from '#raft/host'
@@ -52,6 +57,8 @@ export class Proposer {
   private clientsInFlight = 0
   /** The number of client proposals so far, not counting executors' reports. */
   callCount = 0
+  /** The number of tasks that clients have proposed to create so far. */
+  createdCount = 0
   private scheduled = false
 
   /**
@@ -92,6 +99,7 @@ export class Proposer {
       return
     }
     if (!isLeaderCommand && !isReport(commands)) this.callCount += 1
+    this.createdCount += countCreations(commands)
     const waiting = { commands, bytes, deadlineMs, isLeaderCommand, settle }
     if (isLeaderCommand) this.queue.unshift(waiting)
     else this.queue.push(waiting)

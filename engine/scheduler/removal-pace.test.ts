@@ -9,7 +9,7 @@ import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { Entry } from '#raft/core'
 import { removalLimits, computeRemovalLimit } from './removal-pace.ts'
 
-test('PEAK-3: removals wait in a peak and come in slices, until they are long overdue', async (t) => {
+test('PEAK-3: removals wait in a peak until they are long overdue, and always come in slices', async (t) => {
   const clock = new FrozenClock()
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
   const log: Entry[] = []
@@ -31,5 +31,6 @@ test('PEAK-3: removals wait in a peak and come in slices, until they are long ov
   await driven.follow(log)
   assert.deepEqual(limitsAt(-1), none)
   assert.deepEqual(limitsAt(0), [0, removalLimits.perEntryMax])
-  assert.deepEqual(limitsAt(removalLimits.lagMsMax), none)
+  const { lagMsMax, overduePerEntryMax } = removalLimits
+  assert.deepEqual(limitsAt(lagMsMax), [overduePerEntryMax, overduePerEntryMax])
 })

@@ -2,8 +2,8 @@
 // whole number of days, so the tasks of an earlier midnight expire just when tonight's are due, and
 // deleting them would slow down that load peak.
 //   PEAK-3. No task is removed while the shard postpones its background work for a peak. At other
-//       times each entry removes a few. Neither limit applies once a removal is overdue by
-//       `lagMsMax`.
+//       times each entry removes a few. Once a removal is overdue by `lagMsMax`, it goes on in a
+//       peak too, and with more in each entry.
 
 import { rulesSince } from '#base/feature-levels'
 import type { ShardReplica } from '#engine/shard/replica'
@@ -11,6 +11,8 @@ import type { ShardReplica } from '#engine/shard/replica'
 export const removalLimits = {
   /** The maximum removals per entry. Each costs every replica a read; all take about 1 ms. */
   perEntryMax: 64,
+  /** The same for overdue removals. Entries then follow each other until none is overdue. */
+  overduePerEntryMax: 256,
   /**
    * The longest delay of a removal. It covers the longest postponement and a minute to catch up.
    */
@@ -26,7 +28,7 @@ export function computeRemovalLimit(
   clockMs: number,
 ): number | undefined {
   const lagMs = clockMs - machine.nextRemovalMs()
-  if (lagMs < 0 || lagMs >= removalLimits.lagMsMax) return undefined
-  if (machine.level < rulesSince.removalsArePaced) return undefined
+  if (lagMs < 0 || machine.level < rulesSince.removalsArePaced) return undefined
+  if (lagMs >= removalLimits.lagMsMax) return removalLimits.overduePerEntryMax
   return isPostponed ? 0 : removalLimits.perEntryMax
 }

@@ -283,9 +283,15 @@ export class ShardReplica implements StateMachine {
 
   /**
    * Whether the node is postponing this shard's background work because many tasks are late. That
-   * covers flushes, removals and, on a follower, applying entries.
+   * covers flushes, removals by age and, on a follower, applying entries. Each of them has a bound
+   * of its own, so they can wait for as long as the node is overloaded (PEAK-4).
    */
   get isPostponed(): boolean {
+    return this.background.isOverloaded || this.isTrimmingPostponed
+  }
+
+  /** Whether finished tasks may exceed their maximum count. Only time bounds that (PEAK-1). */
+  get isTrimmingPostponed(): boolean {
     return this.background.postpones(`shard ${this.group}`)
   }
 

@@ -135,8 +135,8 @@ export const peakMutants: readonly Mutant[] = [
     id: 'removals-lag-for-ever',
     rule: 'PEAK-3',
     file: 'engine/scheduler/removal-pace.ts',
-    find: ' || lagMs >= removalLimits.lagMsMax',
-    replace: '',
+    find: 'lagMs >= removalLimits.lagMsMax',
+    replace: 'false',
     effect: 'finished tasks fill the disk of a busy node',
   },
   {

@@ -11,6 +11,7 @@ import { forecastWatchLimits } from '#engine/api/forecast/forecast-watch'
 import type { ShardReplica } from '#engine/shard/replica'
 import { VirtualCluster } from './virtual-cluster.ts'
 import { buildReport } from './receivers.ts'
+import { playScene, webhookTo } from './scene.ts'
 import { duration, timestamp } from './workload/wire.ts'
 
 const target = { webhook: { url: 'http://receiver/hook' } }
@@ -223,7 +224,7 @@ test('a follower with a backlog takes over, and neither loses nor repeats what w
 })
 
 test('PEAK-1: in a peak that never ends, the followers of one shard after another keep pace', async () => {
-  const { cluster, live, backlogged } = sceneOf(3, 3)
+  const { cluster, live, backlogged, create, replicas } = sceneOf(3, 3)
   await live(async () => {
     const counts = new Set<number>()
     for (let second = due; second < due + 5 + peakLimits.postponeMsMax / 1_000; second += 1) {
@@ -241,5 +242,30 @@ test('PEAK-1: in a peak that never ends, the followers of one shard after anothe
     }
     assert.deepEqual([[...counts][0], backlogged().length], [6, 0])
     assert.ok(counts.size > 2, [...counts].join())
+
+    // An overloaded node has no time to keep pace, however long the peak has lasted (PEAK-4).
+    for (const { process } of cluster.machines) {
+      process?.node?.background.noteLateStarts(peakLimits.lateCount)
+      process?.node?.background.noteOverload()
+    }
+    await create('more', 200, 86_400, { payload: Buffer.alloc(200) })
+    await cluster.until(cluster.now + 0.9)
+    assert.equal(backlogged().length, 6)
+    assert.ok(replicas().every(({ isTrimmingPostponed }) => !isTrimmingPostponed))
   })
 })
+
+test('NODE-10: a node with slow commits starts tasks as fast as clients create them', () =>
+  playScene({ nodes: 1, shards: 4, disk: { writeMs: 0, syncMs: 150 } }, async (scene) => {
+    const background = scene.cluster.machines[0]?.process?.node?.background
+    const calls: Promise<void>[] = []
+    const [stepCount, perStep] = [50, 100]
+    for (let step = 0; step < stepCount; step += 1) {
+      calls.push(scene.createTasks(`steady-${step}`, perStep, (at) => webhookTo(`host-${at % 20}`)))
+      await scene.pass(0.1)
+    }
+    const waitingCount = stepCount * perStep - scene.requests().length
+    assert.ok(waitingCount < 15 * perStep, `${waitingCount} tasks have not started`)
+    assert.equal(background?.isOverloaded, true)
+    await Promise.all(calls)
+  }))

@@ -40,3 +40,12 @@ test('PEAK-1: work that has resumed is postponed again only after a calm', () =>
     assert.equal(peak.postpones('flush', nowMs), lullMs === calmMs)
   }
 })
+
+test('PEAK-4: a node is overloaded only while tasks are late and wait for it in whole batches', () => {
+  const peak = new Peak()
+  peak.noteOverload(0)
+  assert.equal(peak.isOverloaded(0), false, 'no task is late')
+  peak.noteLateStarts(lateCount, calmMs - 1)
+  assert.equal(peak.isOverloaded(calmMs - 1), true)
+  assert.equal(peak.isOverloaded(calmMs), false, 'the tasks wait for something else now')
+})

@@ -4,6 +4,9 @@
 //   PEAK-1. A peak postpones each kind of work for between two and four minutes, and the next peak
 //       can postpone it only after a calm. The limit differs from kind to kind, so under a load
 //       that never ends they resume one after another, and never all at once.
+//   PEAK-4. While the node itself is the reason that tasks are late, it is overloaded. Work that
+//       has a bound of its own then stays at that bound, and is done only as fast as more of it
+//       arises. Catching up on it would take the time that the late tasks need.
 
 import { crc32 } from 'node:zlib'
 
@@ -24,6 +27,7 @@ export class Peak {
   #countedFromMs = Number.NEGATIVE_INFINITY
   #fromMs = Number.NEGATIVE_INFINITY
   #untilMs = Number.NEGATIVE_INFINITY
+  #overloadedUntilMs = Number.NEGATIVE_INFINITY
 
   noteLateStarts(count: number, nowMs: number): void {
     const { lateCount, windowMs, calmMs } = peakLimits
@@ -34,6 +38,16 @@ export class Peak {
     this.#lateCount = 0
     if (nowMs - this.#untilMs >= calmMs) this.#fromMs = nowMs
     this.#untilMs = nowMs + windowMs
+  }
+
+  /** Notes that a whole batch of tasks has had to wait for one step of the node's schedulers. */
+  noteOverload(nowMs: number): void {
+    this.#overloadedUntilMs = nowMs + peakLimits.calmMs
+  }
+
+  /** A backlog that waits for workers or receivers is a peak too, but no overload (PEAK-4). */
+  isOverloaded(nowMs: number): boolean {
+    return nowMs < this.#untilMs && nowMs < this.#overloadedUntilMs
   }
 
   /**

@@ -91,6 +91,16 @@ export class BackgroundScheduler {
     if (count > 0) this.#peak.noteLateStarts(count, this.#clock.monotonicMs())
   }
 
+  /** Notes that a whole batch of tasks has had to wait for one step of the node's schedulers. */
+  noteOverload(): void {
+    this.#peak.noteOverload(this.#clock.monotonicMs())
+  }
+
+  /** Whether many tasks are late because this node cannot start them faster (PEAK-4). */
+  get isOverloaded(): boolean {
+    return this.#peak.isOverloaded(this.#clock.monotonicMs())
+  }
+
   /** Returns whether the kind of work with this name should wait because many tasks are late. */
   postpones(name: string): boolean {
     return this.#peak.postpones(name, this.#clock.monotonicMs())

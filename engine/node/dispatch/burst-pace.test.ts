@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '#base/clock'
 import {
+  batchGrowthMax,
   batchWaitMsMax,
   BurstPace,
   callersMs,
@@ -29,6 +30,8 @@ function run(options: {
   readonly shards: readonly { commitMs: number; due?: number; firstCommitMs?: number }[]
   readonly forMs: number
   readonly callsUntilMs?: number
+  /** Clients create this many tasks in a millisecond. */
+  readonly createdPerMs?: number
   /** Schedules are due, and no tasks. */
   readonly stepsSchedules?: boolean
   /** The executor is full, and this many of its attempts end in a millisecond. */
@@ -62,6 +65,8 @@ function run(options: {
     areHostsFull: () => options.areHostsFull === true,
     slots: { reserve, release: () => {} },
     callCount: () => Math.min(nowMs, options.callsUntilMs ?? Infinity) - beginMs + 1,
+    createdCount: () => Math.max(0, nowMs) * (options.createdPerMs ?? 0),
+    onFullBatch: () => {},
     resumeAt: (atMs) => nowMs > 0 && wakeups.resumeAt(atMs),
   })
   while (nowMs < (options.isNewBurst ? -rampUpMs - 1 : 0)) {
@@ -113,6 +118,18 @@ test('NODE-7: while clients call, each whole batch follows the commit of the one
     assert.deepEqual([...new Set(grants.map(({ count }) => count))], [batchSize])
     assert.deepEqual(gapsOf(grants), [commitMs])
   }
+})
+
+test('NODE-10: a batch grows if tasks are created faster than the slowest pace, within a bound', () => {
+  const lastCount = (createdPerMs: number, stepsSchedules = false) => {
+    const shards = [{ commitMs: 40, due: 5_000 }]
+    return run({ shards, forMs: 500, createdPerMs, stepsSchedules }).at(-1)?.count
+  }
+  const slowestPerMs = batchSize / batchWaitMsMax
+  assert.equal(lastCount(slowestPerMs / 2), batchSize)
+  assert.equal(lastCount(3), batchSize + (3 - slowestPerMs) * 40)
+  assert.equal(lastCount(100), batchSize + batchGrowthMax)
+  assert.equal(lastCount(3, true), batchSize / 2, 'schedules are not created by those calls')
 })
 
 test('a late batch is followed by a rest that grows with the delay, within a bound', () => {

@@ -8,6 +8,8 @@
 //   NODE-7. While clients are calling, one step of the scheduler loop grants at most one batch of
 //       leases, and advances half as many schedules. After a full batch of either kind, the next
 //       step waits until the batch is applied, but never longer than `batchWaitMsMax`.
+//   NODE-10. If clients create tasks faster than the slowest pace would start them, batches grow by
+//       the difference. Otherwise a busy node would fall further behind for as long as they call.
 
 import type { Clock } from '#base/clock'
 import type { Slots } from '#engine/scheduler/leader-options'
@@ -19,6 +21,8 @@ export const callersMs = 1_000
  * hold up due tasks for longer.
  */
 export const batchWaitMsMax = 250
+/** The most leases by which creations enlarge one batch (NODE-10). */
+export const batchGrowthMax = 1_024
 /** A batch is late when it takes this much longer than the fastest one. */
 export const lateAfterMs = 5
 /** The length of the pause after a late batch, for each millisecond that it was late. */
@@ -50,10 +54,14 @@ interface BurstPaceOptions {
    * Returns whether many tasks are late and some are waiting for capacity at their target hosts.
    */
   readonly areHostsFull: () => boolean
-  /** Returns the maximum number of leases that one step grants. */
+  /** Returns the number of leases in a batch while no tasks are being created. */
   readonly batchSize: () => number
   /** Returns the number of client calls since the node started. */
   readonly callCount: () => number
+  /** Returns the number of tasks that clients have created in the shards led by this node. */
+  readonly createdCount: () => number
+  /** Called after a step that had at least a whole batch of due tasks or schedules. */
+  readonly onFullBatch: () => void
   /**
    * Called when the batch has been applied, with the monotonic time at which the next step may run.
    */
@@ -82,9 +90,13 @@ export class BurstPace implements Slots {
   private isExecutorFull = false
   private grantedMs = Number.NEGATIVE_INFINITY
   private callCount = 0
+  private createdCount = 0
+  /** The number of leases that the next batches may have beyond their usual size (NODE-10). */
+  private growth = 0
   private calledMs = Number.NEGATIVE_INFINITY
-  /** The maximum number of leases that this step may grant. */
+  /** The maximum number of leases that this step may grant, and of schedules that it may advance. */
   private grantsMax = Number.POSITIVE_INFINITY
+  private stepsMax = Number.POSITIVE_INFINITY
   private isWaiting = false
   private steppedMs = 0
   /**
@@ -104,7 +116,10 @@ export class BurstPace implements Slots {
     if (callCount > this.callCount) this.calledMs = nowMs
     this.callCount = callCount
     const hasCallers = nowMs - this.calledMs <= callersMs
-    this.grantsMax = hasCallers ? this.options.batchSize() : Number.POSITIVE_INFINITY
+    const batchSize = hasCallers ? this.options.batchSize() : Number.POSITIVE_INFINITY
+    this.updateGrowth(nowMs - this.steppedMs)
+    this.grantsMax = batchSize + Math.floor(this.growth)
+    this.stepsMax = Math.ceil(batchSize / 2)
     this.reservedBefore = this.reserved
     this.stepsBefore = this.steps
     this.isExecutorFull = false
@@ -112,9 +127,21 @@ export class BurstPace implements Slots {
     this.isWaiting = false
   }
 
+  /** Adds the new tasks, less those that one batch per `batchWaitMsMax` would start meanwhile. */
+  private updateGrowth(elapsedMs: number): void {
+    const createdCount = this.options.createdCount()
+    const coveredCount = (elapsedMs * this.options.batchSize()) / batchWaitMsMax
+    const growth = this.growth + createdCount - this.createdCount - coveredCount
+    this.growth = Math.min(Math.max(0, growth), batchGrowthMax)
+    this.createdCount = createdCount
+  }
+
   /** Returns the longest time that the next step should wait, or 0 if it can run at once. */
   endStep(): number {
     this.isWaiting = this.room <= 0 || this.roomForSteps <= 0
+    const grownBy = this.reserved - this.reservedBefore - this.options.batchSize()
+    if (this.isWaiting || grownBy >= 0) this.options.onFullBatch()
+    if (grownBy > 0) this.growth = Math.max(0, this.growth - grownBy)
     const refillMs = this.refillWaitMs()
     return this.isWaiting ? batchWaitMsMax : refillMs
   }
@@ -181,7 +208,7 @@ export class BurstPace implements Slots {
   }
 
   private get roomForSteps(): number {
-    return Math.ceil(this.grantsMax / 2) - (this.steps - this.stepsBefore)
+    return this.stepsMax - (this.steps - this.stepsBefore)
   }
 
   private get room(): number {

@@ -30,6 +30,8 @@ export function paceSteps(node: NodeContext, paced: PacingOptions): BurstPace {
     // write depends on the receiving node and on the shard's leader.
     callCount: () =>
       [...locals.values()].reduce((sum, one) => sum + one.callCount, node.router.callCount),
+    createdCount: () => [...locals.values()].reduce((sum, one) => sum + one.createdCount, 0),
+    onFullBatch: () => node.background.noteOverload(),
     resumeAt: (atMs) => wakeups.resumeAt(atMs),
   })
   wakeups.paceBy({

@@ -269,6 +269,10 @@ export function isReport(commands: readonly CommandFields[]): boolean {
   return commands.every(([code]) => reportCodes.has(code))
 }
 
+export function countCreations(commands: readonly CommandFields[]): number {
+  return commands.reduce((count, [code]) => count + (code === CreateTask.code ? 1 : 0), 0)
+}
+
 /**
  * Returns whether the commands report an attempt that did not succeed or that its receiver took
  * over. In both cases a task begins to wait.
