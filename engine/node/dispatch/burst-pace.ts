@@ -94,7 +94,7 @@ export class BurstPace implements Slots {
   /** The number of leases that the next batches may have beyond their usual size (NODE-10). */
   private growth = 0
   private calledMs = Number.NEGATIVE_INFINITY
-  /** The maximum number of leases that this step may grant, and of schedules that it may advance. */
+  /** The most leases that this step may grant, and the most schedules that it may advance. */
   private grantsMax = Number.POSITIVE_INFINITY
   private stepsMax = Number.POSITIVE_INFINITY
   private isWaiting = false
