@@ -127,7 +127,7 @@ test("JOB-6: a job's tasks run in a queue that its workers do not know", async (
   })
 })
 
-test('JOB-5: the call of a removed failure handler is cancelled', async (t) => {
+test('JOB-7: the call of a removed failure handler is cancelled', async (t) => {
   const { client, clock, declare, lease, create, work } = await open(t)
   const listStates = async () => {
     const { tasks } = await client.call('ListTasks', { filter: { target: 'mail:failure' } })

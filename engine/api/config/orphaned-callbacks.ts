@@ -1,7 +1,7 @@
 // Cancels the calls of failure handlers that a deploy has removed. A task gets its callback when it
 // is enqueued, so it may fail long after its job has lost the handler, and no worker would ever
 // take the call. The failed task itself stays a dead letter.
-//   JOB-5. A call is cancelled only if another revision has its handler, the job is still
+//   JOB-7. A call is cancelled only if another revision has its handler, the job is still
 //       declared, and neither a worker nor a deploy under way has the handler.
 
 import { decodeDeclaration, isRollingOut, outlineOf } from '#engine/catalog/declaration-record'
@@ -44,7 +44,7 @@ export async function cancelOrphanedCallbacks(
   })
 }
 
-/** Returns the handlers of JOB-5, each as `namespace/handler`. */
+/** Returns the handlers of JOB-7, each as `namespace/handler`. */
 function findRemovedHandlers(
   { store, view, clock }: ServiceContext,
   workers: readonly ServingWorker[],
