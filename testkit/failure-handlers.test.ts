@@ -82,7 +82,7 @@ test('a step that has never run gets no input, also after its chain was mended',
 
 test('a success that is reported too late drops the failure handler, but no other callback', async (t) => {
   const { client, clock } = await startShardedCluster(t)
-  const callbacks = ['charge:failure', 'audit'].map((handler) => ({
+  const callbacks = ['charge:failure', 'audit:failure'].map((handler) => ({
     events: ['DEAD_LETTER' as const],
     worker: { handler },
   }))
@@ -100,6 +100,6 @@ test('a success that is reported too late drops the failure handler, but no othe
   const leased = [...(await lease()), ...(await lease())]
   assert.deepEqual(
     leased.map(({ task }) => task?.target?.worker?.handler),
-    ['audit'],
+    ['audit:failure'],
   )
 })

@@ -142,7 +142,7 @@ export interface AttemptReport {
   readonly agesAnew?: boolean
   /** True if the attempt was aborted because its node or worker shut down. */
   readonly isInterrupted?: boolean
-  /** True if the cause of the interruption was a lease that its worker could not renew. */
+  /** True if the attempt was aborted because its worker could not renew the lease. */
   readonly isLeaseLost?: boolean
   /** The snooze that the receiver requested in a failure response. */
   readonly snoozeMs?: number

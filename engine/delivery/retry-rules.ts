@@ -34,8 +34,12 @@ const gone = 410
 export function evaluateRetryRules(policy: AttemptRules, report: AttemptReport): AttemptReport {
   // The attempt never started, or is still running.
   if (report.outcome === 'NOT_SENT' || report.outcome === 'ACCEPTED') return report
-  // A shutdown interrupted the attempt. The target has not failed, so no rule applies.
-  if (report.isInterrupted === true) return { ...report, backoffMs: report.retryAfterMs }
+  // A shutdown or a lost lease interrupted the attempt. The target has not failed, so no rule
+  // applies. A lost lease may count as an attempt all the same, and then gets the usual backoff.
+  if (report.isLeaseLost === true && report.retryAfterMs === 0) return report
+  if (report.isInterrupted === true || report.isLeaseLost === true) {
+    return { ...report, backoffMs: report.retryAfterMs }
+  }
   const rule = policy.rules.find((each) => matches(each, report))
   const requested = capRequestedDelayMs(report, policy)
   const capped = requested === report.retryAfterMs ? report : { ...report, retryAfterMs: requested }

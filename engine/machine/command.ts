@@ -347,7 +347,7 @@ export interface AttemptResult {
    * `backoffMs`.
    */
   readonly isInterrupted?: boolean | undefined
-  /** True if the cause of the interruption was a lease that could not be renewed (ATTEMPT-4). */
+  /** True if the attempt was aborted because its lease could not be renewed (ATTEMPT-4). */
   readonly isLeaseLost?: boolean | undefined
   /**
    * The task's key, for a success that is to count even if its lease has ended (LEASE-9). Only a

@@ -204,7 +204,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
   /**
    * Declares the queues and schedules, and runs jobs until SIGTERM or SIGINT. A further signal, at
    * least two seconds later, ends the process immediately. If a job ignores its abort and is still
-   * running five seconds after this has returned, the process is ended too.
+   * running five seconds after this has returned, the process is ended too, unless that job is
+   * never retried.
    */
   async work(...[options]: WorkArguments<Jobs>): Promise<void> {
     const controller = new AbortController()
@@ -218,7 +219,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       const { leaseTtl, leaseTtlMs = leaseTtlMsDefault, log = this.logToConsole } = options ?? {}
       const ttlMs = optionalMs(leaseTtl, 'leaseTtl') ?? leaseTtlMs
       const warn = (message: string): void => log('WARNING', message)
-      exitBeforeRetries(() => countRunning(workers), ttlMs, warn)
+      exitBeforeRetries(() => workers.some((worker) => worker['overlapping'].size > 0), ttlMs, warn)
     } catch (error) {
       if (!signal.aborted) throw error
     } finally {

@@ -32,17 +32,18 @@ export function listenForStop(stop: () => void): () => void {
  * keeps the process alive. The program gets a third of that time for its own cleanup.
  */
 export function exitBeforeRetries(
-  countRunning: () => number,
+  mayOverlapRetry: () => boolean,
   leaseTtlMs: number,
   warn: (message: string) => void,
 ): void {
-  if (countRunning() === 0) return
+  if (!mayOverlapRetry()) return
   const exitIfRunning = (): void => {
-    if (countRunning() === 0) return
+    if (!mayOverlapRetry()) return
     warn(
       'ending the process, because a job has ignored its signal and would run beside its retry: ' +
         'pass the signal on to whatever the job waits for',
     )
+    // Without an argument, this keeps the program's own `process.exitCode`.
     process.exit()
   }
   setTimeout(exitIfRunning, leaseTtlMs / 3).unref()

@@ -125,6 +125,12 @@ export class WorkerAttempt {
     return this.assignment.lastAttempt
   }
 
+  /** Whether the task may run again if this attempt is handed back. */
+  get mayBeRetried(): boolean {
+    const isOnce = this.assignment.task?.deliveryGuarantee === 'DELIVERY_GUARANTEE_AT_MOST_ONCE'
+    return !isOnce && !this.isCancelled
+  }
+
   get isAborted(): boolean {
     return this.controller.signal.aborted
   }
@@ -182,13 +188,16 @@ export class WorkerAttempt {
     }
   }
 
-  /** A lost lease interrupts a handler as a shutdown does, but is reported as such (ATTEMPT-4). */
+  /**
+   * A lost lease interrupts a handler as a shutdown does, but is not reported as `interrupted`
+   * (ATTEMPT-4). Older nodes would never count that, even if the handler blocks its loop each time.
+   */
   private convertError(thrown: unknown): ReportedOutcome {
     const cause = this.abortReason?.cause
     if (cause !== 'LEASE_LOST') return errorToOutcome(thrown, cause)
     const outcome = errorToOutcome(thrown, 'WORKER_STOPPED')
     return outcome.failed?.interrupted
-      ? { failed: { ...outcome.failed, leaseLost: true } }
+      ? { failed: { ...outcome.failed, interrupted: false, leaseLost: true } }
       : outcome
   }
 

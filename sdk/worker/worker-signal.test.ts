@@ -38,6 +38,7 @@ async function runStopped(
   attempt.abort(cause)
   const { completed, failed } = await running
   if (completed) return completed.acceptLate ? 'counts late' : 'counts in time'
+  if (failed?.leaseLost) return failed.interrupted ? 'free for ever at older nodes' : 'lost'
   return failed?.interrupted ? 'interrupted' : 'failed'
 }
 
@@ -46,7 +47,7 @@ test('CLIENT-25: returning after an abort is a success only if the handler never
   const unaware: WorkerHandler = (_, { attemptNumber }) => nextTurn(attemptNumber)
   const causes = ['TIMED_OUT', 'LEASE_LOST', 'WORKER_STOPPED', 'REPLACED'] as const
   const outcomes = await Promise.all(causes.map((cause) => runStopped(aware, cause)))
-  assert.deepEqual(outcomes, ['failed', 'interrupted', 'interrupted', 'counts in time'])
+  assert.deepEqual(outcomes, ['failed', 'lost', 'interrupted', 'counts in time'])
   for (const cause of causes) assert.equal(await runStopped(unaware, cause), 'counts late')
   const command = Object.assign(aware, { throwsIfStopped: true })
   assert.equal(await runStopped(command, 'LEASE_LOST'), 'counts late')

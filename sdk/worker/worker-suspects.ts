@@ -7,10 +7,18 @@
 // One loss is usually the machine's fault. Those retries run together, so that a worker which dies
 // with a thousand tasks does not leave them to run one by one.
 
+import { wireDuration } from '../base/wire-values.ts'
 import type { WorkerAttempt } from './worker-attempt.ts'
+import type { ReportedOutcome } from './worker-outcomes.ts'
 
-/** The delay is random, so that the tasks which were put off together return one by one. */
-export const drawSuspectDelayMs = (): number => 1_000 + Math.floor(2_000 * Math.random())
+/**
+ * Puts a suspect off. The delay is random, so that the tasks which were put off together return one
+ * by one. The task keeps its age, or it might never become a dead letter.
+ */
+export function buildSuspectSnooze(): ReportedOutcome {
+  const delayMs = 1_000 + Math.floor(2_000 * Math.random())
+  return { snoozed: { delay: wireDuration(delayMs, 'delay'), keepAge: true } }
+}
 
 /**
  * A suspect that runs apart starts a little late. The others usually arrive with it, and a crash in

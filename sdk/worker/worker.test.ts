@@ -402,9 +402,21 @@ test('tasks that lost a worker run together, unless one must run apart (CLIENT-3
     stream.assign('first', {}, first)
     stream.assign('second', {}, second)
     await until(() => stream.reports('second').length > 0)
-    assert.equal(stream.reports('second')[0]?.snoozed ? 'is put off' : 'runs', expected)
+    assert.equal(stream.reports('second')[0]?.snoozed?.keepAge ? 'is put off' : 'runs', expected)
     end(undefined)
   }
+})
+
+test('an abandoned handler can overlap with a retry only if its task may be repeated', async (t) => {
+  const { handler, contexts, end } = held()
+  const { worker, stream } = await start(t, handler, { ttlMs: 60_000 })
+  stream.assign('once', { deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE' })
+  stream.assign('again')
+  await until(() => contexts.length === 2)
+  await worker.stop({ deadlineMs: 0, graceMs: 0 })
+  assert.deepEqual([worker.health.running, worker['overlapping'].size], [2, 1])
+  end(undefined)
+  await until(() => worker['overlapping'].size === 0)
 })
 
 test('after reconnecting, a worker lists its leases and resends unconfirmed outcomes (CLIENT-12)', async (t) => {

@@ -30,7 +30,7 @@ import {
 } from './worker-attempt.ts'
 import { chooseFallback, fallbacksMax } from './worker-fallback.ts'
 import { Outage } from './worker-outage.ts'
-import { AttemptAborted, buildAbandonedOutcome, errorToOutcome, Snooze } from './worker-outcomes.ts'
+import { AttemptAborted, buildAbandonedOutcome } from './worker-outcomes.ts'
 import {
   type Assignment,
   type HeldLease,
@@ -40,8 +40,8 @@ import {
   WorkerStream,
 } from './worker-stream.ts'
 import {
+  buildSuspectSnooze,
   computeStartPauseMs,
-  drawSuspectDelayMs,
   mustRunApart,
   Suspects,
 } from './worker-suspects.ts'
@@ -115,6 +115,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private suspects = new Suspects()
   /** This is aborted when the worker begins to stop. All handlers share its signal. */
   private readonly shutdown = new AbortController()
+  /** The attempts that `stop` has handed back for a retry, and whose handlers are still running. */
+  private readonly overlapping = new Set<WorkerAttempt>()
   private state: State = 'new'
   private stream: WorkerStream | undefined
   private running = 0
@@ -384,7 +386,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** Runs a task that has lost its last worker, or puts it off (CLIENT-31). */
   private runSuspect(attempt: WorkerAttempt): void {
     if (!this.suspects.admit(attempt)) {
-      attempt.outcome = errorToOutcome(new Snooze(drawSuspectDelayMs()))
+      attempt.outcome = buildSuspectSnooze()
       this.reportOutcome(attempt)
       return
     }
@@ -409,6 +411,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     }
     const outcome = await attempt.run(handlers as Handlers, reporting, delayMs)
     this.running -= 1
+    this.overlapping.delete(attempt)
     // `stop` has abandoned this handler, and has already set the attempt's outcome.
     if (attempt.outcome !== undefined) return
     attempt.outcome = outcome
@@ -535,6 +538,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
    */
   private abandon(attempt: WorkerAttempt): void {
     if (attempt.outcome !== undefined) return
+    if (attempt.mayBeRetried) this.overlapping.add(attempt)
     attempt.output?.close()
     attempt.outcome = buildAbandonedOutcome(this.options.leaseTtlMs ?? leaseTtlMsDefault)
     if (attempt.isRevoked || attempt.isCancelled) this.forget(attempt)

@@ -92,7 +92,7 @@ func (a *attempt) run(values context.Context) {
 	w := a.worker
 	if a.lostWorkerCount > 0 {
 		if !w.suspects.admit(a.mustRunApart()) {
-			a.deliver(context.Background(), buildSnoozeReport(drawSuspectDelay()))
+			a.deliver(context.Background(), buildSuspectSnooze())
 			return
 		}
 		defer w.suspects.leave()
@@ -236,7 +236,7 @@ func (a *attempt) handle(ctx context.Context) report {
 	if failed, ok := outcome.fields["failed"].(object); ok && failed["permanent"] == nil && failed["retryAfter"] == nil {
 		failed["interrupted"], failed["timedOut"] = cause == ErrWorkerStopped, cause == ErrAttemptTimedOut
 		if cause == ErrLeaseLost {
-			failed["interrupted"], failed["leaseLost"] = true, true
+			failed["leaseLost"] = true
 		}
 	}
 	return outcome

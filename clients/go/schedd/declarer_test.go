@@ -39,3 +39,11 @@ func TestAnOlderNodeGetsAnUnreadablePayloadAsAPermanentFailure(t *testing.T) {
 	simpler, _ := chooseFallback(outcome, "no such field")
 	equal(t, simpler.fields["failed"].(object), object{"message": "no", "permanent": true, "errorType": "InvalidPayload"})
 }
+
+func TestAnOlderNodeGetsAPlainSnoozeForASuspect(t *testing.T) {
+	outcome := buildSuspectSnooze()
+	snoozed := outcome.fields["snoozed"].(object)
+	equal(t, snoozed["keepAge"], any(true))
+	simpler, _ := chooseFallback(outcome, "no such field")
+	equal(t, simpler.fields, object{"snoozed": object{"delay": snoozed["delay"]}})
+}

@@ -24,7 +24,12 @@ func chooseFallback(outcome report, why string) (_ report, change string) {
 		note := encodeResult(leftOutResult(why))
 		return report{":complete", object{"completed": note}}, "it completes without its result"
 	case ":snooze":
-		asked := outcome.fields["snoozed"].(object)["delay"].(time.Duration)
+		snoozed := outcome.fields["snoozed"].(object)
+		asked := snoozed["delay"].(time.Duration)
+		// Nodes before 0.8.0 refuse this field.
+		if snoozed["keepAge"] == true {
+			return buildSnoozeReport(asked), "its maximum age counts anew"
+		}
 		if wait := min(max(asked, time.Second), waitMax); wait != asked {
 			return buildSnoozeReport(wait), "it is put off by " + formatWait(wait)
 		}
@@ -46,7 +51,7 @@ func simplifyFailure(failed object, why string) (change string) {
 	// Nodes before 0.8.0 refuse this field.
 	if failed["leaseLost"] == true {
 		delete(failed, "leaseLost")
-		return "it is reported as if the worker had stopped"
+		return "it counts as an ordinary failure"
 	}
 	asked, _ := failed["retryAfter"].(time.Duration)
 	for _, most := range []time.Duration{waitMax, olderRetryAfterMax} {

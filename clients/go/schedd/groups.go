@@ -33,8 +33,7 @@ type Member struct {
 	// RunIfFailed lets the member run even if a member in After did not succeed.
 	RunIfFailed bool
 
-	before  *Members
-	isChain bool
+	before *Members
 	// err is an error from building the member. The call that sends the member returns it.
 	err error
 }

@@ -63,7 +63,7 @@ func Chain(first Member, steps ...Step) Member {
 		step.task.Payload = append([]byte(chainedPrefix), link...)
 		members, err = append(members, Member{Task: step.task, After: []string{before}}), cmp.Or(err, step.err)
 	}
-	last := Member{Task: members[len(steps)].Task, isChain: true, err: err}
+	last := Member{Task: members[len(steps)].Task, err: err}
 	return All(members[:len(steps)]...).Next(last)
 }
 
@@ -71,8 +71,7 @@ func Chain(first Member, steps ...Step) Member {
 // job. Pass that to the job's ByID to wait for the result. The options override those of the last
 // job, so an ID with [IfExistsKeep] makes the call safe to repeat.
 //
-// In a chain, At, In and Priority apply to all steps. A step that has a later time of its own keeps
-// that.
+// To start a whole chain later, or to give all its steps a priority, use [Member.ForAllSteps].
 func (m Member) Enqueue(ctx context.Context, client *Client, options ...EnqueueOptions) (id string, err error) {
 	own, err := atMostOne(options)
 	switch err = cmp.Or(m.err, err); {
@@ -85,17 +84,27 @@ func (m Member) Enqueue(ctx context.Context, client *Client, options ...EnqueueO
 	case len(own.Callbacks) > 0:
 		return "", invalid("Callbacks", "belong to the last job: give them to its Step or With")
 	}
-	if m.isChain {
-		m = applyChainOptions(m, own)
-		own.At, own.In = time.Time{}, 0
-	}
 	return client.Groups.Create(ctx, overrideTask(m.Task, own), *m.before)
 }
 
-// applyChainOptions gives a chain's start time and priority to a member and its descendants. The
-// later steps need the time too, because the limit on their wait counts from when they are due.
-func applyChainOptions(m Member, own EnqueueOptions) Member {
+// ChainOptions are the options that [Member.ForAllSteps] gives to a whole chain.
+type ChainOptions struct {
+	// At is the time at which the chain starts. A step that has a later time of its own keeps that.
+	At time.Time
+	// In is how long after the enqueue the chain starts. Set either In or At.
+	In time.Duration
+	// Priority is the priority of all steps, from 1 to 9. By default each step has its own.
+	Priority int
+}
+
+// ForAllSteps returns a copy of a [Chain] in which every step has these options. If a step is a
+// group, its members get them too.
+func (m Member) ForAllSteps(own ChainOptions) Member {
+	if !own.At.IsZero() && own.In != 0 {
+		m.err = cmp.Or(m.err, error(invalid("In", "and At are two times: give one")))
+	}
 	override(&m.Task.Priority, own.Priority)
+	// The later steps need the time too, because the limit on their wait counts from when they are due.
 	hasStart := !own.At.IsZero() || own.In != 0
 	if hasStart && !estimateDueTime(m.Task.ScheduleTime, m.Task.Delay).After(estimateDueTime(own.At, own.In)) {
 		m.Task.ScheduleTime, m.Task.Delay = own.At, own.In
@@ -105,7 +114,7 @@ func applyChainOptions(m Member, own EnqueueOptions) Member {
 	}
 	members, each := *m.before, m.before.each
 	members.each = func(yield func(Member, error) bool) {
-		each(func(member Member, err error) bool { return yield(applyChainOptions(member, own), err) })
+		each(func(member Member, err error) bool { return yield(member.ForAllSteps(own), err) })
 	}
 	m.before = &members
 	return m

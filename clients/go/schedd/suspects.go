@@ -47,7 +47,9 @@ func (a *attempt) computeStartPause() time.Duration {
 	return min(500*time.Millisecond, a.job.Task.AttemptTimeout/10)
 }
 
-// drawSuspectDelay is random, so that the tasks which were put off together return one by one.
-func drawSuspectDelay() time.Duration {
-	return time.Second + rand.N(2*time.Second).Truncate(time.Millisecond)
+// buildSuspectSnooze puts a suspect off. The delay is random, so that the tasks which were put off
+// together return one by one. The task keeps its age, or it might never become a dead letter.
+func buildSuspectSnooze() report {
+	delay := time.Second + rand.N(2*time.Second).Truncate(time.Millisecond)
+	return report{":snooze", object{"snoozed": object{"delay": delay, "keepAge": true}}}
 }

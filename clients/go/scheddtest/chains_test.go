@@ -81,13 +81,32 @@ func laterChain(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applicati
 	cluster.Work(app)
 	members := schedd.All(tick.With("", none{}), tick.With("", none{}, schedd.EnqueueOptions{In: 42 * day}))
 	steps := schedd.Chain(members.Next(tick.With("", none{})), tick.Step(), tick.Step())
-	must(steps.Enqueue(t.Context(), app.Client, schedd.EnqueueOptions{In: 40 * day, Priority: 7}))
+	must(steps.ForAllSteps(schedd.ChainOptions{In: 40 * day, Priority: 7}).Enqueue(t.Context(), app.Client))
 	for _, step := range []struct{ days, runs int }{{39, 0}, {2, 1}, {2, 5}} {
 		cluster.Advance(time.Duration(step.days) * day)
 		expect(t, len(priorities), fmt.Sprint(step.runs))
 	}
 	for range len(priorities) {
 		expect(t, <-priorities, "7")
+	}
+}
+
+func laterLastStep(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	tock := schedd.Define[none, none]("tock", schedd.JobOptions{Priority: 2})
+	priorities := make(chan int, 10)
+	tock.Handle(app, func(_ context.Context, job *schedd.Job, _ none) (none, error) {
+		priorities <- int(job.Task.Priority)
+		return none{}, nil
+	})
+	cluster.Work(app)
+	steps := schedd.Chain(tock.With("", none{}), tock.Step())
+	must(steps.Enqueue(t.Context(), app.Client, schedd.EnqueueOptions{In: day, Priority: 7}))
+	for _, priority := range []string{"2", "7"} {
+		cluster.Advance(day * 2 / 3)
+		if len(priorities) != 1 {
+			t.Fatalf("%d steps have run, and not the one with priority %s", len(priorities), priority)
+		}
+		expect(t, <-priorities, priority)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestJobs(t *testing.T) {
 		{"policy", declaredPolicy}, {"ids", sharedIDs}, {"upgrade", unreadablePayloads}, {"members", failedMembers},
 		{"pools", pools}, {"middleware", middleware}, {"retries", namedErrors}, {"health", health},
 		{"chain", chain}, {"broken", brokenChain}, {"results", anyResult}, {"arguments", anyArgument},
-		{"fields", unknownFields}, {"later", laterChain}, {"fragile", panickingInput},
+		{"fields", unknownFields}, {"later", laterChain}, {"last", laterLastStep}, {"fragile", panickingInput},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
 	}

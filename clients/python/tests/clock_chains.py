@@ -110,8 +110,16 @@ class ChainsTest(unittest.TestCase):
             self.app.job(name="unaware")(wrapper).enqueue(7)
         with self.assertRaisesRegex(SchedulerError, "injected: .*session, order"):
             self.app.job(name="misspelled", injected=["sesion"])(wrapper)
+
+        @functools.wraps(archive)
+        def by_keyword(*args: Any, **kwargs: Any) -> str:
+            kwargs["session"] = "a session"
+            return archive(*args, **kwargs)
+
+        other = self.app.job(name="by_keyword", injected=["session"])(by_keyword)
         self.cluster.run(self.app)
-        self.assertEqual(job.enqueue(7).result(WAIT), "7 in a session")
+        for one in (job, other):
+            self.assertEqual(one.enqueue(7).result(WAIT), "7 in a session")
 
     def test_hooks_get_the_id_and_the_result(self) -> None:
         ids, results = [], []

@@ -163,6 +163,29 @@ test('a stopping worker uses up no attempt, and an attempt begins with its grant
   assert.deepEqual([task('a').endReason, task('a').attemptCount], ['MAX_ATTEMPTS', 2])
 })
 
+test('ATTEMPT-4: a lost lease is free ten times in a row, and then counts and backs off', async (t) => {
+  const shard = await start(t)
+  const { ask, lease, task } = shard
+  const retry = { ...anyDefinition.retry, minBackoffMs: dayMs, maxBackoffMs: dayMs, maxAgeMs: 0 }
+  await createWork(shard, 'a', { retry })
+  const waits = []
+  for (let lost = 0; lost <= limits.interruptionsInRowMax; lost += 1) {
+    await ask('FailTask', { report: await lease(), failed: { leaseLost: true } })
+    waits.push(task('a').nextAttemptAtMs > shard.clock.wallMs() + dayMs / 4)
+    if (waits.at(-1)) break
+  }
+  assert.equal(waits.indexOf(true), limits.interruptionsInRowMax)
+})
+
+test('a snooze that keeps the age of its task cannot go beyond the maximum age', async (t) => {
+  const shard = await start(t)
+  const { ask, lease, task } = shard
+  await createWork(shard, 'a', { retry: { ...anyDefinition.retry, maxAgeMs: dayMs } })
+  const snoozed = { delay: seconds(2 * 86_400), keepAge: true }
+  await ask('SnoozeTask', { report: await lease(), snoozed })
+  assert.equal(task('a').endReason, 'MAX_AGE')
+})
+
 test('LEASE-7: a cancelled handler keeps its place until it reports', async (t) => {
   const shard = await start(t)
   const { ask, lease, cancel, replica, gateway } = shard

@@ -55,7 +55,7 @@ export function buildFailureReport(
   const askedMs = durationMs(retryAfter) ?? 0
   if (!(askedMs >= 0)) v.add('failed.retry_after', 'must not be negative')
   const retryAfterMs = Math.min(askedMs, snoozeMsMax)
-  if (report.interrupted && !permanent)
+  if ((report.interrupted || report.leaseLost) && !permanent)
     return { ...buildInterruptedReport(report, nowMs), retryAfterMs }
   const text = message === '' ? 'the worker reported a failure without a message' : message
   const bytes = Buffer.from(stack)
@@ -97,7 +97,7 @@ export function buildSnoozeReport(
     outcome: 'SNOOZED',
     backoffMs,
     resetsAttempts: report.resetAttempts === true,
-    agesAnew: true,
+    ...(report.keepAge !== true && { agesAnew: true }),
   }
 }
 
@@ -128,8 +128,8 @@ function buildInterruptedReport(failed: WireFailed, nowMs: number): AttemptRepor
     outcome: 'BROKEN_OFF',
     error,
     details: lostDetails,
-    isInterrupted: true,
-    ...(leaseLost && { isLeaseLost: true }),
+    // A lost lease must count below its feature level, where `isLeaseLost` is dropped.
+    ...(leaseLost ? { isLeaseLost: true } : { isInterrupted: true }),
   } as const
   return { ...buildBaseReport(nowMs), ...report }
 }

@@ -15,7 +15,7 @@ import type { State } from '../state.ts'
 /** Returns whether a TIMED_OUT or BROKEN_OFF result of the task's lease uses up no attempt. */
 export function isInterruption(state: State, task: TaskRecord, result: AttemptResult): boolean {
   if (!isRuleActive(state, 'stopsAreFree')) return false
-  if (result.isInterrupted === true && result.isLeaseLost !== true) return true
+  if (result.isInterrupted === true) return true
   const wasKilled = result.outcome === 'BROKEN_OFF' && task.lease?.isStopping === true
   return (wasKilled || result.isLeaseLost === true) && !hasUsedUpInterruptions(task)
 }

@@ -17,11 +17,12 @@ export function cancelIfFailureIsOver(state: State, callback: TaskRecord): boole
   const cause = callback.extra?.cause
   if (cause?.event !== 'DEAD_LETTER' && cause?.event !== 'MISSED') return false
   if (!isRuleActive(state, 'failureHandlersCheckTheirJob')) return false
-  // The clients reserve this ending for the failure handlers of jobs.
-  if (callback.definition.extra?.handler?.endsWith(':failure') !== true) return false
   const task = state.tasks.read(cause.task.key)
   // If the task has been deleted, or its id reused, nothing shows that the failure is over.
   if (task?.number !== cause.task.number) return false
+  // The clients name a job's failure handler after the job.
+  const job = task.definition.extra?.handler ?? ''
+  if (job === '' || callback.definition.extra?.handler !== `${job}:failure`) return false
   const isDone = task.state === 'COMPLETED' || isKnownDone(task)
   if (hasEnded(task) && !isDone) return false
   const endNote = `the job that had failed has ${isDone ? 'succeeded' : 'been redriven'} since`

@@ -254,7 +254,7 @@ function randomResult(prng: Prng, task: number, token: number): AttemptResult {
     ...prng.pick([
       ...[{}, {}, { backoffMs: 40 }, { details }, { details, backoffMs: 900 }],
       { backoffMs: 9_000, agesAnew: true },
-      { backoffMs: 0, isInterrupted: true, ...(token % 2 === 0 && { isLeaseLost: true }) },
+      token % 2 === 0 ? { isLeaseLost: true } : { backoffMs: 0, isInterrupted: true },
     ]),
   }
 }

@@ -375,7 +375,7 @@ export class ScenarioPlayer {
         : {}),
       ...(line.options.get('ages') === 'anew' ? { agesAnew: true } : {}),
       ...(line.options.get('by') === 'stop' ? { isInterrupted: true } : {}),
-      ...(line.options.get('by') === 'outage' ? { isInterrupted: true, isLeaseLost: true } : {}),
+      ...(line.options.get('by') === 'outage' ? { isLeaseLost: true } : {}),
       ...(line.words.includes('late') ? { key: task.key } : {}),
     }
     return { type: 'CompleteAttempts', sessionId: parseSessionId(line), results: [result] }

@@ -134,7 +134,7 @@ def convert_error_to_outcome(
         "permanent": isinstance(error, NonRetryableError) or (verdict is not None and not cause),
         # These fields are omitted instead of false, because older nodes refuse them.
         "unreadable": verdict == "unreadable" or None,
-        "interrupted": cause in ("WORKER_STOPPED", "LEASE_LOST") or None,
+        "interrupted": cause == "WORKER_STOPPED" or None,
         "leaseLost": cause == "LEASE_LOST" or None,
         "timedOut": cause == "TIMED_OUT" or None,
     }

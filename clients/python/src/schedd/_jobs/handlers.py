@@ -77,11 +77,13 @@ class JobHandlers:
             name, signature = self._job.name, self._job.signature
             with self._reading(task) as payload:
                 if self._job.digest is not None:
-                    this = JobRun(name, "digest", (signature.decode_events(payload),), {}, task)
+                    args, kwargs = signature.arrange_call((signature.decode_events(payload),), {})
+                    this = JobRun(name, "digest", args, kwargs, task)
                 else:
                     arguments = signature.decode_arguments(payload)
                     named = signature.flatten(arguments)
-                    this = JobRun(name, "run", arguments.args, arguments.kwargs, task, named)
+                    args, kwargs = signature.arrange_call(arguments.args, arguments.kwargs)
+                    this = JobRun(name, "run", args, kwargs, task, named)
                     task._store_arguments = self._store_arguments
             return self._invoker.invoke(run, this)
 
@@ -105,7 +107,8 @@ class JobHandlers:
             return item
 
         def call(items: list[object]) -> Any:
-            this = JobRun(self._job.name, "batch", (items,), {}, current_batch()[0])
+            args, kwargs = self._job.signature.arrange_call((items,), {})
+            this = JobRun(self._job.name, "batch", args, kwargs, current_batch()[0])
             return self._invoker.invoke(run, this)
 
         def encode_outcome(task: WorkerTask, returned: object) -> object:

@@ -73,7 +73,9 @@ class Signature:
         self._function = function
         self._takes_list = is_batch or is_digest
         self._returns_list = is_batch
-        self._signature = _drop_parameters(_read_signature(function), injected)
+        whole = _read_signature(function)
+        self._signature = _drop_parameters(whole, injected)
+        self._after_injected = _list_after_injected(whole, injected)
         self._decorator_advice = DECORATOR_ADVICE if hasattr(function, "__wrapped__") else ""
         self._parameters = self._signature.parameters
         kinds = {one.kind: key for key, one in self._parameters.items()}
@@ -224,6 +226,16 @@ class Signature:
         rest = named.pop(self._var_keyword or "", {})
         return {**named, **rest}
 
+    def arrange_call(
+        self, args: tuple[Any, ...], kwargs: Mapping[str, Any]
+    ) -> tuple[tuple[Any, ...], Mapping[str, Any]]:
+        """Turns the positional arguments after an injected parameter into keywords.
+
+        The call then works whether the decorator injects by position or by keyword.
+        """
+        kept = len(args) - len(self._after_injected)
+        return args[:kept], {**dict(zip(self._after_injected, args[kept:])), **kwargs}
+
     def decode_arguments(self, payload: bytes, what: str = "the payload") -> inspect.BoundArguments:
         """Decodes a payload to the job's arguments, or raises InvalidPayload."""
         try:
@@ -330,6 +342,21 @@ def _drop_parameters(signature: inspect.Signature, injected: Sequence[str]) -> i
         )
     kept = [one for key, one in signature.parameters.items() if key not in injected]
     return signature.replace(parameters=kept)
+
+
+def _list_after_injected(signature: inspect.Signature, injected: Sequence[str]) -> list[str]:
+    """Lists the parameters that follow an injected one, and take a position or a keyword."""
+    names: list[str] = []
+    is_after = False
+    for key, one in signature.parameters.items():
+        if key in injected:
+            is_after = True
+        elif one.kind == inspect.Parameter.VAR_POSITIONAL:
+            # Python can fill `*args` only if everything before it is passed by position.
+            return []
+        elif is_after and one.kind == inspect.Parameter.POSITIONAL_OR_KEYWORD:
+            names.append(key)
+    return names
 
 
 def _build_refusing_codec(why: str, is_optional: bool) -> Codec:

@@ -20,7 +20,6 @@ from schedd._outcomes import (
     AttemptAborted,
     Outcome,
     build_abandoned_outcome,
-    build_snooze,
     build_timeout_outcome,
 )
 from schedd._retries import Call, escape_id
@@ -28,8 +27,8 @@ from schedd._wire import Json
 from schedd._worker.fallback import FALLBACKS_MAX, choose_fallback
 from schedd._worker.suspects import (
     Suspects,
+    build_suspect_snooze,
     compute_start_pause,
-    draw_suspect_delay,
     must_run_apart,
 )
 from schedd._worker.task import Assignment, WorkerTask
@@ -111,7 +110,7 @@ class WorkerAttempt:
         """Runs a task that has lost its last worker, or puts it off (CLIENT-31)."""
         suspects, assignment = self._context.suspects, self._task._assignment
         if not suspects.admit(assignment):
-            await self._report_end(build_snooze(draw_suspect_delay(), False))
+            await self._report_end(build_suspect_snooze())
             return
         try:
             if must_run_apart(assignment):

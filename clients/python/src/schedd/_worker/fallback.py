@@ -36,6 +36,9 @@ def choose_fallback(outcome: Outcome, why: str) -> Optional[Fallback]:
 def _simplify_snooze(outcome: Outcome, why: str) -> Fallback:
     fields = outcome.fields["snoozed"]
     wait = min(max(outcome.wait or SNOOZE_MIN, SNOOZE_MIN), WAIT_MAX)
+    if fields.get("keepAge"):
+        # Nodes before 0.8.0 refuse this field.
+        return Fallback(build_snooze(wait, False), "its maximum age counts anew")
     if wait != outcome.wait or "until" in fields:
         return Fallback(
             build_snooze(wait, fields["resetAttempts"]), f"it is put off by {_format_wait(wait)}"
@@ -59,7 +62,7 @@ def _simplify_failure(outcome: Outcome, why: str) -> Optional[Fallback]:
     if failed.get("leaseLost"):
         # Nodes before 0.8.0 refuse this field.
         plain = build_failure({**failed, "leaseLost": None}, outcome.wait)
-        return Fallback(plain, "it is reported as if the worker had stopped")
+        return Fallback(plain, "it counts as an ordinary failure")
     if any(failed.get(name) for name in NEWER_FIELDS):
         older = {**failed, **dict.fromkeys(NEWER_FIELDS)}
         return Fallback(build_failure(older, outcome.wait), "it counts as an ordinary failure")

@@ -9,6 +9,7 @@ after the second loss in a row, or in their last attempt.
 import random
 from datetime import timedelta
 
+from schedd._outcomes import Outcome, build_snooze
 from schedd._worker.task import Assignment
 
 
@@ -16,9 +17,14 @@ def must_run_apart(suspect: Assignment) -> bool:
     return suspect.lost_worker_count >= (1 if suspect.last_attempt else 2)
 
 
-def draw_suspect_delay() -> timedelta:
-    """Returns a random delay, so that the tasks which were put off together return one by one."""
-    return timedelta(milliseconds=random.randrange(1_000, 3_000))
+def build_suspect_snooze() -> Outcome:
+    """Puts a suspect off. The task keeps its age, or it might never become a dead letter.
+
+    The delay is random, so that the tasks which were put off together return one by one.
+    """
+    outcome = build_snooze(timedelta(milliseconds=random.randrange(1_000, 3_000)), False)
+    outcome.fields["snoozed"]["keepAge"] = True
+    return outcome
 
 
 def compute_start_pause(suspect: Assignment) -> float:
