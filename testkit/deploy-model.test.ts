@@ -25,6 +25,9 @@ interface Version {
   readonly jobs: readonly ModelJob[]
   isDeclared: boolean
   hasWorker: boolean
+  lastPollMs?: number
+  /** True if its last declaration met a worker of the other version, and so had to wait. */
+  mayWait?: boolean
 }
 
 interface Input {
@@ -37,6 +40,8 @@ interface Input {
 const waitMs = 15 * 60_000
 const stepCount = 30
 const tickMs = 20_000
+/** A polling worker counts as connected for this long. */
+const pollCountsMs = 30_000
 
 function drawVersion(random: Prng, revision: Version['revision']): Version {
   const jobs = random.pick([['a'], ['a', 'b'], ['a', 'b']]).map((name) => ({
@@ -84,6 +89,10 @@ class Deploys {
       })),
     })
     version.isDeclared = true
+    const sinceMs = this.#cluster.clock.now().getTime() - pollCountsMs
+    version.mayWait = this.versions.some(
+      (one) => one !== version && (one.lastPollMs ?? 0) > sinceMs,
+    )
   }
 
   async startWorker(version: Version): Promise<void> {
@@ -130,6 +139,7 @@ class Deploys {
   async #work(version: Version): Promise<void> {
     const { client, clock } = this.#cluster
     const { revision, jobs } = version
+    version.lastPollMs = clock.now().getTime()
     const { assignments } = await client.call('LeaseTasks', {
       workerId: revision,
       queues: jobs.map(({ queue }) => queue),
@@ -167,8 +177,15 @@ class Deploys {
   async listDifferences({ jobs }: Version): Promise<string[]> {
     const { client } = this.#cluster
     const { tasks } = await client.listTasks({ states: ['PENDING', 'READY', 'RETRYING'] })
-    // The tasks of a removed job are kept for a rollback (JOB-3).
+    // The tasks of a removed job are kept for a rollback (JOB-3). So are the calls of a failure
+    // handler that only a waiting declaration has (JOB-7).
+    const expected = this.versions
+      .flatMap((one) => (one.mayWait && one.jobs !== jobs ? one.jobs : []))
+      .filter((job) => job.hasFailureHandler)
+      .filter(({ name }) => !jobs.some((job) => job.name === name && job.hasFailureHandler))
+      .map(({ name }) => `${name}:failure`)
     const stranded = tasks
+      .filter(({ worker }) => !expected.includes(worker?.handler ?? ''))
       .map(({ worker, queue }) => `${worker?.handler} waits in ${queue}`)
       .filter((text) => jobs.some(({ name }) => text.startsWith(name)))
     const { jobs: stored } = await client.call('ListJobs', {})

@@ -4,8 +4,10 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { resourceLimits } from '#engine/catalog/resource-table'
 import { application, job } from '#sdk'
 import { forJob, openShop } from './testing/declared-shop.ts'
+import { startRecordingCluster } from './testing/recorded-cluster.ts'
 
 const nightly = (handler: string) => ({
   schedule: {
@@ -92,6 +94,30 @@ test('RESOURCE-9: a rollback without a deploy step brings back what it had decla
   })
 })
 
+test('RESOURCE-10: an old worker that starts first deletes nothing for a while', async (t) => {
+  const { declare, runFor, listResources } = await open(t)
+  await declare('1', plain)
+  await declare('2', extended)
+  await runFor(14, '1')
+  assert.equal(await listResources(), 'mail push default new shop:push')
+  await runFor(2, '1')
+  assert.equal(await listResources(), 'mail default', 'it was a rollback after all')
+})
+
+test('the oldest replaced declarations make room for new ones', async (t) => {
+  const { client, clock } = await startRecordingCluster(t)
+  const declare = (application: string, revision: string, content = {}) =>
+    client.call('DeclareApplication', { application, revision, ...content })
+  for (let at = 0; at < resourceLimits.declarationsMax / 2; at += 1)
+    await declare(`other-${Math.floor(at / 8)}`, String(at))
+  await declare('shop', '1', extended)
+  await declare('shop', '2', plain)
+  const labels = { 'schedd/application': 'shop', 'schedd/revision': '1' }
+  await client.call('LeaseTasks', { workerId: 'w', queues: ['default'], labels, maxTasks: -1 })
+  await clock.advance('10s')
+  await client.call('GetSchedule', { scheduleId: 'shop:push' })
+})
+
 test("JOB-6: a job's tasks run in a queue that its workers do not know", async (t) => {
   const { client, clock, declare, lease, create } = await open(t)
   const inQueue = (queueId: string, ...others: string[]) => ({
@@ -143,6 +169,16 @@ test('JOB-7: the call of a removed failure handler is cancelled', async (t) => {
   assert.deepEqual(await listStates(), ['TASK_STATE_READY'], 'a worker still has the handler')
   await clock.advance('20s')
   assert.deepEqual(await listStates(), ['TASK_STATE_CANCELLED'])
+})
+
+test("JOB-7: a canary's new failure handler is expected while its deploy waits", async (t) => {
+  const { client, declare, showUp, runFor, create } = await open(t)
+  await declare('1', plain)
+  await showUp('1')
+  await declare('2', { jobs: [{ jobId: 'mail', hasFailureHandler: true }] })
+  const taskId = await create(forJob('mail:failure'))
+  await runFor(16, '1')
+  assert.equal((await client.getTask(taskId)).state, 'READY')
 })
 
 test("a job's own schedules are not changed or outdated in silence", async (t) => {

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { z } from 'zod'
+import { withInputForm } from '#engine/kernel/input-form'
 import { application, job } from '#sdk'
 import { startRecordingCluster } from './testing/recorded-cluster.ts'
 
@@ -14,10 +15,10 @@ const withCents = order.extend({ cents: z.int().optional() })
 async function openRefunds(t: TestContext) {
   const { schedd, client, clock } = await startRecordingCluster(t)
   const said: string[] = []
-  const define = <Input>(input: z.ZodType<Input, Input>) => {
+  const define = <Input>(input: z.ZodType<Input, Input>, maxAge?: '5m') => {
     const refund = job('refund', {
       input,
-      retry: { attempts: 1 },
+      retry: { attempts: 1, ...(maxAge && { maxAge }) },
       run: (given, { task }) => `${JSON.stringify(given)} ${task.contentType}`,
     })
     const app = application({ name: 'shop', jobs: [refund], client })
@@ -85,4 +86,50 @@ test('JOB-4: a producer may start before its workers, without a deploy step', as
   await skip(15)
   await clock.advance('20s')
   assert.deepEqual([await stateOf(run), await stateOf(hopeless)], ['COMPLETED', 'FAILED'])
+})
+
+test('JOB-4: a task runs without its removed argument however long the line is', async (t) => {
+  const { client, clock, define, stateOf } = await openRefunds(t)
+  const old = define(withCents)
+  await old.declare()
+  await client.call('UpdateQueue', {
+    queue: { queueId: 'default', rateLimit: { maxDispatchesPerSecond: 0.008 } },
+  })
+  await define(order).work()
+  const run = await old.refund.enqueue({ order: 1, cents: 5 })
+  await clock.advance('130s')
+  assert.equal(await stateOf(run), 'COMPLETED')
+})
+
+test('JOB-4: a task that never ran does not fail of its age after a pause', async (t) => {
+  const { clock, define, stateOf, skip } = await openRefunds(t)
+  await define(order).work()
+  const run = await define(withCents, '5m').refund.enqueue({ order: 1, cents: 5 })
+  await clock.advance('2s')
+  await skip(16)
+  await clock.advance('20s')
+  assert.equal(await stateOf(run), 'COMPLETED')
+})
+
+test('the form of a schedule outlasts an update, and is no part of its definition', async (t) => {
+  const { client, clock } = await startRecordingCluster(t)
+  const scheduleId = 'daily'
+  const contentType = withInputForm('application/json', 'abc')
+  const taskTemplate = { target: { worker: { handler: 'refund' } }, contentType }
+  const spec = { cron: ['1 0 * * *'] }
+  await client.call('CreateSchedule', { schedule: { scheduleId, spec, taskTemplate } })
+
+  await t.test('it can be created again as it was read', async () => {
+    const { schedule } = await client.call('GetSchedule', { scheduleId })
+    const { existing } = await client.call('CreateSchedule', { schedule, allowExisting: true })
+    assert.equal(existing, true)
+  })
+
+  await t.test('its runs have the form after an update', async () => {
+    await client.call('UpdateSchedule', { schedule: { scheduleId, description: 'Refunds' } })
+    await clock.advance('61s')
+    const request = { workerId: 'w', queues: ['default'], handlers: ['refund'] }
+    const { assignments } = await client.call('LeaseTasks', request)
+    assert.equal(assignments[0]?.inputForm, 'abc')
+  })
 })

@@ -49,6 +49,8 @@ export interface DeclarationStatus {
   /** When the declaration began to wait, and how many changes it had to defer then. */
   readonly waitingSinceMs?: number
   readonly deferredCount?: number
+  /** When a current declaration is applied once more, to delete what it has spared so far. */
+  readonly finishAtMs?: number | undefined
 }
 
 export interface StoredDeclaration extends DeclarationFacts, DeclarationStatus {

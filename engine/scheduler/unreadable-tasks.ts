@@ -10,7 +10,7 @@
 // once more, which costs a little time and nothing else.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
-import { siblingKey, type TaskRecord } from '#machine'
+import { ageBeginsMs, hasEnded, siblingKey, type TaskRecord } from '#machine'
 import type { UnreadableCount } from './backlog/shard-conditions.ts'
 import type { WorkerVersions } from './work-calls.ts'
 
@@ -26,11 +26,12 @@ export const unreadableLimits = {
   refusedMsMax: 86_400_000,
   /** The maximum number of tasks whose refusals one shard remembers. */
   tasksMax: 10_000,
-  /** A task that nobody has refused for this long has most likely ended, and may be forgotten. */
+  /** A task that nobody has refused for this long may have ended, and is not listed as waiting. */
   idleMsMax: 120_000,
 } as const
 
 interface Refusals {
+  readonly key: string
   /** The versions that have refused the task, and whether each could run it by ignoring a field. */
   readonly versions: Map<string, boolean>
   readonly firstMs: number
@@ -44,8 +45,13 @@ interface Refusals {
 }
 
 export class UnreadableTasks {
-  /** The refusals by task number, with the least recently refused task first. */
+  /** The refusals by task number, with the least recently refused or checked task first. */
   readonly #refusals = new Map<number, Refusals>()
+  readonly #readTask: (key: string) => TaskRecord | undefined
+
+  constructor(readTask: (key: string) => TaskRecord | undefined) {
+    this.#readTask = readTask
+  }
 
   /** Returns the report to record: a snooze, a release, or the worker's own failure (JOB-4). */
   decide(
@@ -55,7 +61,7 @@ export class UnreadableTasks {
     nowMs: number,
   ): AttemptReport {
     const { waitMsMin, waitMsMax, refusedMsMax } = unreadableLimits
-    const wasWaived = this.mayIgnoreFields(task, nowMs)
+    const wasWaived = this.mayIgnoreFields(task)
     const before = this.#refusals.get(task.number)
     const { versions = new Map<string, boolean>(), firstMs = nowMs } = before ?? {}
     this.#refusals.delete(task.number)
@@ -64,29 +70,31 @@ export class UnreadableTasks {
     const isExhausted = !hasUntried && nowMs >= expectedUntilMs
     const isWaived = isExhausted || nowMs - firstMs > refusedMsMax
     if (isWaived && ![own, ...others].some((one) => versions.get(one))) return report
-    if (this.#makeRoom(nowMs)) {
+    if (this.#makeRoom()) {
       const { queue, extra } = task.definition
       const job = { queue: siblingKey(task.key, queue), handler: extra?.handler ?? '' }
       this.#refusals.set(task.number, {
         ...job,
+        key: task.key,
         versions,
         firstMs,
         lastMs: nowMs,
         isWaived,
         hasUntried,
       })
-      // The task keeps its place in the line, so an argument that a deploy has removed delays
-      // nothing. A worker that refuses it even then must not get it back in a tight loop.
-      if (isWaived && canIgnoreFields && !wasWaived) return { ...report, outcome: 'NOT_SENT' }
+      // The task is due again at once, though behind the others that are due. A worker that refuses
+      // it even then must not get it back in a tight loop. An aging task is snoozed instead, which
+      // restarts its maximum age. After a long pause it would otherwise fail without having run.
+      const isReleased = isWaived && canIgnoreFields && !wasWaived && !isAging(task, nowMs)
+      if (isReleased) return { ...report, outcome: 'NOT_SENT' }
     }
     const backoffMs = Math.min(waitMsMin * 2 ** (task.extra?.snoozeCount ?? 0), waitMsMax)
     return { ...report, outcome: 'SNOOZED', backoffMs, agesAnew: true }
   }
 
   /** Returns whether the worker that gets the task now may ignore the fields that it lacks. */
-  mayIgnoreFields({ number }: TaskRecord, nowMs: number): boolean {
-    const refusals = this.#refusals.get(number)
-    return refusals?.isWaived === true && !isIdle(refusals, nowMs)
+  mayIgnoreFields({ number }: TaskRecord): boolean {
+    return this.#refusals.get(number)?.isWaived === true
   }
 
   /**
@@ -124,18 +132,26 @@ export class UnreadableTasks {
   }
 
   /**
-   * Forgets idle tasks, and returns whether there is room for another. Tasks that are still being
-   * refused are never evicted. With more of them than fit, none would be remembered long enough to
-   * fail. This way some fail, and make room for the rest.
+   * Returns whether there is room for another task. Only tasks that have ended are forgotten,
+   * however slowly the line moves. Otherwise, with more tasks than fit, each would be forgotten
+   * before its next turn, and none would ever run. This way some run, and make room for the rest.
    */
-  #makeRoom(nowMs: number): boolean {
-    const { tasksMax } = unreadableLimits
-    for (const [number, refusals] of this.#refusals) {
-      if (this.#refusals.size < tasksMax || !isIdle(refusals, nowMs)) break
-      this.#refusals.delete(number)
-    }
-    return this.#refusals.size < tasksMax
+  #makeRoom(): boolean {
+    if (this.#refusals.size < unreadableLimits.tasksMax) return true
+    // Each call looks at one task, since that may read from the disk.
+    const [number, refusals] = this.#refusals.entries().next().value as [number, Refusals]
+    const task = this.#readTask(refusals.key)
+    this.#refusals.delete(number)
+    if (task?.number !== number || hasEnded(task)) return true
+    this.#refusals.set(number, refusals)
+    return false
   }
+}
+
+/** Returns whether the task has used up half of its maximum age. */
+function isAging(task: TaskRecord, nowMs: number): boolean {
+  const { maxAgeMs } = task.definition.retry
+  return maxAgeMs > 0 && nowMs > ageBeginsMs(task) + maxAgeMs / 2
 }
 
 function isIdle({ lastMs }: Refusals, nowMs: number): boolean {

@@ -112,7 +112,7 @@ export class WorkerMatcher {
     this.announcer = new WorkAnnouncer(options)
     this.starts = new MissedStarts(options)
     this.timeouts = new AttemptTimeouts(options)
-    this.unreadable = new UnreadableTasks()
+    this.unreadable = new UnreadableTasks((key) => this.options.machine().readTask(key))
     const { holds, limits, keys, machine } = options
     const ofKeys = keys === undefined ? [] : [keys.condition(machine)]
     this.conditions = new StartConditions([pauseCondition(holds), ...ofKeys, limits.condition])
@@ -201,7 +201,7 @@ export class WorkerMatcher {
     }
     const tasks = await this.leaseReserved(reservations, timeoutMs)
     const { passedOver } = picker
-    const waived = tasks.filter((task) => unreadable.mayIgnoreFields(task, this.asOfMs))
+    const waived = tasks.filter((task) => unreadable.mayIgnoreFields(task))
     // Older gateways take a short answer to mean that nothing else waits, unless it is marked.
     const isCut = picker.isCut || tasks.length < reservations.flatMap((one) => one.tasks).length
     return {

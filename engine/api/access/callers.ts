@@ -5,6 +5,7 @@
 
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { RandomInt } from '#base/prng'
+import type { ResourceReader } from '#engine/catalog/resource-store'
 import type { ResourceRecord } from '#engine/catalog/resource-table'
 import { drawBytes } from '#engine/catalog/secrets/signing-key'
 import { ConfigError } from '#engine/kernel/config'
@@ -35,6 +36,22 @@ export interface DerivedKey {
 interface CallersContext extends Pick<ResourceContext, 'store' | 'clock'> {
   /** The JWT verifier. If it is absent, JWTs are not accepted. */
   readonly tokens?: Tokens | undefined
+}
+
+/** Returns the grants that a past caller has now. A revoked or expired key has none. */
+export function findCurrentGrants(
+  table: ResourceReader,
+  actor: string,
+  nowMs: number,
+): readonly Grant[] {
+  if (actor === 'key/root' || actor === anonymous.actor) return fullAccessGrants()
+  const name = actor.slice(actor.indexOf('/') + 1)
+  const isKey = actor.startsWith('key/')
+  const record = table.get(isKey ? 'apiKey' : 'subject', name)
+  if (record === undefined) return []
+  if (!isKey) return subjectCodec.decode(record.value).grants
+  const { grants, expireTime } = decodeKey(record.value).shown
+  return (timestampMs(expireTime) ?? Infinity) <= nowMs ? [] : grants
 }
 
 export class Callers {

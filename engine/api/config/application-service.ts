@@ -133,7 +133,7 @@ export const applicationMethods: Methods<'ConfigService', Context> = {
         deletions: planDeletions(declaring, gone, { workers: here, jobs, declared }),
         jobs: { ...ofJobs, undeclared: goneJobs },
       })
-      if (!made.some(mayBeRetried)) await storeAsCurrent(declaring)
+      if (!made.some(mayBeRetried)) await storeAsCurrent(declaring, spared)
       const changes = [...made.filter(isShown), ...stale, ...foreign]
       return { changes, deferred: [], otherWorkers: [], knowsJobs, warnings }
     }

@@ -2,9 +2,9 @@
 // is enqueued, so it may fail long after its job has lost the handler, and no worker would ever
 // take the call. The failed task itself stays a dead letter.
 //   JOB-7. A call is cancelled only if another revision has its handler, the job is still
-//       declared, and neither a worker nor a deploy under way has the handler.
+//       declared, and neither a worker nor a waiting declaration has the handler.
 
-import { decodeDeclaration, isRollingOut, outlineOf } from '#engine/catalog/declaration-record'
+import { decodeDeclaration, isWaiting, outlineOf } from '#engine/catalog/declaration-record'
 import { idOf, joinKey, keyPrefix, namespaceOf } from '#machine'
 import type { CallContext, ServiceContext } from '../request/context.ts'
 import { buildWriteRequest, onEveryShard } from '../request/shard-calls.ts'
@@ -46,7 +46,7 @@ export async function cancelOrphanedCallbacks(
 
 /** Returns the handlers of JOB-7, each as `namespace/handler`. */
 function findRemovedHandlers(
-  { store, view, clock }: ServiceContext,
+  { store, view }: ServiceContext,
   workers: readonly ServingWorker[],
 ): Set<string> {
   const [removed, expected] = [new Set<string>(), new Set<string>()]
@@ -56,7 +56,7 @@ function findRemovedHandlers(
       if (!hasFailureHandler || state === 'current') continue
       const jobs = view.jobsNamed(namespace, jobId)
       const handler = joinKey(namespace, `${jobId}:failure`)
-      if (isRollingOut(declaration, clock.wallMs())) expected.add(handler)
+      if (isWaiting(declaration)) expected.add(handler)
       else if (jobs.length > 0 && !jobs.some((job) => job.declaration?.hasFailureHandler))
         removed.add(handler)
     }

@@ -21,6 +21,7 @@ import {
   rolloutMsMax,
   type StoredDeclaration,
 } from '#engine/catalog/declaration-record'
+import type { ResourceReader } from '#engine/catalog/resource-store'
 import { buildRemovals, type ResourceChange, resourceLimits } from '#engine/catalog/resource-table'
 import type { CallContext, ServiceContext } from '../request/context.ts'
 import { commitChanges } from '../request/resource-calls.ts'
@@ -61,21 +62,29 @@ export async function storeAsWaiting(declaring: Declaring, deferredCount: number
  * Records that the declaration has been applied in full, which replaces some others. If another
  * call has changed one of the records meanwhile, this is left to the next declaration.
  */
-export async function storeAsCurrent(declaring: Declaring): Promise<void> {
+export async function storeAsCurrent(declaring: Declaring, spared: SparedResources): Promise<void> {
   const { context, call } = declaring
   const history = readHistory(declaring)
   const { own, others } = history
   const ended = others.filter((one) => one.state !== 'replaced' && !outlives(one, history))
-  if (own?.state === 'current' && ended.length === 0) return
+  const finishAtMs = spared.untilMs
+  if (own?.state === 'current' && own.finishAtMs === finishAtMs && ended.length === 0) return
   const change = async (changes: readonly ResourceChange[]): Promise<boolean> =>
     changes.length === 0 || (await tryChange(context, changes, call.timeoutMs)).ok
   // Half of the records are left for declarations that wait, since those would be lost without one.
-  const hasRoom = context.store.table.countOf('declaration') < resourceLimits.declarationsMax / 2
+  const { table } = context.store
+  const count = table.countOf('declaration') + (own === undefined ? 1 : 0)
+  const isCrowded = count > resourceLimits.declarationsMax / 2
+  const surplus = findSurplus(others)
+  if (isCrowded && surplus.length === 0) {
+    const evicted = findOldestReplaced(table, own) ?? ended.at(-1)
+    if (evicted !== undefined) surplus.push(evicted)
+  }
+  const hasRoom = !isCrowded || own !== undefined || surplus.length > 0
   // An older node would take any record for a waiting one.
   if (hasRoom && context.router.allows('safeDeploys')) {
-    const surplus = findSurplus(others)
     const replaced = ended.filter((one) => !surplus.includes(one)).map(planReplacement)
-    const write = planWrite(declaring, { state: 'current' })
+    const write = planWrite(declaring, { state: 'current', finishAtMs })
     if (await change([write, ...replaced, ...buildDeclarationRemovals(surplus)])) return
   }
   // A catalog that has no room for the record must not keep an applied declaration waiting.
@@ -86,6 +95,8 @@ export interface SparedResources {
   readonly queue: ReadonlySet<string>
   readonly schedule: ReadonlySet<string>
   readonly job: ReadonlySet<string>
+  /** When the declaration has to be applied again, because it stops sparing jobs and schedules. */
+  readonly untilMs: number | undefined
 }
 
 /** Lists what a declaration leaves alone although it does not declare it (RESOURCE-10). */
@@ -101,11 +112,18 @@ export function findSparedResources(declaring: Declaring): SparedResources {
   const recent = history.others.filter(
     (one) => isNewer(one) && (outlives(one, history) || nowMs < (one.firstMs ?? 0) + rolloutMsMax),
   )
-  const newer = arriving.filter(isNewer).map(outlineOf)
+  // If the workers of a replaced revision come back, that is either a rollback, or they have merely
+  // restarted before the new ones. Only time tells which.
+  const { own, isAhead } = history
+  const isComeback = !isAhead && (own?.state === 'replaced' || own?.finishAtMs !== undefined)
+  const endMs = ({ firstMs = 0 }: StoredDeclaration): number => firstMs + rolloutMsMax
+  const overtaken = isComeback ? recent.filter((one) => nowMs < endMs(one)) : []
+  const newer = [...arriving.filter(isNewer), ...overtaken].map(outlineOf)
   return {
     queue: new Set([...arriving, ...recent].flatMap((one) => [...outlineOf(one).queues])),
     schedule: new Set(newer.flatMap(({ schedules }) => [...schedules])),
     job: new Set(newer.flatMap(({ jobs }) => [...jobs.keys()])),
+    untilMs: overtaken.length === 0 ? undefined : Math.max(...overtaken.map(endMs)),
   }
 }
 
@@ -159,6 +177,16 @@ function planReplacement(declaration: StoredDeclaration): ResourceChange {
 function findSurplus(others: readonly StoredDeclaration[]): StoredDeclaration[] {
   const rank = ({ state }: StoredDeclaration): number => Number(state === 'replaced')
   return others.toSorted((a, b) => rank(a) - rank(b)).slice(perApplicationMax - 1)
+}
+
+/** Finds the record, of any application, that was replaced longest ago. */
+function findOldestReplaced(
+  table: ResourceReader,
+  except: StoredDeclaration | undefined,
+): StoredDeclaration | undefined {
+  const all = table.list('declaration').map(decodeDeclaration)
+  const replaced = all.filter((one) => one.state === 'replaced' && one !== except)
+  return replaced.sort((a, b) => a.record.version - b.record.version)[0]
 }
 
 function buildDeclarationRemovals(declarations: readonly StoredDeclaration[]): ResourceChange[] {

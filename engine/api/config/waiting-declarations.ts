@@ -18,6 +18,8 @@ import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { SchedulerError } from '#engine/kernel/errors'
 import { joinKey } from '#machine'
 import type { MessageOutputs } from '#proto'
+import { findCurrentGrants } from '../access/callers.ts'
+import { grantsRole } from '../access/roles.ts'
 import type { CallContext, ServiceContext } from '../request/context.ts'
 import type { Handler } from '../request/methods.ts'
 import { createLeaderJob, type LeaderJobContext, tryChange } from '../service/leader-job.ts'
@@ -86,7 +88,7 @@ export class DeclarationApplier {
     const nowMs = clock.wallMs()
     const startedMs = clock.monotonicMs()
     const waiting = all.filter(isWaiting)
-    if (all.every(({ state }) => state === 'current')) return
+    if (!all.some((one) => isUnapplied(one, nowMs))) return
     const isIdle = waiting.length === 0 && this.#dueAt.size === 0
     if (isIdle && startedMs < this.#lastRoundMs + declarationLimits.idleIntervalMs) return
     this.#lastRoundMs = startedMs
@@ -113,6 +115,16 @@ export class DeclarationApplier {
   async #apply(declaration: StoredDeclaration): Promise<void> {
     const { actor, isAdmin, namespace, application, revision } = declaration
     const grant = { role: isAdmin ? 'ROLE_ADMIN' : 'ROLE_EDITOR', namespace } as const
+    // A waiting declaration finishes a call of the last days, but a replaced one may be years old.
+    if (declaration.state === 'replaced' && actor !== undefined) {
+      const { store, clock } = this.#context
+      const grants = findCurrentGrants(store.table, actor, clock.wallMs())
+      if (!grants.some((held) => grantsRole(held, grant.role, namespace)))
+        return await this.#drop(
+          declaration,
+          `${actor} no longer has the role that it declared with`,
+        )
+    }
     const call: CallContext = {
       timeoutMs: declarationLimits.timeoutMs,
       ...(actor !== undefined && { actor, caller: { actor, grants: [grant] } }),
@@ -150,6 +162,10 @@ interface Ready {
   readonly waitMs: number
 }
 
+function isUnapplied({ state, finishAtMs = Infinity }: StoredDeclaration, nowMs: number): boolean {
+  return state !== 'current' || nowMs >= finishAtMs
+}
+
 /** Finds, for each application, the declaration that nothing holds back any more. */
 function findReady(
   all: readonly StoredDeclaration[],
@@ -159,7 +175,7 @@ function findReady(
   const byApplication = Map.groupBy(workers, ({ namespace, labels }) =>
     joinKey(namespace, labels[applicationLabel] ?? ''),
   )
-  const unapplied = all.filter(({ state }) => state !== 'current')
+  const unapplied = all.filter((one) => isUnapplied(one, nowMs))
   const newestFirst = unapplied.toSorted((a, b) => b.record.version - a.record.version)
   const waiting = Map.groupBy(newestFirst, (one) => joinKey(one.namespace, one.application))
   return [...waiting].flatMap(([name, declarations]) => {

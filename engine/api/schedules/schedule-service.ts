@@ -7,6 +7,7 @@
 import { pause } from '#base/clock'
 import { drawHex } from '#base/prng'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
+import { readInputForm, withInputForm, withoutInputForm } from '#engine/kernel/input-form'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
@@ -21,6 +22,8 @@ import {
   encodeSchedule,
   type ScheduleMessage,
 } from '#engine/shard/codec/schedule-spec'
+import { splitSpec } from '#engine/shard/codec/spec-parts'
+import { specToWire } from '#engine/shard/codec/task-spec'
 import { type Command, lifeOf, type ScheduleRecord, type ScheduleStep } from '#machine'
 import { apiCodec, apiLimits } from '#proto'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
@@ -306,7 +309,7 @@ async function tryUpdate(
     changes,
     mask: update.updateMask?.paths ?? [],
   }
-  const merged = mergeMasked(v, { message: 'Schedule', ...change })
+  const merged = keepInputForm(schedule, mergeMasked(v, { message: 'Schedule', ...change }))
   v.check()
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
   const checked = await checkSchedule(context, subject, merged, call)
@@ -529,11 +532,25 @@ function hasSameDefinition(
   schedule: ScheduleRecord,
   { stored, template }: CheckedSchedule,
 ): boolean {
-  const codec = apiCodec('Schedule')
-  const bytesOf = (message: ScheduleMessage): Buffer => Buffer.from(codec.encode(message))
+  // The form of a job's input does not count, since a schedule is read back without it.
+  const encode = (message: ScheduleMessage, of: Pick<ScheduleRecord, 'template'>): Buffer => {
+    const task = specToWire(of.template.spec)
+    return Buffer.concat([
+      apiCodec('Schedule').encode({ ...message, taskTemplate: templateToWire(of, message) }),
+      apiCodec('Task').encode({ ...task, contentType: withoutInputForm(task.contentType) }),
+    ])
+  }
   const old = decodeSchedule(schedule.spec)
-  if (!bytesOf(old.message).equals(bytesOf(stored.message))) return false
-  return Buffer.from(schedule.template.spec).equals(template.spec)
+  return encode(old.message, schedule).equals(encode(stored.message, { template }))
+}
+
+/** Restores the form of a job's input, which clients do not see, unless the input has changed. */
+function keepInputForm(before: ScheduleRecord, merged: ScheduleMessage): ScheduleMessage {
+  const { payload, contentType } = splitSpec(before.template.spec)
+  const { taskTemplate } = merged
+  if (taskTemplate === null || Buffer.compare(taskTemplate.payload, payload) !== 0) return merged
+  const withForm = withInputForm(taskTemplate.contentType, readInputForm(contentType))
+  return { ...merged, taskTemplate: { ...taskTemplate, contentType: withForm } }
 }
 
 /** Generates a random schedule id, or derives it from the request id so that a retry repeats it. */
