@@ -56,5 +56,11 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
     needStrict: ['a mistake in a declaration is refused at once, by its field'],
   },
   'python 0.7.0': { needStrict: ['test_tests_share_a_server_and_fail_with_their_jobs'] },
-  'go 0.7.0': { needStrict: ['TestJobs/arguments'] },
+  'go 0.7.0': {
+    corrected: {
+      'TestJobs/misfits':
+        "An input of another version waits for that version's workers, and does not fail at once.",
+    },
+    needStrict: ['TestJobs/arguments'],
+  },
 }
