@@ -338,7 +338,7 @@ export class LocalShard implements ShardHandlers {
     const scan = defined(this.retainedScan, 'a served shard has retention bounds')
     const written = (): Promise<void> => this.replica.waitUntilFlushed()
     const { clock } = this.options
-    const isPostponed = this.replica.isTrimmingPostponed
+    const { isPostponed } = this.replica
     return await scan.answer(
       { ...this.source, nowMs: clock.wallMs(), clock, written, isPostponed },
       request,

@@ -283,15 +283,9 @@ export class ShardReplica implements StateMachine {
 
   /**
    * Whether the node is postponing this shard's background work because many tasks are late. That
-   * covers flushes, removals by age and, on a follower, applying entries. Each of them has a bound
-   * of its own, so they can wait for as long as the node is overloaded (PEAK-4).
+   * covers flushes, removals and, on a follower, applying entries.
    */
   get isPostponed(): boolean {
-    return this.background.isOverloaded || this.isTrimmingPostponed
-  }
-
-  /** Whether finished tasks may exceed their maximum count. Only time bounds that (PEAK-1). */
-  get isTrimmingPostponed(): boolean {
     return this.background.postpones(`shard ${this.group}`)
   }
 

@@ -60,14 +60,6 @@ export const backgroundMutants: readonly Mutant[] = [
     effect: 'a lasting overload starves background work',
   },
   {
-    id: 'overload-repays-postponed-work',
-    rule: 'PEAK-4',
-    file: 'engine/shard/replica.ts',
-    find: 'this.background.isOverloaded || ',
-    replace: '',
-    effect: 'postponed work comes back on top of a load that is already too high',
-  },
-  {
     id: 'overload-goes-unnoticed',
     rule: 'PEAK-4',
     file: 'engine/node/dispatch/burst-pace.ts',

@@ -224,7 +224,7 @@ test('a follower with a backlog takes over, and neither loses nor repeats what w
 })
 
 test('PEAK-1: in a peak that never ends, the followers of one shard after another keep pace', async () => {
-  const { cluster, live, backlogged, create, replicas } = sceneOf(3, 3)
+  const { cluster, live, backlogged } = sceneOf(3, 3)
   await live(async () => {
     const counts = new Set<number>()
     for (let second = due; second < due + 5 + peakLimits.postponeMsMax / 1_000; second += 1) {
@@ -242,16 +242,6 @@ test('PEAK-1: in a peak that never ends, the followers of one shard after anothe
     }
     assert.deepEqual([[...counts][0], backlogged().length], [6, 0])
     assert.ok(counts.size > 2, [...counts].join())
-
-    // An overloaded node has no time to keep pace, however long the peak has lasted (PEAK-4).
-    for (const { process } of cluster.machines) {
-      process?.node?.background.noteLateStarts(peakLimits.lateCount)
-      process?.node?.background.noteOverload()
-    }
-    await create('more', 200, 86_400, { payload: Buffer.alloc(200) })
-    await cluster.until(cluster.now + 0.9)
-    assert.equal(backlogged().length, 6)
-    assert.ok(replicas().every(({ isTrimmingPostponed }) => !isTrimmingPostponed))
   })
 })
 

@@ -4,9 +4,8 @@
 //   PEAK-1. A peak postpones each kind of work for between two and four minutes, and the next peak
 //       can postpone it only after a calm. The limit differs from kind to kind, so under a load
 //       that never ends they resume one after another, and never all at once.
-//   PEAK-4. While the node itself is the reason that tasks are late, it is overloaded. Work that
-//       has a bound of its own then stays at that bound, and is done only as fast as more of it
-//       arises. Catching up on it would take the time that the late tasks need.
+//   PEAK-4. While the node itself is the reason that tasks are late, it is overloaded. Unlike a
+//       postponement, that has no time limit, so a lagging node keeps its leaderships (NODE-8).
 
 import { crc32 } from 'node:zlib'
 
