@@ -12,10 +12,10 @@ import {
   buildTlsOptions,
   toConnectError,
 } from './driver-support.ts'
+import { buildSaslOptions } from './kafka-login.ts'
 import { createProducer, type KafkaLibrary, type KafkaProducer } from './kafka-producer.ts'
 import { getKafkaErrorCode, KafkaPublisher, flattenErrors } from './kafka-publisher.ts'
 import {
-  type BrokerCredential,
   type Driver,
   messageOf,
   OpenError,
@@ -35,15 +35,13 @@ const leaderChanges: readonly string[] = ['NOT_LEADER_OR_FOLLOWER', 'LEADER_NOT_
 /** A broker that owes an answer may be silent for this long. */
 const silenceMsMax = 10_000
 
-type Mechanism = 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
-
 export function createKafkaDriver(library: KafkaLibrary): Driver {
   return { windowMax, open: (options) => open(library, options) }
 }
 
 async function open(library: KafkaLibrary, options: PublisherOptions): Promise<Publisher> {
   const { endpoint, openTimeoutMs } = options
-  const sasl = buildSaslOptions(options.credential, options.options['mechanism'])
+  const sasl = buildSaslOptions(options)
   const producer = createProducer(library, {
     clientId: 'schedd',
     // With TLS, connect by name, because the library verifies the certificate against the host that
@@ -116,15 +114,6 @@ function closeWhenSilent(connection: Connection): void {
     if (unanswered === 1) restartTimeout()
     send(...args)
   }
-}
-
-function buildSaslOptions(credential: BrokerCredential | undefined, mechanism = 'PLAIN') {
-  if (credential?.type === 'bearer') {
-    return { mechanism: 'OAUTHBEARER' as const, token: credential.token }
-  }
-  if (credential?.type !== 'basic') return undefined
-  const { username, password } = credential
-  return { mechanism: mechanism as Mechanism, username, password }
 }
 
 /** Checks every connection that the library makes, and closes the producer at the first refusal. */

@@ -5,6 +5,7 @@
 import type { MsgHdrsImpl, NatsConnection } from '@nats-io/transport-node'
 import { libraryTimeoutMarginMs, startAnswerTimeout } from './answer-timeout.ts'
 import { ignore, toAccessDeniedError, buildTlsOptions, toConnectError } from './driver-support.ts'
+import { buildNatsLogin } from './nats-login.ts'
 import {
   disconnectedError,
   type Driver,
@@ -30,7 +31,7 @@ export function createNatsDriver(libraries: NatsLibraries): Driver {
 }
 
 async function open(libraries: NatsLibraries, options: PublisherOptions): Promise<Publisher> {
-  const { endpoint, credential } = options
+  const { endpoint } = options
   const host = endpoint.address.includes(':') ? `[${endpoint.address}]` : endpoint.address
   const place = `${endpoint.host}:${endpoint.port}`
   try {
@@ -46,8 +47,7 @@ async function open(libraries: NatsLibraries, options: PublisherOptions): Promis
       pingInterval: pingMs,
       // Without `host`, the library would look for `localhost` in the certificate.
       tls: options.tls ? ({ host: endpoint.host, ...buildTlsOptions(options) } as object) : null,
-      ...(credential?.type === 'basic' && { user: credential.username, pass: credential.password }),
-      ...(credential?.type === 'bearer' && { token: credential.token }),
+      ...buildNatsLogin(libraries.transport, options),
     })
     return new NatsPublisher(libraries, connection, options)
   } catch (error) {

@@ -9,15 +9,12 @@
 //   BROKER-11. `open` settles within `openTimeoutMs`. The publisher that it returns either works or
 //       calls `onLost`.
 
-import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import type { FailureKind } from '#machine'
 import type { MessageDestination } from '../attempt.ts'
+import type { BrokerCredential } from './broker-login.ts'
 import type { SendGate } from './send-gate.ts'
 
-type Material = NonNullable<ReturnType<SecretSource['credential']>>['material']
-
-/** The kinds of credentials that brokers accept. */
-export type BrokerCredential = Exclude<Material, { readonly type: 'oauth' | 'header' }>
+export type { BrokerCredential }
 
 /** A broker's address, resolved and allowed. */
 export interface Endpoint {

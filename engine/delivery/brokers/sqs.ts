@@ -1,7 +1,6 @@
 // The driver for Amazon SQS and compatible services. It batches messages, checks their limits and
-// maps errors. It never uses the node's own AWS credentials, because a tenant must not get the
-// machine's permissions. Requests always go to the connection's checked address, wherever a queue's
-// URL points (EGRESS-1).
+// maps errors. Requests always go to the connection's checked address, wherever a queue's URL
+// points (EGRESS-1).
 
 import { createHash } from 'node:crypto'
 import { Agent as PlainAgent } from 'node:http'
@@ -25,13 +24,13 @@ import {
   type Driver,
   type Endpoint,
   messageOf,
-  OpenError,
   type OutgoingMessage,
   type Publisher,
   type PublisherOptions,
   PublishError,
   type Receipt,
 } from './publisher.ts'
+import { buildSqsLogin } from './sqs-login.ts'
 
 type Library = typeof import('@aws-sdk/client-sqs')
 
@@ -52,19 +51,14 @@ export function createSqsDriver(library: Library): Driver {
 }
 
 async function open(library: Library, options: PublisherOptions): Promise<Publisher> {
-  const { endpoint, credential, tls, openTimeoutMs } = options
-  if (credential?.type !== 'aws') {
-    throw new OpenError('CONFIGURATION', 'a connection to SQS needs a credential of the kind aws')
-  }
-  const { accessKeyId, secretAccessKey, region } = credential
+  const { endpoint, tls, openTimeoutMs } = options
   const host = endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host
   const place = `${host}:${endpoint.port}`
   const agent = { keepAlive: true, maxSockets: connectionsMax, lookup: fixedLookup(endpoint) }
   const client = new library.SQSClient({
     endpoint: `${tls ? 'https' : 'http'}://${place}`,
     useQueueUrlAsEndpoint: false,
-    region: region === '' ? 'us-east-1' : region,
-    credentials: { accessKeyId, secretAccessKey },
+    ...buildSqsLogin(options),
     maxAttempts: 1,
     // If these are not set, they come from the machine's environment or ~/.aws. The first two would
     // forbid a custom endpoint, and the defaults mode `auto` would query the instance's metadata
