@@ -5,7 +5,7 @@ import type { TestContext } from 'node:test'
 import type { MessageDestination } from '#engine/delivery/attempt'
 import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
 import { serverFor } from '../servers/server-for.ts'
-import { startKafka } from '../servers/kafka.ts'
+import { type KafkaOptions, startKafka } from '../servers/kafka.ts'
 import { startNats } from '../servers/nats.ts'
 import { startRabbitmq } from '../servers/rabbitmq.ts'
 import { startRedis } from '../servers/redis.ts'
@@ -166,25 +166,19 @@ export async function startRedisBroker(): Promise<Broker> {
   }
 }
 
-export async function startKafkaBroker(): Promise<Broker> {
-  const { server, ports, read } = await startKafka()
-  const parseHeaders = (text: string): Record<string, string> =>
-    Object.fromEntries(text.split(',').map((pair) => pair.split('=') as [string, string]))
+export async function startKafkaBroker(options: KafkaOptions = {}): Promise<Broker> {
+  const { server, loginPort, createTopic, read, stop } = await startKafka(options)
+  await createTopic('orders', { partitions: 3 })
+  const to = (topic: string): MessageDestination => ({ type: 'KAFKA', topic, key: '' })
   return {
-    port: ports[0] ?? 0,
-    stop: () => server.stop(),
-    credential: undefined,
+    port: loginPort,
+    stop,
+    process: server,
+    credential: guest,
     kind: 'KAFKA',
-    good: { type: 'KAFKA', topic: 'orders', key: '' },
-    // This broker creates topics on demand, so no topic is ever missing.
-    missing: [],
-    async read() {
-      const lines = (await read('orders', '%h\t%s\n')).split('\n').slice(0, -1)
-      return lines.map((line) => {
-        const [headers = '', body = ''] = line.split('\t')
-        return { headers: parseHeaders(headers), body }
-      })
-    },
+    good: to('orders'),
+    missing: [to('nowhere')],
+    read: () => read('orders'),
   }
 }
 

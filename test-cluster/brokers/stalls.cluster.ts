@@ -7,10 +7,12 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { after, mock, test, type TestContext } from 'node:test'
 import { systemClock } from '#base/clock'
-import { startKafkaAnswers } from '../servers/kafka-answers.ts'
+import { replaceAdvertisedPort } from '../servers/kafka.ts'
+import { withColdCache } from '../servers/tool-cache.ts'
 import {
   type Broker,
   brokerFor,
+  startKafkaBroker,
   startNatsBroker,
   startRedisBroker,
   startSqsBroker,
@@ -26,12 +28,6 @@ after(() => {
   mock.timers.reset()
 })
 
-/** Kafka's metadata names the broker's own port, by which the client would bypass the relay. */
-function replacePort(chunk: Buffer, from: number, to: number): void {
-  const position = chunk.indexOf(Buffer.from([0, 0, from >> 8, from & 0xff]))
-  if (position >= 0) chunk.writeInt32BE(to, position)
-}
-
 /** Opens a connection through a relay, with timers and a clock that the test can move. */
 async function connectThroughRelay(t: TestContext, { kind, port, credential, good }: Broker) {
   let intercept: ((forward: () => void) => void) | undefined
@@ -41,7 +37,7 @@ async function connectThroughRelay(t: TestContext, { kind, port, credential, goo
     for (const socket of [client, broker]) sockets.push(socket.on('error', () => {}))
     client.pipe(broker)
     broker.on('data', (chunk: Buffer) => {
-      if (kind === 'KAFKA') replacePort(chunk, port, client.localPort ?? 0)
+      if (kind === 'KAFKA') replaceAdvertisedPort(chunk, port, client.localPort ?? 0)
       if (intercept === undefined) client.write(chunk)
       else setImmediate(intercept, () => client.write(chunk))
       intercept = undefined
@@ -74,30 +70,16 @@ async function connectThroughRelay(t: TestContext, { kind, port, credential, goo
   }
 }
 
-/** The relay can stand in front of only one broker. */
-async function startSingleKafkaBroker(): Promise<Broker> {
-  const server = await startKafkaAnswers({ orders: { partitions: 1 } })
-  return {
-    kind: 'KAFKA',
-    port: server.port,
-    credential: undefined,
-    good: { type: 'KAFKA', topic: 'orders', key: '' },
-    missing: [],
-    read: async () => [],
-    stop: async () => server.close(),
-  }
-}
-
 // RabbitMQ is slow to start, and its library has no timeout for confirmations.
 const kinds = {
   NATS: startNatsBroker,
-  Kafka: startSingleKafkaBroker,
+  Kafka: startKafkaBroker,
   Redis: startRedisBroker,
   SQS: startSqsBroker,
 }
 
 for (const [name, start] of Object.entries(kinds)) {
-  test(name, async (t) => {
+  test(name, withColdCache, async (t) => {
     const broker = await brokerFor(t, start)
     if (broker === undefined) return
     await t.test('a confirmation that came while the process stood still counts', async (t) => {

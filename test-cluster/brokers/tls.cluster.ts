@@ -12,11 +12,12 @@ import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
 import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
 import { freePorts } from '#engine/kernel/free-ports'
 import { serverFor } from '../servers/server-for.ts'
-import { startKafka } from '../servers/kafka.ts'
+import { type Kafka, replaceAdvertisedPort, startKafka } from '../servers/kafka.ts'
 import { startNats } from '../servers/nats.ts'
 import { startRedis } from '../servers/redis.ts'
 import { sqsKey, startSqs } from '../servers/sqs.ts'
 import { startTlsGateway } from '../servers/tls-gateway.ts'
+import { withColdCache } from '../servers/tool-cache.ts'
 import { startRabbitmqBroker } from './brokers.ts'
 
 const pathOf = (name: string): string => join(import.meta.dirname, '../testdata', `${name}.pem`)
@@ -113,7 +114,7 @@ const kinds: Readonly<Record<string, Kind>> = {
       return { port, stop: () => server.stop() }
     },
   },
-  'the Kafka protocol, by librdkafka': {
+  Kafka: {
     destination: { type: 'KAFKA', topic: 'orders', key: '' },
     credential: undefined,
     start: async (settings) => await startSecureKafka(settings),
@@ -137,37 +138,19 @@ const kinds: Readonly<Record<string, Kind>> = {
   },
 }
 
-/**
- * Starts Kafka behind TLS gateways, which replace the plaintext addresses that the brokers
- * advertise.
- */
+/** Kafka is slow to start too, so each test puts its own gateway in front of one broker. */
+let kafka: Promise<Kafka> | undefined
+after(async () => (await kafka?.catch(() => undefined))?.stop())
+
 async function startSecureKafka(settings: ServerSettings): Promise<SecureBroker> {
-  const { server, ports } = await startKafka()
-  const place = (host: string, port: number): Buffer => {
-    const bytes = Buffer.alloc(host.length + 4, host)
-    bytes.writeInt32BE(port, host.length)
-    return bytes
-  }
-  const others: { readonly from: Buffer; readonly to: Buffer }[] = []
-  const answers = (bytes: Buffer): Buffer => {
-    for (const { from, to } of others) {
-      const at = bytes.indexOf(from)
-      if (at >= 0) to.copy(bytes, at)
-    }
-    return bytes
-  }
-  const gateways = await Promise.all(
-    ports.map((toPort) => startTlsGateway({ tls: nodeTls(settings), toPort, answers })),
-  )
-  for (const [i, { port }] of gateways.entries()) {
-    // Both host names have nine characters, so the response keeps its length.
-    others.push({ from: place('127.0.0.1', ports[i] ?? 0), to: place('localhost', port) })
-  }
-  const stop = async (): Promise<void> => {
-    await Promise.all(gateways.map((gateway) => gateway.close()))
-    await server.stop()
-  }
-  return { port: gateways[0]?.port ?? 0, stop }
+  kafka ??= startKafka().then(async (started) => {
+    await started.createTopic('orders')
+    return started
+  })
+  const toPort = (await kafka).server.port
+  const answers = (bytes: Buffer): Buffer => replaceAdvertisedPort(bytes, toPort, port, 'localhost')
+  const { port, close } = await startTlsGateway({ tls: nodeTls(settings), toPort, answers })
+  return { port, stop: close }
 }
 
 // ------------------------------------------------------------------------------------------- tests
@@ -220,7 +203,7 @@ for (const [name, kind] of Object.entries(kinds)) {
   const { credential } = kind
   const refused = /^FAILED_RETRYABLE TLS never sent: .*the TLS handshake with .* failed/
 
-  test(`${name}: only the right CA and host name are accepted`, async (t) => {
+  test(`${name}: only the right CA and host name are accepted`, withColdCache, async (t) => {
     const settings = { certificate: 'issued', asksForCertificate: false } as const
     const port = await started(t, kind, settings)
     if (port === undefined) return
