@@ -6,6 +6,7 @@ import type { SchedulePolicy, TaskDefinition } from '#machine'
 import { apiLimits } from '#proto'
 import { unusedOptionWarning, type Warning } from '../request/warnings.ts'
 import { describeDuration } from '../service/time-words.ts'
+import { sqsWarnings } from '../tasks/sqs-warnings.ts'
 import { taskWarnings } from '../tasks/task-warnings.ts'
 
 interface Defined {
@@ -25,6 +26,7 @@ export function policyWarnings(defined: Defined, nowMs: number): Warning[] {
     ...findUnusedOptions(policy),
     ...findUnusedCallbacks(policy),
     ...taskWarnings('schedule.task_template.', taskTemplate, template, true),
+    ...sqsWarnings('schedule.task_template.', template.spec, false),
   ]
 }
 

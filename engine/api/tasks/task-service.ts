@@ -50,6 +50,7 @@ import {
 } from './task-defaults.ts'
 import { readRequestTime } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
+import { sqsWarnings } from './sqs-warnings.ts'
 import { taskWarnings } from './task-warnings.ts'
 import { addedSecrets } from './webhook-references.ts'
 
@@ -179,6 +180,8 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       const { queue, spec } = definition
       if (queue !== current.queue) assertNotDraining(context, [{ namespace, queue }])
       const warnings = taskWarnings('task.', changes, definition)
+      const { cause, collected } = read.task.extra ?? {}
+      warnings.push(...sqsWarnings('task.', spec, (cause ?? collected) !== undefined))
       if (request.validateOnly) return { task: null, inFlightAttempt: null, warnings }
       await context.quotas.admitPayload(namespace, readPayloadLength(spec) - payloadBytes, call)
       const expectedVersion = etag ?? read.task.version

@@ -6,6 +6,7 @@ import type { RetryPolicy, TaskDefinition } from '#machine'
 import { unusedOptionWarning, type Warning } from '../request/warnings.ts'
 import { describeDuration } from '../service/time-words.ts'
 import { disputeWarnings } from './ambiguous-jobs.ts'
+import { sqsWarnings } from './sqs-warnings.ts'
 
 type Named = Pick<WireTask, 'retryPolicy' | 'attemptTimeout' | 'callbacks'>
 
@@ -16,6 +17,8 @@ export function newTaskWarnings(
   definition: TaskDefinition,
 ): Warning[] {
   const warnings = taskWarnings(path, task.asGiven ?? task, definition)
+  const isDigest = task.dedupe?.onConflict === 'DEDUPE_CONFLICT_COLLECT'
+  warnings.push(...sqsWarnings(path, definition.spec, isDigest))
   return task.jobDispute === undefined ? warnings : [...disputeWarnings(path, task), ...warnings]
 }
 
