@@ -2,7 +2,8 @@
 // writes.
 //   STORAGE-1. A crash at any byte leaves a prefix of the written batches, each whole or absent.
 //   STORAGE-5. Every batch is synced before write() resolves. When LevelDB rotates its log, an
-//       unsynced batch in the old file could be lost while a later one survives.
+//       unsynced batch in the old file could be lost while a later one survives. On macOS,
+//       LevelDB's sync stops at the drive's cache, so this does not hold in a power failure.
 //   STORAGE-6. Writes reach LevelDB one at a time, in call order; its thread pool could swap two.
 //   STORAGE-8. The first failure is final: every later call throws it, and the node stops.
 

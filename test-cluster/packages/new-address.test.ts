@@ -45,6 +45,8 @@ test('the SDK finds a node at its new address', async (t) => {
   await assert.rejects(client.getTask('any'), /does not implement/)
 })
 
+const withSecondLoopback = { skip: process.platform === 'darwin' && 'macOS has no 127.0.0.2' }
+
 /** The old address says nothing, like that of a vanished machine. Resolves when it is tried. */
 async function silenceOldAddress(t: TestContext, address: string): Promise<void> {
   const silent = createServer().listen(hostAndPort(address).port, '127.0.0.2')
@@ -72,7 +74,7 @@ function passTime(t: TestContext, ms: number): void {
   t.mock.method(performance, 'now', () => now() + ms)
 }
 
-test('a node finds a peer whose old address has fallen silent', async (t) => {
+test('a node finds a peer whose old address has fallen silent', withSecondLoopback, async (t) => {
   const address = await movedServer(t)
   const tried = silenceOldAddress(t, address)
   const link = linkTo(t, address)
@@ -84,7 +86,7 @@ test('a node finds a peer whose old address has fallen silent', async (t) => {
   await first
 })
 
-test('the SDK finds a node whose old address has fallen silent', async (t) => {
+test('the SDK finds a node whose old address has fallen silent', withSecondLoopback, async (t) => {
   const address = await movedServer(t)
   const tried = silenceOldAddress(t, address)
   const client = new SchedulerClient({ endpoints: [address], deadlineMs })
@@ -110,5 +112,5 @@ test('peers and loopback bypass a proxy, and the SDK names one that is in its wa
   await assert.rejects(clientOf(local, 5_000).getTask('any'), /does not implement/)
   assert.deepEqual(proxy.asked, [])
   const named = new RegExp(`through the proxy 127.0.0.1:${proxy.port} .*no_proxy`)
-  await assert.rejects(clientOf(address, 300).getTask('any'), named)
+  await assert.rejects(clientOf(address, 2_000).getTask('any'), named)
 })

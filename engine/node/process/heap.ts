@@ -22,8 +22,9 @@ export function tuneHeap(): void {
   setFlagsFromString('--no-allocation-site-pretenuring')
   // By default, an idle V8 unmaps its free pages one by one, and pauses all threads each time.
   // After a burst of a million tasks, all nodes did so at once. They stalled for over a second,
-  // which caused Raft elections.
-  setFlagsFromString('--no-memory-reducer-favors-memory')
+  // which caused Raft elections. Node 26 no longer has the flag, and would print an error.
+  if (process.versions.node.startsWith('24.'))
+    setFlagsFromString('--no-memory-reducer-favors-memory')
   // V8 sizes the young generation by the machine's memory, up to 64 MiB. In a peak, many of its
   // objects are still alive and must be copied, so a scavenge held up API calls for 30 to 100 ms in
   // the `midnight` benchmark. Scavenging when the generation is a quarter full keeps the pauses
