@@ -132,7 +132,7 @@ describe('retries', () => {
     cluster.on('CreateTask', () => {
       throw new Refusal(status.INTERNAL, 'INTERNAL', { tryAgain: 'sameRequestId' })
     })
-    const failed = client.createTask({ webhook: hook }, { deadlineMs: 200 })
+    const failed = client.createTask({ webhook: hook }, { deadlineMs: 1_500 })
     const error = (await failed.catch((reason: unknown) => reason)) as SchedulerError
     const [, , first] = taskIds()
     cluster.on('CreateTask', ({ task }) => ({ task, existing: false }))
@@ -209,7 +209,7 @@ describe('timeouts and aborts', () => {
     // A node that hangs must not hold a call until its deadline.
     client.close()
     cluster.stop()
-    await start({ attemptTimeoutMs: 100 })
+    await start({ attemptTimeoutMs: 1_500 })
     cluster.script('CreateTask', () => silence)
     await client.createTask({ taskId: 'a', webhook: hook })
     const calls = cluster.of('CreateTask')

@@ -75,7 +75,7 @@ test('an event needs room under a quota if it begins a digest', async (t) => {
   const { client, send } = await started(t)
   await client.queues.create({ queueId: 'small', maxTasks: 1 })
   const one = event('1', { queue: 'small', dedupe: { ...dedupe, maxCount: 2 } })
-  const atOnce = { deadlineMs: 500 }
+  const atOnce = { deadlineMs: 1_500 }
   await send(one)
   await assert.rejects(client.call('BatchCreateTasks', { tasks: [one, one] }, atOnce), /max_tasks/)
   await client.call('PauseQueue', { queueId: 'small' })

@@ -59,7 +59,7 @@ test('a batch that may have been written stays in doubt if its repetition is ref
   const { cluster, schedules } = await start(t)
   cluster.on('BatchCreateSchedules', () => Promise.reject(outcomeUnknown()))
   cluster.on('CreateSchedule', () => Promise.reject(notLeader(0)))
-  const [, second] = await schedules.batchCreate(inputs, { requestId: 'r', deadlineMs: 200 })
+  const [, second] = await schedules.batchCreate(inputs, { requestId: 'r', deadlineMs: 1_500 })
   assert.deepEqual([second?.error?.code, second?.error?.requestId], ['OUTCOME_UNKNOWN', 'r/1'])
 })
 

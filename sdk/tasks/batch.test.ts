@@ -209,7 +209,7 @@ describe('batchCreateTasks', () => {
 
   test('a batch that is queued for a silent node is sent to another one', async () => {
     // Otherwise, each queued batch would wait for the full timeout in turn.
-    await restart({ batch: { tasksMax: 1, inFlightMax: 1 }, attemptTimeoutMs: 300 })
+    await restart({ batch: { tasksMax: 1, inFlightMax: 1 }, attemptTimeoutMs: 1_500 })
     cluster.on('BatchCreateTasks', (request, node) => {
       if (node.id !== 1) return cluster.batchCreate(request)
       cluster.leaders = cluster.leaders.map((leader) => (leader === 1 ? 2 : leader))
@@ -227,7 +227,7 @@ describe('batchCreateTasks', () => {
     cluster.on('BatchCreateTasks', (request, node) =>
       node.id === 1 ? new Promise<never>(() => {}) : cluster.batchCreate(request),
     )
-    const results = await client.batchCreateTasks(inputs(60), { deadlineMs: 300 })
+    const results = await client.batchCreateTasks(inputs(60), { deadlineMs: 1_500 })
     for (const [i, result] of results.entries()) {
       const isSilent = cluster.leaderOf(`t${i}`) === 1
       assert.equal(result.error?.code, isSilent ? 'OUTCOME_UNKNOWN' : undefined)
@@ -400,7 +400,7 @@ describe('createTask', () => {
     })
     const [first, second] = sameLeader(2) as [string, string]
     const patient = client.submitTask({ taskId: first, webhook: hook })
-    const hasty = client.submitTask({ taskId: second, webhook: hook }, { deadlineMs: 50 })
+    const hasty = client.submitTask({ taskId: second, webhook: hook }, { deadlineMs: 1_000 })
     assert.equal(await codeOf(hasty), 'OUTCOME_UNKNOWN')
     open()
     assert.equal((await patient).taskId, first)

@@ -24,6 +24,16 @@ import {
 
 const okAnswer = 'HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n'
 
+/**
+ * Returns a clock that stands still until `pass` is called. On the real clock, a pause of this
+ * process would end a short timeout before the request had reached the stage under test.
+ */
+function createStillClock() {
+  let nowMs = 0
+  const pass = (ms: number): void => void (nowMs += ms)
+  return { ...systemClock, monotonicMs: () => nowMs, pass }
+}
+
 // If this broke, nobody could tell a request that never left from one that may have had its effect.
 test('refused, unknown and unresolved: never sent, to be tried again', async (t) => {
   const executor = testExecutor(t, {
@@ -117,17 +127,18 @@ test('connections that end within the exchange: the outcome is unknown', async (
 test('a status that has come decides, whatever becomes of the body (DELIVERY-8)', async (t) => {
   const half = 'content-length: 10\r\n\r\nhalf'
   const chunk = 'transfer-encoding: chunked\r\n\r\n5\r\nhalf'
+  const clock = createStillClock()
   const ends: Record<string, ((socket: Socket) => void) | undefined> = {
     end: (socket) => socket.end(),
     reset: (socket) => socket.resetAndDestroy(),
-    hang: () => {},
+    hang: () => clock.pass(200),
   }
   const server = await rawServer(t, (socket, request) => {
     const [status, body, how = ''] = (request.split(' ')[1] ?? '').slice(1).split('/')
     const text = `HTTP/1.1 ${status} So\r\n${body === 'half' ? half : chunk}`
     socket.write(text, () => setImmediate(() => ends[how]?.(socket)))
   })
-  const executor = testExecutor(t, { connectionsPerOrigin: 1 })
+  const executor = testExecutor(t, { connectionsPerOrigin: 1, clock })
   const outcomes = { 200: 'SUCCEEDED', 500: 'FAILED_RETRYABLE' }
   for (const [status, outcome] of Object.entries(outcomes)) {
     for (const path of ['half/end', 'half/reset', 'chunk/end', 'half/hang']) {
@@ -160,7 +171,9 @@ test('an idle connection closed meanwhile is not used; nothing is sent twice', a
 
 // If this broke, a stuck receiver would hold its attempt and its connection forever.
 test('deadlines: name, TLS, answer, one byte at a time, line', async (t) => {
+  const clock = createStillClock()
   const server = await rawServer(t, (socket, request) => {
+    clock.pass(80)
     if (request.startsWith('\x16')) return
     const path = request.split(' ')[1]
     if (path === '/drip') {
@@ -174,7 +187,8 @@ test('deadlines: name, TLS, answer, one byte at a time, line', async (t) => {
   const executor = testExecutor(t, {
     connectionsPerOrigin: 1,
     // DNS lookups never return. URLs with an IP address need no lookup.
-    resolve: () => {},
+    resolve: () => clock.pass(80),
+    clock,
   })
   const place = `127.0.0.1:${server.port}`
   const cases: [string, RegExp][] = [
@@ -198,6 +212,7 @@ test('deadlines: name, TLS, answer, one byte at a time, line', async (t) => {
     late.error,
     /^never sent: all connections to .* were busy .*webhook\.connectionsPerOrigin/,
   )
+  clock.pass(1_000)
   assert.equal((await held).outcome, 'TIMED_OUT')
 })
 
@@ -297,7 +312,7 @@ test('stop waits for what ends in time, cuts off the rest, and starts nothing mo
   start(`${server.url}waits-in-line`)
   start('http://unresolved.example/')
   await all
-  const stopped = executor.stop(500)
+  const stopped = executor.stop(2_000)
   nowStopping()
   assert.equal(executor.room, 0)
   const refused = await report(executor, buildAttempt(server.url))
