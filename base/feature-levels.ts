@@ -102,6 +102,8 @@ export const rulesSince = {
   longerPausesStay: 12,
   /** A task keeps the log of the last attempt that logged something and then snoozed. */
   snoozesKeepLogs: 12,
+  /** Brokers can tell a new task from a deleted one with the same id (ShardMeta.stampedFrom). */
+  messagesAreStamped: 12,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

@@ -48,6 +48,8 @@ export interface StoredWebhookAttempt extends WebhookAttempt {
 export interface MessageAttempt extends AttemptBase {
   readonly webhook?: undefined
   readonly message: BrokerMessage
+  /** Tells this task from earlier ones with its id. Tasks from before feature level 12 have none. */
+  readonly creationStamp?: string
 }
 
 export type Attempt = StoredWebhookAttempt | MessageAttempt

@@ -84,6 +84,10 @@ class ShardMachine implements Machine {
     return this.#state.sessions.byId
   }
 
+  get stampedFrom(): number | undefined {
+    return this.#state.stampedFrom
+  }
+
   get level(): number {
     return this.#state.level
   }

@@ -15,6 +15,8 @@ export { latestLevel }
  */
 interface State {
   level: number
+  stampedFrom: number | undefined
+  readonly nextNumber: number
   readonly stateHash: StateHash
 }
 
@@ -30,6 +32,7 @@ export function raiseLevel(state: State, { level }: RaiseLevel): Outcome {
     )
   }
   state.level = Math.max(state.level, level)
+  if (isRuleActive(state, 'messagesAreStamped')) state.stampedFrom ??= state.nextNumber
   mix(state.stateHash, state.level)
   return { ok: true, version: 0, repeated: false }
 }

@@ -106,6 +106,7 @@ export interface Machine {
    * The feature level, which selects the version of the rules that the machine follows (APPLY-2).
    */
   readonly level: number
+  readonly stampedFrom: ShardMeta['stampedFrom']
   readonly taskCount: number
   /**
    * True if the shard was restored from a backup and its clock has not advanced since. The next

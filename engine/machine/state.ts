@@ -75,6 +75,7 @@ export interface State extends QueueState {
    */
   creationsUntilMs: number
   level: number
+  stampedFrom: ShardMeta['stampedFrom']
   lostPeriod: ShardMeta['lostPeriod']
   readonly stateHash: StateHash
   readonly tasks: Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>
@@ -126,6 +127,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     taskCount: meta.taskCount,
     creationsUntilMs: meta.creationsUntilMs ?? 0,
     level: meta.level ?? 0,
+    stampedFrom: meta.stampedFrom,
     lostPeriod: meta.lostPeriod,
     stateHash: { high: meta.stateHashHigh, low: meta.stateHashLow },
     tasks: new Overlay<TaskRecord, StoredTaskPart, DueRow, 'task'>(

@@ -9,7 +9,9 @@ import { splitSpec } from '#engine/shard/codec/spec-parts'
 import { plainDefinition, type TaskRecord } from '#machine'
 import { buildAttempt } from './build-attempt.ts'
 
-function taskWith(message: Omit<SpecMessage, 'connection' | 'headers'>, orderingKey = '') {
+type Destination = Omit<SpecMessage, 'connection' | 'headers'>
+
+function attemptWith(message: Destination, orderingKey: string, stampedFrom?: number) {
   const spec = encodeSpec({
     target: { queue: { connection: 'mq', headers: { a: 'b' }, ...message } },
     payload: Buffer.from('hello'),
@@ -53,10 +55,20 @@ function taskWith(message: Omit<SpecMessage, 'connection' | 'headers'>, ordering
     requests: [],
     origin: undefined,
   }
-  const attempt = buildAttempt(task, splitSpec(spec), { shard: 1 })
-  assert.ok(typeof attempt === 'object')
-  return attempt.message
+  const attempt = buildAttempt(task, splitSpec(spec), { shard: 1, stampedFrom })
+  assert.ok(typeof attempt === 'object' && attempt.message !== undefined)
+  return attempt
 }
+
+const taskWith = (message: Destination, orderingKey = '') =>
+  attemptWith(message, orderingKey).message
+
+test('a task from before the upgrade gets no creation stamp', () => {
+  const stamps = [undefined, 2, 1].map(
+    (stampedFrom) => attemptWith({ nats: { subject: 'a' } }, '', stampedFrom).creationStamp,
+  )
+  assert.deepEqual(stamps, [undefined, undefined, '0-1'])
+})
 
 test('a message is as the task says it, over the bytes that are stored', () => {
   const message = taskWith({ redisStream: { key: 'orders', maxLength: 7 } })

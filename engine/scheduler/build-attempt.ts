@@ -9,10 +9,11 @@ import { decodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
 import { readWebhookTarget, type SpecParts } from '#engine/shard/codec/spec-parts'
 import { resolvePayload } from '#engine/shard/task-output'
 import type { TraceHeaders } from '#engine/shard/task-tracer'
-import { idOf, namespaceOf, type Tally, type TaskRecord } from '#machine'
+import { idOf, namespaceOf, type ShardMeta, type Tally, type TaskRecord } from '#machine'
 
 interface AttemptContext {
   readonly shard: number
+  readonly stampedFrom?: ShardMeta['stampedFrom']
   readonly trust?: LeaseDeadline
   /** Trace headers to send instead of the trace context that is stored with the task. */
   readonly trace?: TraceHeaders | undefined
@@ -63,7 +64,10 @@ export function buildAttempt(
     headers,
     trace: selectTraceHeaders(headers, ownTrace),
   }
-  return { ...base, message: { ...content, connection, destination } }
+  // A restored or new cluster gives numbers out again, so the stamp also has the time.
+  const isStamped = task.number >= (context.stampedFrom ?? Number.POSITIVE_INFINITY)
+  const stamp = isStamped ? { creationStamp: `${task.createdAtMs}-${task.number}` } : {}
+  return { ...base, ...stamp, message: { ...content, connection, destination } }
 }
 
 /** Formats the outcomes of the tasks that a task waited for as an RFC 8941 dictionary. */

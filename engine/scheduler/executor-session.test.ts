@@ -121,11 +121,11 @@ function grantedTask(fireAtMs: number): TaskRecord {
 // task early.
 test('a task that was moved since its grant is given back, unsent', () => {
   const { session, started, outcomes } = makeSession()
-  session.start(grantedTask(dueMs + 1), dueMs)
+  session.start(grantedTask(dueMs + 1), { clockMs: dueMs })
   assert.equal(started.length, 0)
   assert.deepEqual(outcomes(), ['NOT_SENT'])
 
-  session.start(grantedTask(dueMs), dueMs)
+  session.start(grantedTask(dueMs), { clockMs: dueMs })
   assert.equal(started.length, 1)
   assert.deepEqual(outcomes(), [])
 })
@@ -134,12 +134,12 @@ test('a task that was moved since its grant is given back, unsent', () => {
 // (LEADER-3).
 test('trust ends before the session does: at the start, and before the first byte', () => {
   const { session, started, clock, outcomes, canSend } = makeSession()
-  session.start(grantedTask(dueMs), dueMs)
+  session.start(grantedTask(dueMs), { clockMs: dueMs })
   assert.equal(canSend(0), true)
   clock.nowMs = ttlMs
   assert.equal(canSend(0), false)
 
-  session.start({ ...grantedTask(dueMs), number: 2 }, dueMs)
+  session.start({ ...grantedTask(dueMs), number: 2 }, { clockMs: dueMs })
   assert.equal(started.length, 1)
   assert.deepEqual(outcomes(), ['NOT_SENT'])
 
@@ -147,7 +147,7 @@ test('trust ends before the session does: at the start, and before the first byt
   // in between.
   session.recordRenewal(ttlMs)
   assert.equal(canSend(0), false)
-  session.start({ ...grantedTask(dueMs), number: 3 }, dueMs)
+  session.start({ ...grantedTask(dueMs), number: 3 }, { clockMs: dueMs })
   assert.equal(canSend(1), true)
   session.recordRenewal(ttlMs + 1)
   assert.equal(canSend(1), true)
@@ -157,7 +157,7 @@ test('trust ends before the session does: at the start, and before the first byt
 // reported twice.
 test('what was cancelled is cut off and has nothing to report', () => {
   const { session, started, cut, end, outcomes } = makeSession()
-  session.start(grantedTask(dueMs), dueMs)
+  session.start(grantedTask(dueMs), { clockMs: dueMs })
   assert.equal(started.length, 1)
   session.revoke(1, 8)
   assert.deepEqual(cut, [], 'another token is another run')
@@ -166,7 +166,7 @@ test('what was cancelled is cut off and has nothing to report', () => {
   end({ ...report, outcome: 'BROKEN_OFF' })
   assert.deepEqual(outcomes(), [])
   assert.equal(session.hasWork, false)
-  session.start(grantedTask(dueMs), dueMs)
+  session.start(grantedTask(dueMs), { clockMs: dueMs })
   end(report)
   assert.deepEqual(outcomes(), ['SUCCEEDED'], 'the next run is told of')
 })
@@ -175,7 +175,8 @@ test('what was cancelled is cut off and has nothing to report', () => {
 // grant was cancelled: it would be taken for one that was never sent, and sent again.
 test('a cancellation touches no other task of the same grant, whichever ends first', () => {
   const { session, end } = makeSession()
-  for (const number of [1, 2, 3]) session.start({ ...grantedTask(dueMs), number }, dueMs)
+  for (const number of [1, 2, 3])
+    session.start({ ...grantedTask(dueMs), number }, { clockMs: dueMs })
   session.revoke(2, 9)
   end(report)
   assert.equal(session.isRunning(1, 9), true, 'its result waits to be told')
@@ -191,7 +192,7 @@ test('a cancellation touches no other task of the same grant, whichever ends fir
 // If this broke, a schedule's next occurrence would have to wait for the running attempt's timeout.
 test('what is asked to end is cut off, and tells how it ended', () => {
   const { session, cut, end, outcomes } = makeSession()
-  session.start(grantedTask(dueMs), dueMs)
+  session.start(grantedTask(dueMs), { clockMs: dueMs })
   session.abortReplaced(1, 8)
   assert.deepEqual(cut, [], 'another token is another run')
   session.abortReplaced(1, 9)
@@ -204,7 +205,7 @@ test('what is asked to end is cut off, and tells how it ended', () => {
 // executor send under a lease that has passed to another (LEADER-3).
 test('trust counts from when a renewal was proposed, not from its answer', () => {
   const { session, clock, canSend } = makeSession()
-  session.start(grantedTask(dueMs), dueMs)
+  session.start(grantedTask(dueMs), { clockMs: dueMs })
   clock.nowMs = ttlMs / 3
   const renewal = defined(session.takeReport(true), 'a renewal is due')
   assert.equal(renewal.renews, true)
@@ -219,7 +220,8 @@ test('trust counts from when a renewal was proposed, not from its answer', () =>
 // If this broke, a result whose entry was lost would be lost too, and the task sent again (S-17).
 test('results are resent, in their order, until they are recorded', () => {
   const { session, end } = makeSession()
-  for (const number of [1, 2, 3]) session.start({ ...grantedTask(dueMs), number }, dueMs)
+  for (const number of [1, 2, 3])
+    session.start({ ...grantedTask(dueMs), number }, { clockMs: dueMs })
   end(report)
   end(report)
   const first = defined(session.takeReport(false), 'two results wait')
@@ -241,9 +243,9 @@ test('results are resent, in their order, until they are recorded', () => {
 test('the end of a run whose lease was lost ends no other run', () => {
   const { session, end, outcomes } = makeSession()
   const task = grantedTask(dueMs)
-  session.start(task, dueMs)
+  session.start(task, { clockMs: dueMs })
   const lease = { ...defined(task.lease, 'it was granted'), token: 12 }
-  session.start({ ...task, lease }, dueMs)
+  session.start({ ...task, lease }, { clockMs: dueMs })
   end({ ...report, outcome: 'BROKEN_OFF' })
   assert.deepEqual(outcomes(), ['BROKEN_OFF'])
   assert.equal(session.isRunning(1, 12), true)
@@ -256,8 +258,8 @@ test('nothing is started under the lease of another session, or under none', () 
   const { session, started, outcomes } = makeSession()
   const task = grantedTask(dueMs)
   const lease = { ...defined(task.lease, 'it was granted'), sessionId: sessionId + 1 }
-  session.start({ ...task, lease }, dueMs)
-  session.start({ ...task, lease: undefined }, dueMs)
+  session.start({ ...task, lease }, { clockMs: dueMs })
+  session.start({ ...task, lease: undefined }, { clockMs: dueMs })
   assert.equal(started.length, 0)
   assert.deepEqual(outcomes(), [])
 })
@@ -277,10 +279,10 @@ test('an AT_MOST_ONCE task that was never sent is put off; any other failure end
     { ...failed, details: { ...details, kind: 'BLOCKED' } },
   ]
   for (const [i, each] of reports.entries()) {
-    session.start({ ...once, number: i + 1, definition }, dueMs)
+    session.start({ ...once, number: i + 1, definition }, { clockMs: dueMs })
     end(each)
   }
-  session.start({ ...once, number: 9 }, dueMs)
+  session.start({ ...once, number: 9 }, { clockMs: dueMs })
   end(failed)
   const results = session.takeReport(false)?.results ?? []
   assert.deepEqual(
@@ -298,10 +300,10 @@ test('the newest lease of a task is the only one that runs', () => {
   const under = (token: number): TaskRecord => {
     return { ...task, lease: { ...defined(task.lease, 'it was granted'), token } }
   }
-  session.start(under(9), dueMs)
-  session.start(under(12), dueMs)
+  session.start(under(9), { clockMs: dueMs })
+  session.start(under(12), { clockMs: dueMs })
   assert.deepEqual(cut, ['it was granted again'])
-  session.start(under(10), dueMs)
+  session.start(under(10), { clockMs: dueMs })
   assert.equal(started.length, 2)
   assert.equal(cut.length, 1)
   assert.equal(session.isRunning(task.number, 12), true)

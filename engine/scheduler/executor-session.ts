@@ -18,7 +18,7 @@ import { type CommandFields, commandToFields } from '#engine/shard/codec/command
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
 import type { TaskTracer } from '#engine/shard/task-tracer'
-import type { AttemptResult, FailureKind, Machine, Outcome, TaskRecord } from '#machine'
+import type { AttemptResult, FailureKind, Machine, Outcome, ShardMeta, TaskRecord } from '#machine'
 import { buildAttempt } from './build-attempt.ts'
 import { defaultRules, buildAttemptRules, snoozeIfUnsent } from './retry-policy.ts'
 
@@ -30,6 +30,9 @@ export const resultsPerEntryMax = 500
 export const resultBytesPerEntryMax: number = 1 << 20
 /** The approximate size of a result in a log entry, without its error message and response. */
 const resultBytes = 64
+
+/** An executor may have no replica of the shard, so it learns these with each grant. */
+type ShardFacts = Pick<ShardMeta, 'clockMs' | 'stampedFrom'>
 
 interface Running {
   /** The fencing token; all tasks of one grant share it. */
@@ -143,28 +146,28 @@ export class ExecutorSession {
     this.trust.extend(this.options.clock.monotonicMs(), atMonotonicMs + trustMs)
   }
 
-  /** Starts a granted task. `task` and the shard's `clockMs` must be current. */
-  start(task: TaskRecord, clockMs: number): void {
+  /** Starts a granted task. `task` and `shard` must be current. */
+  start(task: TaskRecord, shard: ShardFacts): void {
     const { lease, number } = task
     if (lease === undefined || lease.sessionId !== this.sessionId) return
     // Ignore a grant that arrives late, when the task already runs under this or a newer lease.
     if ((this.running.get(number)?.token ?? 0) >= lease.token) return
-    const prepared = this.prepare(task, clockMs)
+    const prepared = this.prepare(task, shard)
     if ('outcome' in prepared) this.finish(number, lease.token, prepared)
     else this.run(task, lease.token, prepared)
   }
 
   /** Builds the task's attempt, or returns a report that says why it must not be sent. */
-  private prepare(task: TaskRecord, clockMs: number): PreparedAttempt | AttemptReport {
+  private prepare(task: TaskRecord, shard: ShardFacts): PreparedAttempt | AttemptReport {
     const { clock } = this.options
     // The task may no longer be due: this node can stall after the grant, while another leader
     // accepts an update that postpones the task.
-    const isLater = task.definition.fireAtMs > clockMs
+    const isLater = task.definition.fireAtMs > shard.clockMs
     if (isLater) return buildNotSentReport(clock, 'it was moved to a later time')
     if (!this.trust.isHeld(this.options.clock.monotonicMs())) {
       return buildNotSentReport(clock, 'its session was not renewed in time')
     }
-    const prepared = this.tryBuildAttempt(task)
+    const prepared = this.tryBuildAttempt(task, shard)
     if (typeof prepared === 'string') {
       return {
         ...buildNotSentReport(clock, prepared),
@@ -184,13 +187,13 @@ export class ExecutorSession {
    * Builds the attempt, or returns an error message. It never throws, because an unreadable
    * definition must fail only its own task and not the node.
    */
-  private tryBuildAttempt(task: TaskRecord): PreparedAttempt | string {
+  private tryBuildAttempt(task: TaskRecord, { stampedFrom }: ShardFacts): PreparedAttempt | string {
     try {
       const { spec } = task.definition
       const parts = splitSpec(spec)
       const trace = this.options.tracer?.headersOf(task)
       const trust = this.trust.lease()
-      const attempt = buildAttempt(task, parts, { shard: this.group, trust, trace })
+      const attempt = buildAttempt(task, parts, { shard: this.group, trust, trace, stampedFrom })
       if (typeof attempt === 'string') return attempt
       return {
         attempt,

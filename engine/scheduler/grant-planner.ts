@@ -215,7 +215,7 @@ export class GrantPlanner {
       session.recordRenewal(startedMs)
       for (const position of outcome.granted ?? []) {
         const task = machine.readTask(keys[position] ?? '')
-        if (task !== undefined) session.start(task, machine.clockMs)
+        if (task !== undefined) session.start(task, machine)
       }
     }
     return { commands: [session.open(), grant], bytes: keys.length * grantBytes, settle }

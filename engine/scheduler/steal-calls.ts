@@ -22,6 +22,8 @@ export interface StealAnswer {
   readonly tasks: readonly TaskRecord[]
   /** The shard's replicated clock at the time of the response. */
   readonly clockMs: number
+  /** This is the shard's `ShardMeta.stampedFrom`. Leaders before 0.8.0 have none. */
+  readonly stampedFrom?: number | undefined
   readonly hasMore: boolean
   /** The leases that the session already held. They are listed only if `isInDoubt` was set. */
   readonly standing: readonly { readonly task: number; readonly token: number }[]

@@ -130,8 +130,8 @@ export class WorkStealingSource {
           return call.reject(error)
         }
         const tasks = settleGrant(machine, granted, outcomes.at(-1), readTask)
-        const { clockMs } = machine
-        call.resolve({ tasks, clockMs, hasMore: this.hasBacklog, standing })
+        const { clockMs, stampedFrom } = machine
+        call.resolve({ tasks, clockMs, stampedFrom, hasMore: this.hasBacklog, standing })
       },
     }
   }

@@ -72,18 +72,14 @@ export class PendingPublish implements RunningAttempt {
   private report: AttemptReport | undefined
 
   constructor(attempt: MessageAttempt, clock: Clock, owner: Owner, done: Done) {
-    const { namespace, taskId, token, timeoutMs } = attempt
+    const { taskId, token, timeoutMs } = attempt
     const { destination, contentType, body } = attempt.message
     const gate = new SendGate(attempt.trust)
     this.gate = gate
     this.attempt = attempt
     this.message = {
       taskId,
-      // The id includes the namespace, because namespaces may share a stream and a task id is
-      // unique only within one. The default namespace uses the bare id, as older builds did, so
-      // that a duplicate is dropped whichever build sent the original. The two forms cannot
-      // collide, because a task id has no slash.
-      deduplicationId: namespace === defaultNamespace ? taskId : joinKey(namespace, taskId),
+      deduplicationId: buildDeduplicationId(attempt),
       token,
       destination,
       contentType,
@@ -265,4 +261,15 @@ function buildMessageHeaders(attempt: MessageAttempt): Record<string, string> {
     if (!isReservedHeader(name.toLowerCase())) headers[name] = value
   }
   return headers
+}
+
+/**
+ * Builds the id by which JetStream and SQS drop a repeated message. It names the namespace, because
+ * namespaces may share a stream. A task without a stamp has the id that older versions send, so
+ * that its retry is dropped after an upgrade too. Names have no slash, so the forms cannot collide.
+ */
+function buildDeduplicationId({ namespace, taskId, creationStamp }: MessageAttempt): string {
+  const key = joinKey(namespace, taskId)
+  if (creationStamp !== undefined) return `${key}/${creationStamp}`
+  return namespace === defaultNamespace ? taskId : key
 }

@@ -482,6 +482,12 @@ export interface ShardMeta {
   readonly level?: number | undefined
   /** This is present only if the shard was restored from a backup. */
   readonly lostPeriod?: LostPeriod | undefined
+  /**
+   * Tasks from this number on have a creation stamp in the id by which brokers drop duplicates. An
+   * earlier task keeps its plain id, because an older version may have sent its first attempt. The
+   * field is absent until the shard reaches feature level 12.
+   */
+  readonly stampedFrom?: number | undefined
 }
 
 /** The time between the point to which a backup was restored and the end of the old cluster. */

@@ -25,6 +25,7 @@ export function buildMeta(state: State): ShardMeta {
     ...(state.creationsUntilMs === 0 ? {} : { creationsUntilMs: state.creationsUntilMs }),
     ...(state.level === 0 ? {} : { level: state.level }),
     ...(state.lostPeriod && { lostPeriod: state.lostPeriod }),
+    ...(state.stampedFrom === undefined ? {} : { stampedFrom: state.stampedFrom }),
   }
 }
 

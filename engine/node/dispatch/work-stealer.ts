@@ -160,7 +160,8 @@ export class WorkStealer {
     }
   }
 
-  private startGranted(raftGroup: RaftGroupId, { tasks, standing, clockMs }: StealAnswer): void {
+  private startGranted(raftGroup: RaftGroupId, answer: StealAnswer): void {
+    const { tasks, standing } = answer
     const session = this.options.executor.sessionWith(raftGroup)
     for (const { task, token } of standing) {
       if (!session.isRunning(task, token)) session.releaseLease(task, token)
@@ -168,7 +169,7 @@ export class WorkStealer {
     for (const task of tasks) {
       const now = this.options.newest(raftGroup, task)
       if (now === undefined) continue
-      session.start(now, clockMs)
+      session.start(now, answer)
       this.takenCount += 1
     }
   }

@@ -118,8 +118,9 @@ test('the meta row is read as it was written', () => {
   const until = fc.tuple(fc.oneof(shard, counted), fc.integer({ min: 1, max: 2 ** 50 }))
   const made = until.map(([plain, creationsUntilMs]) => ({ ...plain, creationsUntilMs }))
   const raised = fc.oneof(shard, counted, made).map((plain) => ({ ...plain, level: 10 }))
+  const stamped = raised.map((plain) => ({ ...plain, level: 12, stampedFrom: 7 }))
   fc.assert(
-    fc.property(record({ shard: fc.oneof(made, raised), membership }), (meta) => {
+    fc.property(record({ shard: fc.oneof(made, raised, stamped), membership }), (meta) => {
       assert.deepEqual(decodeMeta(encodeMeta(meta)), meta)
     }),
   )

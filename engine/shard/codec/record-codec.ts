@@ -108,7 +108,7 @@ export interface StoredMembership {
 
 const numbers = listOf(number)
 
-export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(15, {
+export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(16, {
   appliedIndex: number,
   appliedTerm: number,
   clockMs: number,
@@ -138,6 +138,7 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
   }),
   level: optional(number, { since: 10, none: 0 }),
   lostPeriod: optional(recordLayout(2, { belowNumber: number, untilMs: number }), { since: 10 }),
+  stampedFrom: optional(number, { since: 12 }),
 })
 
 /**
