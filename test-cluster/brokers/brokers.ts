@@ -1,16 +1,16 @@
 // Starts message brokers for tests, creates the queues and streams that the tests publish to, and
 // reads back the messages that arrived.
 
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { MessageDestination } from '#engine/delivery/attempt'
 import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
 import { serverFor } from '../servers/server-for.ts'
-import { type KafkaOptions, startKafka } from '../servers/kafka.ts'
 import { startNats } from '../servers/nats.ts'
 import { startRabbitmq } from '../servers/rabbitmq.ts'
 import { startRedis } from '../servers/redis.ts'
 import type { ServerProcess } from '../servers/server-process.ts'
-import { sqsKey, startSqs } from '../servers/sqs.ts'
 
 export interface ReceivedMessage {
   /** The message's headers, with lower-case names. */
@@ -40,6 +40,16 @@ export interface Broker {
   readonly missing: readonly MessageDestination[]
   /** A destination that is full after one message, if this kind of broker supports that. */
   readonly small?: MessageDestination
+  /** A destination that takes at most `narrowBytesMax`. Redis has no limit that tasks can reach. */
+  readonly narrow?: MessageDestination
+  /** A second credential, which works until `expire` is called. */
+  readonly expiring?: {
+    readonly credential: BrokerCredential
+    readonly options?: Readonly<Record<string, string>>
+    readonly expire: () => Promise<void>
+  }
+  /** Changes an answer in place, if it names an address by which clients would bypass a relay. */
+  readonly rewriteAnswer?: (chunk: Buffer, relayPort: number) => void
   /** Returns all messages that `good` has received. */
   read(): Promise<ReceivedMessage[]>
   /** The broker's process, if the broker keeps its messages across a crash. */
@@ -47,14 +57,16 @@ export interface Broker {
   stop(): Promise<void>
 }
 
+export const narrowBytesMax = 2_000
 const guest = { type: 'basic', username: 'guest', password: 'guest' } as const
+const visitor = { ...guest, username: 'visitor' }
 
 function commonBrokerFields(process: ServerProcess) {
   return { process, port: process.port, stop: () => process.stop(), credential: guest }
 }
 
 export async function startRabbitmqBroker(settings: readonly string[] = []): Promise<Broker> {
-  const server = await startRabbitmq(settings)
+  const server = await startRabbitmq([`max_message_size = ${narrowBytesMax}`, ...settings])
   const { Connection } = await import('rabbitmq-client')
   const url = `amqp://guest:guest@127.0.0.1:${server.port}`
   const connect = async () => {
@@ -80,6 +92,7 @@ export async function startRabbitmqBroker(settings: readonly string[] = []): Pro
     good: to('orders'),
     missing: [to('nowhere'), to('orders', 'no-exchange'), to('nobody', 'amq.direct')],
     small: to('small'),
+    narrow: to('orders'),
     async read() {
       const connection = await connect()
       const channel = await connection.acquire()
@@ -102,7 +115,9 @@ export async function startRabbitmqBroker(settings: readonly string[] = []): Pro
 }
 
 export async function startNatsBroker(): Promise<Broker> {
-  const server = await startNats(['--user', 'guest', '--pass', 'guest'])
+  const allow = (...users: string[]): string =>
+    `authorization { users: [${users.map((user) => `{ user: ${user}, password: guest }`).join()}] }`
+  const server = await startNats([], allow('guest', 'visitor'))
   const { connect } = await import('@nats-io/transport-node')
   const { jetstreamManager } = await import('@nats-io/jetstream')
   const open = () => connect({ servers: `127.0.0.1:${server.port}`, user: 'guest', pass: 'guest' })
@@ -110,6 +125,7 @@ export async function startNatsBroker(): Promise<Broker> {
   const streams = (await jetstreamManager(admin)).streams
   await streams.add({ name: 'ORDERS', subjects: ['orders.>'] })
   await streams.add({ name: 'SMALL', subjects: ['small'], max_msgs: 1, discard: 'new' })
+  await streams.add({ name: 'NARROW', subjects: ['narrow'], max_msg_size: narrowBytesMax })
   await admin.close()
   const to = (subject: string): MessageDestination => ({ type: 'NATS', subject })
   return {
@@ -118,6 +134,14 @@ export async function startNatsBroker(): Promise<Broker> {
     good: to('orders.new'),
     missing: [to('nowhere')],
     small: to('small'),
+    narrow: to('narrow'),
+    expiring: {
+      credential: visitor,
+      async expire() {
+        writeFileSync(join(server.folder, 'test.conf'), allow('guest'))
+        if (server.pid !== undefined) process.kill(server.pid, 'SIGHUP')
+      },
+    },
     async read() {
       const connection = await open()
       const manager = await jetstreamManager(connection)
@@ -138,7 +162,8 @@ export async function startNatsBroker(): Promise<Broker> {
 }
 
 export async function startRedisBroker(): Promise<Broker> {
-  const users = '--user guest on >guest ~* +@all --user default off'
+  const users =
+    '--user guest on >guest ~* +@all --user visitor on >guest ~* +xadd --user default off'
   const server = await startRedis(users.split(' '))
   const { Redis } = await import('ioredis')
   const options = { username: 'guest', password: 'guest', retryStrategy: () => null }
@@ -151,6 +176,14 @@ export async function startRedisBroker(): Promise<Broker> {
     kind: 'REDIS',
     good: to('orders'),
     missing: [to('text')],
+    expiring: {
+      credential: visitor,
+      async expire() {
+        const redis = new Redis(server.port, '127.0.0.1', options)
+        await redis.acl('DELUSER', visitor.username)
+        redis.disconnect()
+      },
+    },
     async read() {
       const redis = new Redis(server.port, '127.0.0.1', options)
       const entries = await redis.xrange('orders', '-', '+')
@@ -162,41 +195,6 @@ export async function startRedisBroker(): Promise<Broker> {
         const { payload = '', ...headers } = Object.fromEntries(pairs)
         return { headers, body: payload }
       })
-    },
-  }
-}
-
-export async function startKafkaBroker(options: KafkaOptions = {}): Promise<Broker> {
-  const { server, loginPort, createTopic, read, stop } = await startKafka(options)
-  await createTopic('orders', { partitions: 3 })
-  const to = (topic: string): MessageDestination => ({ type: 'KAFKA', topic, key: '' })
-  return {
-    port: loginPort,
-    stop,
-    process: server,
-    credential: guest,
-    kind: 'KAFKA',
-    good: to('orders'),
-    missing: [to('nowhere')],
-    read: () => read('orders'),
-  }
-}
-
-export async function startSqsBroker(): Promise<Broker> {
-  const { port, messages, close } = await startSqs(['orders.fifo', 'plain'])
-  const to = (queue: string): MessageDestination => {
-    const queueUrl = `https://sqs.eu-test-1.amazonaws.com/123456789012/${queue}`
-    return { type: 'SQS', queueUrl, messageGroupId: '' }
-  }
-  return {
-    port,
-    stop: close,
-    credential: { type: 'aws', ...sqsKey },
-    kind: 'SQS',
-    good: to('orders.fifo'),
-    missing: [to('nowhere')],
-    async read() {
-      return messages('orders.fifo').map(({ attributes, body }) => ({ headers: attributes, body }))
     },
   }
 }

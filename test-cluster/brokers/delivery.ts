@@ -8,14 +8,19 @@ import type { AttemptReport, MessageAttempt, MessageDestination } from '#engine/
 import { DriverThreads } from '#engine/delivery/brokers/driver-threads'
 import { loadDriver } from '#engine/delivery/brokers/drivers'
 import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
-import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
+import type { BrokerCredential, Driver, Endpoint } from '#engine/delivery/brokers/publisher'
 
 export interface TestConnection {
   readonly kind: MessageDestination['type']
-  /** The broker's loopback ports, in the order in which they are tried. */
+  /** The broker's loopback ports, in the order in which they are tried. They may change. */
   readonly ports: readonly number[]
-  readonly credential?: BrokerCredential
+  readonly credential?: BrokerCredential | undefined
   readonly options?: Readonly<Record<string, string>>
+}
+
+export interface PatientConnection extends TestConnection {
+  /** Runs the driver on the test's thread, where the test can move its timers. */
+  readonly isInProcess?: boolean
 }
 
 export interface TestMessage {
@@ -24,6 +29,7 @@ export interface TestMessage {
   readonly namespace?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Uint8Array
+  readonly contentType?: string
 }
 
 export interface Delivery {
@@ -31,20 +37,76 @@ export interface Delivery {
   send(message: TestMessage): Promise<AttemptReport>
 }
 
-let token = 0
+export const attemptTimeoutMs = 30_000
+const patientOpenMs = 120_000
+
+/** All messages share a fencing token, as tasks that are granted together do. */
+const token = 7
 const threads = new DriverThreads({ clock: systemClock, warn: (message) => assert.fail(message) })
 
 export function deliveryTo(
   t: Pick<TestContext, 'after'>,
-  { kind, ports, credential, options = {} }: TestConnection,
+  connection: TestConnection,
   clock: Clock = systemClock,
 ): Delivery {
-  const endpoints = ports.map((port) => ({ host: 'localhost', port, address: '127.0.0.1' }))
+  // A test that moves the clock also moves the driver's timers, which it can do only here.
+  const isInProcess = clock !== systemClock
+  return createDelivery(t, connection, clock, () => load({ ...connection, isInProcess }))
+}
+
+/** Like `deliveryTo`, but attempts time out only when the test advances the executor's clock. */
+export function patientDeliveryTo(
+  t: Pick<TestContext, 'after'>,
+  connection: PatientConnection,
+): Delivery & { readonly advance: (ms: number) => void } {
+  let nowMs = 0
+  const clock = { ...systemClock, monotonicMs: () => nowMs }
+  const delivery = createDelivery(t, connection, clock, async () => {
+    const driver = await load(connection)
+    return { ...driver, open: (given) => driver.open({ ...given, openTimeoutMs: patientOpenMs }) }
+  })
+  return { ...delivery, advance: (ms) => (nowMs += ms) }
+}
+
+/** Makes the driver's part of `connection test` at the first port, and rejects if it fails. */
+export async function testConnection(
+  { kind, ports: [port = 0], credential, options = {} }: TestConnection,
+  openTimeoutMs = patientOpenMs,
+): Promise<void> {
+  const driver = await loadDriver(kind)
+  const publisher = await driver.open({
+    endpoint: toEndpoint(port),
+    tls: false,
+    credential,
+    options,
+    openTimeoutMs,
+    isTest: true,
+    isRefused: () => false,
+    onLost: () => {},
+    onLeaving: () => {},
+    onBlocked: () => {},
+  })
+  publisher.close()
+}
+
+function load({ kind, isInProcess }: PatientConnection): Promise<Driver> {
+  return isInProcess ? loadDriver(kind) : threads.load(kind, ['127.0.0.0/8'])
+}
+
+function toEndpoint(port: number): Endpoint {
+  return { host: 'localhost', port, address: '127.0.0.1' }
+}
+
+function createDelivery(
+  t: Pick<TestContext, 'after'>,
+  { ports, credential, options = {} }: TestConnection,
+  clock: Clock,
+  driver: () => Promise<Driver>,
+): Delivery {
   const settings = {
     name: 'connection default/a',
-    // A test that moves the clock also moves the driver's timers, which it can do only here.
-    driver: () => (clock === systemClock ? threads.load(kind, ['127.0.0.0/8']) : loadDriver(kind)),
-    endpoints: { list: async () => endpoints, isRefused: () => false },
+    driver,
+    endpoints: { list: async () => ports.map(toEndpoint), isRefused: () => false },
     tls: false,
     credential,
     options,
@@ -53,9 +115,8 @@ export function deliveryTo(
   const executor = new MessageExecutor({ source, clock })
   t.after(() => executor.stop(0))
   return {
-    send({ taskId, destination, namespace = 'default', headers = {}, body }) {
-      token += 1
-      const content = { headers, body: body ?? Buffer.from('hello'), contentType: '' }
+    send({ taskId, destination, namespace = 'default', headers = {}, body, contentType = '' }) {
+      const content = { headers, body: body ?? Buffer.from('hello'), contentType }
       const attempt: MessageAttempt = {
         namespace,
         taskId,
@@ -64,7 +125,7 @@ export function deliveryTo(
         token,
         scheduledMs: 1_790_000_000_123,
         scheduleId: '',
-        timeoutMs: 30_000,
+        timeoutMs: attemptTimeoutMs,
         message: { connection: 'a', destination, ...content },
       }
       return new Promise((resolve) => {

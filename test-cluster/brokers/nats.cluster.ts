@@ -1,14 +1,13 @@
-// Tests the NATS driver against JetStream's deduplication and limits. A failure means that a task
-// is dropped because another namespace uses the same id, or that one rejected message fails others.
+// Tests the NATS driver: the failures of every broker, and JetStream's deduplication, limits and
+// permissions.
 
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { startNats } from '../servers/nats.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { type Delivery, deliveryTo, formatOutcome } from './delivery.ts'
+import { startNatsBroker } from './brokers.ts'
+import { type Delivery, formatOutcome, patientDeliveryTo, testConnection } from './delivery.ts'
+import { runFailureSuite } from './failure-suite.ts'
 
 const guest = { type: 'basic', username: 'guest', password: 'guest' } as const
 const to = (subject: string) => ({ type: 'NATS', subject }) as const
@@ -22,19 +21,20 @@ authorization { users: [
 
 /** Starts a server with a stream for the subjects `orders.>`. */
 async function started(t: TestContext): Promise<Delivery | undefined> {
-  const folder = mkdtempSync(join(tmpdir(), 'schedd-nats-settings-'))
-  t.after(() => rmSync(folder, { recursive: true }))
-  const file = join(folder, 'nats.conf')
-  writeFileSync(file, configuration)
-  const server = await serverFor(t, () => startNats(['--config', file]))
+  const server = await serverFor(t, () => startNats([], configuration))
   if (server === undefined) return undefined
   const { connect } = await import('@nats-io/transport-node')
   const { jetstreamManager } = await import('@nats-io/jetstream')
   const admin = await connect({ servers: `127.0.0.1:${server.port}`, user: 'guest', pass: 'guest' })
   await (await jetstreamManager(admin)).streams.add({ name: 'ORDERS', subjects: ['orders.>'] })
   await admin.close()
-  return deliveryTo(t, { kind: 'NATS', ports: [server.port], credential: guest })
+  return patientDeliveryTo(t, { kind: 'NATS', ports: [server.port], credential: guest })
 }
+
+test('NATS', async (t) => {
+  const broker = await serverFor(t, startNatsBroker)
+  if (broker !== undefined) await runFailureSuite(t, broker)
+})
 
 test('two namespaces have a task of one name: each arrives, once', async (t) => {
   const delivery = await started(t)
@@ -75,4 +75,31 @@ test('headers count, and what is refused harms no other', async (t) => {
     /^FAILED_RETRYABLE not taken: .* not let us publish to orders.secret$/,
   )
   assert.deepEqual(others.map(formatOutcome), ['SUCCEEDED', 'SUCCEEDED', 'SUCCEEDED'])
+})
+
+test('a connection test needs JetStream and its replies, but no further permission', async (t) => {
+  const accounts = `accounts {
+    SHOP { jetstream: enabled, users: [
+      { user: guest, password: guest }
+      { user: sender, password: guest, permissions: { publish: "orders.>" } }
+      { user: deaf, password: guest, permissions: { subscribe: { deny: ">" } } }
+    ] }
+    CHAT { users: [{ user: chat, password: guest }] }
+  }`
+  const server = await serverFor(t, () => startNats([], accounts))
+  const plain = await serverFor(t, () => startNats(['-js=false']))
+  if (server === undefined || plain === undefined) return
+  const testAs = (username: string, options = {}) =>
+    testConnection({
+      kind: 'NATS',
+      ports: [server.port],
+      credential: { ...guest, username },
+      options,
+    })
+  await testAs('guest')
+  await testAs('sender')
+  await assert.rejects(testAs('deaf'), /denied access .*Subscription/)
+  await assert.rejects(testAs('chat'), /has no JetStream for this account/)
+  await assert.rejects(testAs('guest', { domain: 'hub' }), /has no JetStream in the domain hub/)
+  await assert.rejects(testConnection({ kind: 'NATS', ports: [plain.port] }), /has no JetStream/)
 })

@@ -1,5 +1,5 @@
-// Tests messages that RabbitMQ rejects. A failure means that one forbidden message leaves a
-// thousand others with an unknown outcome, so that they are delivered twice or never.
+// Tests the RabbitMQ driver: the failures of every broker, and messages that RabbitMQ rejects. One
+// forbidden message must not leave a thousand others with an unknown outcome.
 
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
@@ -8,14 +8,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { Connection } from 'rabbitmq-client'
-import { startRabbitmq } from '../servers/rabbitmq.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { type Delivery, deliveryTo, type TestMessage, formatOutcome } from './delivery.ts'
+import { withColdCache } from '../servers/tool-cache.ts'
+import { type Broker, narrowBytesMax, startRabbitmqBroker } from './brokers.ts'
+import { formatOutcome, patientDeliveryTo, type TestMessage } from './delivery.ts'
+import { runFailureSuite } from './failure-suite.ts'
 
 const othersCount = 50
-const messageBytesMax = 2_000
-const sender = { type: 'basic', username: 'sender', password: 'secret' } as const
-const admin = { username: 'admin', password: 'secret' } as const
+const sender = { type: 'basic', username: 'sender', password: 'guest' } as const
+const admin = { username: 'guest', password: 'guest' } as const
 
 function user(name: string, tags: string) {
   const salt = Buffer.from('salt')
@@ -25,7 +26,7 @@ function user(name: string, tags: string) {
   return { name, tags, password_hash, hashing_algorithm }
 }
 
-/** Every exchange leads to the queue `orders`; `sender` may use some of them. */
+/** Every exchange leads to the queue `routed`; `sender` may use some of them. */
 function definitions() {
   const vhost = '/'
   const exchanges = [
@@ -47,12 +48,12 @@ function definitions() {
     topic_permissions: [
       { user: sender.username, vhost, exchange: 'topics', write: '^public\\.', read: '' },
     ],
-    queues: [{ name: 'orders', ...kept }],
+    queues: [{ name: 'routed', ...kept }],
     exchanges: exchanges.map((exchange) => ({ ...exchange, ...kept, internal: false })),
     bindings: exchanges.map(({ name }) => ({
       source: name,
       vhost,
-      destination: 'orders',
+      destination: 'routed',
       destination_type: 'queue',
       routing_key: '#',
       arguments: {},
@@ -60,31 +61,27 @@ function definitions() {
   }
 }
 
-interface Started {
-  readonly delivery: Delivery
-  readonly connection: Connection
-}
-
-async function started(t: TestContext): Promise<Started | undefined> {
+test('RabbitMQ', withColdCache, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'schedd-rabbitmq-settings-'))
   t.after(() => rmSync(folder, { recursive: true }))
   const file = join(folder, 'definitions.json')
   writeFileSync(file, JSON.stringify(definitions()))
-  const settings = [`load_definitions = ${file}`, `max_message_size = ${messageBytesMax}`]
-  const server = await serverFor(t, () => startRabbitmq(settings))
-  if (server === undefined) return undefined
+  const broker = await serverFor(t, () => startRabbitmqBroker([`load_definitions = ${file}`]))
+  if (broker === undefined) return
+  await t.test('a refusal has its own answer, and harms no other', (t) => checkRefusals(t, broker))
+  await runFailureSuite(t, broker)
+})
+
+async function checkRefusals(t: TestContext, server: Broker): Promise<void> {
   const connection = new Connection({ hostname: '127.0.0.1', port: server.port, ...admin })
   connection.on('error', () => {})
   await connection.onConnect(60_000)
   t.after(() => connection.unsafeDestroy())
-  const delivery = deliveryTo(t, { kind: 'RABBITMQ', ports: [server.port], credential: sender })
-  return { connection, delivery }
-}
-
-test('what RabbitMQ refuses has an answer of its own, and harms no other', async (t) => {
-  const server = await started(t)
-  if (server === undefined) return
-  const { connection, delivery } = server
+  const delivery = patientDeliveryTo(t, {
+    kind: 'RABBITMQ',
+    ports: [server.port],
+    credential: sender,
+  })
   let id = 0
   let wanted = 0
   const send: Send = async (exchange, routingKey = 'a', more = {}) => {
@@ -98,9 +95,9 @@ test('what RabbitMQ refuses has an answer of its own, and harms no other', async
   await t.test('an exchange that was used, and is gone', () => gone(send, connection))
   await t.test('a topic that is closed to us', () => topics(send))
   await t.test('what is too long', () => lengths(send))
-  const { messageCount } = await connection.queueDeclare({ queue: 'orders', passive: true })
+  const { messageCount } = await connection.queueDeclare({ queue: 'routed', passive: true })
   assert.equal(messageCount, wanted)
-})
+}
 
 type Send = (exchange: string, routingKey?: string, more?: Partial<TestMessage>) => Promise<string>
 
@@ -149,7 +146,7 @@ async function lengths(send: Send): Promise<void> {
   const headers = { 'x-note': 'n'.repeat(4_000), 'x-more': 'n'.repeat(4_000) }
   const why = /^FAILED_PERMANENT never sent: its headers have 8\d+ bytes, /
   await refused(() => send('open', 'a', { headers }), other, why)
-  const body = Buffer.alloc(messageBytesMax + 1)
+  const body = Buffer.alloc(narrowBytesMax + 1)
   assert.match(await send('open', 'a', { body }), /^FAILED_PERMANENT .*message size 2001 /)
   const known = /^FAILED_PERMANENT never sent: the message has 2001 bytes, the server takes 2000$/
   await refused(() => send('open', 'a', { body }), other, known)

@@ -1,14 +1,17 @@
-// Tests the Redis driver with replicas, Redis Cluster and restricted users. A failure means that
-// tasks fail although a writable server is available.
+// Tests the Redis driver: the failures of every broker, replicas, clusters and restricted users.
+// A failure means that tasks fail although a writable server is available.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { Redis } from 'ioredis'
 import { freePorts } from '#engine/kernel/free-ports'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { startRedis } from '../servers/redis.ts'
+import { startRedis, startSentinel } from '../servers/redis.ts'
 import { serverFor } from '../servers/server-for.ts'
-import { deliveryTo, formatOutcome } from './delivery.ts'
+import { startRedisBroker } from './brokers.ts'
+import { formatOutcome, patientDeliveryTo, testConnection } from './delivery.ts'
+import { runFailureSuite } from './failure-suite.ts'
+import { assertVerdict } from './verdicts.ts'
 
 const to = (key: string) => ({ type: 'REDIS', key, maxLength: 0 }) as const
 
@@ -20,6 +23,40 @@ async function started(t: TestContext, ...args: string[]): Promise<[port: number
   return [server.port, admin]
 }
 
+test('Redis', async (t) => {
+  const broker = await serverFor(t, startRedisBroker)
+  if (broker !== undefined) await runFailureSuite(t, broker)
+})
+
+test('a Sentinel is named as the mistake, and passed over', async (t) => {
+  const sentinel = await serverFor(t, startSentinel)
+  if (sentinel === undefined) return
+  const [port] = await started(t)
+  const connection = { kind: 'REDIS', ports: [sentinel.port, port] } as const
+  await assert.rejects(testConnection(connection), /is a Sentinel, .* list the addresses/)
+  const delivery = patientDeliveryTo(t, connection)
+  assertVerdict(await delivery.send({ taskId: '1', destination: to('orders') }), 'confirmed')
+})
+
+test('a connection test fails if no message would be stored, and stores nothing', async (t) => {
+  const [port, admin] = await started(t)
+  if (port === 0) return
+  const connection = { kind: 'REDIS', ports: [port] } as const
+  const table = [
+    ['CONFIG SET maxmemory', '1', '0', /is not ready \(OOM /],
+    ['CONFIG SET min-replicas-to-write', '1', '0', /is not ready \(NOREPLICAS /],
+    ['ACL SETUSER default', '-xadd', '+xadd', /denied access \(NOPERM /],
+  ] as const
+  for (const [setting, broken, mended, why] of table) {
+    const [command = '', ...args] = setting.split(' ')
+    await admin.call(command, ...args, broken)
+    await assert.rejects(testConnection(connection), why)
+    await admin.call(command, ...args, mended)
+    await testConnection(connection)
+  }
+  assert.equal(await admin.dbsize(), 0)
+})
+
 test('a replica is passed over, also once it becomes one', async (t) => {
   // By default a primary waits five seconds for further replicas before it sends its data.
   const [firstPort, first] = await started(t, '--repl-diskless-sync-delay', '0')
@@ -28,7 +65,7 @@ test('a replica is passed over, also once it becomes one', async (t) => {
   await eventually('the replica follows', async () =>
     /master_link_status:up/.test(await second.info('replication')) ? true : 'it does not yet',
   )
-  const delivery = deliveryTo(t, { kind: 'REDIS', ports: [secondPort, firstPort] })
+  const delivery = patientDeliveryTo(t, { kind: 'REDIS', ports: [secondPort, firstPort] })
   assert.equal(
     formatOutcome(await delivery.send({ taskId: '1', destination: to('orders') })),
     'SUCCEEDED',
@@ -39,7 +76,8 @@ test('a replica is passed over, also once it becomes one', async (t) => {
   await second.replicaof('NO', 'ONE')
   await first.replicaof('127.0.0.1', secondPort)
   const refused = await delivery.send({ taskId: '2', destination: to('orders') })
-  assert.match(formatOutcome(refused), /^FAILED_RETRYABLE not taken: Redis refused it: READONLY /)
+  assertVerdict(refused, 'unreachable')
+  assert.match(refused.error, /is not ready \(READONLY /)
   assert.equal(
     formatOutcome(await delivery.send({ taskId: '2', destination: to('orders') })),
     'SUCCEEDED',
@@ -51,16 +89,17 @@ test('replicas only: it is said so', async (t) => {
   const [port, admin] = await started(t)
   if (port === 0) return
   await admin.replicaof('127.0.0.1', 1)
-  const delivery = deliveryTo(t, { kind: 'REDIS', ports: [port] })
+  const delivery = patientDeliveryTo(t, { kind: 'REDIS', ports: [port] })
   const report = await delivery.send({ taskId: '1', destination: to('orders') })
   assert.match(formatOutcome(report), /^FAILED_RETRYABLE never sent: localhost:\d+ is a replica, /)
+  await assert.rejects(testConnection({ kind: 'REDIS', ports: [port] }), /is a replica, /)
 })
 
 test('a database that the server lacks is refused, not replaced by database 0', async (t) => {
   const [port, admin] = await started(t, '--databases', '2')
   if (port === 0) return
   const sendTo = async (db: string) => {
-    const delivery = deliveryTo(t, { kind: 'REDIS', ports: [port], options: { db } })
+    const delivery = patientDeliveryTo(t, { kind: 'REDIS', ports: [port], options: { db } })
     return formatOutcome(await delivery.send({ taskId: db, destination: to('orders') }))
   }
   assert.match(await sendTo('2'), /^FAILED_RETRYABLE never sent: .*DB index is out of range/)
@@ -72,7 +111,8 @@ test('a user that may add to its stream and nothing else', async (t) => {
   const [port, admin] = await started(t, ...'--user sender on >secret ~orders +xadd'.split(' '))
   if (port === 0) return
   const credential = { type: 'basic', username: 'sender', password: 'secret' } as const
-  const delivery = deliveryTo(t, { kind: 'REDIS', ports: [port], credential })
+  await testConnection({ kind: 'REDIS', ports: [port], credential })
+  const delivery = patientDeliveryTo(t, { kind: 'REDIS', ports: [port], credential })
   assert.equal(
     formatOutcome(await delivery.send({ taskId: '1', destination: to('orders') })),
     'SUCCEEDED',
@@ -97,7 +137,8 @@ test('a cluster: each message goes to the server that has its stream', async (t)
       return /cluster_state:ok/.test(info) ? true : info
     })
   }
-  const delivery = deliveryTo(t, { kind: 'REDIS', ports: [port] })
+  const delivery = patientDeliveryTo(t, { kind: 'REDIS', ports: [port] })
+  for (const each of [port, otherPort]) await testConnection({ kind: 'REDIS', ports: [each] })
   const streams = Array.from({ length: 20 }, (_, i) => `orders-${i}`)
   const send = async (key: string) =>
     formatOutcome(await delivery.send({ taskId: key, destination: to(key) }))

@@ -1,102 +1,174 @@
-// Tests the SQS driver against Moto, an independent emulator. This catches protocol mistakes that
-// the driver shares with our own fake server.
+// Tests the SQS driver against Moto. Besides the failures of every broker, it checks groups,
+// deduplication, batches and HTTP errors. A proxy gives the answers that Moto never would.
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
-import { type Message, SQS } from '@aws-sdk/client-sqs'
-import { startMoto } from '../servers/moto.ts'
+import { once } from 'node:events'
+import { createServer, request as requestHttp } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import { test, type TestContext } from 'node:test'
+import type { SendMessageBatchRequestEntry } from '@aws-sdk/client-sqs'
 import { serverFor } from '../servers/server-for.ts'
-import { type Delivery, deliveryTo, formatOutcome } from './delivery.ts'
+import { withColdCache } from '../servers/tool-cache.ts'
+import { patientDeliveryTo, testConnection } from './delivery.ts'
+import { runFailureSuite } from './failure-suite.ts'
+import { type SqsBroker, startSqsBroker } from './sqs-broker.ts'
+import { assertVerdict, type Verdict } from './verdicts.ts'
 
-interface Moto {
-  readonly admin: SQS
-  readonly delivery: Delivery
+const cases: Record<string, (t: TestContext, broker: SqsBroker) => Promise<void>> = {
+  'a standard queue has the text, the attributes and the id': checkStandardQueue,
+  'a FIFO queue keeps order and groups, and drops duplicates': checkFifoQueue,
+  'a standard queue has the groups that tasks name, if it knows groups': checkFairQueues,
+  'bodies and attributes count by their bytes, so that no batch is too long': checkBatches,
+  'HTTP errors are named for what they are': checkHttpErrors,
+  'the first message of an outage was never sent': checkOutage,
+  "the machine's settings for AWS are not the connection's": checkMachineSettings,
 }
 
-test('messages to Moto', async (t) => {
-  const server = await serverFor(t, startMoto)
-  if (server === undefined) return
-  const credentials = { accessKeyId: 'any', secretAccessKey: 'any' }
-  const endpoint = `http://127.0.0.1:${server.port}`
-  const admin = new SQS({ endpoint, region: 'eu-west-1', credentials, defaultsMode: 'standard' })
-  t.after(() => admin.destroy())
-  const credential = { type: 'aws', ...credentials, region: 'eu-west-1' } as const
-  const delivery = deliveryTo(t, { kind: 'SQS', ports: [server.port], credential })
-  const moto = { admin, delivery }
-  await t.test('a standard queue has the text, the attributes and the id', () => standard(moto))
-  await t.test('a FIFO queue keeps order and groups, and drops duplicates', () => fifo(moto))
-  await t.test('large messages are cut into batches that it takes', () => large(moto))
-  await t.test('a queue that is not there is refused, and harms no other', () => missing(moto))
+test('SQS', withColdCache, async (t) => {
+  const broker = await serverFor(t, startSqsBroker)
+  if (broker === undefined) return
+  await runFailureSuite(t, broker)
+  for (const [name, run] of Object.entries(cases)) await t.test(name, (t) => run(t, broker))
 })
 
-async function createQueue(admin: SQS, name: string, messageGroupId = '') {
-  const Attributes = name.endsWith('.fifo') ? { FifoQueue: 'true' } : {}
-  const { QueueUrl = '' } = await admin.createQueue({ QueueName: name, Attributes })
-  return { type: 'SQS', queueUrl: QueueUrl, messageGroupId } as const
-}
+type Answer = readonly [status: number, body: object | string]
 
-/** Empties the queue: a FIFO group gives no more while some of its messages are out. */
-async function receiveAll(admin: SQS, { queueUrl }: { queueUrl: string }): Promise<Message[]> {
-  const all: Message[] = []
-  for (;;) {
-    const { Messages = [] } = await admin.receiveMessage({
-      QueueUrl: queueUrl,
-      MaxNumberOfMessages: 10,
-      MessageAttributeNames: ['All'],
-      MessageSystemAttributeNames: ['All'],
+/** Connects through a proxy. A request goes on to Moto unless `intercept` returns an answer. */
+async function connect(
+  t: TestContext,
+  { kind, port, credential }: SqsBroker,
+  intercept?: (entries: readonly SendMessageBatchRequestEntry[]) => Answer | undefined,
+) {
+  const proxy = createServer((request, response) => {
+    void buffer(request).then((body) => {
+      const asked = JSON.parse(`${body}` || '{}') as { Entries?: SendMessageBatchRequestEntry[] }
+      const [status, answer] = intercept?.(asked.Entries ?? []) ?? []
+      if (status !== undefined) {
+        response.writeHead(status).end(typeof answer === 'string' ? answer : JSON.stringify(answer))
+        return
+      }
+      const { method, headers } = request
+      requestHttp({ host: '127.0.0.1', port, method, headers }, (from) => {
+        from.pipe(response.writeHead(from.statusCode ?? 0, from.headers))
+      }).end(body)
     })
-    if (Messages.length === 0) return all
-    all.push(...Messages)
-    const Entries = Messages.map(({ ReceiptHandle }, i) => ({ Id: `${i}`, ReceiptHandle }))
-    await admin.deleteMessageBatch({ QueueUrl: queueUrl, Entries })
-  }
+  })
+  proxy.keepAliveTimeout = 0
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => proxy.close())
+  const connection = { kind, credential, ports: [(proxy.address() as AddressInfo).port] }
+  return { proxy, connection, delivery: patientDeliveryTo(t, connection) }
 }
 
-async function standard({ admin, delivery }: Moto): Promise<void> {
-  const destination = await createQueue(admin, 'plain')
+function refuseEntries(entries: readonly { Id: string | undefined }[], Message: string): Answer {
+  const refusal = { SenderFault: true, Code: 'InvalidParameterValue', Message }
+  return [200, { Failed: entries.map(({ Id }) => ({ Id, ...refusal })) }]
+}
+
+async function checkStandardQueue(t: TestContext, broker: SqsBroker): Promise<void> {
+  const { delivery } = await connect(t, broker)
+  const destination = await broker.createQueue('plain')
   const text = '<größe> & "😀"\n'
-  const headers = { 'x-team': 'ö' }
-  const report = await delivery.send({ taskId: 'a', destination, headers, body: Buffer.from(text) })
-  assert.equal(formatOutcome(report), 'SUCCEEDED')
-  const [message, ...more] = await receiveAll(admin, destination)
+  const report = await delivery.send({ taskId: 'a', destination, body: Buffer.from(text) })
+  assertVerdict(report, 'confirmed')
+  const [message, ...more] = await broker.receiveAll(destination)
   assert.deepEqual([message?.Body, more], [text, []])
-  const { 'x-team': team, 'idempotency-key': key } = message?.MessageAttributes ?? {}
-  assert.deepEqual([team?.StringValue, key?.StringValue], ['ö', 'a'])
+  assert.equal(message?.MessageAttributes?.['idempotency-key']?.StringValue, 'a')
   assert.deepEqual(JSON.parse(Buffer.from(report.response).toString()), { id: message?.MessageId })
 }
 
-async function fifo({ admin, delivery }: Moto): Promise<void> {
-  const destination = await createQueue(admin, 'orders.fifo', 'acme')
+async function checkFifoQueue(t: TestContext, broker: SqsBroker): Promise<void> {
+  const { delivery } = await connect(t, broker)
+  const queue = await broker.createQueue('orders.fifo', { FifoQueue: 'true' })
+  const destination = { ...queue, messageGroupId: 'acme' }
   for (const namespace of ['default', 'billing', 'default', 'billing']) {
-    const report = await delivery.send({ taskId: 'monthly', namespace, destination })
-    assert.equal(formatOutcome(report), 'SUCCEEDED')
+    assertVerdict(await delivery.send({ taskId: 'monthly', namespace, destination }), 'confirmed')
   }
-  const found = (await receiveAll(admin, destination)).map(
+  assertVerdict(await delivery.send({ taskId: 'alone', destination: queue }), 'confirmed')
+  const found = (await broker.receiveAll(queue)).map(
     ({ Attributes = {} }) => `${Attributes.MessageGroupId} ${Attributes.MessageDeduplicationId}`,
   )
-  assert.deepEqual(found, ['acme monthly', 'acme billing/monthly'])
+  assert.deepEqual(found, ['acme monthly', 'acme billing/monthly', 'alone alone'])
 }
 
-async function large({ admin, delivery }: Moto): Promise<void> {
-  const destination = await createQueue(admin, 'large')
-  const bodies = Array.from({ length: 12 }, (_, i) => `${i}`.padEnd(100_000, '.'))
-  const reports = await Promise.all(
-    bodies.map((body, i) =>
-      delivery.send({ taskId: `${i}`, destination, body: Buffer.from(body) }),
-    ),
+async function checkFairQueues(t: TestContext, broker: SqsBroker): Promise<void> {
+  const queue = await broker.createQueue('fair')
+  const groups = ['', 'acme', 'globex']
+  for (const hasFairQueues of [true, false]) {
+    const { delivery } = await connect(t, broker, (entries) => {
+      if (hasFairQueues || !entries.some((entry) => entry.MessageGroupId)) return undefined
+      return refuseEntries(entries, 'MessageGroupId is not valid for this queue type.')
+    })
+    const sending = groups.map((messageGroupId, i) =>
+      delivery.send({ taskId: `${i}`, destination: { ...queue, messageGroupId } }),
+    )
+    for (const report of await Promise.all(sending)) assertVerdict(report, 'confirmed')
+    const found = (await broker.receiveAll(queue)).map(({ Attributes = {} }) => Attributes)
+    const foundGroups = found.map(({ MessageGroupId = '' }) => MessageGroupId)
+    assert.deepEqual(foundGroups.toSorted(), hasFairQueues ? groups : ['', '', ''])
+    // SQS refuses this id on a standard queue.
+    assert.ok(found.every(({ MessageDeduplicationId }) => MessageDeduplicationId === undefined))
+  }
+}
+
+async function checkBatches(t: TestContext, broker: SqsBroker): Promise<void> {
+  const counts: number[] = []
+  const { delivery } = await connect(t, broker, ({ length }) => void counts.push(length))
+  const destination = await broker.createQueue('large')
+  const content = { headers: { 'x-note': 'ü'.repeat(10_000) }, body: Buffer.alloc(10_000, 'a') }
+  const sending = Array.from({ length: 10 }, (_, i) =>
+    delivery.send({ taskId: `${i}`, destination, ...content }),
   )
-  assert.deepEqual(new Set(reports.map(formatOutcome)), new Set(['SUCCEEDED']))
-  const found = (await receiveAll(admin, destination)).map(({ Body = '' }) => Body)
-  assert.deepEqual(found.toSorted(), bodies.toSorted())
+  for (const report of await Promise.all(sending)) assertVerdict(report, 'confirmed')
+  // Eight messages of 30 kB fit into 256 KiB.
+  assert.equal(Math.max(...counts), 8)
+  assert.equal((await broker.receiveAll(destination)).length, 10)
 }
 
-async function missing({ admin, delivery }: Moto): Promise<void> {
-  const destination = await createQueue(admin, 'there')
-  const nowhere = { ...destination, queueUrl: `${destination.queueUrl}-not` }
-  const [refused, taken] = await Promise.all([
-    delivery.send({ taskId: 'a', destination: nowhere }),
-    delivery.send({ taskId: 'b', destination }),
-  ])
-  assert.match(formatOutcome(refused), /^FAILED_RETRYABLE not taken: SQS refused it: .*not exist/)
-  assert.equal(formatOutcome(taken), 'SUCCEEDED')
+async function checkHttpErrors(t: TestContext, broker: SqsBroker): Promise<void> {
+  const error = (name: string) => ({ __type: `com.amazonaws.sqs#${name}`, message: 'no' })
+  const table: [answer: Answer, toMessage: Verdict, toOpening?: Verdict][] = [
+    [[503, error('ServiceUnavailable')], 'brokerError', 'unreachable'],
+    [[502, '<h1>Bad gateway</h1>'], 'brokerError', 'unreachable'],
+    [[400, error('RequestThrottled')], 'refused', 'unreachable'],
+    [[400, error('ExpiredTokenException')], 'denied', 'denied'],
+    [[403, error('AccessDenied')], 'refused'],
+    [[413, '<h1>Too large</h1>'], 'oversized'],
+    [refuseEntries([{ Id: '0' }], 'Message must be shorter than 1024 bytes.'), 'oversized'],
+    [[200, { Failed: [{ Id: '0', SenderFault: false, Code: 'InternalError' }] }], 'brokerError'],
+  ]
+  const message = { taskId: 'a', destination: broker.good }
+  for (const [answer, toMessage, toOpening] of table) {
+    const open = await connect(t, broker, ({ length }) => (length > 0 ? answer : [200, {}]))
+    assertVerdict(await open.delivery.send(message), toMessage)
+    if (toOpening === undefined) continue
+    const closed = await connect(t, broker, () => answer)
+    assertVerdict(await closed.delivery.send(message), toOpening)
+  }
+  const { connection } = await connect(t, broker, () => [404, '<h1>Not found</h1>'])
+  await assert.rejects(testConnection(connection), /does not answer like SQS \(HTTP status 404\)/)
+}
+
+async function checkOutage(t: TestContext, broker: SqsBroker): Promise<void> {
+  const { proxy, delivery } = await connect(t, broker)
+  assertVerdict(await delivery.send({ taskId: 'a', destination: broker.good }), 'confirmed')
+  // Moto keeps no connection alive, so the open publisher needs a new one.
+  proxy.close()
+  assertVerdict(await delivery.send({ taskId: 'b', destination: broker.good }), 'unreachable')
+}
+
+async function checkMachineSettings(t: TestContext, broker: SqsBroker): Promise<void> {
+  const answerMetadata = t.mock.fn((): Answer => [404, ''])
+  const [metadataPort] = (await connect(t, broker, answerMetadata)).connection.ports
+  t.mock.property(process, 'env', {
+    AWS_EC2_METADATA_SERVICE_ENDPOINT: `http://127.0.0.1:${metadataPort}`,
+    AWS_DEFAULTS_MODE: 'auto',
+    AWS_USE_FIPS_ENDPOINT: 'true',
+    AWS_USE_DUALSTACK_ENDPOINT: 'true',
+  })
+  // A thread that already runs would not see these variables.
+  const delivery = patientDeliveryTo(t, { ...broker, ports: [broker.port], isInProcess: true })
+  assertVerdict(await delivery.send({ taskId: 'a', destination: broker.good }), 'confirmed')
+  assert.equal(answerMetadata.mock.callCount(), 0)
 }

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test, type TestContext } from 'node:test'
+import { SQS } from '@aws-sdk/client-sqs'
 import { systemClock } from '#base/clock'
 import type { AttemptReport, MessageDestination } from '#engine/delivery/attempt'
 import { loadDriver } from '#engine/delivery/brokers/drivers'
@@ -13,9 +14,9 @@ import type { BrokerCredential } from '#engine/delivery/brokers/publisher'
 import { freePorts } from '#engine/kernel/free-ports'
 import { serverFor } from '../servers/server-for.ts'
 import { type Kafka, replaceAdvertisedPort, startKafka } from '../servers/kafka.ts'
+import { startMoto } from '../servers/moto.ts'
 import { startNats } from '../servers/nats.ts'
 import { startRedis } from '../servers/redis.ts'
-import { sqsKey, startSqs } from '../servers/sqs.ts'
 import { startTlsGateway } from '../servers/tls-gateway.ts'
 import { withColdCache } from '../servers/tool-cache.ts'
 import { startRabbitmqBroker } from './brokers.ts'
@@ -73,6 +74,10 @@ async function startSecureRabbitmq(): Promise<{ server: SecureBroker; securePort
   return { server, securePort }
 }
 
+const sqsKey = { accessKeyId: 'any', secretAccessKey: 'any', region: 'eu-west-1' }
+let moto: ReturnType<typeof startMoto> | undefined
+after(async () => (await moto?.catch(() => undefined))?.stop())
+
 const kinds: Readonly<Record<string, Kind>> = {
   RabbitMQ: {
     destination: { type: 'RABBITMQ', exchange: '', routingKey: 'orders', transient: false },
@@ -119,21 +124,23 @@ const kinds: Readonly<Record<string, Kind>> = {
     credential: undefined,
     start: async (settings) => await startSecureKafka(settings),
   },
-  'the protocol of SQS': {
+  SQS: {
     destination: {
       type: 'SQS',
-      queueUrl: 'https://sqs.eu-test-1.amazonaws.com/123456789012/plain',
+      queueUrl: 'https://localhost/123456789012/plain',
       messageGroupId: '',
     },
     credential: { type: 'aws', ...sqsKey },
     async start(settings) {
-      const server = await startSqs(['plain'])
-      const gateway = await startTlsGateway({ tls: nodeTls(settings), toPort: server.port })
-      const stop = async (): Promise<void> => {
-        await gateway.close()
-        await server.close()
-      }
-      return { port: gateway.port, stop }
+      moto ??= startMoto()
+      const toPort = (await moto).port
+      const { region, ...credentials } = sqsKey
+      const endpoint = `http://127.0.0.1:${toPort}`
+      const admin = new SQS({ endpoint, region, credentials, defaultsMode: 'standard' })
+      await admin.createQueue({ QueueName: 'plain' })
+      admin.destroy()
+      const { port, close } = await startTlsGateway({ tls: nodeTls(settings), toPort })
+      return { port, stop: close }
     },
   },
 }

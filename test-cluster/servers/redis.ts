@@ -1,5 +1,7 @@
 // A real Redis for tests.
 
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { freePorts } from '#engine/kernel/free-ports'
 import { debianProgram, type Program } from './debian-packages.ts'
 import { serverFolder, ServerProcess } from './server-process.ts'
@@ -21,6 +23,18 @@ export async function startRedis(args: readonly string[] = []): Promise<ServerPr
     folder: serverFolder('redis'),
     command: { file, args: [...own, '--appendfsync', 'always', ...args], env },
   })
+  await server.start()
+  return server
+}
+
+/** Starts a Sentinel that watches no server. */
+export async function startSentinel(): Promise<ServerProcess> {
+  const { path: file, env } = await redisProgram()
+  const [port = 0] = await freePorts(1)
+  const folder = serverFolder('sentinel')
+  writeFileSync(join(folder, 'sentinel.conf'), `port ${port}\nbind 127.0.0.1\n`)
+  const command = { file, args: ['sentinel.conf', '--sentinel'], env }
+  const server = new ServerProcess({ port, folder, command })
   await server.start()
   return server
 }

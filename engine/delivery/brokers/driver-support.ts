@@ -3,6 +3,7 @@
 import { isIP } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import { classifyNetworkError } from '../failures.ts'
+import { startAnswerTimeout } from './answer-timeout.ts'
 import {
   OpenError,
   type OutgoingMessage,
@@ -33,6 +34,24 @@ export function buildTlsOptions({
 /** Builds the error for a broker that rejected the credential or denied it permission. */
 export function toAccessDeniedError(place: string, why: string, cause: unknown): OpenError {
   return new OpenError('CONFIGURATION', `${place} denied access (${why})`, cause)
+}
+
+/** Builds the error for a broker that is starting, overloaded or otherwise unable to store. */
+export function toNotReadyError(place: string, why: string, cause: unknown): OpenError {
+  return new OpenError('CONNECT', `${place} is not ready (${why})`, cause)
+}
+
+/**
+ * Settles like `opening`, or rejects when the time has passed. A library's own timeout often covers
+ * only the TCP handshake, which the kernel completes even if the server hangs.
+ */
+export function limitOpening<T>(opening: Promise<T>, timeoutMs: number): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const cancelTimeout = startAnswerTimeout(timeoutMs, () => {
+      reject(Object.assign(new Error(`no answer within ${timeoutMs} ms`), { code: 'ETIMEDOUT' }))
+    })
+    opening.finally(cancelTimeout).then(resolve, reject)
+  })
 }
 
 /** Builds the error for a failed connection, classified and worded as for a webhook. */

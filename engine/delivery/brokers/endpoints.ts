@@ -41,6 +41,18 @@ export function createEndpoints(options: {
     },
   }
 }
+
+/**
+ * Returns whether the endpoint's host now resolves to other addresses only. A host that does not
+ * resolve has not moved, because an outage of DNS must not end a working connection.
+ */
+export async function hasMoved(endpoint: Endpoint, source: EndpointSource): Promise<boolean> {
+  const current = (await source.list().catch(() => [])).filter(({ host }) => host === endpoint.host)
+  const isSame = ({ address, port }: Endpoint): boolean =>
+    address === endpoint.address && port === endpoint.port
+  return current.length > 0 && !current.some(isSame)
+}
+
 /** Tries the endpoints in order. If all fail, rejects with the first error. */
 export async function openFirst<T>(
   endpoints: readonly Endpoint[],

@@ -29,7 +29,7 @@ export class ExchangeChannel {
    * Why RabbitMQ closed the channel. It is kept here because the library reports it for only one of
    * the failed messages.
    */
-  private reason = 'the channel was closed'
+  private reason: string | undefined
   /**
    * The reasons for the messages that RabbitMQ returned as unroutable, by task id and fencing
    * token.
@@ -74,10 +74,13 @@ export class ExchangeChannel {
       return await this.send(envelope, message, isTrial)
     } catch (error) {
       if (error instanceof PublishError) throw error
-      if (!isRefusal(error)) throw new Error(this.reason, { cause: error })
-      this.reason = messageOf(error)
+      if (isRefusal(error)) this.reason = messageOf(error)
+      // If the broker gave no reason, the connection has broken.
+      if (this.reason === undefined) throw error
       // With several unconfirmed messages, it is unknown which one was refused.
-      if (this.underWay > 1) throw error
+      if (!isRefusal(error) || this.underWay > 1) {
+        throw new PublishError('UNKNOWN', this.reason, { cause: error })
+      }
       const failure = toPublishError(error, envelope)
       if (isTrial && affectsWholeExchange(error)) this.refusal = failure
       throw failure
@@ -95,7 +98,7 @@ export class ExchangeChannel {
     const channel = await this.opening.catch((cause: unknown) => {
       throw disconnectedError(`no channel: ${messageOf(cause)}`, cause)
     })
-    if (!channel.active) throw new PublishError('UNSENT', this.reason)
+    if (!channel.active) throw new PublishError('UNSENT', this.reason ?? 'the channel was closed')
     if (!message.tryLeave()) {
       // The trial message was never sent. Close the channel, so that one of the waiting messages
       // becomes the trial on a new one (BROKER-8).

@@ -124,7 +124,7 @@ test('refusals are told apart from what nobody knows (BROKER-2)', async (t) => {
   const failures: readonly (readonly [unknown, AttemptReport['outcome'], RegExp])[] = [
     [new PublishError('REFUSED', 'no queue'), 'FAILED_RETRYABLE', /^not taken: no queue$/],
     [new PublishError('IMPOSSIBLE', 'too big'), 'FAILED_PERMANENT', /^never sent: too big$/],
-    [new Error('what?'), 'BROKEN_OFF', /^outcome unknown: what\?$/],
+    [new PublishError('UNKNOWN', 'what?'), 'BROKEN_OFF', /^outcome unknown: what\?$/],
   ]
   for (const [error, outcome, words] of failures) {
     const count = broker.published.length
@@ -150,7 +150,8 @@ test('what never left is no answer of the broker, so an AT_MOST_ONCE task lives 
     await until(() => broker.published.length > i)
     broker.published[i]?.fail(failure)
     const { outcome, error, details } = await report
-    assert.deepEqual([outcome, error], ['FAILED_RETRYABLE', 'never sent: closed'])
+    assert.equal(outcome, 'FAILED_RETRYABLE')
+    assert.match(error, /^never sent: .*closed$/)
     assert.equal(details?.kind, 'CONNECT')
   }
 })

@@ -85,7 +85,7 @@ export class MessageExecutor implements Executor<MessageAttempt> {
   private ensureQueue(key: string, settings: PublishQueueSettings): PublishQueue {
     const known = this.queues.get(key)
     if (known?.settings === settings) return known
-    const queue = new PublishQueue(settings)
+    const queue = new PublishQueue(settings, this.clock)
     this.queues.set(key, queue)
     // Waiting messages move over; unconfirmed ones stay with the old publisher (BROKER-7).
     for (const pending of known?.retire() ?? []) queue.submit(pending)

@@ -3,13 +3,20 @@
 // (BROKER-3).
 
 import type { MsgHdrsImpl, NatsConnection } from '@nats-io/transport-node'
-import { libraryTimeoutMarginMs, startAnswerTimeout } from './answer-timeout.ts'
-import { ignore, toAccessDeniedError, buildTlsOptions, toConnectError } from './driver-support.ts'
+import { libraryTimeoutMarginMs } from './answer-timeout.ts'
+import {
+  ignore,
+  limitOpening,
+  toAccessDeniedError,
+  buildTlsOptions,
+  toConnectError,
+} from './driver-support.ts'
 import { buildNatsLogin } from './nats-login.ts'
 import {
   disconnectedError,
   type Driver,
   messageOf,
+  OpenError,
   type OutgoingMessage,
   type Publisher,
   type PublisherOptions,
@@ -25,6 +32,8 @@ interface NatsLibraries {
 
 const windowMax = 1_000
 const pingMs = 10_000
+/** JetStream's error codes for a message, or its headers, that exceed the stream's limit. */
+const oversizedCodes = [10_054, 10_097]
 
 export function createNatsDriver(libraries: NatsLibraries): Driver {
   return { windowMax, open: (options) => open(libraries, options) }
@@ -49,12 +58,43 @@ async function open(libraries: NatsLibraries, options: PublisherOptions): Promis
       tls: options.tls ? ({ host: endpoint.host, ...buildTlsOptions(options) } as object) : null,
       ...buildNatsLogin(libraries.transport, options),
     })
+    if (options.isTest) {
+      const checking = checkJetStream(libraries, connection, options)
+      await limitOpening(checking, options.openTimeoutMs).catch((error: unknown) => {
+        connection.close().catch(ignore)
+        throw error
+      })
+    }
     return new NatsPublisher(libraries, connection, options)
   } catch (error) {
-    const isRefused = error instanceof Error && error.name.startsWith('Authorization')
+    if (error instanceof OpenError) throw error
+    const isRefused = error instanceof Error && /Authoriz|Authentic|Permission/.test(error.name)
     throw isRefused
       ? toAccessDeniedError(place, error.message, error)
       : toConnectError(error, place)
+  }
+}
+
+/** Checks that the account has JetStream, and that the user may receive its acknowledgements. */
+async function checkJetStream(
+  { jetstream, transport }: NatsLibraries,
+  connection: NatsConnection,
+  { endpoint, options, openTimeoutMs }: PublisherOptions,
+): Promise<void> {
+  const { domain = '' } = options
+  try {
+    const timeout = openTimeoutMs + libraryTimeoutMarginMs
+    await jetstream.jetstreamManager(connection, { domain, timeout })
+  } catch (error) {
+    const { name, cause } = error as Error
+    if (cause instanceof transport.PermissionViolationError) {
+      if (cause.operation !== 'publish') throw cause
+      // A user who may only publish cannot ask. It is enough that a server may have JetStream.
+      if (connection.info?.jetstream || connection.info?.cluster || domain !== '') return
+    } else if (name !== 'JetStreamNotEnabled') throw error
+    const where = domain === '' ? 'for this account' : `in the domain ${domain}`
+    const why = `${endpoint.host}:${endpoint.port} has no JetStream ${where}`
+    throw new OpenError('CONFIGURATION', `${why}; enable it, or set the option domain`, error)
   }
 }
 
@@ -92,17 +132,13 @@ class NatsPublisher implements Publisher {
       throw new PublishError('IMPOSSIBLE', why)
     }
     if (!message.tryLeave()) throw alreadyReportedError()
-    const { timeoutMs } = message
-    const expiry = Promise.withResolvers<never>()
-    const cancelTimeout = startAnswerTimeout(timeoutMs, () => expiry.reject(new Error('timeout')))
     try {
-      const options = { headers, timeout: timeoutMs + libraryTimeoutMarginMs }
-      const ack = await Promise.race([this.stream.publish(subject, body, options), expiry.promise])
+      // The attempt's own deadline comes first, and also replaces the publisher (BROKER-6).
+      const options = { headers, timeout: message.timeoutMs + libraryTimeoutMarginMs }
+      const ack = await this.stream.publish(subject, body, options)
       return { stream: ack.stream, sequence: ack.seq, duplicate: ack.duplicate }
     } catch (error) {
       throw this.classifyError(error, subject)
-    } finally {
-      cancelTimeout()
     }
   }
 
@@ -115,7 +151,7 @@ class NatsPublisher implements Publisher {
   }
 
   private classifyError(error: unknown, subject: string): unknown {
-    const { JetStreamApiError } = this.libraries.jetstream
+    const { JetStreamApiError, JetStreamError } = this.libraries.jetstream
     const { PermissionViolationError } = this.libraries.transport
     const cause = error instanceof Error ? error.cause : undefined
     // Only a denied publish is a definite refusal. If the permission to receive the reply is
@@ -131,9 +167,15 @@ class NatsPublisher implements Publisher {
     }
     if (error instanceof JetStreamApiError) {
       const why = `the stream refused it: ${messageOf(error)}`
-      return new PublishError('REFUSED', why, { cause: error })
+      const outcome = oversizedCodes.includes(error.code) ? 'IMPOSSIBLE' : 'REFUSED'
+      return new PublishError(outcome, why, { cause: error })
     }
-    return error
+    // The server did answer if it denied us the reply, or if the reply is no acknowledgement.
+    const isAnswered =
+      cause instanceof PermissionViolationError ||
+      error instanceof JetStreamError ||
+      error instanceof SyntaxError
+    return isAnswered ? new PublishError('UNKNOWN', messageOf(error), { cause: error }) : error
   }
 
   close(): void {

@@ -6,8 +6,9 @@
 //       "outcome unknown" for published messages, and does not affect waiting ones.
 //   BROKER-6. A publisher that let a deadline pass, or has no connection, gets no further messages.
 
+import type { Clock } from '#base/clock'
 import type { FailureKind } from '#machine'
-import { type EndpointSource, openFirst } from './endpoints.ts'
+import { type EndpointSource, hasMoved, openFirst } from './endpoints.ts'
 import type { Holder, PendingPublish } from './pending-publish.ts'
 import {
   type Driver,
@@ -30,6 +31,8 @@ export const publishQueueLimits = {
   reopenMsMax: 3_000,
   /** A publisher is closed after this long without messages. */
   idleMs: 60_000,
+  /** The host of a publisher that is in use is resolved again after this long. */
+  resolveMs: 60_000,
 } as const
 
 /** The settings of a connection. They are immutable, so a changed connection gets a new object. */
@@ -49,6 +52,7 @@ interface Failure {
 /** A publisher and its unconfirmed messages. */
 interface Window {
   readonly publisher: Publisher
+  readonly endpoint: Endpoint
   readonly size: number
   readonly unconfirmed: Set<PendingPublish>
   /**
@@ -60,19 +64,22 @@ interface Window {
 
 export class PublishQueue implements Holder {
   readonly settings: PublishQueueSettings
+  private readonly clock: Clock
   private readonly waiting = new Set<PendingPublish>()
   private window: Window | undefined
   /** The retired publishers. Each is closed when its last message is settled. */
   private readonly retired = new Set<Window>()
   private isOpening = false
   private isClosed = false
+  private resolvedAtMs = 0
   private failures = 0
   private lastFailure: Failure | undefined
   private reopening: NodeJS.Timeout | undefined
   private idling: NodeJS.Timeout | undefined
 
-  constructor(settings: PublishQueueSettings) {
+  constructor(settings: PublishQueueSettings, clock: Clock) {
     this.settings = settings
+    this.clock = clock
   }
 
   /** The number of messages that are waiting or unconfirmed. */
@@ -85,6 +92,7 @@ export class PublishQueue implements Holder {
   submit(pending: PendingPublish): void {
     pending.setHolder(this)
     this.waiting.add(pending)
+    this.followAddress()
     this.pump()
   }
 
@@ -171,6 +179,7 @@ export class PublishQueue implements Holder {
       const driver = await this.settings.driver()
       const endpoints = await this.settings.endpoints.list()
       await openFirst(endpoints, (endpoint) => this.openAt(driver, endpoint))
+      this.resolvedAtMs = this.clock.monotonicMs()
       this.failures = 0
     } catch (error) {
       const kind = error instanceof OpenError ? error.kind : 'CONNECT'
@@ -200,12 +209,7 @@ export class PublishQueue implements Holder {
         opened.lost = error
         if (opened.window !== undefined) this.handleLostPublisher(opened.window, error)
       },
-      onLeaving: () => {
-        if (opened.window === undefined || opened.window !== this.window) return
-        this.retireWindow(opened.window)
-        this.closeIfDone(opened.window)
-        this.pump()
-      },
+      onLeaving: () => this.replaceWindow(opened.window),
       onBlocked: (reason) => {
         opened.blocked = reason
         if (opened.window === undefined) return
@@ -215,9 +219,31 @@ export class PublishQueue implements Holder {
     })
     if (opened.lost !== undefined) throw opened.lost
     const { blocked } = opened
-    opened.window = { publisher, size: driver.windowMax, unconfirmed: new Set(), blocked }
+    opened.window = { publisher, endpoint, size: driver.windowMax, unconfirmed: new Set(), blocked }
     if (this.isClosed) publisher.close()
     else this.window = opened.window
+  }
+
+  /**
+   * Leaves a server whose name has been given to another. Under steady traffic the publisher would
+   * otherwise stay with the old server for as long as that answers.
+   */
+  private followAddress(): void {
+    const { window } = this
+    const nowMs = this.clock.monotonicMs()
+    if (window === undefined || nowMs < this.resolvedAtMs + publishQueueLimits.resolveMs) return
+    this.resolvedAtMs = nowMs
+    void hasMoved(window.endpoint, this.settings.endpoints).then((isMoved) => {
+      if (isMoved) this.replaceWindow(window)
+    })
+  }
+
+  /** Sends further messages through a new publisher, unless this one is already retired. */
+  private replaceWindow(window: Window | undefined): void {
+    if (window === undefined || window !== this.window) return
+    this.retireWindow(window)
+    this.closeIfDone(window)
+    this.pump()
   }
 
   /** Retires a publisher. It is closed once it has no unconfirmed message. */
@@ -230,14 +256,13 @@ export class PublishQueue implements Holder {
     window.publisher.close()
     if (this.window === window) this.retireWindow(window)
     this.retired.delete(window)
-    for (const pending of [...window.unconfirmed]) {
-      pending.reportFailure(
-        'UNKNOWN',
-        `${this.settings.name} broke off: ${error.message}`,
-        'CONNECT',
-      )
-    }
+    for (const pending of [...window.unconfirmed]) this.reportBreak(pending, error)
     if (!this.isClosed) this.pump()
+  }
+
+  private reportBreak(pending: PendingPublish, error: unknown): void {
+    const why = `${this.settings.name} broke off: ${messageOf(error)}`
+    pending.reportFailure('UNKNOWN', why, 'CONNECT')
   }
 
   // ----------------------------------------------------------------------------------- publishing
@@ -250,11 +275,12 @@ export class PublishQueue implements Holder {
       pending.reportSuccess(receipt)
     } catch (error) {
       window.unconfirmed.delete(pending)
-      if (error instanceof PublishError && error.isLost && this.window === window)
-        this.retireWindow(window)
+      // A message can fail before its publisher reports the loss. The next must not follow it.
+      const isLost = !(error instanceof PublishError) || error.isLost
+      if (isLost && this.window === window) this.retireWindow(window)
       if (error instanceof PublishError)
         pending.reportFailure(error.outcome, error.message, error.kind)
-      else pending.reportFailure('UNKNOWN', messageOf(error), 'BROKER')
+      else this.reportBreak(pending, error)
     }
     if (this.window !== window) this.closeIfDone(window)
     if (!this.isClosed) this.pump()

@@ -34,6 +34,11 @@ export interface PublisherOptions {
   /** The timeout for connecting and authenticating. */
   readonly openTimeoutMs: number
   /**
+   * True for a connection test, in which the driver also asks whether messages would be accepted.
+   * Real messages are not held to that prediction, because they get the broker's own answer.
+   */
+  readonly isTest?: boolean | undefined
+  /**
    * Returns whether an IP address is forbidden. Drivers use it to check further servers that a
    * broker advertises.
    */
@@ -91,8 +96,8 @@ export interface Publisher {
   /** The broker's version, or '' if it does not report one. */
   readonly serverVersion: string
   /**
-   * Publishes a message. It rejects with a PublishError, and any other error means that the outcome
-   * is unknown (BROKER-2).
+   * Publishes a message. It rejects with a PublishError, and any other error means that the
+   * connection broke and the outcome is unknown (BROKER-2).
    */
   publish(message: OutgoingMessage): Promise<Receipt>
   /** Closes at once: unconfirmed messages are lost. */
@@ -154,6 +159,11 @@ export class OpenError extends Error {
     super(message, cause === undefined ? undefined : { cause })
     this.kind = kind
   }
+}
+
+/** The error for a message whose publisher has met a failure that would also prevent opening. */
+export function toUnsentError(cause: OpenError): PublishError {
+  return new PublishError('UNSENT', cause.message, { cause, kind: cause.kind, isLost: true })
 }
 
 export interface Driver {

@@ -1,7 +1,13 @@
 // Opens a connection to one Redis server, authenticates, and checks that it accepts writes.
 
 import type { Redis } from 'ioredis'
-import { toAccessDeniedError, buildTlsOptions, toConnectError } from './driver-support.ts'
+import {
+  toAccessDeniedError,
+  buildTlsOptions,
+  limitOpening,
+  toConnectError,
+  toNotReadyError,
+} from './driver-support.ts'
 import { type Endpoint, messageOf, OpenError, type PublisherOptions } from './publisher.ts'
 
 export type RedisLibrary = Pick<typeof import('ioredis'), 'Redis'>
@@ -12,7 +18,7 @@ export interface RedisNode {
   readonly version: string
 }
 
-/** Rejects with an OpenError, also when the server is a replica. */
+/** Rejects with an OpenError, also when the server is a replica or a Sentinel. */
 export async function openNode(
   library: RedisLibrary,
   options: PublisherOptions,
@@ -43,37 +49,52 @@ export async function openNode(
   redis.on('error', (error: Error) => {
     first ??= error
   })
-  // The library's timeout covers only the TCP handshake, which the kernel completes even if the
-  // server hangs. This one covers the whole opening.
-  const silence = Promise.withResolvers<never>()
-  const timer = setTimeout(() => {
-    const error = new Error(`no answer within ${openTimeoutMs} ms`)
-    silence.reject(Object.assign(error, { code: 'ETIMEDOUT' }))
-  }, openTimeoutMs)
   try {
-    const { isReplica, version } = await Promise.race([connectAndQueryRole(redis), silence.promise])
+    const { role, version } = await limitOpening(connectAndCheck(redis, options), openTimeoutMs)
+    if (role === 'REPLICA') {
+      throw new OpenError('CONNECT', `${place} is a replica, which takes no messages`)
+    }
+    if (role === 'SENTINEL') {
+      const fix = 'list the addresses of the primary and its replicas instead'
+      throw new OpenError(
+        'CONFIGURATION',
+        `${place} is a Sentinel, which takes no messages; ${fix}`,
+      )
+    }
     // If SELECT is refused, the library only emits an error and continues in database 0.
     if (first !== undefined) throw first
-    if (isReplica) throw new OpenError('CONNECT', `${place} is a replica, which takes no messages`)
     return { redis, endpoint, version }
   } catch (error) {
     redis.disconnect()
+    if (error instanceof OpenError) throw error
     const cause = first ?? error
-    if (cause instanceof OpenError) throw cause
     if (!isErrorReply(cause)) throw toConnectError(cause, place)
     const why = messageOf(cause)
-    if (isTransient.test(why))
-      throw new OpenError('CONNECT', `${place} is not ready (${why})`, cause)
+    if (isNotReady.test(why) || why.startsWith('OOM ')) throw toNotReadyError(place, why, cause)
     throw toAccessDeniedError(place, why, cause)
-  } finally {
-    clearTimeout(timer)
   }
 }
 
-async function connectAndQueryRole(redis: Redis): Promise<Role> {
+async function connectAndCheck(redis: Redis, { isTest }: PublisherOptions): Promise<ServerInfo> {
   await redis.connect()
   await redis.ping().catch(ignorePermissionError)
-  return await queryRole(redis)
+  const server = await queryRole(redis)
+  if (isTest && server.role === 'WRITABLE') await checkWriting(redis)
+  return server
+}
+
+/**
+ * Sends an XADD with an invalid id, which writes nothing. Redis reads the id only after it has
+ * checked the user's permissions, its memory, its disk and its replicas.
+ */
+async function checkWriting(redis: Redis): Promise<void> {
+  try {
+    await redis.call('XADD', 'schedd-connection-test', 'invalid', 'payload', '')
+  } catch (error) {
+    // An answer about this key says nothing about the streams that tasks will name.
+    const isHarmless = /Invalid stream ID|^(MOVED|ASK) |^NOPERM .* to access .*key/
+    if (!isHarmless.test(messageOf(error))) throw error
+  }
 }
 
 /** Returns whether the error is a reply from Redis, which means that the command had no effect. */
@@ -84,7 +105,8 @@ export function isErrorReply(error: unknown): boolean {
 /**
  * Matches the transient errors, after which this server or another one will accept messages later.
  */
-const isTransient = /^(LOADING|MASTERDOWN|BUSY|CLUSTERDOWN|TRYAGAIN) /
+export const isNotReady =
+  /^(LOADING|MASTERDOWN|BUSY|CLUSTERDOWN|TRYAGAIN|READONLY|NOREPLICAS|MISCONF|ERR max number of) /
 
 function ignorePermissionError(error: unknown): void {
   if (!messageOf(error).startsWith('NOPERM ')) throw error
@@ -99,24 +121,27 @@ function ignoreErrorReply(error: unknown): '' {
   return ''
 }
 
-interface Role {
-  readonly isReplica: boolean
+interface ServerInfo {
+  readonly role: 'WRITABLE' | 'REPLICA' | 'SENTINEL'
   /** The server's version, or '' if it does not report one. */
   readonly version: string
 }
 
-async function queryRole(redis: Redis): Promise<Role> {
+async function queryRole(redis: Redis): Promise<ServerInfo> {
   // Every user may call HELLO, but before Redis 6.2 it cannot be called without an argument. Those
   // servers are asked with INFO.
   const pairs = await redis.call('HELLO').catch(ignoreErrorReply)
   if (Array.isArray(pairs)) {
     const of = (name: string): string => String(pairs[pairs.indexOf(name) + 1] ?? '')
-    // A replica in a cluster is usable: it redirects writes with MOVED.
-    const isReplica = of('role') === 'replica' && of('mode') !== 'cluster'
-    return { isReplica, version: of('version') }
+    return { role: parseRole(of('mode'), of('role')), version: of('version') }
   }
   const info = await redis.info().catch(ignoreErrorReply)
   const of = (name: string): string => new RegExp(`^${name}:(\\S+)`, 'm').exec(info)?.[1] ?? ''
-  const isReplica = of('role') === 'slave' && of('cluster_enabled') !== '1'
-  return { isReplica, version: of('redis_version') }
+  return { role: parseRole(of('redis_mode'), of('role')), version: of('redis_version') }
+}
+
+function parseRole(mode: string, role: string): ServerInfo['role'] {
+  if (mode === 'sentinel') return 'SENTINEL'
+  // A replica in a cluster is usable: it redirects writes with MOVED.
+  return ['replica', 'slave'].includes(role) && mode !== 'cluster' ? 'REPLICA' : 'WRITABLE'
 }

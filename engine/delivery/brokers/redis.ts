@@ -5,12 +5,13 @@
 
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import { asBuffer, ignore } from './driver-support.ts'
+import { asBuffer, ignore, toNotReadyError } from './driver-support.ts'
 import {
   disconnectedError,
   type Driver,
   type Endpoint,
   messageOf,
+  OpenError,
   type OutgoingMessage,
   type Publisher,
   type PublisherOptions,
@@ -18,7 +19,13 @@ import {
   type Receipt,
   alreadyReportedError,
 } from './publisher.ts'
-import { isErrorReply, openNode, type RedisLibrary, type RedisNode } from './redis-node.ts'
+import {
+  isErrorReply,
+  isNotReady,
+  openNode,
+  type RedisLibrary,
+  type RedisNode,
+} from './redis-node.ts'
 
 const windowMax = 1_000
 /** The maximum number of a cluster's servers to connect to, besides the first. */
@@ -103,19 +110,12 @@ class RedisPublisher implements Publisher {
         const why = messageOf(error)
         const [, order, server = ''] = /^(MOVED|ASK) \d+ (\S+)$/.exec(why) ?? []
         if (order === undefined || redirects === redirectsMax)
-          throw this.handleErrorReply(why, error)
+          throw classifyErrorReply(error, node.endpoint)
         isAsking = order === 'ASK'
         if (!isAsking) this.remember(key, server)
         node = await this.getOrOpenNode(server, node)
       }
     }
-  }
-
-  private handleErrorReply(why: string, cause: unknown): PublishError {
-    // The server has become a replica. Retire this publisher, so that further messages go to
-    // another server.
-    if (why.startsWith('READONLY ')) this.options.onLeaving()
-    return new PublishError('REFUSED', `Redis refused it: ${why}`, { cause })
   }
 
   private remember(key: string, server: string): void {
@@ -156,7 +156,8 @@ class RedisPublisher implements Publisher {
     } catch (cause) {
       if (cause instanceof PublishError) throw cause
       const why = `the cluster names ${server}, which can not be reached: ${messageOf(cause)}`
-      throw new PublishError('UNSENT', why, { cause, kind: 'CONNECT' })
+      const kind = cause instanceof OpenError ? cause.kind : 'CONNECT'
+      throw new PublishError('UNSENT', why, { cause, kind })
     }
   }
 
@@ -174,4 +175,14 @@ class RedisPublisher implements Publisher {
     this.first.redis.disconnect()
     for (const node of this.nodes.values()) node.then(({ redis }) => redis.disconnect(), ignore)
   }
+}
+
+function classifyErrorReply(cause: unknown, { host, port }: Endpoint): PublishError {
+  const why = messageOf(cause)
+  if (!isNotReady.test(why))
+    return new PublishError('REFUSED', `Redis refused it: ${why}`, { cause })
+  // The server would take no message at all, so this counts like a refused connection. If it has
+  // become a replica, further messages must go to another server.
+  const { message, kind } = toNotReadyError(`${host}:${port}`, why, cause)
+  return new PublishError('UNSENT', message, { cause, kind, isLost: why.startsWith('READONLY ') })
 }

@@ -1,36 +1,33 @@
-// The driver for Amazon SQS and compatible services. It batches messages, checks their limits and
-// maps errors. Requests always go to the connection's checked address, wherever a queue's URL
-// points (EGRESS-1).
+// The driver for Amazon SQS and compatible services. It batches messages and checks their limits.
+// Requests always go to the connection's checked address, wherever a queue's URL points (EGRESS-1).
 
 import { createHash } from 'node:crypto'
-import { Agent as PlainAgent } from 'node:http'
-import { Agent as SecureAgent } from 'node:https'
-import { isIP, type LookupFunction } from 'node:net'
 import type {
   MessageAttributeValue,
   SendMessageBatchRequestEntry,
+  SendMessageBatchResult,
   SQSClient,
 } from '@aws-sdk/client-sqs'
 import {
   asBuffer,
   type BufferedMessage,
   markSentOrReject,
-  toAccessDeniedError,
+  ignore,
+  limitOpening,
   takeBatch,
-  buildTlsOptions,
-  toConnectError,
 } from './driver-support.ts'
 import {
+  alreadyReportedError,
   type Driver,
-  type Endpoint,
-  messageOf,
   type OutgoingMessage,
   type Publisher,
   type PublisherOptions,
   PublishError,
   type Receipt,
 } from './publisher.ts'
+import { classifyEntryError, classifyOpenError, classifyRequestError } from './sqs-errors.ts'
 import { buildSqsLogin } from './sqs-login.ts'
+import { RequestWithdrawn, type SendOptions, SqsTransport } from './sqs-transport.ts'
 
 type Library = typeof import('@aws-sdk/client-sqs')
 
@@ -51,10 +48,9 @@ export function createSqsDriver(library: Library): Driver {
 }
 
 async function open(library: Library, options: PublisherOptions): Promise<Publisher> {
-  const { endpoint, tls, openTimeoutMs } = options
-  const host = endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host
-  const place = `${host}:${endpoint.port}`
-  const agent = { keepAlive: true, maxSockets: connectionsMax, lookup: fixedLookup(endpoint) }
+  const { tls, openTimeoutMs } = options
+  const transport = new SqsTransport(options)
+  const { place } = transport
   const client = new library.SQSClient({
     endpoint: `${tls ? 'https' : 'http'}://${place}`,
     useQueueUrlAsEndpoint: false,
@@ -68,33 +64,22 @@ async function open(library: Library, options: PublisherOptions): Promise<Publis
     defaultsMode: 'standard',
     retryMode: 'standard',
     requestHandler: {
-      httpAgent: new PlainAgent(agent),
-      httpsAgent: new SecureAgent({ ...agent, ...buildTlsOptions(options) }),
-      connectionTimeout: openTimeoutMs,
+      handle: transport.handle.bind(transport),
+      destroy: () => transport.destroy(),
+      // The library offers its logger and its default timeouts, which the transport does not use.
+      updateHttpClientConfig: ignore,
     },
   })
   try {
-    const abortSignal = AbortSignal.timeout(openTimeoutMs)
-    await client.send(new library.ListQueuesCommand({ MaxResults: 1 }), { abortSignal })
+    await limitOpening(client.send(new library.ListQueuesCommand({ MaxResults: 1 })), openTimeoutMs)
   } catch (error) {
-    // AccessDenied still proves that the credential is valid. The user may have permission only to
-    // send.
-    if (!/AccessDenied/.test(nameOf(error))) {
+    const failure = classifyOpenError(error, place)
+    if (failure !== undefined) {
       client.destroy()
-      if (statusOf(error) === 0) throw toConnectError(error, place)
-      throw toAccessDeniedError(place, `${nameOf(error)}: ${messageOf(error)}`, error)
+      throw failure
     }
   }
-  return new SqsPublisher(library, client)
-}
-
-/** Resolves every name to the checked address. */
-function fixedLookup({ address }: Endpoint): LookupFunction {
-  return (_hostname, { all }, callback) => {
-    const family = isIP(address)
-    if (all === true) callback(null, [{ address, family }])
-    else callback(null, address, family)
-  }
+  return new SqsPublisher(library, client, place)
 }
 
 /**
@@ -111,6 +96,7 @@ class SqsPublisher implements Publisher {
   readonly serverVersion = ''
   private readonly library: Library
   private readonly client: SQSClient
+  private readonly place: string
   private readonly queues = new Map<string, Entry[]>()
   private isFlushing = false
   /** The number of requests that have not been answered yet. */
@@ -121,9 +107,10 @@ class SqsPublisher implements Publisher {
    */
   private hasFairQueues = true
 
-  constructor(library: Library, client: SQSClient) {
+  constructor(library: Library, client: SQSClient, place: string) {
     this.library = library
     this.client = client
+    this.place = place
   }
 
   publish(message: OutgoingMessage): Promise<Receipt> {
@@ -143,10 +130,7 @@ class SqsPublisher implements Publisher {
     })
   }
 
-  /**
-   * Sends batches while a socket is free. The remaining messages wait here, because they could not
-   * be withdrawn from the library's own queue.
-   */
+  /** Sends batches while a socket is free. */
   private flush(): void {
     this.isFlushing = false
     for (const [queueUrl, waiting] of this.queues) {
@@ -163,50 +147,63 @@ class SqsPublisher implements Publisher {
     }
   }
 
+  /** Settles every message of a batch. */
   private async send(queueUrl: string, cut: readonly Entry[]): Promise<void> {
-    const batch = cut.filter(markSentOrReject)
+    const batch = cut.filter(({ message, reject }) => {
+      const isWanted = message.isWanted()
+      if (!isWanted) reject(alreadyReportedError())
+      return isWanted
+    })
     if (batch.length === 0) return
     // Compatible services may refuse a message group on a standard queue.
     const hasTenants = this.hasFairQueues && !isFifo(queueUrl)
     const ungrouped: Entry[] = []
+    const fail = (entry: Entry, failure: PublishError): void => {
+      if (hasTenants && isNoFairQueue.test(failure.message)) ungrouped.push(entry)
+      else entry.reject(failure)
+    }
     try {
-      const Entries = batch.map(({ request }, position) => ({
-        ...(hasTenants || isFifo(queueUrl) ? request : { ...request, MessageGroupId: undefined }),
-        Id: `${position}`,
-      }))
-      const command = new this.library.SendMessageBatchCommand({ QueueUrl: queueUrl, Entries })
-      const { Successful = [], Failed = [] } = await this.client.send(command)
+      const { Successful = [], Failed = [] } = await this.request(queueUrl, batch)
       for (const { Id, MessageId, SequenceNumber } of Successful) {
         const sequence = SequenceNumber === undefined ? {} : { sequence: SequenceNumber }
         batch[Number(Id)]?.resolve({ id: MessageId ?? '', ...sequence })
       }
-      for (const { Id, Code, Message = '', SenderFault } of Failed) {
-        const entry = batch[Number(Id)]
-        const why = `SQS refused it: ${Code ?? ''} ${Message}`.trim()
-        if (entry !== undefined && hasTenants && isNoFairQueue.test(Message)) ungrouped.push(entry)
-        else entry?.reject(new PublishError(SenderFault ? 'REFUSED' : 'UNKNOWN', why))
+      for (const failed of Failed) {
+        const entry = batch[Number(failed.Id)]
+        if (entry !== undefined) fail(entry, classifyEntryError(failed))
       }
     } catch (error) {
-      const failure = classifyError(error)
-      if (hasTenants && isNoFairQueue.test(messageOf(error))) ungrouped.push(...batch)
-      else for (const { reject } of batch) reject(failure)
+      // An attempt ended while the request waited for its connection. The others go without it.
+      if (error instanceof RequestWithdrawn) return await this.send(queueUrl, batch)
+      const failure = classifyRequestError(error, this.place)
+      if (failure.outcome === 'IMPOSSIBLE' && batch.length > 1) {
+        // The server refused the whole request, and does not say which message is too large.
+        for (const entry of batch) await this.send(queueUrl, [entry])
+      } else for (const entry of batch) fail(entry, failure)
     }
     if (ungrouped.length === 0) return
     this.hasFairQueues = false
     await this.send(queueUrl, ungrouped)
   }
 
+  private request(queueUrl: string, batch: readonly Entry[]): Promise<SendMessageBatchResult> {
+    const hasGroups = this.hasFairQueues || isFifo(queueUrl)
+    const Entries = batch.map(({ request }, position) => ({
+      ...(hasGroups ? request : { ...request, MessageGroupId: undefined }),
+      Id: `${position}`,
+    }))
+    const command = new this.library.SendMessageBatchCommand({ QueueUrl: queueUrl, Entries })
+    const options: SendOptions = {
+      // No message is marked as sent if it is already clear that the request will be withdrawn.
+      tryLeave: () =>
+        batch.every(({ message }) => message.isWanted()) && batch.every(markSentOrReject),
+    }
+    return this.client.send(command, options as object)
+  }
+
   close(): void {
     this.client.destroy()
   }
-}
-
-function classifyError(error: unknown): unknown {
-  const status = statusOf(error)
-  // After a 5xx status the message may have been accepted.
-  if (status < 400 || status >= 500) return error
-  const why = `SQS refused it: ${nameOf(error)}: ${messageOf(error)}`
-  return new PublishError('REFUSED', why, { cause: error })
 }
 
 type SqsDestination = Extract<OutgoingMessage['destination'], { readonly type: 'SQS' }>
@@ -232,14 +229,14 @@ function buildRequestEntry(
   }
   // A FIFO queue requires a message group. In a standard queue a group is a tenant that gets a fair
   // share, so a message has one only if its task names it.
-  const raftGroup = messageGroupId || (isFifo(queueUrl) ? taskId : '')
+  const group = messageGroupId || (isFifo(queueUrl) ? taskId : '')
   return {
     bytes,
     request: {
       Id: '',
       MessageBody: text.toString(),
       MessageAttributes: attributes,
-      ...(raftGroup === '' ? {} : { MessageGroupId: toSqsId(raftGroup) }),
+      ...(group === '' ? {} : { MessageGroupId: toSqsId(group) }),
       ...(isFifo(queueUrl) ? { MessageDeduplicationId: toSqsId(deduplicationId) } : {}),
     },
   }
@@ -269,13 +266,4 @@ function checkTextBody(body: Uint8Array): Buffer {
 function toSqsId(id: string): string {
   const isId = id.length <= idCharsMax && /^[\x21-\x7e]+$/.test(id)
   return isId ? id : createHash('sha256').update(id).digest('hex')
-}
-
-function nameOf(error: unknown): string {
-  return error instanceof Error ? error.name : ''
-}
-
-function statusOf(error: unknown): number {
-  const answer = (error as { $metadata?: { httpStatusCode?: number } }).$metadata
-  return answer?.httpStatusCode ?? 0
 }
