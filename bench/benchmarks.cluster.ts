@@ -21,8 +21,11 @@ import { singleSchedules } from './scenarios/single-schedules.ts'
 
 /** These count all tasks or all schedules, so they run before the others have created any. */
 const first = [queries, singleSchedules]
-/** Python's workers are slow to start, and one scene is enough to check how they are driven. */
-const leftOut = ['python-enqueue', 'python-backlog']
+/**
+ * Python's workers are slow to start, and one scene is enough to check how they are driven. Three
+ * Kafka brokers beside three nodes are too heavy for every run.
+ */
+const leftOut = ['python-enqueue', 'python-backlog', 'kafka-failover']
 const onSharedNode = [...new Set([...first, ...scenarios])].filter(
   (scenario) => scenario !== failover && scenario !== schedules && !leftOut.includes(scenario.name),
 )

@@ -5,12 +5,14 @@ import { sceneScenarios } from './everyday/scenes.ts'
 import { lifeBench, pendingBench, scatteredBench } from './life.ts'
 import type { MicroBench } from './micro.ts'
 import type { ComparedScenario, Scenario } from './scenario.ts'
+import { brokerBurst } from './scenarios/broker-burst.ts'
 import { burst } from './scenarios/burst.ts'
 import { changes } from './scenarios/changes.ts'
 import { cron } from './scenarios/cron.ts'
 import { failover } from './scenarios/failover.ts'
 import { group } from './scenarios/group.ts'
 import { ingest } from './scenarios/ingest.ts'
+import { kafkaFailover } from './scenarios/kafka-failover.ts'
 import { limits } from './scenarios/limits.ts'
 import { midnight } from './scenarios/midnight.ts'
 import { pollers } from './scenarios/pollers.ts'
@@ -39,6 +41,8 @@ export const scenarios: readonly Scenario[] = [
   cron,
   singleSchedules,
   failover,
+  brokerBurst,
+  kafkaFailover,
   schedules,
   reads,
   queries,

@@ -37,6 +37,8 @@ export interface KafkaOptions {
 export interface TopicOptions {
   /** The default is one. Every broker has a replica of each. */
   readonly partitions?: number
+  /** Replaces `partitions`, and lists the brokers of each, with its leader first. */
+  readonly replicas?: readonly number[][]
   /** Kafka's settings of the topic, such as `max.message.bytes`. */
   readonly settings?: Readonly<Record<string, string>>
 }
@@ -94,9 +96,14 @@ export async function startKafka(options: KafkaOptions = {}): Promise<Kafka> {
     })
     return stdout.split('\n').slice(0, -1).map(parseRecord)
   }
-  const createTopic: Kafka['createTopic'] = async (topic, { partitions = 1, settings } = {}) => {
+  const createTopic: Kafka['createTopic'] = async (topic, given = {}) => {
+    const { partitions = 1, replicas, settings } = given
+    const assignments = replicas?.map((ids, partition) => ({ partition, brokers: ids }))
+    const layout = assignments
+      ? { assignments, partitions: -1, replicas: -1 }
+      : { partitions, replicas: brokers.length }
     const configs = Object.entries(settings ?? {}).map(([name, value]) => ({ name, value }))
-    await admin.createTopics({ topics: [topic], partitions, replicas: brokers.length, configs })
+    await admin.createTopics({ topics: [topic], ...layout, configs })
     // The brokers learn of the topic after the controller has answered.
     for (const untilMs = performance.now() + answerMsMax; ; ) {
       try {
@@ -111,8 +118,8 @@ export async function startKafka(options: KafkaOptions = {}): Promise<Kafka> {
 }
 
 /** Returns an unsigned JWT, which the login ports accept with OAUTHBEARER until it expires. */
-export function createKafkaToken(expiresAtMs: number): string {
-  const parts = [{ alg: 'none' }, { sub: kafkaUser.username, exp: expiresAtMs / 1_000 }]
+export function createKafkaToken(expiresAtMs: number, user: string = kafkaUser.username): string {
+  const parts = [{ alg: 'none' }, { sub: user, exp: expiresAtMs / 1_000 }]
   return parts.map((part) => `${Buffer.from(JSON.stringify(part)).toString('base64url')}.`).join('')
 }
 

@@ -7,7 +7,6 @@ import { EventEmitter } from 'node:events'
 import test from 'node:test'
 import type { MessageDestination } from '../attempt.ts'
 import { until } from '../testing/test-servers.ts'
-import { KafkaPublisher } from './kafka-publisher.ts'
 import { type OutgoingMessage, type PublisherOptions, PublishError } from './publisher.ts'
 import { createRabbitmqDriver } from './rabbitmq.ts'
 import { createRedisDriver } from './redis.ts'
@@ -134,41 +133,6 @@ test('RabbitMQ: a first message that was given up is no trial for the others (BR
   await until(() => published.length === 2)
   published[1]?.confirm()
   await Promise.all(others)
-})
-
-// ---------------------------------------------------------------------------------------- Kafka
-
-test('Kafka: who was given up while another topic was sent stays here', async () => {
-  const sent: { readonly keys: readonly string[]; readonly confirm: () => void }[] = []
-  const producer = {
-    on: () => {},
-    once: () => {},
-    metadata: async ({ topics }: { readonly topics: readonly string[] }) => ({
-      topics: new Map(topics.map((topic) => [topic, { partitions: [{ leader: 1 }] }])),
-    }),
-    send: ({ messages }: { readonly messages: readonly { readonly key: Buffer }[] }) =>
-      new Promise((resolve) => {
-        sent.push({ keys: messages.map(({ key }) => String(key)), confirm: () => resolve({}) })
-      }),
-  }
-  const library = { murmur2: () => 0 }
-  const guard = { refused: '' }
-  const publisher = new KafkaPublisher(library as never, producer as never, guard, () => {})
-  const to = (topic: string): MessageDestination => ({ type: 'KAFKA', topic, key: '' })
-  const first = publisher.publish(messageTo(to('slow'), 'first'))
-  await until(() => sent.length === 1)
-  const late = messageTo(to('other'), 'late')
-  const isLateUnsent = assert.rejects(publisher.publish(late), isUnsent)
-  const patient = publisher.publish(messageTo(to('other'), 'patient'))
-  await settled()
-  late.isGivenUp = true
-  sent[0]?.confirm()
-  await first
-  await until(() => sent.length === 2)
-  assert.deepEqual(sent[1]?.keys, ['patient'])
-  await isLateUnsent
-  sent[1]?.confirm()
-  await patient
 })
 
 // ---------------------------------------------------------------------------------------- Redis

@@ -1,294 +1,274 @@
-// Publishes through one idempotent Kafka producer, and does the partitioning, batching and error
-// mapping. Kafka deduplicates only within one producer, so consumers must deduplicate repeated
-// attempts by `idempotency-key`.
-//   BROKER-9. Each produce call carries the messages of one partition, so that its reply applies to
-//       all of them. Calls are made in rounds, and a round ends before the next begins. After a
-//       failure the library restarts its sequence numbers, and Kafka would drop an overlapping call
-//       as a duplicate.
+// Publishes to Kafka as one idempotent producer that waits for all in-sync replicas. Each broker
+// gets one request at a time for the partitions that it leads, whatever the other brokers do.
+// Kafka deduplicates only within one producer, so consumers must deduplicate repeated attempts by
+// `idempotency-key`.
+//
+// The library's own producer cannot do this job. After one failure it restarts the sequence numbers
+// of all partitions, and its errors do not say whether a message was written to a socket.
 
+import { setTimeout as delay } from 'node:timers/promises'
+import { systemClock } from '#base/clock'
+import { asBuffer } from './driver-support.ts'
+import type { KafkaCluster } from './kafka-cluster.ts'
+import type { KafkaConnection, KafkaLibrary } from './kafka-connection.ts'
+import { lookUpErrorCode, toBatchError, toOpenError } from './kafka-errors.ts'
 import {
-  asBuffer,
-  codeOf,
-  type BufferedMessage,
-  ignore,
-  markSentOrReject,
-  takeBatch,
-} from './driver-support.ts'
-import type { KafkaLibrary, KafkaProducer } from './kafka-producer.ts'
+  type Batch,
+  batchBytesMax,
+  KafkaPartition,
+  type ProducerIdentity,
+} from './kafka-partition.ts'
 import {
-  disconnectedError,
   messageOf,
   type OutgoingMessage,
   type Publisher,
-  type PublisherOptions,
   PublishError,
   type Receipt,
 } from './publisher.ts'
 
-/** The maximum number of messages in one produce call. */
-const batchMax = 500
-/**
- * By default a topic accepts batches of 1,048,588 bytes. The difference leaves room for the batch's
- * header.
- */
-const batchBytesMax = 1_000_000
 /** The largest overhead of a record and of each of its headers. */
 const recordBytes = 40
 const headerBytes = 10
+const allReplicas = -1
+/** A leader waits this long for its replicas. */
+const replicationMsMax = 5_000
+const retryDelayMs = 250
+/** A batch is tried this often within its attempts, unless Kafka says that this is futile. */
+const triesMin = 4
 /**
- * The maximum age of cached metadata, in milliseconds. It is below the library's own limit, so that
- * the library never refreshes metadata between two calls.
+ * A batch that Kafka may have is tried for this long, because a new attempt could store it twice.
+ * By default, Kafka replaces a dead leader after nine seconds.
  */
-const metadataMaxAge = 240_000
+const doubtMsMax = 15_000
+/** Epochs end at 32,767. The rest is left for the messages that the publisher still holds. */
+const epochMax = 16_000
 
-interface Entry extends BufferedMessage {
-  readonly record: {
-    readonly topic: string
-    readonly partition: number
-    readonly key: Buffer
-    readonly value: Buffer
-    readonly headers: Map<Buffer, Buffer>
-  }
+/**
+ * For this long after a broker could not be reached, only this many messages wait for the next try.
+ * Otherwise they would take all of the connection's slots while each try runs into its timeout.
+ */
+const outageLimits = { durationMs: 5_000, waitingMax: 100 } as const
+
+interface Outage {
+  readonly failure: PublishError
+  readonly untilMs: number
+  messageCount: number
 }
 
-type Leaders = readonly { readonly leader: number }[]
+const tooLargeCodes: readonly string[] = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']
+/** Kafka has forgotten our earlier batches, for example because their records have expired. */
+const forgottenCodes: readonly string[] = ['UNKNOWN_PRODUCER_ID', 'OUT_OF_ORDER_SEQUENCE_NUMBER']
 
 export class KafkaPublisher implements Publisher {
   readonly serverVersion = ''
-  private readonly library: KafkaLibrary
-  private readonly producer: KafkaProducer
-  /**
-   * `refused` says why the address guard refused one of the brokers, and is '' if it refused none.
-   */
-  private readonly guard: { readonly refused: string }
-  /** Waiting messages, by topic and partition. */
-  private readonly topics = new Map<string, Map<number, Entry[]>>()
-  /** The batch size of topics that accept less than the default. */
-  private readonly bytesMax = new Map<string, number>()
-  /** The topic whose calls are under way. */
-  private sendingTo = ''
-  private isSending = false
-  private isClosed = false
+  readonly #library: KafkaLibrary
+  readonly #cluster: KafkaCluster
+  readonly #producer: ProducerIdentity
+  readonly #onLeaving: () => void
+  readonly #partitions = new Map<string, KafkaPartition>()
+  /** The partitions that have something to send and are not busy, in the order of their turns. */
+  readonly #ready = new Set<KafkaPartition>()
+  readonly #busyBrokers = new Set<string>()
+  readonly #outages = new Map<string | undefined, Outage>()
+  #isFlushPlanned = false
 
   constructor(
     library: KafkaLibrary,
-    producer: KafkaProducer,
-    guard: { readonly refused: string },
-    onLost: PublisherOptions['onLost'],
+    cluster: KafkaCluster,
+    producer: ProducerIdentity,
+    onLeaving: () => void,
   ) {
-    this.library = library
-    this.producer = producer
-    this.guard = guard
-    producer.once('client:close', () => {
-      if (this.isClosed) return
-      this.isClosed = true
-      onLost(new Error(guard.refused === '' ? 'the producer was closed' : guard.refused))
-    })
-    // Refresh the metadata before a retry, because the library would send every try to the same
-    // leader. Doing so halfway through the retry delay leaves time both for an election and for the
-    // reply.
-    producer.on('client:performWithRetry:retry', (operation, _attempt, _retries, delayMs) => {
-      if (operation !== 'produce') return
-      const topic = this.sendingTo
-      setTimeout(() => void this.fetchLeaders(topic, 'FRESH').catch(ignore), delayMs / 2).unref()
-    })
+    this.#library = library
+    this.#cluster = cluster
+    this.#producer = producer
+    this.#onLeaving = onLeaving
   }
 
   async publish(message: OutgoingMessage): Promise<Receipt> {
     const { destination, body, contentType, taskId } = message
     if (destination.type !== 'KAFKA') throw new PublishError('IMPOSSIBLE', 'not for Kafka')
     const { topic } = destination
+    const leaders = this.#cluster.leadersOf(topic) ?? (await this.#cluster.fetchLeaders(topic))
+    const key = Buffer.from(destination.key || taskId)
     const headers = new Map<Buffer, Buffer>()
-    let bytes = recordBytes + body.length
-    const all = contentType === '' ? {} : { 'content-type': contentType }
-    for (const [name, value] of Object.entries({ ...message.headers, ...all })) {
+    let bytes = recordBytes + key.length + body.length
+    const type = contentType === '' ? {} : { 'content-type': contentType }
+    for (const [name, value] of Object.entries({ ...message.headers, ...type })) {
       const [nameBytes, valueBytes] = [Buffer.from(name), Buffer.from(value)]
       headers.set(nameBytes, valueBytes)
       bytes += headerBytes + nameBytes.length + valueBytes.length
     }
-    const key = Buffer.from(destination.key || taskId)
     // Partition as the Java client does, so that equal keys from Java producers land in the same
     // partition and can be joined.
-    const partition =
-      (this.library.murmur2(key) & 0x7fff_ffff) % (await this.fetchLeaders(topic)).length
-    const record = { topic, partition, key, value: asBuffer(body), headers }
+    const index = (this.#library.murmur2(key) & 0x7fff_ffff) % leaders.length
+    const outage = this.#outages.get(leaders[index])
+    if (outage !== undefined && systemClock.monotonicMs() < outage.untilMs) {
+      outage.messageCount += 1
+      if (outage.messageCount > outageLimits.waitingMax) throw outage.failure
+    }
+    const name = formatPartition({ topic, index })
+    const partition = this.#partitions.get(name) ?? new KafkaPartition(topic, index, this.#producer)
+    this.#partitions.set(name, partition)
+    const record = { topic, partition: index, key, value: asBuffer(body), headers }
     return await new Promise((resolve, reject) => {
-      const entry = { message, record, bytes: bytes + key.length, resolve, reject }
-      this.queueOf(topic, partition).push(entry)
-      // The messages of one event loop turn are batched.
-      if (!this.isSending) {
-        this.isSending = true
-        setImmediate(() => void this.send())
-      }
+      partition.waiting.push({ message, record, bytes, resolve, reject })
+      if (!partition.isBusy) this.#release(partition)
     })
   }
 
-  /** Returns the topic's partitions. `leader` is negative for a partition that has no leader. */
-  private async fetchLeaders(topic: string, age: 'CACHED' | 'FRESH' = 'CACHED'): Promise<Leaders> {
-    if (this.isClosed) throw disconnectedError()
-    try {
-      const forceUpdate = age === 'FRESH'
-      const known = await this.producer.metadata({ topics: [topic], metadataMaxAge, forceUpdate })
-      const partitions = known.topics.get(topic)?.partitions ?? []
-      if (partitions.length > 0) return partitions
-    } catch (cause) {
-      throw this.classifyMetadataError(cause, topic)
-    }
-    throw new PublishError('REFUSED', `Kafka names no partition of topic ${topic}`)
-  }
-
-  private queueOf(topic: string, partition: number): Entry[] {
-    const queues = this.topics.get(topic) ?? new Map<number, Entry[]>()
-    this.topics.set(topic, queues)
-    const queue = queues.get(partition) ?? []
-    queues.set(partition, queue)
-    return queue
-  }
-
-  /**
-   * Sends the waiting messages in rounds. A round has one batch for each partition of one topic,
-   * and rounds never overlap (BROKER-9).
-   */
-  private async send(): Promise<void> {
-    for (const [topic, queues] of this.topics) {
-      // Round robin: the rest of this topic goes to the end of the map.
-      this.topics.delete(topic)
-      const batches = [...queues].map(([partition, queue]) => {
-        const batch = takeBatch(queue, batchMax, this.bytesMax.get(topic) ?? batchBytesMax)
-        if (queue.length === 0) queues.delete(partition)
-        return batch
-      })
-      if (queues.size > 0) this.topics.set(topic, queues)
-      this.sendingTo = topic
-      const led = await this.rejectLeaderlessBatches(topic, batches)
-      await Promise.all(led.map((batch) => this.sendBatch(topic, batch)))
-    }
-    this.isSending = false
-  }
-
-  /**
-   * Returns the batches whose partition has a leader. The others fail at once, because their
-   * retries would hold up the next round (BROKER-9).
-   */
-  private async rejectLeaderlessBatches(
-    topic: string,
-    batches: readonly Entry[][],
-  ): Promise<Entry[][]> {
-    const isLed = (leaders: Leaders, [first]: readonly Entry[]): boolean =>
-      (leaders[first?.record.partition ?? 0]?.leader ?? -1) >= 0
-    try {
-      const cached = await this.fetchLeaders(topic)
-      const isWhole = batches.every((batch) => isLed(cached, batch))
-      const leaders = isWhole ? cached : await this.fetchLeaders(topic, 'FRESH')
-      for (const { record, reject } of batches.filter((batch) => !isLed(leaders, batch)).flat()) {
-        const why = `partition ${record.partition} of topic ${topic} has no leader`
-        reject(new PublishError('UNSENT', why))
-      }
-      return batches.filter((batch) => isLed(leaders, batch))
-    } catch (error) {
-      for (const { reject } of batches.flat()) reject(error)
-      return []
-    }
-  }
-
-  private async sendBatch(topic: string, cut: readonly Entry[]): Promise<void> {
-    // Drop the messages whose deadline passed while they waited for other topics.
-    const batch = cut.filter(markSentOrReject)
-    if (batch.length === 0) return
-    const partition = batch[0]?.record.partition ?? 0
-    try {
-      if (this.isClosed) throw disconnectedError()
-      const messages = batch.map(({ record }) => record)
-      const { offsets = [] } = await this.producer.send({ messages })
-      const first = offsets[0]?.offset ?? 0n
-      for (const [i, { resolve }] of batch.entries()) {
-        resolve({ topic, partition, offset: String(first + BigInt(i)) })
-      }
-    } catch (error) {
-      const isTooLong = tooLong.includes(getKafkaErrorCode(flattenErrors(error).at(-1)))
-      if (isTooLong && batch.length > 1) {
-        const bytes = batch.reduce((sum, entry) => sum + entry.bytes, 0)
-        this.bytesMax.set(topic, Math.floor(bytes / 2))
-        this.queueOf(topic, partition).unshift(...batch)
-        return
-      }
-      const failure = isTooLong
-        ? messageTooLargeError(topic, batch[0], error)
-        : this.classifySendError(error, topic)
-      for (const { reject } of batch) reject(failure)
-    }
-  }
-
-  /** Converts a failure to fetch the topic's partitions. The message was not sent. */
-  private classifyMetadataError(cause: unknown, topic: string): PublishError {
-    const { refused } = this.guard
-    if (refused !== '') return new PublishError('UNSENT', refused, { cause, kind: 'BLOCKED' })
-    const last = flattenErrors(cause).at(-1)
-    if (codeOf(last) === 'PLT_KFK_USER') {
-      return new PublishError('REFUSED', `there is no topic ${topic}`, { cause })
-    }
-    const answer = getKafkaErrorCode(last)
-    if (answer !== '') return refusal(topic, answer, cause)
-    return disconnectedError(`no answer from Kafka: ${messageOf(last)}`, cause)
-  }
-
-  private classifySendError(error: unknown, topic: string): unknown {
-    if (error instanceof PublishError) return error
-    const { refused } = this.guard
-    if (refused !== '') {
-      return new PublishError('UNKNOWN', refused, { cause: error, kind: 'BLOCKED' })
-    }
-    const answers = flattenErrors(error).map(getKafkaErrorCode)
-    const ambiguousCode = answers.find((answer) => ambiguousErrorCodes.includes(answer))
-    if (ambiguousCode !== undefined) {
-      const why = `Kafka answered ${ambiguousCode} for topic ${topic}`
-      return new PublishError('UNKNOWN', why, { cause: error })
-    }
-    return answers.includes('') ? error : refusal(topic, answers.at(-1) ?? '', error)
-  }
-
   close(): void {
-    if (this.isClosed) return
-    this.isClosed = true
-    this.producer.close().catch(ignore)
+    this.#cluster.close()
+  }
+
+  #leaderOf({ topic, index }: KafkaPartition): string | undefined {
+    return this.#cluster.leadersOf(topic)?.[index]
+  }
+
+  /** Lets the partition take part in its leader's next request. */
+  #release(partition: KafkaPartition): void {
+    partition.isBusy = false
+    if (partition.batch === undefined && partition.waiting.length === 0) return
+    this.#ready.add(partition)
+    this.#planFlush()
+  }
+
+  /** The messages of one event loop turn are batched. */
+  #planFlush(): void {
+    if (!this.#isFlushPlanned) setImmediate(() => this.#flush())
+    this.#isFlushPlanned = true
+  }
+
+  #flush(): void {
+    this.#isFlushPlanned = false
+    if (this.#producer.epoch > epochMax) this.#onLeaving()
+    for (const [leader, partitions] of Map.groupBy(this.#ready, (each) => this.#leaderOf(each))) {
+      if (leader !== undefined && this.#busyBrokers.has(leader)) continue
+      for (const partition of partitions) {
+        this.#ready.delete(partition)
+        partition.isBusy = true
+        if (leader !== undefined) continue
+        const why = `partition ${partition.index} of topic ${partition.topic} has no leader`
+        void this.#recover(partition, new PublishError('UNSENT', why))
+      }
+      if (leader !== undefined) void this.#serveBroker(leader, partitions)
+    }
+  }
+
+  async #serveBroker(leader: string, partitions: readonly KafkaPartition[]): Promise<void> {
+    this.#busyBrokers.add(leader)
+    // No message is marked as sent until its broker has accepted the connection and the login.
+    await this.#cluster.connect(leader).then(
+      (connection) => {
+        this.#outages.delete(leader)
+        return this.#sendRequest(connection, this.#startBatches(partitions))
+      },
+      (cause: unknown) => {
+        const { message, kind } = toOpenError(cause, leader)
+        const failure = new PublishError('UNSENT', message, { cause, kind })
+        const untilMs = systemClock.monotonicMs() + outageLimits.durationMs
+        this.#outages.set(leader, { failure, untilMs, messageCount: 0 })
+        for (const partition of partitions) void this.#recover(partition, failure, leader)
+      },
+    )
+    this.#busyBrokers.delete(leader)
+    this.#planFlush()
+  }
+
+  /**
+   * Fills a request up to the size of one full batch. The library gives all its batches the same
+   * epoch. The partitions that are left out go first in the next request.
+   */
+  #startBatches(partitions: readonly KafkaPartition[]): Map<KafkaPartition, Batch> {
+    const batches = new Map<KafkaPartition, Batch>()
+    let roomBytes = batchBytesMax
+    let epoch: number | undefined
+    for (const partition of partitions) {
+      const fits = partition.epoch === epoch && partition.bytesMin <= roomBytes
+      const batch = batches.size === 0 || fits ? partition.startBatch(roomBytes) : undefined
+      if (batch === undefined) this.#release(partition)
+      else {
+        batches.set(partition, batch)
+        roomBytes -= batch.bytes
+        epoch = batch.epoch
+      }
+    }
+    return batches
+  }
+
+  async #sendRequest(
+    connection: KafkaConnection,
+    batches: ReadonlyMap<KafkaPartition, Batch>,
+  ): Promise<void> {
+    const [first] = batches.values()
+    if (first === undefined) return
+    const sequences = new this.#library.NumericMap()
+    for (const [partition, batch] of batches) {
+      sequences.set(formatPartition(partition), batch.sequence)
+    }
+    const records = [...batches.values()].flatMap(({ entries }) => entries.map((e) => e.record))
+    const numbers = { producerId: this.#producer.id, producerEpoch: first.epoch, sequences }
+    await connection.call('produce', allReplicas, replicationMsMax, records, numbers).then(
+      ({ responses }) => {
+        const topics = new Map(responses.map((each) => [each.name, each.partitionResponses]))
+        for (const [partition, batch] of batches) {
+          const answer = topics.get(partition.topic)?.find(({ index }) => index === partition.index)
+          if (answer?.errorCode === 0) {
+            partition.confirmBatch(answer.baseOffset)
+            this.#release(partition)
+          } else this.#handleErrorCode(partition, batch, answer?.errorCode)
+        }
+      },
+      (cause: unknown) => {
+        const why = `the connection to ${connection.place} broke off: ${messageOf(cause)}`
+        const failure = new PublishError('UNKNOWN', why, { cause, kind: 'CONNECT' })
+        for (const partition of batches.keys()) void this.#recover(partition, failure)
+      },
+    )
+  }
+
+  #handleErrorCode(partition: KafkaPartition, batch: Batch, code: number | undefined): void {
+    const { id, canRetry } = lookUpErrorCode(this.#library, code)
+    const failure = toBatchError(partition.topic, id)
+    if (tooLargeCodes.includes(id)) partition.splitBatch()
+    else if (forgottenCodes.includes(id) && batch.sequence > 0) partition.requeueBatch()
+    else if (canRetry) return void this.#recover(partition, failure)
+    else partition.failBatch(failure)
+    this.#release(partition)
+  }
+
+  /**
+   * Pauses a partition after a failure, asks who leads it now, and fails the messages that should
+   * not be tried again. `unreachable` is the leader to which nothing could be sent.
+   */
+  async #recover(
+    partition: KafkaPartition,
+    failure: PublishError,
+    unreachable?: string,
+  ): Promise<void> {
+    await delay(retryDelayMs)
+    const obstacle = await this.#cluster.fetchLeaders(partition.topic).then(
+      (leaders) => {
+        const isStuck = failure.outcome === 'UNSENT' && leaders[partition.index] === unreachable
+        return isStuck ? failure : undefined
+      },
+      (error: PublishError) => error,
+    )
+    if (obstacle?.isLost) this.#onLeaving()
+    // These messages are safe to retry, and would take the room of those for healthy partitions.
+    if (obstacle !== undefined) partition.failWaiting(obstacle)
+    const { batch } = partition
+    if (batch !== undefined) {
+      batch.failureCount += 1
+      if (failure.outcome === 'UNKNOWN') batch.doubt ??= failure
+      const isRecent = systemClock.monotonicMs() < batch.firstSentAtMs + doubtMsMax
+      const awaitsLeader = batch.doubt !== undefined && isRecent && !obstacle?.isLost
+      if (batch.failureCount >= triesMin && !awaitsLeader) partition.failBatch(obstacle ?? failure)
+    }
+    this.#release(partition)
   }
 }
 
-/** The error codes after which Kafka may nevertheless have stored the message. */
-const ambiguousErrorCodes: readonly string[] = [
-  // A leader also returns this if it appended the message but lost its leadership before the
-  // replicas confirmed.
-  'NOT_LEADER_OR_FOLLOWER',
-  'REQUEST_TIMED_OUT',
-  'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
-  'NETWORK_EXCEPTION',
-  'UNKNOWN_SERVER_ERROR',
-  'KAFKA_STORAGE_ERROR',
-  'DUPLICATE_SEQUENCE_NUMBER',
-]
-const tooLong: readonly string[] = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']
-
-function refusal(topic: string, answer: string, cause: unknown): PublishError {
-  return new PublishError('REFUSED', `Kafka refused it for topic ${topic}: ${answer}`, { cause })
-}
-
-function messageTooLargeError(
-  topic: string,
-  entry: Entry | undefined,
-  cause: unknown,
-): PublishError {
-  const why = `the message has about ${entry?.bytes} bytes, topic ${topic} takes fewer`
-  return new PublishError('IMPOSSIBLE', why, { cause })
-}
-
-/** Flattens nested AggregateErrors. */
-export function flattenErrors(error: unknown): unknown[] {
-  if (!(error instanceof AggregateError) || error.errors.length === 0) return [error]
-  return error.errors.flatMap(flattenErrors)
-}
-
-/** Returns the broker's error code, or '' if the error is not a reply from the broker. */
-export function getKafkaErrorCode(error: unknown): string {
-  if (codeOf(error) !== 'PLT_KFK_PROTOCOL') return ''
-  return String((error as { apiId?: unknown }).apiId)
+/** The library looks up a batch's sequence number by this name. */
+function formatPartition({ topic, index }: Pick<KafkaPartition, 'topic' | 'index'>): string {
+  return `${topic}:${index}`
 }
