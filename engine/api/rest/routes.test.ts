@@ -41,5 +41,6 @@ describe('REST paths', () => {
     const cancel = routes.find('POST', `${path}:17:cancel`)
     assert.deepEqual([...(cancel?.values.values() ?? [])], ['default', 'report:17'])
     assert.deepEqual(routes.verbsAt(path).toSorted(), ['DELETE', 'GET', 'PATCH'])
+    assert.deepEqual(routes.verbsAt(`${path}:cancel`), ['POST'])
   })
 })

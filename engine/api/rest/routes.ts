@@ -62,10 +62,11 @@ export class Routes {
     return undefined
   }
 
-  /** The verbs that a path supports. */
+  /** Lists a path's verbs. A custom method at its end is taken as one, and not as part of an id. */
   verbsAt(path: string): string[] {
     const known = this.bindings.filter(({ pattern }) => pattern.test(path))
-    return [...new Set(known.map(({ route }) => route.verb))]
+    const custom = known.filter(({ route }) => route.isCustom)
+    return [...new Set((custom.length > 0 ? custom : known).map(({ route }) => route.verb))]
   }
 }
 
