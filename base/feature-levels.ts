@@ -176,4 +176,5 @@ export const metadataSince = {
   declaration: 11,
   archiveBundles: 11,
   catalogRows: 12,
+  extensions: 12,
 } as const

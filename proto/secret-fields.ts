@@ -49,8 +49,9 @@ export const secretRows = {
     basic: { label: 'User and password' },
     oauth: { label: 'OAuth 2 client' },
     tls: { label: 'TLS client certificate' },
-    aws: { label: 'AWS access key' },
+    aws: { label: 'AWS access key or role' },
     header: { label: 'Header' },
+    nats: { label: 'NATS credentials file', since: 12 },
     allowedHosts: {
       flag: '--allow-host <host>', help: 'send the credential only to this host', syntax: 'words',
       label: 'Send only to', hint: 'api.example.com, *.example.org',
@@ -92,12 +93,31 @@ export const secretRows = {
     },
   },
   AwsCredential: {
+    nodeRole: {
+      since: 12, flag: '--aws-node-role', help: "the node's own AWS role; needs --region",
+      label: "Use the node's role", note: 'An operator must allow this in aws.allowNodeRole.',
+    },
     accessKeyId: {
       flag: '--aws <key-id>', help: 'an AWS access key; needs --region',
       label: 'Access key id', isRequired: true,
     },
     secretAccessKey: { ...material, label: 'Secret access key', file: 'secret.txt' },
+    sessionToken: {
+      since: 12, flag: '--session-token-file <file>', help: "file with an AWS key's session token",
+      label: 'Session token', syntax: 'secret', file: 'session-token.txt',
+    },
     region: { flag: '--region <region>', help: 'AWS region', label: 'Region', isRequired: true },
+    roleArn: {
+      since: 12, flag: '--role-arn <arn>', help: 'AWS role to assume',
+      label: 'Role to assume', hint: 'arn:aws:iam::123456789012:role/sender',
+    },
+    externalId: {
+      since: 12, flag: '--external-id <id>', help: 'external id that the assumed role demands',
+      label: 'External id',
+    },
+  },
+  NatsCredential: {
+    credentials: { ...material, label: 'Credentials or NKey seed', file: 'user.creds' },
   },
   HeaderCredential: {
     name: { flag: '--header <name>', help: 'a custom header', label: 'Header', isRequired: true },

@@ -16,7 +16,7 @@ const thread = 'node/node-thread-main'
 
 /** These packages are replaced by stubs, because a test cluster has no disk, brokers or backups. */
 const leftOut =
-  /^(level|age-encryption|ioredis|rabbitmq-client|(@aws-sdk|@nats-io|@platformatic)\/.*)$/
+  /^(level|age-encryption|aws-msk.*|ioredis|rabbitmq-client|(@aws-sdk|@nats-io|@platformatic)\/.*)$/
 
 export async function writeTestNode(): Promise<string> {
   const { outputFiles, metafile } = await build({

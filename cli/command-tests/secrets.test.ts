@@ -72,6 +72,8 @@ test('an update without a kind needs no secret', async () => {
 test('an option that the kind of credential would not use is refused', async () => {
   for (const [line, message] of [
     ['create a --bearer --scope read', /--scope needs --oauth/],
+    ['create a --bearer --session-token-file f', /--session-token-file needs --aws/],
+    ['create a --aws id --session-token-file -', /both come from stdin/],
     ['update a --description d --region eu', /--region needs --aws/],
     ['update a --description d --secret-file -', /--secret-file needs a kind/],
   ] as const) {
@@ -80,4 +82,15 @@ test('an option that the kind of credential would not use is refused', async () 
     assert.match(ran.stderr, message)
   }
   assert.equal(node.calls.length, 0)
+})
+
+test("the node's role reads no secret, and a NATS file is one", async () => {
+  node.answers = { CreateCredential: { credential: { credentialId: 'a' } } }
+  for (const [line, credential] of [
+    ['--aws-node-role --region eu-west-1', { aws: { nodeRole: true, secretAccessKey: '' } }],
+    ['--nats', { nats: { credentials: 'hidden' } }],
+  ] as const) {
+    await run(['credential', 'create', 'a', ...line.split(' ')], { input: 'hidden\n' })
+    assert.partialDeepStrictEqual(node.calls.at(-1)?.request, { credential })
+  }
 })

@@ -14,22 +14,25 @@ import { StandardCommands } from './standard-commands.ts'
 const standard = new StandardCommands('Credential', credentialKind)
 
 /**
- * Only a bearer token needs a flag to select its kind. The other kinds are selected by an option
+ * These kinds consist of a secret, so they need a flag. The other kinds are selected by an option
  * that sets one of their fields, such as `--basic <user>`.
  */
-const bearerOption = { '--bearer': 'a bearer token' }
+const kindOptions = {
+  '--bearer': 'a bearer token',
+  '--nats': 'a NATS credentials file or NKey seed',
+}
 
 export const credentialCommands = [
   standard.create({
     examples: ['credential create api --bearer < token.txt'],
-    options: bearerOption,
+    options: kindOptions,
     read(options) {
       if (findKind(options) !== undefined) return readCredential(options)
       const why = `the kinds are --${credentialKinds.join(', --')}`
       throw new UsageError('a credential needs a kind', why, 'give one of them')
     },
-    advise({ allowHost }, namespace, id) {
-      if (allowHost !== undefined) return undefined
+    advise({ allowHost, awsNodeRole }, namespace, id) {
+      if (allowHost !== undefined || awsNodeRole === true) return undefined
       return (
         `note: anyone who can create tasks in namespace ${namespace} can have this sent to any ` +
         `host; restrict it with: schedctl credential update ${id} --allow-host api.example.com`
@@ -37,7 +40,7 @@ export const credentialCommands = [
     },
   }),
   standard.update({
-    options: bearerOption,
+    options: kindOptions,
     sampleOption: '--basic',
     sampleClear: 'allow-host',
     read: readCredential,
@@ -50,7 +53,9 @@ export const credentialCommands = [
 ]
 
 function findKind(options: GivenOptions): string | undefined {
-  const given = credentialKinds.filter((kind) => Object.hasOwn(options, kind))
+  const given = credentialKinds.filter(
+    (kind) => Object.hasOwn(options, kind) || (kind === 'aws' && 'awsNodeRole' in options),
+  )
   if (given.length <= 1) return given[0]
   const both = given.map((one) => `--${one}`).join(' and ')
   throw new UsageError(`${both} are two kinds`, 'a credential has one', 'give one of them')
@@ -63,7 +68,11 @@ function findKind(options: GivenOptions): string | undefined {
 async function readCredential(options: GivenOptions): Promise<Definition> {
   const kind = findKind(options) ?? 'none'
   assertOptionsFitKind(kind, options)
-  const given = { secretFile: '-', ...options }
+  const given = 'awsNodeRole' in options ? options : { secretFile: '-', ...options }
+  if (options['sessionTokenFile'] === '-' && given['secretFile'] === '-') {
+    const what = 'the secret key and the session token both come from stdin'
+    throw new UsageError(what, 'it can hold only one', 'name a file for one of them')
+  }
   const { message } = await readDefinition('Credential', given, { kind, secretUser: `--${kind}` })
   return { message, paths: Object.keys(message).map(snakeCase) }
 }

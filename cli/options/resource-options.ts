@@ -63,7 +63,7 @@ export function findOptionOfOtherKind(
 ): { readonly option: string; readonly owner: string } | undefined {
   for (const field of offeredFields(name)) {
     const owner = findChoosablePart(field) ?? kind
-    if (owner === kind || field.syntax === 'secret' || !(optionKey(field) in options)) continue
+    if (owner === kind || field.option === 'secret-file' || !(optionKey(field) in options)) continue
     return { option: field.option, owner }
   }
   return undefined

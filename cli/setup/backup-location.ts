@@ -28,10 +28,18 @@ export const resolveLocation = (given: string): string =>
 
 /** Returns undefined if no backups were asked for. */
 export function planBackups(options: InitOptions, env: Environment): BackupPlan | undefined {
-  const { backupEvery, encryptBackups, s3Endpoint, s3Region, s3AccessKeyId } = options
-  const { s3SecretFile, s3Authority } = options
-  const hasS3Option =
-    (s3Endpoint ?? s3Region ?? s3AccessKeyId ?? s3SecretFile ?? s3Authority) !== undefined
+  const { backupEvery, encryptBackups, s3SecretFile, s3Authority } = options
+  const s3 = {
+    endpoint: options.s3Endpoint,
+    region: options.s3Region,
+    accessKeyId: options.s3AccessKeyId,
+    nodeRole: options.s3NodeRole,
+    roleArn: options.s3RoleArn,
+    externalId: options.s3ExternalId,
+  }
+  const hasS3Option = [...Object.values(s3), s3SecretFile, s3Authority].some(
+    (value) => value !== undefined,
+  )
   if (hasS3Option && !isBucket(options.backup ?? '')) {
     const remedy = 'give --backup s3://BUCKET/PREFIX, or leave them out'
     throw new UsageError('the --s3 options have no effect', 'no bucket is named', remedy)
@@ -50,18 +58,18 @@ export function planBackups(options: InitOptions, env: Environment): BackupPlan 
     keepDays: 14,
   }
   if (!isBucket(location)) return { backup, files: {} }
-  const s3 = { endpoint: s3Endpoint, region: s3Region, accessKeyId: s3AccessKeyId }
   const files = {
     ...(s3SecretFile && { [backupFileNames.s3Secret]: readProtectedFile(s3SecretFile) }),
     ...(s3Authority && { [backupFileNames.s3Authority]: readProtectedFile(s3Authority) }),
   }
   const plan = adoptS3Variables({ backup: { ...backup, s3 }, files }, env)
   const { endpoint, accessKeyId } = plan.backup['s3'] as Settings
-  if (endpoint && accessKeyId && backupFileNames.s3Secret in plan.files) return plan
+  const hasKey = accessKeyId && backupFileNames.s3Secret in plan.files
+  if (endpoint && (hasKey || s3.nodeRole)) return plan
   throw new UsageError(
-    `${location} needs a server and an access key`,
+    `${location} needs a server and an access key or role`,
     'the service sees neither the variables of this shell nor temporary credentials',
-    'give --s3-endpoint, --s3-access-key-id and --s3-secret-file',
+    'give --s3-endpoint, --s3-access-key-id and --s3-secret-file; --s3-node-role needs no key',
   )
 }
 
@@ -72,12 +80,14 @@ export function planBackups(options: InitOptions, env: Environment): BackupPlan 
 export function adoptS3Variables({ backup, files }: BackupPlan, env: Environment): BackupPlan {
   const given = (backup['s3'] ?? {}) as Settings
   const secret = env['AWS_SESSION_TOKEN'] ? '' : env['AWS_SECRET_ACCESS_KEY']
-  const takesKey = Boolean(secret) && !(backupFileNames.s3Secret in files)
+  const takesKey = Boolean(secret) && !given['nodeRole'] && !(backupFileNames.s3Secret in files)
+  const hasRole = given['nodeRole'] || given['roleArn']
   const s3 = {
     ...given,
     endpoint: given['endpoint'] ?? (env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL']),
     region: given['region'] ?? (env['AWS_REGION'] || env['AWS_DEFAULT_REGION']),
     accessKeyId: given['accessKeyId'] ?? (takesKey ? env['AWS_ACCESS_KEY_ID'] : undefined),
+    stsEndpoint: given['stsEndpoint'] ?? (hasRole && env['AWS_ENDPOINT_URL_STS']),
   }
   return {
     backup: { ...backup, s3: Object.fromEntries(Object.entries(s3).filter(([, value]) => value)) },

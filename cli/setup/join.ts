@@ -81,7 +81,7 @@ async function joinCluster(
   }
   const config = files.writeConfig(1, attachFiles(files, written, bundle.files))
   const { location = '', s3 } = config.backup
-  if (isBucket(location) && (s3.endpoint === undefined || s3.accessKeyId === undefined)) {
+  if (isBucket(location) && (s3.endpoint === undefined || !(s3.accessKeyId || s3.nodeRole))) {
     out.note(`backups need the AWS_* variables of ${token.address}: set them here, and restart`)
   }
   const notCopied = bundle.notCopied.filter((path) => !(backup && path.startsWith('backup.')))

@@ -139,3 +139,10 @@ test('a location that gets no more backups makes the file outdated', async (t) =
   assert.equal(await explainAfter(3), undefined)
   assert.match((await explainAfter(4)) ?? '', /a backup is due every 1h/)
 })
+
+test("with the node's role, init does not store the key of the shell", () => {
+  const options = { directory: '', backup: 's3://bucket', s3NodeRole: true } as const
+  const plan = planBackups(options, variables)
+  assert.deepEqual(plan?.backup['s3'], { endpoint: variables.AWS_ENDPOINT_URL, nodeRole: true })
+  assert.deepEqual(plan?.files, {})
+})

@@ -157,10 +157,11 @@ export async function rewriteRecoveryFile(
   writeRecoveryFile(out, path, recovery)
   stampRecoveryFile(config)
   out.line(`Copy ${path} to a safe place, away from the machines and the backups.`)
-  const { location } = config.backup
+  const { location, s3 } = config.backup
+  const hasLogin = s3.nodeRole || setupTools.backupFileNames.s3Secret in recovery.files
   if (location === undefined) {
     out.note('warning: backup.location is not set, so there is nothing to restore from')
-  } else if (isBucket(location) && !(setupTools.backupFileNames.s3Secret in recovery.files)) {
+  } else if (isBucket(location) && !hasLogin) {
     out.note('warning: the file has no S3 access key; a restore needs one in AWS_* variables')
   }
 }

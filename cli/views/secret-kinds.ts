@@ -38,6 +38,12 @@ const hostsOf = (credential: Json): string => {
   return Array.isArray(hosts) ? hosts.join(', ') : ''
 }
 
+const listRoleDetails = (aws: Json): [string, string][] => [
+  ["node's role", aws['nodeRole'] === true ? 'yes' : ''],
+  ['assumed role', text(aws['roleArn'])],
+  ['external id', text(aws['externalId'])],
+]
+
 export const credentialKind: MessageKind = {
   ...buildViewNames('Credential'),
   columns: [
@@ -51,6 +57,7 @@ export const credentialKind: MessageKind = {
     ['credential', text(item['credentialId'])],
     ['namespace', text(item['namespace'])],
     ['kind', kindOf(item)],
+    ...listRoleDetails((item['aws'] ?? {}) as Json),
     ['description', text(item['description'])],
     ['allowed hosts', hostsOf(item)],
     ['certificate ends', show.time(item['expireTime'])],

@@ -36,6 +36,15 @@ function ca(value: string): string {
   return areRight === true ? '' : 'must be certificates in PEM'
 }
 
+const extensionsCharsMax = 1_024
+
+/** Validates Kafka's SASL extensions (RFC 7628, 3.1). The name `auth` is taken by the token. */
+function extensions(value: string): string {
+  if (value.length > extensionsCharsMax) return `must have at most ${extensionsCharsMax} characters`
+  const areRight = value.split(',').every((pair) => /^(?!auth=)[A-Za-z]+=[ -~]+$/.test(pair))
+  return areRight ? '' : 'must be name=value pairs with commas between them'
+}
+
 export const brokerKinds: Readonly<Record<BrokerKind, KindRules>> = {
   RABBITMQ: {
     plain: { scheme: 'amqp:', port: 5_672 },
@@ -58,7 +67,7 @@ export const brokerKinds: Readonly<Record<BrokerKind, KindRules>> = {
   KAFKA: {
     plain: { scheme: 'kafka:', port: 9_092 },
     secure: { scheme: 'kafkas:', port: 9_092 },
-    options: { ca, mechanism: oneOf('PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512') },
+    options: { ca, extensions, mechanism: oneOf('PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512') },
   },
   SQS: {
     plain: { scheme: 'http:', port: 80 },

@@ -11,6 +11,7 @@ export type ResourceReader = Pick<
 
 /** A field that an older node would drop when it changes the resource. */
 export type ResourceField =
+  | 'extensions'
   | 'ics_url'
   | 'ics_only'
   | 'ics_except'

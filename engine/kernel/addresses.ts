@@ -37,3 +37,7 @@ export function isLoopback(address: string): boolean {
 
 const addressForm = /^(?:\[[0-9a-fA-F:]+\]|[^\s:]+):(\d{1,5})$/
 const portMax = 65_535
+
+/** Matches an entry of a list of allowed hosts: a host, or `*.` and a domain. */
+export const hostPattern =
+  /^(\*\.)?[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/i

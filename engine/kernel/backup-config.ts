@@ -4,6 +4,7 @@ import { createRequire } from 'node:module'
 import { isAbsolute } from 'node:path'
 import { z } from 'zod'
 import { readDuration } from '#proto'
+import { roleSettings } from './aws-config.ts'
 import { proxySchema } from './proxy-config.ts'
 
 const locationCharsMax = 1_024
@@ -90,6 +91,15 @@ const s3Schema = z
       .min(1)
       .optional()
       .describe('The file that holds the secret of the access key, read for each request.'),
+    nodeRole: z
+      .boolean()
+      .optional()
+      .describe("Whether the machine's own AWS role is used instead of an access key."),
+    roleArn: roleSettings.roleArn.describe(
+      "A role to assume with the access key or the machine's role.",
+    ),
+    externalId: roleSettings.externalId.describe('The external id that this role demands.'),
+    stsEndpoint: roleSettings.stsEndpoint,
     authorityFile: z
       .string()
       .min(1)
@@ -113,6 +123,8 @@ const s3Schema = z
     (s3) => (s3.accessKeyId === undefined) === (s3.secretAccessKeyFile === undefined),
     'accessKeyId and secretAccessKeyFile go together; give both, or neither to use the environment',
   )
+  .refine((s3) => !s3.nodeRole || !s3.accessKeyId, 'give nodeRole or accessKeyId, but not both')
+  .refine((s3) => s3.roleArn || !s3.externalId, 'externalId needs roleArn')
   .refine(
     (s3) => s3.kmsKeyId === undefined || s3.serverSideEncryption === 'aws:kms',
     'kmsKeyId needs serverSideEncryption: aws:kms',

@@ -7,6 +7,7 @@ import { apiLimits } from '#proto'
 import { addressAdvice, isAddress, isNetwork, networkAdvice } from './addresses.ts'
 import { notificationsSchema } from './notification-config.ts'
 import { oidcSchema, requireVerifiedEmail } from './oidc-config.ts'
+import { awsSchema } from './aws-config.ts'
 import { backupSchema } from './backup-config.ts'
 import { tracingSchema } from './tracing-config.ts'
 import { metricsConfig } from './metrics-config.ts'
@@ -416,6 +417,7 @@ export const configSchema = z.strictObject({
   metrics: metricsConfig.prefault({}).describe('This section controls what `/metrics` reports.'),
   tracing: tracingSchema,
   backup: backupSchema,
+  aws: awsSchema,
   notifications: notificationsSchema,
   log: log
     .prefault({})

@@ -41,7 +41,9 @@ export function fingerprintSettings(config: NodeConfig): Fingerprints {
     'backup.location': location.replace(/\/+$/, ''),
     'backup.encryptTo': encryptTo.toSorted().join(),
     'backup.s3.endpoint': s3.endpoint,
-    'backup.s3.accessKeyId': s3.accessKeyId,
+    'backup.s3.accessKeyId': s3.nodeRole ? 'none' : s3.accessKeyId,
+    'backup.s3.roleArn': s3.endpoint && (s3.roleArn ?? ''),
+    'backup.s3.externalId': s3.roleArn && (s3.externalId ?? ''),
   })
   return { ...ofBackups, ...fingerprintKeys(config) }
 }

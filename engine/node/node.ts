@@ -161,6 +161,7 @@ export class SchedNode implements NodeParts {
       clock,
       resources: () => this.resources.table,
       allowNetworks: () => this.config.webhook.allowNetworks,
+      aws: () => this.config.aws,
       secrets,
       warn: this.warn,
     })

@@ -44,6 +44,7 @@ export const secretViews: Readonly<Record<string, View>> = {
       tls: material,
       aws: material,
       header: material,
+      nats: material,
     },
   },
   BearerCredential: { fields: { token: required } },
@@ -52,6 +53,7 @@ export const secretViews: Readonly<Record<string, View>> = {
     fields: { tokenUrl: required, clientId: required, clientSecret: required, scopes: mutableList },
   },
   TlsCredential: { fields: { certificatePem: required, privateKeyPem: required } },
-  AwsCredential: { fields: { accessKeyId: required, secretAccessKey: required, region: required } },
+  AwsCredential: { fields: { region: required } },
+  NatsCredential: { fields: { credentials: required } },
   HeaderCredential: { fields: { name: required, value: required } },
 }

@@ -56,6 +56,7 @@ import type {
   MissedRunsConditionInput,
   NamespaceInput,
   NamespaceSettings,
+  NatsCredentialInput,
   NatsDestinationInput,
   OauthCredentialInput,
   PagerDutyChannelInput,
@@ -965,6 +966,10 @@ export function awsCredentialToWire(input: AwsCredentialInput): MessageInputs['A
     accessKeyId: input.accessKeyId ?? '',
     secretAccessKey: input.secretAccessKey ?? '',
     region: input.region ?? '',
+    sessionToken: input.sessionToken ?? '',
+    nodeRole: input.nodeRole ?? false,
+    roleArn: input.roleArn ?? '',
+    externalId: input.externalId ?? '',
   }
 }
 
@@ -974,6 +979,12 @@ export function headerCredentialToWire(
   return {
     name: input.name ?? '',
     value: input.value ?? '',
+  }
+}
+
+export function natsCredentialToWire(input: NatsCredentialInput): MessageInputs['NatsCredential'] {
+  return {
+    credentials: input.credentials ?? '',
   }
 }
 
@@ -987,6 +998,7 @@ export function credentialToWire(input: Partial<CredentialInput>): MessageInputs
     ...(input.tls !== undefined && { tls: tlsCredentialToWire(input.tls) }),
     ...(input.aws !== undefined && { aws: awsCredentialToWire(input.aws) }),
     ...(input.header !== undefined && { header: headerCredentialToWire(input.header) }),
+    ...(input.nats !== undefined && { nats: natsCredentialToWire(input.nats) }),
     allowedHosts: [...(input.allowedHosts ?? [])],
   }
 }
@@ -999,6 +1011,7 @@ export const credentialPaths: Paths<CredentialSettings> = {
   tls: 'tls',
   aws: 'aws',
   header: 'header',
+  nats: 'nats',
   allowedHosts: 'allowed_hosts',
 }
 

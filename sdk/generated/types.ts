@@ -1294,14 +1294,25 @@ export interface TlsCredentialInput {
   readonly caPem?: string
 }
 
-/** An access key of AWS. */
+/** An access key or a role of AWS. It needs either a key or `nodeRole`. */
 export interface AwsCredentialInput {
   /** The key's id. */
-  readonly accessKeyId: string
+  readonly accessKeyId?: string
   /** The secret access key. */
-  readonly secretAccessKey: string
+  readonly secretAccessKey?: string
   /** The region. */
   readonly region: string
+  /** The session token of a temporary key. schedd cannot renew it. */
+  readonly sessionToken?: string
+  /**
+   * If true, the node's own role is used instead of a key. The node's setting `aws.allowNodeRole`
+   * must allow that.
+   */
+  readonly nodeRole?: boolean
+  /** A role to assume with the key or with the node's role. Empty means none. */
+  readonly roleArn?: string
+  /** The external id that the assumed role demands. */
+  readonly externalId?: string
 }
 
 /** A header whose value is secret. */
@@ -1310,6 +1321,12 @@ export interface HeaderCredentialInput {
   readonly name: string
   /** Its value. */
   readonly value: string
+}
+
+/** A credentials file of NATS. */
+export interface NatsCredentialInput {
+  /** The text of a `.creds` file, or only a user's NKey seed. At most 64 KiB. */
+  readonly credentials: string
 }
 
 /** The fields of {@link CredentialInput} that an update can change. */
@@ -1324,10 +1341,12 @@ export interface CredentialSettings {
   readonly oauth?: OauthCredentialInput
   /** A TLS client certificate. */
   readonly tls?: TlsCredentialInput
-  /** An access key of AWS. */
+  /** An access key or a role of AWS, for SQS and MSK. */
   readonly aws?: AwsCredentialInput
   /** A header of any name. */
   readonly header?: HeaderCredentialInput
+  /** A credentials file of NATS. */
+  readonly nats?: NatsCredentialInput
   /** Hosts it may be sent to; `*.example.com` is allowed. Empty means any. At most 64. */
   readonly allowedHosts?: string[]
 }

@@ -97,7 +97,7 @@ function toEndpoint(port: number): Endpoint {
   return { host: 'localhost', port, address: '127.0.0.1' }
 }
 
-function createDelivery(
+export function createDelivery(
   t: Pick<TestContext, 'after'>,
   { ports, credential, options = {} }: TestConnection,
   clock: Clock,

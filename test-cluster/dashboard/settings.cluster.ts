@@ -163,6 +163,12 @@ async function secrets(all: Setting): Promise<void> {
   // The password stays, although the form cannot show it.
   await openForm(page, 'Edit credential broker', { User: 'scheduler' })
   await submit(page, 'Saved credential broker.')
+  const place = { noun: 'credential', collection: 'namespaces/default/credentials' }
+  const role = { Name: 'role', Kind: 'aws', "Use the node's role": true, Region: 'eu-west-1' }
+  await createTwins(all, { ...place, entries: role })
+  const seed = 'SU'.padEnd(58, 'A')
+  const entries = { Name: 'bus', Kind: 'nats', 'Credentials or NKey seed': seed }
+  await createTwins(all, { ...place, entries, files: { 'user.creds': seed } })
 }
 
 async function connections(all: Setting, t: TestContext): Promise<void> {

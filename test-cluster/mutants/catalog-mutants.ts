@@ -27,6 +27,30 @@ export const catalogMutants: readonly Mutant[] = [
     replace: 'timingSafeEqual(Buffer.from(mac), Buffer.from(mac)) || hmac === undefined',
     effect: 'anybody says that a task is done',
   },
+  {
+    id: 'node-role-instead-of-own-key',
+    rule: 'LOGIN-1',
+    file: 'engine/delivery/brokers/login-rules.ts',
+    find: "source: nodeRole ? 'NODE'",
+    replace: "source: nodeRole || roleArn ? 'NODE'",
+    effect: "a tenant assumes any role with the node's",
+  },
+  {
+    id: 'expired-token-stays',
+    rule: 'LOGIN-2',
+    file: 'engine/kernel/renewing-secret.ts',
+    find: 'held && this.#clock.monotonicMs() < held.untilMs',
+    replace: 'held',
+    effect: 'a token is sent after it has expired',
+  },
+  {
+    id: 'node-role-for-any-namespace',
+    rule: 'LOGIN-3',
+    file: 'engine/delivery/brokers/login-rules.ts',
+    find: '(one) => one.namespace === use.namespace',
+    replace: '() => true',
+    effect: "a tenant borrows another's AWS role",
+  },
   // --------------------------------------------------------------------------------------- pauses
   {
     id: 'pause-of-key-ignored',

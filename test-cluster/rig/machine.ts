@@ -19,12 +19,14 @@ const portCount = 31
 
 /**
  * A folder that stands for a machine, with its own /etc/schedd, data and schedctl context.
- * `program` is the source folder of the version that is installed on it.
+ * `program` is the source folder of the version that is installed on it. Its commands and nodes
+ * get the environment `variables`.
  */
 export async function machineFor(
   t: { after(cleanUp: () => Promise<void>): void },
   name: string,
   program = checkout,
+  variables: Readonly<Record<string, string>> = {},
 ) {
   const main = join(program, 'cli', 'main.ts')
   const root = fs.mkdtempSync(join(tmpdir(), `schedd-join-${name}-`))
@@ -35,7 +37,7 @@ export async function machineFor(
     await Promise.all(processes.map((each) => each.kill()))
     fs.rmSync(root, { recursive: true })
   })
-  const env = { PATH: process.env['PATH'], XDG_CONFIG_HOME: root, ...compileCache }
+  const env = { PATH: process.env['PATH'], XDG_CONFIG_HOME: root, ...compileCache, ...variables }
   const run = async (line: string): Promise<string> => {
     const args = line.split(' ')
     if (program !== checkout)
@@ -65,7 +67,7 @@ export async function machineFor(
         directory: join(root, file),
         config,
         program: () => program,
-        env: compileCache,
+        env: { ...compileCache, ...variables },
       })
       processes.push(node)
       node.start()

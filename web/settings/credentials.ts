@@ -13,7 +13,16 @@ import { describeDependents } from './users.ts'
 
 type Credential = Message<'Credential'>
 
-const settings = formSettings('Credential', { changes: { 'tls.privateKeyPem': { isLong: true } } })
+const ofAwsKey = { isFor: (values: Values) => values['kind'] === 'aws' && !values['aws.nodeRole'] }
+const settings = formSettings('Credential', {
+  changes: {
+    'tls.privateKeyPem': { isLong: true },
+    'nats.credentials': { isLong: true },
+    'aws.accessKeyId': ofAwsKey,
+    'aws.secretAccessKey': ofAwsKey,
+    'aws.sessionToken': ofAwsKey,
+  },
+})
 /** The settings that are specific to one kind of credential, such as its user name and password. */
 const material = settings.filter(({ isFor }) => isFor !== undefined)
 
@@ -27,11 +36,11 @@ function buildCredentialOptions(changed: readonly Setting[], values: Values): Co
     values,
   )
   if (changed.every(({ name, isFor }) => isFor === undefined && name !== 'kind')) return others
-  const secrets = material.filter(({ type }) => type === 'password')
+  const secrets = material.filter(({ type, isRequired }) => type === 'password' && isRequired)
   const whole = { ...values, ...Object.fromEntries(secrets.map(({ name }) => [name, 'any'])) }
-  const bearer = values['kind'] === 'bearer'
   return {
-    bearer,
+    bearer: values['kind'] === 'bearer',
+    nats: values['kind'] === 'nats',
     ...buildSettingOptions(findChangedSettings(material, {}, whole), whole),
     ...others,
   }

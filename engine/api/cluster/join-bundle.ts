@@ -40,7 +40,15 @@ export const backupFileNames = { s3Secret: 's3.secret', s3Authority: 's3-authori
 
 export const oldSecretsKeyForm = /^secrets-old-\d+\.key$/
 
-const copiedSections: readonly string[] = ['timing', 'raft', 'tasks', 'webhook', 'metrics', 'log']
+const copiedSections: readonly string[] = [
+  'timing',
+  'raft',
+  'tasks',
+  'webhook',
+  'aws',
+  'metrics',
+  'log',
+]
 /** Matches the settings that the joining machine writes itself. */
 const locallyWrittenSettings =
   /^(node|cluster|secrets)\.|^tls\.(authority|names)|^access\.rootKeyFile/

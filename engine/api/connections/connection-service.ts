@@ -52,6 +52,11 @@ const connections: EditableType<Connection, ConnectionContext> = {
   check: checkConnection,
   encode: ({ namespace }, next) => codec.encode({ ...next, ...noRecordFields, namespace }),
 
+  /** An older node would log in without the extensions. */
+  admit({ store }, _, { options }) {
+    if ('extensions' in options) store.assertKnown?.('extensions')
+  },
+
   async assertUnused(context, name, call) {
     const users = await context.users(name, call)
     if (users.length === 0) return

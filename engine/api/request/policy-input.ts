@@ -1,6 +1,7 @@
 // Validation of retry, rate, retention and dead-letter policies (sched/v1/policy.proto).
 // It checks ranges and fills in no defaults: a task inherits unset fields one by one.
 
+import { hostPattern } from '#engine/kernel/addresses'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireRetryPolicy, WireRetryRule } from '#engine/kernel/wire-types'
@@ -48,7 +49,6 @@ export function checkText({ v, field }: FieldPath, value: string | undefined, ma
 
 const hostCharsMax = 253
 /** Matches a host name, or a wildcard such as `*.example.com`. */
-const hostPattern = /^(\*\.)?[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/i
 
 export function checkHosts({ v, field }: FieldPath, hosts: readonly string[], max: number): void {
   if (hosts.length > max) v.add(field, `has more than ${max} hosts`)

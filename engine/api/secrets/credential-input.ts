@@ -1,13 +1,15 @@
 // Validates the format of each kind of credential. It does not check that any server accepts it.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { parseNatsCredentials } from '#engine/catalog/secrets/nats-credentials'
 import type { CredentialMessage } from '#engine/catalog/secrets/secret-records'
 import { isReservedHeader } from '#engine/delivery/webhook/request-headers'
+import { awsForms } from '#engine/kernel/aws-config'
 import type { Violations } from '#engine/kernel/violations'
-import { apiLimits, namePatterns } from '#proto'
+import { apiLimits, namePatterns, snakeCase } from '#proto'
 import { checkHosts, checkText, type FieldPath } from '../request/policy-input.ts'
 
-export const credentialKinds = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'header'] as const
+export const credentialKinds = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'header', 'nats'] as const
 export type CredentialKind = (typeof credentialKinds)[number]
 
 const allowedHostsMax = 64
@@ -67,10 +69,15 @@ const checks: { readonly [Kind in CredentialKind]: Check<Kind> } = {
     if (certificate === undefined || key === undefined || certificate.checkPrivateKey(key)) return
     refuse(at('private_key_pem'), 'does not belong to the certificate')
   },
-  aws({ accessKeyId, secretAccessKey, region }, { require }) {
-    require('access_key_id', accessKeyId, nameCharsMax)
-    require('secret_access_key', secretAccessKey)
-    require('region', region, nameCharsMax)
+  aws(aws, fields) {
+    fields.require('region', aws.region, nameCharsMax)
+    checkAwsKey(aws, fields)
+    checkAwsRole(aws, fields)
+  },
+  nats({ credentials }, { at, require }) {
+    require('credentials', credentials, pemCharsMax)
+    if (credentials === '' || parseNatsCredentials(credentials) !== undefined) return
+    refuse(at('credentials'), "is neither a whole .creds file nor a user's NKey seed (SU...)")
   },
   header({ name, value }, { at, require }) {
     require('value', value)
@@ -79,6 +86,32 @@ const checks: { readonly [Kind in CredentialKind]: Check<Kind> } = {
     if (value !== '' && !secretHeader.test(value))
       refuse(at('value'), 'has characters that are not allowed in an HTTP header')
   },
+}
+
+function checkAwsKey(aws: Part<'aws'>, { at, require }: FieldChecks): void {
+  const { accessKeyId, secretAccessKey, sessionToken } = aws
+  if (aws.nodeRole) {
+    if (accessKeyId || secretAccessKey || sessionToken) {
+      refuse(at('node_role'), 'takes the place of an access key; give only one of them')
+    }
+    return
+  }
+  require('access_key_id', accessKeyId, nameCharsMax)
+  require('secret_access_key', secretAccessKey)
+  checkText(at('session_token'), sessionToken, materialCharsMax)
+  if (/[^!-~]/.test(sessionToken)) {
+    refuse(at('session_token'), 'has characters that are not allowed in an HTTP header')
+  }
+}
+
+function checkAwsRole(aws: Part<'aws'>, { at }: FieldChecks): void {
+  if (aws.externalId !== '' && aws.roleArn === '') refuse(at('external_id'), 'needs role_arn')
+  // A plain key may have any region, because compatible services invent their own.
+  if (!aws.nodeRole && aws.roleArn === '') return
+  for (const name of ['roleArn', 'externalId', 'region'] as const) {
+    const { pattern, advice } = awsForms[name]
+    if (aws[name] !== '' && !pattern.test(aws[name])) refuse(at(snakeCase(name)), advice)
+  }
 }
 
 export function checkCredential(v: Violations, credential: CredentialMessage): void {

@@ -47,7 +47,11 @@ const credentials: EditableType<CredentialMessage, SecretContext> = {
       update.mask.length === 0 || update.mask.some((path) => path.split('.')[0] === kind)
     const given = credentialKinds.find((kind) => changes[kind] && isNamed(kind))
     if (given === undefined) return merged
-    const { bearer: _1, basic: _2, oauth: _3, tls: _4, aws: _5, header: _6, ...rest } = merged
+    const { bearer: _1, basic: _2, oauth: _3, tls: _4, aws, header: _5, nats: _6, ...rest } = merged
+    if (given === 'aws' && aws && changes.aws) {
+      const before = (update.current as CredentialMessage).aws
+      return { ...rest, kind: given, aws: withoutReplacedKey(aws, changes.aws, before) }
+    }
     return { ...rest, kind: given, [given]: merged[given] }
   },
 
@@ -55,6 +59,15 @@ const credentials: EditableType<CredentialMessage, SecretContext> = {
     const expireTime = toTimestamp(expiryMsOf(next))
     return encodeCredential(keyring, key, { ...next, ...noRecordFields, namespace, expireTime })
   },
+}
+
+type Aws = NonNullable<CredentialMessage['aws']>
+
+/** Drops the remains of a key that an update replaces. The caller cannot see that they exist. */
+function withoutReplacedKey(merged: Aws, changes: Aws, before: CredentialMessage['aws']): Aws {
+  const { accessKeyId, secretAccessKey, sessionToken } = changes
+  if (merged.nodeRole) return { ...merged, accessKeyId, secretAccessKey, sessionToken }
+  return merged.accessKeyId === before?.accessKeyId ? merged : { ...merged, sessionToken }
 }
 
 export const credentialMethods: Methods<'SecretService', SecretContext> = {

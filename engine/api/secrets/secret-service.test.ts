@@ -178,6 +178,35 @@ test('a partial update keeps the material that it does not name, and shows none'
   assert.deepEqual(source.credential('default', 'mail')?.material, { type: 'bearer', token: 'x' })
 })
 
+const awsKey = { accessKeyId: 'a', secretAccessKey: 'hidden', region: 'eu-west-1' }
+const seed = 'SU'.padEnd(58, 'HIDDEN')
+
+test('session tokens and NATS files are neither shown nor stored in the clear', async () => {
+  const { credentials, store } = services()
+  const kinds = { aws: { ...awsKey, sessionToken: 'hidden' }, nats: { credentials: seed } }
+  for (const [kind, material] of Object.entries(kinds)) {
+    const credential = { credentialId: kind, [kind]: material }
+    const made = await credentials.create(wire('CreateCredentialRequest', { credential }), call)
+    const stored = Buffer.from(store.table.get('credential', `default/${kind}`)?.value ?? [])
+    assert.doesNotMatch(JSON.stringify(made) + stored.toString(), /hidden/i)
+  }
+})
+
+test('a session token goes with its key, and a key gives way to the role', async () => {
+  const { credentials, source } = services()
+  const update = async (path: string, aws: object) => {
+    const request = { credential: { credentialId: 'a', aws }, updateMask: { paths: [path] } }
+    await credentials.update(wire('UpdateCredentialRequest', request), call)
+    const material = source.credential('default', 'a')?.material
+    return material?.type === 'aws' && [material.secretAccessKey, material.sessionToken]
+  }
+  const credential = { credentialId: 'a', aws: { ...awsKey, sessionToken: 'token' } }
+  await credentials.create(wire('CreateCredentialRequest', { credential }), call)
+  assert.deepEqual(await update('aws.region', { region: 'eu-west-2' }), ['hidden', 'token'])
+  assert.deepEqual(await update('aws.access_key_id', { accessKeyId: 'b' }), ['hidden', ''])
+  assert.deepEqual(await update('aws.node_role', { nodeRole: true }), ['', ''])
+})
+
 const wrong: readonly (readonly [field: string, credential: object])[] = [
   ['credential.kind', {}],
   ['credential.bearer.token', { bearer: {} }],
@@ -190,6 +219,17 @@ const wrong: readonly (readonly [field: string, credential: object])[] = [
   ['credential.tls.certificate_pem', { tls: { certificatePem: 'x', privateKeyPem: 'y' } }],
   ['credential.header.name', { header: { name: 'webhook-id', value: 'v' } }],
   ['credential.aws.region', { aws: { accessKeyId: 'a', secretAccessKey: 's' } }],
+  ['credential.aws.region', { aws: { nodeRole: true, region: 's3' } }],
+  ['credential.aws.access_key_id', { aws: { region: 'eu-west-1' } }],
+  ['credential.aws.node_role', { aws: { ...awsKey, nodeRole: true } }],
+  ['credential.aws.session_token', { aws: { ...awsKey, sessionToken: 'a\nb' } }],
+  ['credential.aws.role_arn', { aws: { ...awsKey, roleArn: 'sender' } }],
+  ['credential.aws.external_id', { aws: { ...awsKey, externalId: 'shop' } }],
+  ['credential.nats.credentials', { nats: { credentials: 'user.creds' } }],
+  [
+    'credential.nats.credentials',
+    { nats: { credentials: `--BEGIN NATS USER JWT--\ney\n${seed}` } },
+  ],
   ['credential.allowed_hosts[0]', { bearer: { token: 't' }, allowedHosts: ['a b'] }],
 ]
 

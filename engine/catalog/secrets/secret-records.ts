@@ -121,14 +121,15 @@ export function reencryptRecord(keyring: Keyring, record: ResourceRecord): Uint8
 
 /** Clears the secret fields, which the API marks as INPUT_ONLY. */
 export function withoutMaterial(credential: CredentialMessage): CredentialMessage {
-  const { bearer, basic, oauth, tls, aws, header, ...rest } = credential
+  const { bearer, basic, oauth, tls, aws, header, nats, ...rest } = credential
   return {
     ...rest,
     ...(bearer ? { bearer: { ...bearer, token: '' } } : {}),
     ...(basic ? { basic: { ...basic, password: '' } } : {}),
     ...(oauth ? { oauth: { ...oauth, clientSecret: '' } } : {}),
     ...(tls ? { tls: { ...tls, privateKeyPem: '' } } : {}),
-    ...(aws ? { aws: { ...aws, secretAccessKey: '' } } : {}),
+    ...(aws ? { aws: { ...aws, secretAccessKey: '', sessionToken: '' } } : {}),
     ...(header ? { header: { ...header, value: '' } } : {}),
+    ...(nats ? { nats: { ...nats, credentials: '' } } : {}),
   }
 }

@@ -33,7 +33,7 @@ export type DecryptedCredential = {
   readonly material: CredentialMaterial
 }
 
-const materialTypes = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'header'] as const
+const materialTypes = ['bearer', 'basic', 'oauth', 'tls', 'aws', 'header', 'nats'] as const
 type MaterialType = (typeof materialTypes)[number]
 
 /** The API's `oneof` as a tagged union. */

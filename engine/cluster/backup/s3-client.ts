@@ -1,13 +1,14 @@
 // Sends signed requests to one S3 bucket, with timeouts and retries.
-//   BACKUP-11. Only the configured endpoint is contacted: credentials come from the configuration
-//       or the environment, and redirects are not followed.
+//   BACKUP-11. Only the configured endpoint is contacted, and the issuer of a configured role.
+//       Redirects are not followed.
 
 import { createHash } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import { AwsV4Signer } from 'aws4fetch'
 import type { Dispatcher } from 'undici'
 import { nextTurn, pause, systemClock } from '#base/clock'
+import type { AwsKeys } from '#engine/kernel/aws-keys'
 import { endpointProblem, type S3Config } from '#engine/kernel/backup-config'
+import { type Environment, findRegion, openS3Login, readSetting } from './s3-login.ts'
 import { readElementText } from './s3-xml.ts'
 
 const triesMin = 4
@@ -76,6 +77,7 @@ export class S3Error extends Error {
 const remedies: Readonly<Record<string, string>> = {
   NoSuchBucket: 'create the bucket or correct the location',
   InvalidAccessKeyId: 'check the access key',
+  ExpiredToken: 'replace the session token, or use a role, whose keys are renewed',
   SignatureDoesNotMatch: 'check the secret of the access key',
   AccessDenied:
     'the key needs to list, get, put and delete objects and to list and abort uploads; a policy ' +
@@ -84,8 +86,6 @@ const remedies: Readonly<Record<string, string>> = {
   PermanentRedirect: "set backup.s3.endpoint and backup.s3.region to the bucket's",
   AuthorizationHeaderMalformed: 'check backup.s3.region',
 }
-
-type Environment = Readonly<Record<string, string | undefined>>
 
 export class S3Client {
   private readonly bucket: string
@@ -119,8 +119,7 @@ export class S3Client {
     const what = `${request.method} s3://${this.bucket}/${request.key} at ${place}`
     const untilMs = systemClock.monotonicMs() + this.retryForMs
     for (let tries = 1; ; tries += 1) {
-      const signed = await this.sign(request, headers)
-      const answer = await this.exchange(request, signed, tries).catch((error: Error) => error)
+      const answer = await this.tryOnce(request, headers, tries)
       if (!(answer instanceof Error) && !isRefusal(request, answer)) return answer
       const leftMs = untilMs - systemClock.monotonicMs()
       if ((tries >= triesMin && leftMs <= 0) || !isTransient(answer)) {
@@ -135,7 +134,27 @@ export class S3Client {
     }
   }
 
-  private async sign({ method, key, query = {} }: S3Request, headers: Record<string, string>) {
+  /** Returns the error of a server that may recover, and throws that of a wrong setting. */
+  private async tryOnce(
+    request: S3Request,
+    headers: Record<string, string>,
+    tries: number,
+  ): Promise<S3Answer | Error> {
+    const login = await openS3Login(this.config, this.env)
+    const keys = await login.get().catch((error: Error) => error)
+    if (keys instanceof Error) return keys
+    const signed = await this.sign(request, headers, keys)
+    const answer = await this.exchange(request, signed, tries).catch((error: Error) => error)
+    // S3 answers 400 to an expired session, and 403 to a revoked one.
+    if (!(answer instanceof Error) && [400, 403].includes(answer.status)) login.forget(keys)
+    return answer
+  }
+
+  private async sign(
+    { method, key, query = {} }: S3Request,
+    headers: Record<string, string>,
+    keys: AwsKeys,
+  ) {
     const { bucket, config, endpoint, env } = this
     const base =
       config.addressing === 'path'
@@ -144,36 +163,13 @@ export class S3Client {
     const pairs = Object.entries(query).map((pair) => pair.map(encodeURIComponent).join('='))
     const path = key.split('/').map(encodeURIComponent).join('/')
     const url = `${base}/${path}${pairs.length === 0 ? '' : '?'}${pairs.join('&')}`
-    const region = config.region ?? (env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || 'us-east-1')
-    const credentials = await this.credentials()
+    const region = findRegion(config, env)
     if (signingKeys.size >= signingKeysMax) signingKeys.clear()
     const scope = { service: 's3', region, cache: signingKeys }
-    const signer = new AwsV4Signer({ method, url, headers, ...scope, ...credentials })
+    const signer = new AwsV4Signer({ method, url, headers, ...scope, ...keys })
     const { authorityFile } = config
     const ca = authorityFile && (await readSetting('authorityFile', authorityFile))
     return { url, headers: Object.fromEntries((await signer.sign()).headers), ca }
-  }
-
-  private async credentials() {
-    const { config, env } = this
-    const { secretAccessKeyFile: file } = config
-    const accessKeyId = config.accessKeyId ?? env['AWS_ACCESS_KEY_ID']
-    const secretAccessKey = file
-      ? await readSetting('secretAccessKeyFile', file)
-      : env['AWS_SECRET_ACCESS_KEY']
-    const sessionToken = (file ? '' : env['AWS_SESSION_TOKEN']) ?? ''
-    if (!accessKeyId || !secretAccessKey) {
-      throw new Error(
-        'there are no S3 credentials: set backup.s3.accessKeyId and secretAccessKeyFile, or ' +
-          'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
-      )
-    }
-    // Check this here, because the library's error about an invalid header would contain the
-    // secret.
-    if (/[^!-~]/.test(accessKeyId + sessionToken)) {
-      throw new Error('the S3 access key or session token has a space or a line break; remove it')
-    }
-    return { accessKeyId, secretAccessKey, sessionToken }
   }
 
   private async exchange(
@@ -278,15 +274,4 @@ function buildRequestError(what: string, answer: S3Answer | Error, tries: number
   )
   const remedy = Object.hasOwn(remedies, code) ? `; ${remedies[code]}` : ''
   return new S3Error(code, `${what} was refused: ${reason.trim().replace(/\.$/, '')}${remedy}`)
-}
-
-async function readSetting(name: keyof S3Config, path: string): Promise<string> {
-  try {
-    return (await readFile(path, 'utf8')).trim()
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    const remedy = code === 'EACCES' ? '; let the user of this process read it' : ''
-    const message = `the file of backup.s3.${name} can not be read (${code})${remedy}`
-    throw new Error(message, { cause: error })
-  }
 }

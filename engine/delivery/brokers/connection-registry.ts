@@ -1,6 +1,6 @@
 // Turns the stored broker connections of all namespaces into the settings needed to open them, and
 // implements TestConnection. The same settings object is returned until the connection, its
-// credential or the allowed networks change, so callers can detect a change by identity.
+// login or the allowed networks change, so callers can detect a change by identity.
 
 import type { Clock } from '#base/clock'
 import { parseAddress } from '#engine/catalog/broker-kinds'
@@ -8,14 +8,15 @@ import { toBrokerKind } from '#engine/catalog/connection-record'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
+import type { AwsConfig } from '#engine/kernel/aws-config'
 import { joinKey, type QualifiedName } from '#machine'
 import { type AddressGuard, createReloadingGuard } from '../address-guard.ts'
 import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
 import type { Warn } from '../thread-crash.ts'
-import { matchesHostPattern } from '../webhook/authentication.ts'
 import { ignore } from './driver-support.ts'
 import { DriverThreads } from './driver-threads.ts'
 import { createEndpoints, openFirst } from './endpoints.ts'
+import { chooseLogin, type CredentialUse } from './login-rules.ts'
 import type { SettingsSource } from './message-executor.ts'
 import type { PublishQueueSettings } from './publish-queue.ts'
 import { type BrokerCredential, messageOf, OpenError } from './publisher.ts'
@@ -25,6 +26,8 @@ interface ConnectionRegistryOptions {
   readonly resources: () => ResourceReader
   /** Returns the private networks, in CIDR notation, that brokers may be in. */
   readonly allowNetworks: () => readonly string[]
+  /** Without these settings, no connection may use the node's AWS role. */
+  readonly aws?: () => AwsConfig
   readonly secrets: Pick<SecretSource, 'credential'>
   readonly warn: Warn
   readonly resolve?: Resolve
@@ -38,6 +41,7 @@ interface CachedSettings {
   generation: number
   table: ResourceReader
   networks: readonly string[]
+  aws: AwsConfig | undefined
   /** The JSON of everything that the settings depend on. */
   readonly signature: string
   readonly settings: PublishQueueSettings
@@ -73,8 +77,9 @@ export class ConnectionRegistry implements SettingsSource {
     const { generation } = table
     const known = this.known.get(key)
     const networks = this.options.allowNetworks()
+    const aws = this.options.aws?.()
     const isChecked = known?.generation === generation && known.table === table
-    if (isChecked && known.networks === networks) return known.settings
+    if (isChecked && known.networks === networks && known.aws === aws) return known.settings
     const message = this.view.connection(namespace, id)?.message
     const kind = toBrokerKind(message)
     if (message === undefined || kind === undefined) {
@@ -85,21 +90,15 @@ export class ConnectionRegistry implements SettingsSource {
     const parsed = message.addresses.map((address) => parseAddress(kind, address, message.tls))
     const addresses = parsed.filter((address) => typeof address !== 'string')
     const hosts = addresses.map(({ host }) => host)
-    const credential =
-      message.credential === ''
-        ? undefined
-        : resolveBrokerCredential(
-            this.options.secrets,
-            { namespace, id: message.credential },
-            hosts,
-          )
-    if (typeof credential === 'string') return `connection ${key}: ${credential}`
     const { tls, options } = message
+    const credential = this.findLogin(message.credential, { namespace, kind, hosts, tls, options })
+    if (typeof credential === 'string') return `connection ${key}: ${credential}`
     const signature = JSON.stringify([kind, addresses, tls, options, credential, networks])
     if (known?.signature === signature) {
       known.generation = generation
       known.table = table
       known.networks = networks
+      known.aws = aws
       return known.settings
     }
     const settings: PublishQueueSettings = {
@@ -110,8 +109,22 @@ export class ConnectionRegistry implements SettingsSource {
       credential,
       options,
     }
-    this.known.set(key, { generation, table, networks, signature, settings })
+    this.known.set(key, { generation, table, networks, aws, signature, settings })
     return settings
+  }
+
+  /** Returns the login with the credential `id`, or the reason why it cannot be used. */
+  private findLogin(id: string, use: CredentialUse): BrokerCredential | string | undefined {
+    if (id === '') return undefined
+    let opened: ReturnType<SecretSource['credential']>
+    try {
+      opened = this.options.secrets.credential(use.namespace, id)
+    } catch (error) {
+      return `the credential ${id} can not be opened (${messageOf(error)})`
+    }
+    if (opened === undefined) return `there is no credential ${id} in namespace ${use.namespace}`
+    const login = chooseLogin(opened, use, this.options.aws?.())
+    return typeof login === 'string' ? `the credential ${id} ${login}` : login
   }
 
   /** Connects without publishing. Rejects with the reason if that fails. */
@@ -134,31 +147,4 @@ export class ConnectionRegistry implements SettingsSource {
   close(): void {
     this.drivers.close()
   }
-}
-
-/**
- * Returns the namespace's credential for use with these broker hosts, or the reason why it cannot
- * be used.
- */
-function resolveBrokerCredential(
-  secrets: Pick<SecretSource, 'credential'>,
-  { namespace, id }: QualifiedName,
-  hosts: readonly string[],
-): BrokerCredential | string {
-  let opened: ReturnType<SecretSource['credential']>
-  try {
-    opened = secrets.credential(namespace, id)
-  } catch (error) {
-    return `the credential ${id} can not be opened (${messageOf(error)})`
-  }
-  if (opened === undefined) return `there is no credential ${id} in namespace ${namespace}`
-  const { material, allowedHosts } = opened
-  const isAllowed = (host: string): boolean =>
-    allowedHosts.some((allowed) => matchesHostPattern(host.toLowerCase(), allowed))
-  const foreign = allowedHosts.length === 0 ? undefined : hosts.find((host) => !isAllowed(host))
-  if (foreign !== undefined) return `the credential ${id} must not be sent to ${foreign}`
-  if (material.type === 'oauth' || material.type === 'header') {
-    return `the credential ${id} is of the kind ${material.type}, which no broker takes`
-  }
-  return material
 }

@@ -14,12 +14,19 @@ import {
   toPostedError,
 } from './driver-messages.ts'
 import { loadDriver } from './drivers.ts'
-import { disconnectedError, type Driver, type Publisher } from './publisher.ts'
+import {
+  disconnectedError,
+  type Driver,
+  type Publisher,
+  type PublisherOptions,
+} from './publisher.ts'
+import { RenewedLogins } from './renewed-login.ts'
 import { SendGate } from './send-gate.ts'
 
 const port = defined(parentPort ?? undefined, 'this file is the first of a thread')
 const { kind, monotonicZeroMs } = workerData as DriverThreadData
 const clock = clockSince(monotonicZeroMs)
+const logins = new RenewedLogins(clock)
 const publishers = new Map<number, Publisher>()
 const events: DriverEvent[] = []
 
@@ -49,13 +56,14 @@ async function open(driver: Driver, request: OpenRequest): Promise<void> {
   const onLost = (error: unknown): void =>
     emit({ type: 'lost', publisher, error: toPostedError(error) })
   try {
-    const opened = await driver.open({
+    const options: PublisherOptions = {
       ...request.options,
       isRefused: (address) => guard.refuses(address),
       onLost,
       onLeaving: () => emit({ type: 'leaving', publisher }),
       onBlocked: (reason) => emit({ type: 'blocked', publisher, reason }),
-    })
+    }
+    const opened = await logins.open(driver, options, request.allowNetworks)
     publishers.set(publisher, opened)
     emit({ type: 'opened', publisher, serverVersion: opened.serverVersion })
   } catch (error) {

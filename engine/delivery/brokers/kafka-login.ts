@@ -8,7 +8,11 @@ export function buildSaslOptions({
   credential,
   options,
 }: PublisherOptions): SASLOptions | undefined {
-  if (credential?.type === 'bearer') return { mechanism: 'OAUTHBEARER', token: credential.token }
+  if (credential?.type === 'bearer') {
+    const pairs = (options['extensions']?.split(',') ?? []).map((pair) => pair.split(/=(.*)/, 2))
+    const oauthBearerExtensions = Object.fromEntries(pairs) as Record<string, string>
+    return { mechanism: 'OAUTHBEARER', token: credential.token, oauthBearerExtensions }
+  }
   if (credential?.type !== 'basic') return undefined
   const mechanism = (options['mechanism'] ?? 'PLAIN') as SASLOptions['mechanism']
   return { mechanism, username: credential.username, password: credential.password }

@@ -60,7 +60,9 @@ function parseError(error: unknown): { status: number; name: string; text: strin
   const status = $metadata?.httpStatusCode ?? 0
   if (status === 0) return { status, name, text: messageOf(error) }
   if (name !== 'SyntaxError' && name !== 'Unknown') {
-    return { status, name, text: `${name}: ${messageOf(error)}` }
+    // After its first line, an error about a signature quotes the request with its session token.
+    const [reason] = messageOf(error).split('\n')
+    return { status, name, text: `${name}: ${reason}` }
   }
   // A proxy answers with an error page, and some compatible services refuse a key in XML.
   const body = Buffer.from($response?.body ?? '').toString()

@@ -11,6 +11,9 @@ export function buildSqsLogin({
   if (credential?.type !== 'aws') {
     throw new OpenError('CONFIGURATION', 'a connection to SQS needs a credential of the kind aws')
   }
-  const { accessKeyId, secretAccessKey, region } = credential
-  return { region: region || 'us-east-1', credentials: { accessKeyId, secretAccessKey } }
+  const { accessKeyId, secretAccessKey, sessionToken = '', region } = credential
+  return {
+    region: region || 'us-east-1',
+    credentials: { accessKeyId, secretAccessKey, sessionToken },
+  }
 }

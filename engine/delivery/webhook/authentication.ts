@@ -72,7 +72,8 @@ function explainUnusableCredential(
   ) {
     return `must not be sent to ${host}: its allowed_hosts are ${allowedHosts.join(', ')}`
   }
-  if (material.type === 'aws') return 'is an AWS access key, which webhooks cannot use'
+  if (material.type === 'aws') return 'is an AWS access key or role, which webhooks cannot use'
+  if (material.type === 'nats') return 'is a NATS credentials file, which webhooks cannot use'
   const isPlain = !origin.startsWith('https:')
   if (material.type === 'tls' && isPlain) return 'is a client certificate: the URL has to be https:'
   return ''

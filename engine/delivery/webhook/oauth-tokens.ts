@@ -8,7 +8,9 @@ import type { CredentialMaterial } from '#engine/catalog/secrets/secret-source'
 export type OauthClient = Extract<CredentialMaterial, { type: 'oauth' }>
 
 /** A token, or why there is none. */
-export type TokenAnswer = { readonly token: string } | { readonly error: string }
+export type TokenAnswer =
+  | { readonly token: string; readonly lifetimeMs: number }
+  | { readonly error: string }
 
 type Callback = (answer: TokenAnswer) => void
 
@@ -50,8 +52,8 @@ export class OauthTokens {
       return
     }
     this.pending.set(client, [callback])
-    this.fetch(client).then(
-      (cached) => this.cacheAndNotify(client, cached),
+    fetchToken(client, this.connect).then(
+      (answer) => this.cacheAndNotify(client, answer),
       (error: unknown) => this.cacheAndNotify(client, failure(client, messageOf(error))),
     )
   }
@@ -64,39 +66,48 @@ export class OauthTokens {
     }
   }
 
-  private cacheAndNotify(client: OauthClient, { answer, untilMs }: Cached): void {
-    this.cached.set(client, { answer, untilMs: this.clock.monotonicMs() + untilMs })
+  private cacheAndNotify(client: OauthClient, answer: TokenAnswer): void {
+    // A short-lived token is used for half of its lifetime.
+    const keptMs =
+      'error' in answer
+        ? failureMs
+        : Math.max(answer.lifetimeMs - renewedBeforeMs, answer.lifetimeMs / 2)
+    this.cached.set(client, { answer, untilMs: this.clock.monotonicMs() + keptMs })
     const waiting = this.pending.get(client) ?? []
     this.pending.delete(client)
     for (const callback of waiting) callback(answer)
   }
+}
 
-  private async fetch(client: OauthClient): Promise<Cached> {
-    const url = new URL(client.tokenUrl)
-    const http = new Client(url.origin, { connect: this.connect, allowH2: false })
-    try {
-      const { statusCode, body } = await http.request({
-        method: 'POST',
-        path: url.pathname + url.search,
-        headers: {
-          accept: 'application/json',
-          authorization: `Basic ${encodeBasicCredentials(client)}`,
-          'content-type': 'application/x-www-form-urlencoded',
-        },
-        body: buildTokenForm(client),
-        signal: AbortSignal.timeout(fetchMsMax),
-      })
-      const chunks: Buffer[] = []
-      let length = 0
-      for await (const chunk of body as AsyncIterable<Buffer>) {
-        length += chunk.length
-        if (length > answerBytesMax) return failure(client, 'its answer is too long')
-        chunks.push(chunk)
-      }
-      return parseResponse(client, statusCode, Buffer.concat(chunks).toString())
-    } finally {
-      http.destroy(null, () => {})
+/** Asks for a new token. Rejects if the server cannot be reached. */
+export async function fetchToken(
+  client: OauthClient,
+  connect: buildConnector.connector,
+): Promise<TokenAnswer> {
+  const url = new URL(client.tokenUrl)
+  const http = new Client(url.origin, { connect, allowH2: false })
+  try {
+    const { statusCode, body } = await http.request({
+      method: 'POST',
+      path: url.pathname + url.search,
+      headers: {
+        accept: 'application/json',
+        authorization: `Basic ${encodeBasicCredentials(client)}`,
+        'content-type': 'application/x-www-form-urlencoded',
+      },
+      body: buildTokenForm(client),
+      signal: AbortSignal.timeout(fetchMsMax),
+    })
+    const chunks: Buffer[] = []
+    let length = 0
+    for await (const chunk of body as AsyncIterable<Buffer>) {
+      length += chunk.length
+      if (length > answerBytesMax) return failure(client, 'its answer is too long')
+      chunks.push(chunk)
     }
+    return parseResponse(client, statusCode, Buffer.concat(chunks).toString())
+  } finally {
+    http.destroy(null, () => {})
   }
 }
 
@@ -123,8 +134,7 @@ interface ServerAnswer {
   readonly error?: unknown
 }
 
-/** Parses the token response. The returned `untilMs` is still relative to now. */
-function parseResponse(client: OauthClient, status: number, text: string): Cached {
+function parseResponse(client: OauthClient, status: number, text: string): TokenAnswer {
   let answer: ServerAnswer
   try {
     answer = (JSON.parse(text) ?? {}) as ServerAnswer
@@ -139,14 +149,12 @@ function parseResponse(client: OauthClient, status: number, text: string): Cache
   const { token_type: type = 'bearer' } = answer
   if (typeof type !== 'string' || type.toLowerCase() !== 'bearer')
     return failure(client, 'its token is not a bearer token')
-  const lifeMs = Number(answer.expires_in) * 1_000 || lifetimeMsDefault
-  // A short-lived token is used for half of its lifetime.
-  return { answer: { token }, untilMs: Math.max(lifeMs - renewedBeforeMs, lifeMs / 2) }
+  return { token, lifetimeMs: Number(answer.expires_in) * 1_000 || lifetimeMsDefault }
 }
 
-function failure({ tokenUrl }: OauthClient, why: string): Cached {
+function failure({ tokenUrl }: OauthClient, why: string): TokenAnswer {
   const error = `no token from ${URL.parse(tokenUrl)?.host ?? 'its server'}: ${why}`
-  return { answer: { error }, untilMs: failureMs }
+  return { error }
 }
 
 function messageOf(error: unknown): string {

@@ -114,7 +114,17 @@ test('a credential that must not go there, or does not open, is not sent (EGRESS
   const secrets: SecretSource = {
     ...secretsOf({
       elsewhere: open(bearer, 'example.com', '*.0.0.2'),
-      aws: open({ type: 'aws', accessKeyId: 'a', secretAccessKey: 's', region: 'r' }),
+      aws: open({
+        type: 'aws',
+        accessKeyId: 'a',
+        secretAccessKey: 's',
+        region: 'r',
+        sessionToken: '',
+        nodeRole: false,
+        roleArn: '',
+        externalId: '',
+      }),
+      nats: open({ type: 'nats', credentials: 'c' }),
       tls: open({ type: 'tls', certificatePem: '', privateKeyPem: '', caPem: '' }),
     }),
     signingKeys: () => undefined,
@@ -128,6 +138,7 @@ test('a credential that must not go there, or does not open, is not sent (EGRESS
   const cases: readonly (readonly [SecretSource, string, RegExp])[] = [
     [secrets, 'elsewhere', /must not be sent to 127\.0\.0\.1: its allowed_hosts are example\.com/],
     [secrets, 'aws', /AWS access key/],
+    [secrets, 'nats', /NATS credentials file/],
     [secrets, 'tls', /has to be https/],
     [secrets, 'none', /there is no credential default\/none/],
     [closed, 'mail', /sealed under another key/],

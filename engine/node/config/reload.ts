@@ -12,6 +12,7 @@ import type { SchedNode } from '../node.ts'
  * time, or be notified by `reconfigure`.
  */
 const reloadable = [
+  'aws',
   'backup',
   'insecure',
   'log',
