@@ -3,6 +3,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import type { TestContext } from 'node:test'
+import { promisify } from 'node:util'
 import { freePorts } from '#engine/kernel/free-ports'
 import type { Broker } from './brokers.ts'
 
@@ -23,6 +24,8 @@ export interface BrokerRelay {
   readonly port: number
   /** Decides what happens to each chunk. While it is undefined, all are passed on. */
   onStep: ((step: Step) => void) | undefined
+  /** Returns how many clients are still connected. */
+  countClients(): Promise<number>
   /** Drops all connections, and refuses new ones until `listen` is called. */
   close(): void
   listen(): Promise<void>
@@ -59,6 +62,7 @@ export async function startRelay(
   const relay: BrokerRelay = {
     port,
     onStep: undefined,
+    countClients: promisify(server.getConnections.bind(server)),
     close() {
       server.close()
       for (const socket of sockets.splice(0)) socket.destroy()

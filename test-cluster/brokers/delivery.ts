@@ -61,11 +61,14 @@ export function patientDeliveryTo(
 ): Delivery & { readonly advance: (ms: number) => void } {
   let nowMs = 0
   const clock = { ...systemClock, monotonicMs: () => nowMs }
-  const delivery = createDelivery(t, connection, clock, async () => {
-    const driver = await load(connection)
-    return { ...driver, open: (given) => driver.open({ ...given, openTimeoutMs: patientOpenMs }) }
-  })
+  const delivery = createDelivery(t, connection, clock, () =>
+    load(connection).then(withPatientOpening),
+  )
   return { ...delivery, advance: (ms) => (nowMs += ms) }
+}
+
+export function withPatientOpening(driver: Driver): Driver {
+  return { ...driver, open: (given) => driver.open({ ...given, openTimeoutMs: patientOpenMs }) }
 }
 
 /** Makes the driver's part of `connection test` at the first port, and rejects if it fails. */

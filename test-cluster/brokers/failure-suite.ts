@@ -255,15 +255,23 @@ async function silenceOpening({ t, broker }: Scene): Promise<void> {
   const steps: Step[] = []
   counting.onStep = (step) => steps.push(step) && step.forward()
   await testConnection({ ...broker, ports: [counting.port] })
-  const openings = steps.map(async (_, number) => {
+  const openings = [undefined, ...steps.keys()].map(async (number) => {
     const relay = await startRelay(t, broker)
-    breakAtStep(relay, number, 'SILENCE')
+    // One relay drops even the greeting of a server that speaks first.
+    if (number === undefined) relay.onStep = (step) => step.cut('SILENCE')
+    else breakAtStep(relay, number, 'SILENCE')
     await testConnection({ ...broker, ports: [relay.port] }, 1_000).catch((error: unknown) =>
       assert.ok(error instanceof OpenError && error.kind === 'CONNECT', String(error)),
     )
+    return relay
   })
   // The libraries' heartbeats take longer. They would mask a missing timeout in our code.
-  await within(18_000, 'the end of every opening', Promise.all(openings))
+  for (const relay of await within(18_000, 'the end of every opening', Promise.all(openings))) {
+    await eventually(
+      'no socket is left',
+      async () => (await relay.countClients()) === 0 || 'one is',
+    )
+  }
 }
 
 async function breakPublishing(

@@ -20,6 +20,7 @@ import { startRedis } from '../servers/redis.ts'
 import { startTlsGateway } from '../servers/tls-gateway.ts'
 import { withColdCache } from '../servers/tool-cache.ts'
 import { startRabbitmqBroker } from './brokers.ts'
+import { withPatientOpening } from './delivery.ts'
 
 const pathOf = (name: string): string => join(import.meta.dirname, '../testdata', `${name}.pem`)
 const read = (name: string): string => readFileSync(pathOf(name), 'utf8')
@@ -175,7 +176,7 @@ async function send(
   const { host = 'localhost', ca, credential } = more
   const settings = {
     name: 'connection default/a',
-    driver: () => loadDriver(kind.destination.type),
+    driver: async () => withPatientOpening(await loadDriver(kind.destination.type)),
     endpoints: {
       list: async () => [{ host, port, address: '127.0.0.1' }],
       isRefused: () => false,
@@ -185,7 +186,8 @@ async function send(
     options: ca === undefined ? {} : { ca: read(ca) },
   }
   const source = { settingsOf: () => settings }
-  const executor = new MessageExecutor({ source, clock: systemClock })
+  // The clock stands still, so that a slow machine causes no timeout.
+  const executor = new MessageExecutor({ source, clock: { ...systemClock, monotonicMs: () => 0 } })
   const body = Buffer.from('hello')
   const { destination } = kind
   const message = { connection: 'a', destination, headers: {}, body, contentType: '' }

@@ -3,6 +3,7 @@
 // (BROKER-3).
 
 import type { MsgHdrsImpl, NatsConnection } from '@nats-io/transport-node'
+import { closeSocketsOnFailure } from './abandoned-sockets.ts'
 import { libraryTimeoutMarginMs } from './answer-timeout.ts'
 import {
   ignore,
@@ -36,7 +37,7 @@ const pingMs = 10_000
 const oversizedCodes = [10_054, 10_097]
 
 export function createNatsDriver(libraries: NatsLibraries): Driver {
-  return { windowMax, open: (options) => open(libraries, options) }
+  return { windowMax, open: (options) => closeSocketsOnFailure(() => open(libraries, options)) }
 }
 
 async function open(libraries: NatsLibraries, options: PublisherOptions): Promise<Publisher> {
