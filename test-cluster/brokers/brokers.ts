@@ -122,7 +122,7 @@ export async function startNatsBroker(): Promise<Broker> {
   const { jetstreamManager } = await import('@nats-io/jetstream')
   const open = () => connect({ servers: `127.0.0.1:${server.port}`, user: 'guest', pass: 'guest' })
   const admin = await open()
-  const streams = (await jetstreamManager(admin)).streams
+  const streams = (await jetstreamManager(admin, { timeout: 60_000 })).streams
   await streams.add({ name: 'ORDERS', subjects: ['orders.>'] })
   await streams.add({ name: 'SMALL', subjects: ['small'], max_msgs: 1, discard: 'new' })
   await streams.add({ name: 'NARROW', subjects: ['narrow'], max_msg_size: narrowBytesMax })
@@ -144,7 +144,7 @@ export async function startNatsBroker(): Promise<Broker> {
     },
     async read() {
       const connection = await open()
-      const manager = await jetstreamManager(connection)
+      const manager = await jetstreamManager(connection, { timeout: 60_000 })
       const { state } = await manager.streams.info('ORDERS')
       const found: ReceivedMessage[] = []
       for (let seq = state.first_seq; seq <= state.last_seq && state.messages > 0; seq += 1) {

@@ -8,7 +8,12 @@ import type { AttemptReport, MessageAttempt, MessageDestination } from '#engine/
 import { DriverThreads } from '#engine/delivery/brokers/driver-threads'
 import { loadDriver } from '#engine/delivery/brokers/drivers'
 import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
-import type { BrokerCredential, Driver, Endpoint } from '#engine/delivery/brokers/publisher'
+import type {
+  BrokerCredential,
+  Driver,
+  Endpoint,
+  Publisher,
+} from '#engine/delivery/brokers/publisher'
 
 export interface TestConnection {
   readonly kind: MessageDestination['type']
@@ -73,11 +78,20 @@ export function withPatientOpening(driver: Driver): Driver {
 
 /** Makes the driver's part of `connection test` at the first port, and rejects if it fails. */
 export async function testConnection(
+  connection: TestConnection,
+  timeoutMs?: number,
+): Promise<void> {
+  const publisher = await openPublisher(connection, timeoutMs)
+  publisher.close()
+}
+
+/** Opens a publisher on the test's thread, with the checks of `connection test`. */
+export async function openPublisher(
   { kind, ports: [port = 0], credential, options = {} }: TestConnection,
   openTimeoutMs = patientOpenMs,
-): Promise<void> {
+): Promise<Publisher> {
   const driver = await loadDriver(kind)
-  const publisher = await driver.open({
+  return await driver.open({
     endpoint: toEndpoint(port),
     tls: false,
     credential,
@@ -89,7 +103,6 @@ export async function testConnection(
     onLeaving: () => {},
     onBlocked: () => {},
   })
-  publisher.close()
 }
 
 function load({ kind, isInProcess }: PatientConnection): Promise<Driver> {

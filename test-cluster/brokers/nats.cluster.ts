@@ -26,7 +26,10 @@ async function started(t: TestContext): Promise<Delivery | undefined> {
   const { connect } = await import('@nats-io/transport-node')
   const { jetstreamManager } = await import('@nats-io/jetstream')
   const admin = await connect({ servers: `127.0.0.1:${server.port}`, user: 'guest', pass: 'guest' })
-  await (await jetstreamManager(admin)).streams.add({ name: 'ORDERS', subjects: ['orders.>'] })
+  await (await jetstreamManager(admin, { timeout: 60_000 })).streams.add({
+    name: 'ORDERS',
+    subjects: ['orders.>'],
+  })
   await admin.close()
   return patientDeliveryTo(t, { kind: 'NATS', ports: [server.port], credential: guest })
 }

@@ -10,7 +10,7 @@ import { test, type TestContext } from 'node:test'
 import type { SendMessageBatchRequestEntry } from '@aws-sdk/client-sqs'
 import { serverFor } from '../servers/server-for.ts'
 import { withColdCache } from '../servers/tool-cache.ts'
-import { patientDeliveryTo, testConnection } from './delivery.ts'
+import { openPublisher, patientDeliveryTo, testConnection } from './delivery.ts'
 import { runFailureSuite } from './failure-suite.ts'
 import { type SqsBroker, startSqsBroker } from './sqs-broker.ts'
 import { assertVerdict, type Verdict } from './verdicts.ts'
@@ -22,6 +22,7 @@ const cases: Record<string, (t: TestContext, broker: SqsBroker) => Promise<void>
   'bodies and attributes count by their bytes, so that no batch is too long': checkBatches,
   'HTTP errors are named for what they are': checkHttpErrors,
   'the first message of an outage was never sent': checkOutage,
+  'a batch goes without a message that was given up while it connected': checkWithdrawal,
   "the machine's settings for AWS are not the connection's": checkMachineSettings,
 }
 
@@ -156,6 +157,23 @@ async function checkOutage(t: TestContext, broker: SqsBroker): Promise<void> {
   // Moto keeps no connection alive, so the open publisher needs a new one.
   proxy.close()
   assertVerdict(await delivery.send({ taskId: 'b', destination: broker.good }), 'unreachable')
+}
+
+async function checkWithdrawal(t: TestContext, broker: SqsBroker): Promise<void> {
+  const destination = await broker.createQueue('withdrawn')
+  const publisher = await openPublisher({ ...broker, ports: [broker.port] })
+  t.after(() => publisher.close())
+  const publish = (taskId: string, mayLeave: boolean) => {
+    let isWanted = true
+    const gate = { isWanted: () => isWanted, tryLeave: () => (isWanted = mayLeave) }
+    const content = { headers: {}, contentType: 'text/plain', body: Buffer.from(taskId) }
+    const attempt = { taskId, deduplicationId: taskId, token: 1, timeoutMs: 30_000 }
+    return publisher.publish({ ...attempt, ...content, ...gate, destination })
+  }
+  const late = assert.rejects(publish('late', false), { outcome: 'UNSENT' })
+  await Promise.all([late, publish('patient', true)])
+  const found = (await broker.receiveAll(destination)).map(({ Body }) => Body)
+  assert.deepEqual(found, ['patient'])
 }
 
 async function checkMachineSettings(t: TestContext, broker: SqsBroker): Promise<void> {

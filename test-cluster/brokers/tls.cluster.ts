@@ -101,7 +101,7 @@ const kinds: Readonly<Record<string, Kind>> = {
       const { jetstreamManager } = await import('@nats-io/jetstream')
       const own = { cert: read('issued-client'), key: read('key'), rejectUnauthorized: false }
       const admin = await connect({ servers: `127.0.0.1:${server.port}`, tls: own })
-      const manager = await jetstreamManager(admin)
+      const manager = await jetstreamManager(admin, { timeout: 60_000 })
       await manager.streams.add({ name: 'ORDERS', subjects: ['orders.>'] })
       await admin.close()
       return { port: server.port, stop: () => server.stop() }
