@@ -74,3 +74,15 @@ export class IdBitmap {
     return isOurs ? turn * count + number : undefined
   }
 }
+
+export function sumExactness(all: readonly Exactness[]): Exactness {
+  const total = (of: (each: Exactness) => number): number =>
+    all.reduce((sum, each) => sum + of(each), 0)
+  return {
+    expected: total(({ expected }) => expected),
+    lost: total(({ lost }) => lost),
+    duplicates: total(({ duplicates }) => duplicates),
+    strangers: total(({ strangers }) => strangers),
+    firstLost: all.flatMap(({ firstLost }) => firstLost),
+  }
+}

@@ -201,7 +201,7 @@ export class Lab implements Subject {
     { taskId, at, url = this.hookUrl }: DueTask,
     more: Partial<TaskInput> = {},
   ): TaskInput {
-    const target = more.worker === undefined ? { webhook: url } : {}
+    const target = (more.worker ?? more.message) === undefined ? { webhook: url } : {}
     return { taskId, at, payload, ...target, ...more }
   }
 
@@ -227,6 +227,12 @@ export class Lab implements Subject {
   /** A metric, summed over the nodes. */
   async metric(name: string): Promise<number> {
     return sumMetric(await this.metrics(), name)
+  }
+
+  /** Counts the tasks that have not finished, in these queues or else in all. */
+  async countOpenTasks(...queues: string[]): Promise<number> {
+    const states = ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'] as const
+    return (await this.client.countTasks({ states, queues })).count
   }
 
   /** Waits until nothing runs, and every replica has applied and flushed all changes. */

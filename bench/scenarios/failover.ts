@@ -3,7 +3,7 @@
 
 import { checkDeliveries } from '../delivered.ts'
 import { type Figure, computePercentiles } from '../distribution.ts'
-import type { Exactness } from '../id-bitmap.ts'
+import { type Exactness, sumExactness } from '../id-bitmap.ts'
 import { type Lab, pause } from '../lab.ts'
 import { openLoop } from '../open-loop.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
@@ -96,13 +96,10 @@ async function runKillRound(
  * Waits until the cluster has finished every task. The receiver cannot tell: it may have seen them
  * all while those whose results died with the node are still to be repeated.
  */
-async function waitForOpenTasks({ client }: Lab): Promise<void> {
+async function waitForOpenTasks(lab: Lab): Promise<void> {
   const untilMs = performance.now() + drainTimeoutMs
   while (performance.now() < untilMs) {
-    const open = await client.countTasks({
-      states: ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'],
-    })
-    if (open.count === 0) return
+    if ((await lab.countOpenTasks()) === 0) return
     await pause(200)
   }
 }
@@ -131,16 +128,4 @@ function summarizeRounds(rounds: readonly Round[]): Figure[] {
       unit: 'ms',
     },
   ]
-}
-
-function sumExactness(all: readonly Exactness[]): Exactness {
-  const total = (of: (each: Exactness) => number): number =>
-    all.reduce((sum, each) => sum + of(each), 0)
-  return {
-    expected: total(({ expected }) => expected),
-    lost: total(({ lost }) => lost),
-    duplicates: total(({ duplicates }) => duplicates),
-    strangers: total(({ strangers }) => strangers),
-    firstLost: all.flatMap(({ firstLost }) => firstLost),
-  }
 }
