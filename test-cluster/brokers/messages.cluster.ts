@@ -14,6 +14,8 @@ import {
   startRabbitmqBroker,
   startRedisBroker,
 } from './brokers.ts'
+import { startNats } from '../servers/nats.ts'
+import { serverFor } from '../servers/server-for.ts'
 import { shareCluster } from '../rig/reused-cluster.ts'
 
 const joinCluster = shareCluster()
@@ -59,6 +61,16 @@ const isUnknown = ({ outcome, error }: Attempt): boolean =>
   outcome === 'LEASE_EXPIRED' ||
   outcome === 'TIMED_OUT' ||
   error?.message.startsWith('outcome unknown') === true
+
+test("a node's connection test makes the driver's own checks", async (t) => {
+  const server = await serverFor(t, () => startNats(['-js=false']))
+  if (server === undefined) return
+  const { client } = await joinCluster(t, { client: { deadlineMs: 60_000 } })
+  const addresses = [`127.0.0.1:${server.port}`]
+  await client.connections.create({ connectionId: 'plain', kind: 'NATS', addresses })
+  const { error } = await client.connections.test('plain')
+  assert.match(error || 'it passes', /has no JetStream/)
+})
 
 test('members of a group, its parent with their counts, and a digest reach a broker', async (t) => {
   const broker = await brokerFor(t, startRedisBroker)

@@ -137,7 +137,7 @@ export class ConnectionRegistry implements SettingsSource {
     const { isRefused } = settings.endpoints
     const listeners = { onLost: ignore, onLeaving: ignore, onBlocked: ignore }
     const publisher = await openFirst(endpoints, (endpoint) =>
-      driver.open({ ...settings, ...listeners, endpoint, openTimeoutMs, isRefused }),
+      driver.open({ ...settings, ...listeners, endpoint, openTimeoutMs, isRefused, isTest: true }),
     )
     publisher.close()
     return publisher
