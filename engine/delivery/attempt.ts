@@ -48,7 +48,7 @@ export interface StoredWebhookAttempt extends WebhookAttempt {
 export interface MessageAttempt extends AttemptBase {
   readonly webhook?: undefined
   readonly message: BrokerMessage
-  /** Tells this task from earlier ones with its id. Tasks from before feature level 12 have none. */
+  /** Tells this task from earlier ones with its id. It is absent before feature level 12. */
   readonly creationStamp?: string
 }
 

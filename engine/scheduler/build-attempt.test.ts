@@ -11,7 +11,12 @@ import { buildAttempt } from './build-attempt.ts'
 
 type Destination = Omit<SpecMessage, 'connection' | 'headers'>
 
-function attemptWith(message: Destination, orderingKey: string, stampedFrom?: number) {
+function attemptWith(
+  message: Destination,
+  orderingKey: string,
+  stampedFrom?: number,
+  origin?: TaskRecord['origin'],
+) {
   const spec = encodeSpec({
     target: { queue: { connection: 'mq', headers: { a: 'b' }, ...message } },
     payload: Buffer.from('hello'),
@@ -53,7 +58,7 @@ function attemptWith(message: Destination, orderingKey: string, stampedFrom?: nu
     endedAtMs: 0,
     endReason: 'NONE',
     requests: [],
-    origin: undefined,
+    origin,
   }
   const attempt = buildAttempt(task, splitSpec(spec), { shard: 1, stampedFrom })
   assert.ok(typeof attempt === 'object' && attempt.message !== undefined)
@@ -68,6 +73,21 @@ test('a task from before the upgrade gets no creation stamp', () => {
     (stampedFrom) => attemptWith({ nats: { subject: 'a' } }, '', stampedFrom).creationStamp,
   )
   assert.deepEqual(stamps, [undefined, undefined, '0-1'])
+})
+
+test('a run that a restore would create again is stamped by its schedule, unlike a backfill', () => {
+  const stamps = (['SCHEDULE', 'CATCHUP', 'BACKFILL'] as const).map((source) => {
+    const run = {
+      scheduleNumber: 7,
+      source,
+      missedCount: 0,
+      firstMissedMs: 0,
+      skipReason: 'OVERLAP',
+    } as const
+    const origin = { scheduleKey: 'n/s', nominalMs: 5, run }
+    return attemptWith({ nats: { subject: 'a' } }, '', 1, origin).creationStamp
+  })
+  assert.deepEqual(stamps, ['7', '7', '0-1'])
 })
 
 test('a message is as the task says it, over the bytes that are stored', () => {

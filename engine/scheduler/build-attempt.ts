@@ -64,10 +64,20 @@ export function buildAttempt(
     headers,
     trace: selectTraceHeaders(headers, ownTrace),
   }
-  // A restored or new cluster gives numbers out again, so the stamp also has the time.
   const isStamped = task.number >= (context.stampedFrom ?? Number.POSITIVE_INFINITY)
-  const stamp = isStamped ? { creationStamp: `${task.createdAtMs}-${task.number}` } : {}
+  const stamp = isStamped ? { creationStamp: buildCreationStamp(task) } : {}
   return { ...base, ...stamp, message: { ...content, connection, destination } }
+}
+
+/**
+ * A restored cluster creates regular runs and callbacks again, and a broker should drop those. So
+ * they are stamped by what caused them. It also reuses numbers, so other stamps include the time.
+ */
+function buildCreationStamp(task: TaskRecord): string {
+  const { createdAtMs, number, origin } = task.extra?.cause?.task ?? task
+  const run = origin?.run
+  const isRegularRun = run?.source === 'SCHEDULE' || run?.source === 'CATCHUP'
+  return isRegularRun ? String(run.scheduleNumber) : `${createdAtMs}-${number}`
 }
 
 /** Formats the outcomes of the tasks that a task waited for as an RFC 8941 dictionary. */
