@@ -25,18 +25,27 @@ from django.conf import settings
 from django.core.management import execute_from_command_line
 
 SCHEDD = {"NAME": "shop", "QUALIFIED_NAMES": True, "MIDDLEWARE": ["shop.jobs.note_parent"]}
-settings.configure(INSTALLED_APPS=["schedd.contrib.django", "shop"], SCHEDD=SCHEDD)
+APPS = ["schedd.contrib.django", "shop"]
+settings.configure(INSTALLED_APPS=APPS, SCHEDD=SCHEDD, ROOT_URLCONF="shop.urls")
+# As before Django 6, the backend for django.tasks cannot be imported.
+sys.modules["schedd.contrib.django._task_run"] = None
 execute_from_command_line(sys.argv)
 """
 DJANGO_JOBS = """
 import os
-from schedd.contrib.django import app
 
 parents = []
 
 def note_parent(run):
     parents.append(os.getppid())
     yield
+"""
+# This job is in a module that only the views import.
+DJANGO_URLS = """
+from schedd.contrib.django import app
+from shop.jobs import parents
+
+urlpatterns = []
 
 @app.job
 def find_parent() -> int:
@@ -176,9 +185,10 @@ class ProcessesTest(unittest.TestCase):
         project = Path(folder.name)
         (project / "shop").mkdir()
         (project / "shop/jobs.py").write_text(DJANGO_JOBS)
+        (project / "shop/urls.py").write_text(DJANGO_URLS)
         (project / "manage.py").write_text(MANAGE_PY)
         manage = [sys.executable, str(project / "manage.py")]
         worker = self.start(*manage, "schedd_worker", "--processes", "1")
         tasks = jobs.app.client.tasks
-        result = tasks.wait(tasks.create(worker="shop.jobs.find_parent").task_id).result
+        result = tasks.wait(tasks.create(worker="shop.urls.find_parent").task_id).result
         self.assertEqual(result and result.decoded(), worker.pid)

@@ -12,7 +12,7 @@ from asgiref.sync import ThreadSensitiveContext, sync_to_async
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import DEFAULT_DB_ALIAS, connections
-from django.utils.module_loading import autodiscover_modules, import_string
+from django.utils.module_loading import import_string
 
 from schedd import (
     App,
@@ -35,6 +35,7 @@ from schedd._settings import ApiKey, Tls
 from schedd._task_limits import check_limits
 from schedd._wire import check_names
 from schedd._worker.task import running_tasks
+from schedd.contrib.django._discovery import import_job_modules
 from schedd.contrib.django._eager.attempts import in_eager_job
 from schedd.contrib.django._eager.cluster import EagerCluster
 from schedd.contrib.django._receiver import DjangoStore
@@ -47,7 +48,6 @@ from schedd.contrib.django._unsent import (
 from schedd.models import Task
 from schedd.outbox import enqueue_tasks
 
-JOB_MODULES = ("jobs", "tasks")
 # These keys are read at each use, so that a test can change them with `override_settings`.
 EAGER_KEYS = ("EAGER", "EAGER_PROPAGATES")
 
@@ -150,7 +150,7 @@ class DjangoApp(App):
         return self._time_zone
 
     def _discover(self) -> None:
-        autodiscover_modules(*JOB_MODULES)
+        import_job_modules()
         given = self._unloaded_middleware
         loaded = [import_string(one) if isinstance(one, str) else one for one in given]
         for one in loaded:

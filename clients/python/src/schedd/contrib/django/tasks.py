@@ -31,7 +31,8 @@ from schedd._jobs.job import NAME_CHARACTERS_MAX
 from schedd._values.codec import TypeMismatch
 from schedd._values.json_text import parse_json
 from schedd._values.untyped import UNTYPED
-from schedd.contrib.django._app import JOB_MODULES, configured_app
+from schedd.contrib.django._app import configured_app
+from schedd.contrib.django._discovery import JOB_MODULES
 from schedd.contrib.django._task_results import Unreadable, build_result, set_fields
 from schedd.contrib.django._task_run import TaskRun
 
