@@ -6,6 +6,11 @@ import { hash } from 'node:crypto'
 
 const prefix = 'application/json; schedd-form='
 
+/** A later step of a chain has this content type, which released workers compare exactly. */
+export const chainedContentType = 'application/vnd.schedd.chained'
+/** Such a step therefore names its form under this key of its metadata. */
+export const stepFormKey = 'schedd/form'
+
 /** The clients compute the same. It returns '' for a job without a schema. */
 export function computeInputForm(schema: string): string {
   return schema === '' ? '' : hash('sha256', schema).slice(0, 12)

@@ -65,7 +65,7 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
       )
     }
     const payload = await readInput(job, task, context)
-    if (form?.inputForm) checkForm(job, task, form)
+    if (form?.inputForm && task.contentType !== chainedContentType) checkForm(job, task, form)
     const value = await run(
       { ...task, payload, contentType: withoutForm(task.contentType) },
       context,

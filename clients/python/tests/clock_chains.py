@@ -121,6 +121,62 @@ class ChainsTest(unittest.TestCase):
         for one in (job, other):
             self.assertEqual(one.enqueue(7).result(WAIT), "7 in a session")
 
+    def test_an_old_worker_leaves_a_step_with_a_new_argument_to_the_new_one(self) -> None:
+        new = App(self.app.name, defaults={"queue": self.app.name})
+        for app in (self.app, new):
+            first = app.job(name="first")(lambda: 7)
+        self.app.job(name="refund")(lambda order: "all")
+        self.app.job(name="notify")(lambda: "nobody")
+        refund = new.job(name="refund")(lambda order, amount="all": amount)
+        notify = new.job(name="notify")(lambda order="nobody": order)
+        self.cluster.run(self.app)
+        new._connect(self.app._connection)
+        handles = [
+            chain(first.prepare(), one).enqueue() for one in (refund.step(amount=5), notify.step())
+        ]
+        self.cluster.advance("2s")
+        self.cluster.run(new)
+        self.cluster.advance("1m")
+        self.assertEqual([one.result(WAIT) for one in handles], [5, 7])
+
+    def test_a_producer_creates_the_queues_that_no_worker_has_declared_yet(self) -> None:
+        self.app.job(name="moved")(lambda: "old")
+        self.cluster.run(self.app)
+        new = App(self.app.name, queues={"single": {"labels": {"team": "a"}}, "many": {}})
+        new._connect(self.app._connection)
+        job = new.job(name="moved", queue="member")(lambda: "new")
+        single, many = job.using(queue="single"), job.using(queue="many")
+        single.enqueue()
+        new.enqueue_many([single.prepare(), many.prepare()])
+        All(job.prepare() for _ in range(2)).next(many.prepare()).enqueue()
+        self.assertEqual(len(list(new.client.tasks.list(queues=["single"]))), 2)
+        self.assertEqual(new.client.queues.get("single").labels["team"], "a")
+        self.assertRaisesRegex(SchedulerError, "no queue", job.using(queue="misspelt").enqueue)
+        with self.assertLogs("schedd.app") as logs:
+            new.declare()
+        self.assertRegex("\n".join(logs.output), "updated? queue single")
+
+    def test_a_hook_can_track_the_members_of_a_group(self) -> None:
+        tracked, started, failed = [], [], []
+        self.app.before_enqueue(lambda new: tracked.append(new.track()))
+        self.app.on_failure(lambda failure: failed.append(failure.tracking_id))
+
+        @self.app.middleware
+        def note(run: JobRun) -> Iterator[None]:
+            if run.kind == "run":
+                started.append(run.tracking_id)
+            yield
+
+        invert = self.app.job(name="invert")(lambda number: 1 / number)
+        self.cluster.run(self.app)
+        self.assertEqual([invert.enqueue(1).id], tracked)
+        member = invert.prepare(0)
+        self.assertEqual(member.arguments, {"number": 0})
+        All([member]).next(invert.prepare(2)).enqueue()
+        self.cluster.advance("1s")
+        self.assertCountEqual(started, tracked[:2])
+        self.assertCountEqual(failed, tracked[1:])
+
     def test_hooks_get_the_id_and_the_result(self) -> None:
         ids, results = [], []
 

@@ -11,9 +11,10 @@ import {
 } from '#engine/catalog/declaration-record'
 import { applicationLabel } from '#engine/catalog/job-record'
 import type { AttemptReport } from '#engine/delivery/attempt'
-import { readInputForm } from '#engine/kernel/input-form'
+import { chainedContentType, readInputForm, stepFormKey } from '#engine/kernel/input-form'
 import type { HeldTask, WorkerVersions } from '#engine/scheduler/work-calls'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
+import { specToWire } from '#engine/shard/codec/task-spec'
 import { splitKey, type TaskRecord } from '#machine'
 import type { ServiceContext } from '../request/context.ts'
 import { locate, readShard } from '../request/shard-calls.ts'
@@ -117,7 +118,9 @@ export function createVersionFinder(
 
 /** Returns the form of a task's input, or '' if its producer has named none. */
 export function readFormOfTask({ definition }: TaskRecord): string {
-  return readInputForm(splitSpec(definition.spec).contentType)
+  const { contentType } = splitSpec(definition.spec)
+  if (contentType !== chainedContentType) return readInputForm(contentType)
+  return specToWire(definition.spec).metadata[stepFormKey] ?? ''
 }
 
 /** Returns when the producer wrote the input. A schedule's runs all have the schedule's input. */

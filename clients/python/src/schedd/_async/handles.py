@@ -40,6 +40,9 @@ async def send(client: AsyncClient, submission: Submission) -> None:
         submission.receipts[0].create_time = task.create_time
         return
     results = await client.tasks.create_many(submission.tasks, request_id=request_id)
+    if await client._calls.create_own_queues([one.error for one in results if one.error], set()):
+        # With the same request id, only the tasks that were refused are created.
+        results = await client.tasks.create_many(submission.tasks, request_id=request_id)
     for receipt, result in zip(submission.receipts, results):
         receipt.task_id, receipt.stage = result.task_id, "created"
     errors = {at: result.error for at, result in enumerate(results) if result.error is not None}

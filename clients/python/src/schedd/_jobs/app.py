@@ -29,8 +29,9 @@ from schedd._jobs.options import Digest, JobDefaults, JobOptions, to_queue_field
 from schedd._jobs.producer import Connection, EnqueueHook, Producer, check_enqueue_hook
 from schedd._jobs.starts import Start
 from schedd._jobs.worker import AppWorker
+from schedd._own_queues import encode_own_queue
 from schedd._sync.awaited import AwaitedJobs
-from schedd._wire import check_names, encode
+from schedd._wire import Json, check_names, encode
 from schedd._worker.batches import Batch
 from schedd._worker.blocking import Worker
 from schedd._worker.handlers import Handler, handler_name_of
@@ -322,6 +323,8 @@ class App(Producer):
             job
             and not job._definition.signature._parameters
             and task.record.content_type == CHAINED
+            # A step with a form was written for a version of this job that does have parameters.
+            and not task._assignment.input_form
         ):
             # A step without input can follow any job, whatever that has returned.
             task._input = b""
@@ -374,16 +377,22 @@ class App(Producer):
         fitting = [key for key in self._routes if any(fnmatch.fnmatchcase(n, key) for n in names)]
         return next((self._routes[key] for key in (*exact, *fitting)), JobDefaults())
 
+    def _list_queues(self) -> dict[str, QueueFields]:
+        named = [job._definition.options.get("queue") for job in list(self._jobs.values())]
+        return {**{name: QueueFields() for name in named if name}, **self._queues}
+
+    def _find_own_queue(self, queue_id: str) -> Optional[Json]:
+        fields = self._list_queues().get(queue_id)
+        return None if fields is None else encode_own_queue(self.name, queue_id, fields)
+
     def _build_declaration(self) -> Declaration:
         self._discover()
-        named = (job._definition.options.get("queue") for job in self._jobs.values())
-        queues = {**{name: QueueFields() for name in named if name}, **self._queues}
         schedules = {
             f"{self.name}:{name}": job._build_own_schedule() for name, job in self._jobs.items()
         }
         recurring = {key: one for key, one in schedules.items() if one}
         jobs = [job._build_declaration() for job in self._jobs.values()]
-        return Declaration(self.name, queues, recurring, jobs)
+        return Declaration(self.name, self._list_queues(), recurring, jobs)
 
     def _build_handlers(self) -> dict[str, Handler]:
         handlers: dict[str, Handler] = {}

@@ -10,6 +10,8 @@ from schedd.models import AttemptError, EndReason, Task, TaskState
 
 R = TypeVar("R")
 
+TRACKING_KEY = "schedd/tracking-id"
+
 
 @dataclass(frozen=True)
 class MemberResult(Generic[R]):
@@ -74,6 +76,8 @@ class JobFailed(Exception):
     """In a failure handler, the job's arguments by name."""
     traceback: str = field(default="", repr=False)
     """In a failure handler, the last 8 KiB of the last attempt's traceback, if that has raised."""
+    tracking_id: str = field(default="", repr=False)
+    """What `NewJob.track` has returned for the job, or else its task's id."""
 
     def __post_init__(self) -> None:
         # Pickle rebuilds an exception from `args`.
@@ -93,8 +97,13 @@ def job_name_of(task: Task) -> str:
     return task.target.worker.handler if task.target and task.target.worker else ""
 
 
+def tracking_id_of(task: Task) -> str:
+    return task.metadata.get(TRACKING_KEY, task.task_id)
+
+
 def build_job_failure(task: Task) -> JobFailed:
     error = task.last_error or AttemptError()
     message = error.message or task.end_reason.lower().replace("_", " ")
-    job = job_name_of(task)
-    return JobFailed(task.task_id, task.state, task.end_reason, message, error.error_type, job=job)
+    failure = JobFailed(task.task_id, task.state, task.end_reason, message, error.error_type)
+    failure.job, failure.tracking_id = job_name_of(task), tracking_id_of(task)
+    return failure

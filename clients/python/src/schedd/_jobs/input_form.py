@@ -9,11 +9,17 @@ import hashlib
 import json
 from typing import Any, Optional
 
+from schedd._errors import SchedulerError
+from schedd._fields import TaskFields
+from schedd._task_limits import check_limits
 from schedd._values.codec import TAG_PREFIX
 from schedd._wire import Json
 
 JSON = "application/json"
 CONTENT_TYPE_PREFIX = f"{JSON}; schedd-form="
+# A later step of a chain names its form in this key of its metadata. Older workers compare its
+# content type exactly, and its payload must not change if another version starts the chain again.
+STEP_FORM_KEY = "schedd/form"
 # A schema can refer to itself without ever going deeper into the value.
 DEPTH_MAX = 64
 
@@ -26,6 +32,15 @@ class InputForm:
             hashlib.sha256(self.schema_text.encode()).hexdigest()[:12] if self.schema_text else ""
         )
         self.content_type = CONTENT_TYPE_PREFIX + self.id if self.id else JSON
+
+    def mark_step(self, fields: TaskFields) -> TaskFields:
+        """Adds the form to a step of a chain, unless the step's metadata is full."""
+        metadata = {**(fields.get("metadata") or {}), STEP_FORM_KEY: self.id}
+        try:
+            check_limits({"metadata": metadata}, None)
+        except SchedulerError:
+            return fields
+        return {**fields, "metadata": metadata}
 
     def find_ignored_field(self, data: Any) -> Optional[str]:
         """Returns the path of the first field of a valid input that this form does not have."""

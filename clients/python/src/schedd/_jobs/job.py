@@ -391,6 +391,10 @@ class Step(Generic[R_co]):
     def _link_to(self, previous: str) -> JobCall[R_co]:
         job = self._job
         fields = job._run_hooks(job._build_step(self._arguments, previous), self._arguments)
+        # A job that is only declared here may run in another language, which never has this form.
+        # If it used only a part of the previous result, each task would wait for a better worker.
+        if fields.get("content_type") == CHAINED and job._definition.run is not None:
+            fields = job._definition.signature.form.mark_step(fields)
         return JobCall(fields, job._definition.signature, job._app, self._name)
 
 

@@ -16,6 +16,7 @@ from typing import Any, Literal, Union
 from schedd._async.runtime import await_fully
 from schedd._blocking import resolve_result
 from schedd._errors import invalid_argument
+from schedd._jobs.calls import tracking_id_of
 from schedd._outcomes import AttemptAborted, RetryAfter, Snooze
 from schedd._worker.task import WorkerTask, current_batch
 from schedd._worker.threads import await_from_thread, is_in_handler_thread
@@ -43,6 +44,11 @@ class JobRun:
     """The job's arguments by name, with defaults. It is empty for a batch or a digest."""
     result: Any = field(default=None, init=False, compare=False)
     """What the function has returned. It is None until then, and if the function raises."""
+
+    @property
+    def tracking_id(self) -> str:
+        """What `NewJob.track` has returned for `task`, or else that task's id."""
+        return tracking_id_of(self.task.record)
 
     def _keep_result(self, result: object) -> object:
         object.__setattr__(self, "result", result)

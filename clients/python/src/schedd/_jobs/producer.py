@@ -5,9 +5,10 @@ Jobs and groups depend on this half only, so they need not import `App`, which i
 
 import functools
 import inspect
+import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Generic, Optional, TypedDict, TypeVar, Union
+from typing import Any, Generic, Optional, TypedDict, TypeVar, Union, cast
 
 from schedd._async import handles as async_handles
 from schedd._async.client import AsyncClient
@@ -15,12 +16,13 @@ from schedd._async.handles import AsyncHandle
 from schedd._durations import Duration
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._fields import TaskFields
-from schedd._jobs.calls import Submission
+from schedd._jobs.calls import TRACKING_KEY, Submission
 from schedd._jobs.signature import Signature
 from schedd._jobs.status import NO_SUCH_TASK, JobStatus
 from schedd._settings import ApiKey, Tls, add_environment
 from schedd._sync.client import Client
 from schedd._sync.handles import Handle, send
+from schedd._wire import Json
 
 R = TypeVar("R")
 R_co = TypeVar("R_co", covariant=True)
@@ -51,6 +53,12 @@ class JobCall(Generic[R_co]):
     predecessors: Sequence[str] = ()
     run_if_failed: bool = False
 
+    @property
+    def arguments(self) -> Mapping[str, Any]:
+        """The arguments by name, with defaults, as the job will get them."""
+        payload = cast(bytes, self.fields.get("payload", b""))
+        return self.signature.flatten(self.signature.decode_arguments(payload))
+
     def named(self, name: str) -> "JobCall[R_co]":
         """Names the call within its group, as by a customer's id. The default is its position."""
         return replace(self, name=name)
@@ -77,6 +85,15 @@ class NewJob:
     or `request_id`. In `prepare` and `chain`, it is known only if the call has a `task_id`.
     """
 
+    def track(self) -> str:
+        """Returns an id that middleware and failure handlers get back as their `tracking_id`.
+
+        It is the `task_id` if that is known, and otherwise a new UUID that is kept in the metadata.
+        """
+        if self.task_id and TRACKING_KEY not in self.metadata:
+            return self.task_id
+        return self.metadata.setdefault(TRACKING_KEY, str(uuid.uuid4()))
+
 
 EnqueueHook = Callable[[NewJob], object]
 
@@ -102,11 +119,13 @@ class Producer:
     def client(self) -> Client:
         """The plain client, for everything that jobs do not cover."""
         self._client = self._client or Client(**self._client_options())
+        self._client._calls.find_own_queue = self._find_own_queue
         return self._client
 
     @property
     def async_client(self) -> AsyncClient:
         self._async_client = self._async_client or AsyncClient(**self._client_options())
+        self._async_client._calls.find_own_queue = self._find_own_queue
         return self._async_client
 
     def enqueue_many(
@@ -162,6 +181,9 @@ class Producer:
 
     def _client_options(self) -> dict[str, Any]:
         return add_environment(self._connection)
+
+    def _find_own_queue(self, queue_id: str) -> Optional[Json]:
+        raise NotImplementedError
 
     # The application of the Django integration overrides the methods below.
 

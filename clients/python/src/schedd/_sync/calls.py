@@ -1,6 +1,7 @@
 # Generated from _async/calls.py by `npm run generate`; do not edit.
 """Sends API calls and retries them on other nodes until their deadline. Also pages and polls."""
 
+import contextlib
 import uuid
 from collections.abc import Callable, Iterator
 from datetime import timedelta
@@ -10,6 +11,7 @@ from schedd._blocking import Transport, Interruption, sleep
 from schedd._clock import monotonic
 from schedd._errors import SchedulerError
 from schedd._http import NoAnswer
+from schedd._own_queues import find_missing_queues
 from schedd._retries import Call, Retries, escape_id
 from schedd._settings import Settings, check_duration
 from schedd._warnings import report_warnings
@@ -29,6 +31,8 @@ class Calls:
         self.transport = transport
         self.watch_result: Optional[Callable[[Optional[Task], bool], None]] = None
         """A test cluster sets this, to raise a job's exception in a handle that waits for it."""
+        self.find_own_queue: Callable[[str], Optional[Json]] = lambda _: None
+        """An application sets this. It returns a queue's definition if the code names the queue."""
 
     def path(self, collection: str) -> str:
         return f"/v1/namespaces/{escape_id('namespace', self.settings.namespace)}/{collection}"
@@ -40,9 +44,26 @@ class Calls:
         self, path: str, fields: Json, request_id: Optional[str], verb: str = "POST"
     ) -> Json:
         request_id = request_id or new_request_id()
-        return self.call(
-            Call(verb, path, {**fields, "requestId": request_id}, True, request_id)
-        )
+        body = {**fields, "requestId": request_id}
+        tried: set[str] = set()
+        while True:
+            try:
+                return self.call(Call(verb, path, body, True, request_id))
+            except SchedulerError as error:
+                if not self.create_own_queues([error], tried):
+                    raise
+
+    def create_own_queues(self, errors: list[SchedulerError], tried: set[str]) -> bool:
+        """Creates the application's queues that the errors miss. Returns whether to try again."""
+        missing = find_missing_queues(errors) - tried
+        tried.update(missing)
+        queues = list(filter(None, map(self.find_own_queue, sorted(missing))))
+        for queue in queues:
+            # Another process may have been faster, or this key may not create queues. In both
+            # cases the repeated call gives the answer that its caller needs.
+            with contextlib.suppress(SchedulerError):
+                self.write(self.path("queues"), {"queue": queue}, None)
+        return bool(queues)
 
     def call(self, call: Call, retries: Optional[Retries] = None) -> Json:
         retries = retries or Retries(self.settings, call.wait)
