@@ -184,7 +184,11 @@ async function useWrongCredential(scene: Scene): Promise<void> {
 async function expireCredential(scene: Scene): Promise<void> {
   const { expire, ...login } = scene.broker.expiring ?? assert.fail()
   const { send } = await connect(scene, login)
-  await send('confirmed')
+  await eventually('the broker takes a message', async () => {
+    // Kafka's short session can end before the first message, if this process pauses.
+    const verdict = await send(['confirmed', ...afterLoss])
+    return verdict === 'confirmed' || verdict
+  })
   await expire()
   await eventually('the broker denies access', async () => {
     // A broker may notice late, and then close the connection under a message.

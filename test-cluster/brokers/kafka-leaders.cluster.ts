@@ -25,7 +25,6 @@ test('three Kafka brokers', withColdCache, async (t) => {
   await kafka.createTopic('replicated', { replicas: [[0, 1, 2]] })
   await t.test('a silent broker delays no other partition or topic', (t) => silenceOne(t, kafka))
   await t.test('the messages for an unreachable broker are never sent', (t) => refuseOne(t, kafka))
-  await t.test('only a few messages wait for an unreachable broker', (t) => floodOne(t, kafka))
   await t.test('a new leader recognizes an unconfirmed batch', (t) => stopLeader(t, kafka))
   await t.test('a partition without a leader holds up no other', (t) => missLeader(t, kafka))
 })
@@ -75,21 +74,6 @@ async function refuseOne(t: TestContext, kafka: Kafka): Promise<void> {
   assert.match(await send('split', firstKey, 'unreachable'), /refused the connection/)
   await relay.listen()
   await send('split', firstKey, 'confirmed')
-}
-
-async function floodOne(t: TestContext, kafka: Kafka): Promise<void> {
-  // The driver remembers a failure for a few seconds, which a stall may use up.
-  await eventually('the others fail at once', async () => {
-    const { send, relay } = await connect(t, kafka)
-    relay.close()
-    await send('split', firstKey, 'unreachable')
-    await relay.listen()
-    const flood = Array.from({ length: 150 }, () =>
-      send('split', firstKey, 'confirmed', 'unreachable'),
-    )
-    const waited = (await Promise.all(flood)).filter((error) => error === '').length
-    return waited === 100 || `${waited} have waited`
-  })
 }
 
 async function stopLeader(t: TestContext, kafka: Kafka): Promise<void> {

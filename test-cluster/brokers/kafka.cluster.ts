@@ -40,6 +40,8 @@ const cases: Readonly<Record<string, (t: TestContext, kafka: Kafka) => Promise<v
   'the batch after an unconfirmed one is not taken for its duplicate (BROKER-9)': abandonBatch,
   'a refusal does not disprove an earlier unknown outcome (BROKER-2)': keepDoubt,
   'a message is not sent after its attempt has ended (BROKER-10)': giveUpMessages,
+  'few messages wait for a silent broker, and the others lose no attempt': crowdSilentBroker,
+  'a partition that lacks replicas has not got the message': lackReplicas,
   'the connection test needs a login that may write': testLogins,
   'the connection test needs an advertised address that works': testAdvertisedAddress,
   'an advertised broker at a forbidden address gets no byte (EGRESS-2)': forbidAdvertisedAddress,
@@ -152,8 +154,8 @@ async function shareRequest(t: TestContext, kafka: Kafka): Promise<void> {
 async function splitBatches(t: TestContext, kafka: Kafka): Promise<void> {
   const options = { settings: { 'max.message.bytes': '100000' } }
   const { readKeys, send } = await connect(t, kafka, options)
-  const keys = countTo(500)
-  await Promise.all(keys.map((key) => send(key, ['confirmed'], Buffer.alloc(3_072, 'a'))))
+  const keys = countTo(100)
+  await Promise.all(keys.map((key) => send(key, ['confirmed'], Buffer.alloc(15_000, 'a'))))
   assert.deepEqual(await readKeys(), keys)
 }
 
@@ -221,6 +223,28 @@ async function giveUpMessages(t: TestContext, kafka: Kafka): Promise<void> {
   for (const step of held) step.cut('RESET')
   await patient
   assert.deepEqual(await readKeys(), ['patient'])
+}
+
+async function crowdSilentBroker(t: TestContext, kafka: Kafka): Promise<void> {
+  const { relay, readKeys, send } = await connect(t, kafka)
+  const held = Promise.withResolvers<Step>()
+  relay.onStep = (step) => (step.chunk.includes(payload) ? held.resolve(step) : step.forward())
+  const first = send('first')
+  const step = await held.promise
+  relay.onStep = undefined
+  const waiting = countTo(100).map((key) => send(key))
+  await send('queued before the broker counts as slow', ['crowded'])
+  await send('offered after that', ['crowded'])
+  step.forward()
+  await Promise.all([first, ...waiting])
+  await send('last')
+  assert.deepEqual(await readKeys(), ['first', ...countTo(100), 'last'])
+}
+
+async function lackReplicas(t: TestContext, kafka: Kafka): Promise<void> {
+  const { send, spoilConfirmations } = await connect(t, kafka)
+  spoilConfirmations(countTo(10).map(() => 'NOT_ENOUGH_REPLICAS'))
+  await send('a', ['unreachable'])
 }
 
 async function testLogins(_t: TestContext, { loginPort, server }: Kafka): Promise<void> {

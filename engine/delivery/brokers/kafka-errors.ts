@@ -16,6 +16,9 @@ const ambiguousCodes: readonly string[] = [
   'DUPLICATE_SEQUENCE_NUMBER',
 ]
 
+/** The error codes with which a partition that is not ready refuses before it stores anything. */
+const notReadyCodes: readonly string[] = ['NOT_ENOUGH_REPLICAS', 'LEADER_NOT_AVAILABLE']
+
 export interface ErrorCode {
   /** The code's name in Kafka's protocol, which is NONE for a success. */
   readonly id: string
@@ -33,6 +36,8 @@ export function lookUpErrorCode(
 
 /** Builds the error for a batch that Kafka answered with this code. */
 export function toBatchError(topic: string, code: string): PublishError {
+  if (notReadyCodes.includes(code))
+    return new PublishError('UNSENT', `topic ${topic} is not ready: ${code}`)
   if (!ambiguousCodes.includes(code)) return toRefusal(topic, code)
   return new PublishError('UNKNOWN', `Kafka answered ${code} for topic ${topic}`)
 }

@@ -125,8 +125,8 @@ export class KafkaPartition {
     }
   }
 
-  failWaiting(failure: PublishError): void {
-    for (const { reject } of this.waiting.splice(0)) reject(failure)
+  failWaiting(failure: PublishError, keptCount = 0): void {
+    for (const { reject } of this.waiting.splice(keptCount)) reject(failure)
   }
 
   #abandonBatch(): Batch {

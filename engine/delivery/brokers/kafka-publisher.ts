@@ -44,16 +44,10 @@ const doubtMsMax = 15_000
 const epochMax = 16_000
 
 /**
- * For this long after a broker could not be reached, only this many messages wait for the next try.
- * Otherwise they would take all of the connection's slots while each try runs into its timeout.
+ * Once a broker has kept us waiting for this long, only this many messages wait for it. Otherwise
+ * they would take all of the connection's slots, and hold up the messages for healthy brokers.
  */
-const outageLimits = { durationMs: 5_000, waitingMax: 100 } as const
-
-interface Outage {
-  readonly failure: PublishError
-  readonly untilMs: number
-  messageCount: number
-}
+const slowBroker = { afterMs: 1_000, waitingMax: 100 } as const
 
 const tooLargeCodes: readonly string[] = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']
 /** Kafka has forgotten our earlier batches, for example because their records have expired. */
@@ -69,7 +63,8 @@ export class KafkaPublisher implements Publisher {
   /** The partitions that have something to send and are not busy, in the order of their turns. */
   readonly #ready = new Set<KafkaPartition>()
   readonly #busyBrokers = new Set<string>()
-  readonly #outages = new Map<string | undefined, Outage>()
+  /** The number of further messages that may wait for each slow broker. */
+  readonly #roomAtSlowBrokers = new Map<string | undefined, number>()
   #isFlushPlanned = false
 
   constructor(
@@ -101,11 +96,7 @@ export class KafkaPublisher implements Publisher {
     // Partition as the Java client does, so that equal keys from Java producers land in the same
     // partition and can be joined.
     const index = (this.#library.murmur2(key) & 0x7fff_ffff) % leaders.length
-    const outage = this.#outages.get(leaders[index])
-    if (outage !== undefined && systemClock.monotonicMs() < outage.untilMs) {
-      outage.messageCount += 1
-      if (outage.messageCount > outageLimits.waitingMax) throw outage.failure
-    }
+    if (this.#admit(leaders[index], 1) === 0) throw createCrowdedError()
     const name = formatPartition({ topic, index })
     const partition = this.#partitions.get(name) ?? new KafkaPartition(topic, index, this.#producer)
     this.#partitions.set(name, partition)
@@ -156,22 +147,37 @@ export class KafkaPublisher implements Publisher {
 
   async #serveBroker(leader: string, partitions: readonly KafkaPartition[]): Promise<void> {
     this.#busyBrokers.add(leader)
+    const timer = setTimeout(() => this.#markSlow(leader), slowBroker.afterMs)
     // No message is marked as sent until its broker has accepted the connection and the login.
     await this.#cluster.connect(leader).then(
-      (connection) => {
-        this.#outages.delete(leader)
-        return this.#sendRequest(connection, this.#startBatches(partitions))
-      },
+      (connection) => this.#sendRequest(connection, this.#startBatches(partitions)),
       (cause: unknown) => {
         const { message, kind } = toOpenError(cause, leader)
         const failure = new PublishError('UNSENT', message, { cause, kind })
-        const untilMs = systemClock.monotonicMs() + outageLimits.durationMs
-        this.#outages.set(leader, { failure, untilMs, messageCount: 0 })
         for (const partition of partitions) void this.#recover(partition, failure, leader)
       },
     )
+    clearTimeout(timer)
+    this.#roomAtSlowBrokers.delete(leader)
     this.#busyBrokers.delete(leader)
     this.#planFlush()
+  }
+
+  #markSlow(leader: string): void {
+    this.#roomAtSlowBrokers.set(leader, slowBroker.waitingMax)
+    for (const partition of this.#partitions.values()) {
+      const { length } = partition.waiting
+      if (length === 0 || this.#leaderOf(partition) !== leader) continue
+      partition.failWaiting(createCrowdedError(), this.#admit(leader, length))
+    }
+  }
+
+  /** Returns how many of `count` further messages may wait for this broker. */
+  #admit(leader: string | undefined, count: number): number {
+    const room = this.#roomAtSlowBrokers.get(leader)
+    if (room === undefined) return count
+    this.#roomAtSlowBrokers.set(leader, Math.max(0, room - count))
+    return Math.min(room, count)
   }
 
   /**
@@ -271,4 +277,8 @@ export class KafkaPublisher implements Publisher {
 /** The library looks up a batch's sequence number by this name. */
 function formatPartition({ topic, index }: Pick<KafkaPartition, 'topic' | 'index'>): string {
   return `${topic}:${index}`
+}
+
+function createCrowdedError(): PublishError {
+  return new PublishError('CROWDED', 'too many messages wait for the leader of its partition')
 }

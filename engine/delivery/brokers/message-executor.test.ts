@@ -225,7 +225,7 @@ test('one connection takes no more than its share of the node', async (t) => {
   const executor = executorFor(t, { a: hanging.settings(), b: other.settings('b') })
   for (let i = 0; i < messageLimits.perConnection; i += 1) run(executor, attemptThrough('a'))
   const { outcome, backoffMs } = await run(executor, attemptThrough('a')).report
-  assert.deepEqual([outcome, backoffMs], ['SNOOZED', messageLimits.putOffMs])
+  assert.deepEqual([outcome, backoffMs], ['SNOOZED', 1_000])
   assert.ok(executor.room > 0)
   assert.equal((await run(executor, attemptThrough('b')).report).outcome, 'SUCCEEDED')
 })

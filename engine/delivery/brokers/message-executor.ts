@@ -28,8 +28,6 @@ export const messageLimits = {
    * using up the capacity of the others.
    */
   perConnection: 1_024,
-  /** How long an attempt is postponed when its connection is at that maximum. */
-  putOffMs: 1_000,
 } as const
 
 export class MessageExecutor implements Executor<MessageAttempt> {
@@ -78,7 +76,7 @@ export class MessageExecutor implements Executor<MessageAttempt> {
     if (queue.length < messageLimits.perConnection) queue.submit(pending)
     else {
       const limit = `messageLimits.perConnection, ${messageLimits.perConnection}`
-      pending.postpone(`too many messages under way for ${key} (${limit})`, messageLimits.putOffMs)
+      pending.postpone(`too many messages under way for ${key} (${limit})`)
     }
   }
 

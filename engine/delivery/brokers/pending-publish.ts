@@ -37,7 +37,13 @@ export interface Holder {
  */
 const brokerWaitMsMax = 5_000
 
-const failures: Record<PublishOutcome, { outcome: AttemptReport['outcome']; prefix: string }> = {
+/** A task waits this long if too many messages are ahead of its own. */
+const crowdedBackoffMs = 1_000
+
+const failures: Record<
+  Exclude<PublishOutcome, 'CROWDED'>,
+  { outcome: AttemptReport['outcome']; prefix: string }
+> = {
   UNSENT: { outcome: 'FAILED_RETRYABLE', prefix: 'never sent' },
   REFUSED: { outcome: 'FAILED_RETRYABLE', prefix: 'not taken' },
   IMPOSSIBLE: { outcome: 'FAILED_PERMANENT', prefix: 'never sent' },
@@ -146,6 +152,7 @@ export class PendingPublish implements RunningAttempt {
   reportFailure(outcome: PublishOutcome, why: string, kind: FailureKind): void {
     if (this.isReported) return
     this.gate.close()
+    if (outcome === 'CROWDED') return this.postpone(why)
     if (outcome === 'UNSENT' && this.gate.hasLeaseExpired) return this.releaseExpiredLease()
     // A message that has not left the driver never will (DELIVERY-2), so its outcome is known.
     const isUnsent = outcome === 'UNSENT' || (outcome === 'UNKNOWN' && !this.gate.hasPassed)
@@ -189,9 +196,9 @@ export class PendingPublish implements RunningAttempt {
     this.finish('NOT_SENT', `never sent: ${why}`, 'NONE')
   }
 
-  /** Like `release`, but the task waits for `backoffMs`. */
-  postpone(why: string, backoffMs: number): void {
-    this.finish('SNOOZED', `never sent: ${why}`, 'NONE', { backoffMs })
+  /** Like `release`, but the task waits before it is tried again. */
+  postpone(why: string): void {
+    this.finish('SNOOZED', `never sent: ${why}`, 'NONE', { backoffMs: crowdedBackoffMs })
   }
 
   /** Reports the attempt because the node is shutting down and its grace period is over. */

@@ -107,6 +107,8 @@ export interface Publisher {
 export type PublishOutcome =
   /** The message did not leave this node. */
   | 'UNSENT'
+  /** The message did not leave this node, because too many wait. That uses no attempt. */
+  | 'CROWDED'
   /** The broker rejected the message, but may accept it later. */
   | 'REFUSED'
   /** The broker can never accept the message in this form. */
