@@ -22,7 +22,16 @@ const imported =
  */
 const sharing = [
   inDocs('guides', ...imported.split(' ').map((source) => `import-${source}`)),
-  inDocs('guides', 'resource-files', 'migrate', 'calendars', 'brokers', 'history', 'commands'),
+  inDocs(
+    'guides',
+    'resource-files',
+    'migrate',
+    'calendars',
+    'brokers',
+    'logins',
+    'history',
+    'commands',
+  ),
   inDocs('guides', 'job-workers', 'python-values', 'python-testing', 'testing'),
   inDocs('guides', 'tasks', 'groups', 'schedules'),
   inDocs('guides', 'from-celery', 'python-workers'),
