@@ -41,6 +41,7 @@ type assignment struct {
 	MayIgnoreFields bool
 	OverrunLimit    time.Duration
 	LostWorkerCount int
+	MayLeaseNext    bool
 }
 
 // attempt runs one handler, keeps its lease alive and reports its outcome.
@@ -57,6 +58,10 @@ type attempt struct {
 	mayOverrun bool
 	// lostWorkerCount is how many attempts in a row, just before this one, have lost their worker.
 	lostWorkerCount int
+	// mayLeaseNext means that the cluster allows a success to lease the next task.
+	mayLeaseNext bool
+	// slotToFill gets that task. It is nil if none is wanted, or once a report has been sent.
+	slotToFill *slot
 	// isRevoked means that a node has ended the attempt, so only a success is still worth a report.
 	isRevoked atomic.Bool
 	// isCancelled means that the task was cancelled. The outcome is then ignored, but it is still
@@ -73,6 +78,7 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 		askedAt:         askedAt,
 		mayOverrun:      leased.OverrunLimit > 0,
 		lostWorkerCount: leased.LostWorkerCount,
+		mayLeaseNext:    leased.MayLeaseNext,
 		job: &Job{
 			Task:            leased.Task,
 			Attempt:         leased.Attempt.AttemptNumber,
@@ -366,7 +372,7 @@ func (a *attempt) deliver(handling context.Context, outcome report) {
 	for fallbacksLeft := fallbacksMax; countsLate || !a.isRevoked.Load(); {
 		name["lastProgress"] = unsent
 		r := w.client.newReport(a.taskID, name, outcome)
-		err := w.client.newTries().run(w.reporting, r, &struct{}{})
+		err := a.sendReport(r, outcome.verb == ":complete")
 		// An error that says that the attempt is over is expected after a cancellation or a
 		// timeout.
 		isEnded := a.isCancelled.Load() || context.Cause(handling) == ErrAttemptTimedOut

@@ -45,5 +45,7 @@ func chooseRequestID(options []Option) string {
 			return option.value.(string)
 		}
 	}
-	return "go-" + rand.Text()
+	return newRequestID()
 }
+
+func newRequestID() string { return "go-" + rand.Text() }

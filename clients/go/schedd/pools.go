@@ -57,6 +57,11 @@ func (a *Application) buildWorkers(client *Client, labels map[string]string) (wo
 		}
 		// A task that names no handler must not go to a job just because it is alone in its pool.
 		worker.hasOtherHandlers = handlerCount > 1
+		for _, job := range one.jobs {
+			if job.batchSize > 1 && config.Handlers[job.Name()] != nil {
+				worker.runsBatches = true
+			}
+		}
 		workers = append(workers, worker)
 	}
 	for _, worker := range workers {

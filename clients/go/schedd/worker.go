@@ -96,12 +96,14 @@ type Worker struct {
 	suspects *suspects
 	// hasOtherHandlers means that the application has handlers that this worker lacks.
 	hasOtherHandlers bool
+	// runsBatches means that a handler takes several tasks at once.
+	runsBatches bool
 	// overdueCount is the number of handlers that keep running although their context has ended.
 	overdueCount atomic.Int32
 	// hasOlderNodes means that a node has refused overdueCount, as nodes before 0.6.0 do.
-	hasOlderNodes bool
+	hasOlderNodes atomic.Bool
 	// timeoutsRefusedAt is when a node last refused reportsTimeouts, as those before 0.7.0 do.
-	timeoutsRefusedAt time.Time
+	timeoutsRefusedAt atomic.Pointer[time.Time]
 
 	// A stopping worker ends these stages in order. It stops leasing tasks, ends the handlers'
 	// contexts, stops waiting for the handlers, and finally stops sending reports.
@@ -169,7 +171,7 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	config.Handlers = handlers
 	return &Worker{
 		client: c, config: config, slots: make(chan struct{}, config.Concurrency),
-		outage: &outage{}, suspects: &suspects{},
+		outage: &outage{}, suspects: &suspects{}, runsBatches: len(config.Batches) > 0,
 		leasing: newStage(), handling: newStage(), waiting: newStage(), reporting: newStage(),
 	}, nil
 }
@@ -230,7 +232,7 @@ func (w *Worker) leaseLoop(values context.Context) error {
 		if count == 0 {
 			return nil
 		}
-		assignments, sentAt, err := w.lease(count, isFirst)
+		assignments, sentAt, err := w.lease(w.handling, poll{count, leaseWait, newRequestID(), isFirst})
 		if err != nil {
 			return err
 		}
@@ -246,7 +248,7 @@ func (w *Worker) leaseLoop(values context.Context) error {
 					return
 				}
 				w.runningCount.Add(1)
-				attempt.run(values)
+				w.runSlot(values, attempt)
 				w.runningCount.Add(-1)
 				<-w.slots
 			}()
@@ -275,7 +277,7 @@ func (w *Worker) takeSlots() int {
 			hasSlot = true
 		case <-w.leasing.Done():
 		case <-time.After(leaseWait):
-			if w.overdueCount.Load() > 0 && !w.hasOlderNodes {
+			if w.overdueCount.Load() > 0 && !w.hasOlderNodes.Load() {
 				return noTasks
 			}
 		}
@@ -291,31 +293,45 @@ func (w *Worker) takeSlots() int {
 	return 1 + more
 }
 
-// lease makes one long poll, and retries it under the same request id until it is answered. The
-// node then also returns tasks whose earlier response was lost. sentAt is when the last try began.
-func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Time, _ error) {
+// poll is a request for up to count tasks.
+type poll struct {
+	count     int
+	wait      time.Duration
+	requestID string
+	// isFirst means that a refusal ends the worker.
+	isFirst bool
+}
+
+func (w *Worker) buildPoll(p poll) *request {
 	fields := object{
 		"workerId": w.config.ID, "queues": w.config.Queues, "labels": w.config.Labels,
-		"maxTasks": count, "wait": leaseWait, "leaseTtl": w.config.LeaseTTL,
+		"maxTasks": p.count, "wait": p.wait, "leaseTtl": w.config.LeaseTTL,
 	}
 	if w.config.Handlers["*"] == nil {
 		fields["handlers"] = slices.Sorted(maps.Keys(w.config.Handlers))
 	}
-	overdueCount := w.overdueCount.Load()
-	if !w.hasOlderNodes {
-		fields["overdueCount"] = overdueCount
+	if count := w.overdueCount.Load(); count > 0 && !w.hasOlderNodes.Load() {
+		fields["overdueCount"] = count
 	}
 	// After a minute, the nodes that refused the field may have been upgraded.
-	reportsTimeouts := time.Since(w.timeoutsRefusedAt) > time.Minute
-	if reportsTimeouts {
+	if refusedAt := w.timeoutsRefusedAt.Load(); refusedAt == nil || time.Since(*refusedAt) > time.Minute {
 		fields["reportsTimeouts"] = true
 	}
-	r := w.client.newRequest(http.MethodPost, "tasks:lease", fields)
-	r.wait = leaseWait
+	r := w.client.newRequest(http.MethodPost, "tasks:lease", fields, WithRequestID(p.requestID))
+	r.wait = p.wait
+	return r
+}
+
+// lease makes one long poll, and retries it under the same request id until it is answered. The
+// node then also returns tasks whose earlier response was lost. sentAt is when the last try began.
+func (w *Worker) lease(ctx context.Context, p poll) (_ []assignment, sentAt time.Time, _ error) {
+	r := w.buildPoll(p)
+	reportsTimeouts := r.fields["reportsTimeouts"] != nil
+	reportsOverdue := r.fields["overdueCount"] != nil || p.count == noTasks
 	tries := w.client.newTries()
 	for {
 		var answer struct{ Assignments []assignment }
-		err := tries.next(w.handling, r, &answer)
+		err := tries.next(ctx, r, &answer)
 		w.isConnected.Store(err == nil)
 		switch {
 		case err == nil:
@@ -325,12 +341,13 @@ func (w *Worker) lease(count int, isFirst bool) (_ []assignment, sentAt time.Tim
 		case w.leasing.Err() != nil:
 			return nil, sentAt, nil
 		case err.Code == ErrInvalidArgument && reportsTimeouts && strings.Contains(err.Message, "reportsTimeouts"):
-			w.timeoutsRefusedAt = time.Now()
-			return w.lease(count, isFirst)
-		case err.TryAgain == TryAgainNo && isFirst:
+			now := time.Now()
+			w.timeoutsRefusedAt.Store(&now)
+			return w.lease(ctx, p)
+		case err.TryAgain == TryAgainNo && p.isFirst:
 			return nil, sentAt, err
-		case err.Code == ErrInvalidArgument && (overdueCount > 0 || count == noTasks) && !w.hasOlderNodes:
-			w.hasOlderNodes = true
+		case err.Code == ErrInvalidArgument && reportsOverdue:
+			w.hasOlderNodes.Store(true)
 			return nil, sentAt, nil
 		}
 		if w.outage.record(err) {
