@@ -75,11 +75,12 @@ func anyResult(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applicatio
 
 func anyArgument(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
 	type input struct {
-		Text   string
-		Cents  map[int64]*float64
-		Times  []time.Time
-		Extra  any
-		Bytes  *[]byte
+		Text  string
+		Cents map[int64]*float64
+		Times []time.Time
+		Extra any
+		Bytes *[]byte
+		//lint:ignore U1000 The generator sets it by reflection.
 		hidden [1]bool
 	}
 	describe := schedd.Define[input, string]("describe", schedd.JobOptions{Strict: true})
