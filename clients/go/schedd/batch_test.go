@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 )
 
 type roundTripper func(*http.Request) (*http.Response, error)
@@ -22,7 +23,10 @@ func countTasks(t *testing.T, client *Client) int64 {
 
 func TestBatchIsSplitAndCanBeRepeated(t *testing.T) {
 	t.Parallel()
-	client := newTestClient(t, nodeConfig(t))
+	// Under the race detector, a busy machine needs many seconds just to encode these requests.
+	config := nodeConfig(t)
+	config.Timeout, config.AttemptTimeout = 5*time.Minute, 5*time.Minute
+	client := newTestClient(t, config)
 	tasks := make([]Task, batchTasksMax+20)
 	for i := range tasks {
 		tasks[i] = Task{Target: ToWorker("job"), ScheduleTime: later}

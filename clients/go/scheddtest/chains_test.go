@@ -84,6 +84,7 @@ func laterChain(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applicati
 	must(steps.ForAllSteps(schedd.ChainOptions{In: 40 * day, Priority: 7}).Enqueue(t.Context(), app.Client))
 	for _, step := range []struct{ days, runs int }{{39, 0}, {2, 1}, {2, 5}} {
 		cluster.Advance(time.Duration(step.days) * day)
+		catchUp(t, cluster, func() bool { return len(priorities) >= step.runs })
 		expect(t, len(priorities), fmt.Sprint(step.runs))
 	}
 	for range len(priorities) {
@@ -103,6 +104,7 @@ func laterLastStep(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applic
 	must(steps.Enqueue(t.Context(), app.Client, schedd.EnqueueOptions{In: day, Priority: 7}))
 	for _, priority := range []string{"2", "7"} {
 		cluster.Advance(day * 2 / 3)
+		catchUp(t, cluster, func() bool { return len(priorities) > 0 })
 		if len(priorities) != 1 {
 			t.Fatalf("%d steps have run, and not the one with priority %s", len(priorities), priority)
 		}
@@ -126,6 +128,7 @@ func panickingInput(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Appli
 	cluster.Work(app)
 	must(app.Client.Tasks.Create(t.Context(), schedd.Task{Target: schedd.ToWorker("consume"), Payload: []byte("{}")}))
 	cluster.Advance(time.Minute)
+	catchUp(t, cluster, func() bool { return len(told) > 0 })
 	if len(told) != 1 {
 		t.Fatalf("the failure handler was called %d times", len(told))
 	}

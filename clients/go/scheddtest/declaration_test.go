@@ -103,7 +103,7 @@ func unknownFields(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applic
 	sized := must(newer.Enqueue(ctx, client, []sizedItem{{"a", 0}, {"b", 2}}))
 	expect(t, must(must(newer.Enqueue(ctx, client, []sizedItem{{"a", 0}})).Result(ctx)), "application/json")
 	cluster.Advance(time.Minute)
-	expect(t, must(client.Tasks.Get(ctx, sized.ID)).SnoozeCount > 0, "true")
+	catchUp(t, cluster, func() bool { return must(client.Tasks.Get(ctx, sized.ID)).SnoozeCount > 0 })
 	cluster.Advance(15 * time.Minute)
 	expect(t, must(sized.Result(ctx)), "application/json")
 }

@@ -31,7 +31,8 @@ func TestJobs(t *testing.T) {
 	if os.Getenv("SCHEDD_TESTING_BIN") == "" {
 		t.Skip("SCHEDD_TESTING_BIN is not set; npm test -- clients/go sets it")
 	}
-	cluster := scheddtest.Start(t, "--start-time", "2030-01-01T00:00:00Z")
+	// With the default wait, the clock would move on without a worker whose process has stalled.
+	cluster := scheddtest.Start(t, "--start-time", "2030-01-01T00:00:00Z", "--attempt-wait", "1m")
 	for _, one := range []struct {
 		name string
 		run  func(*testing.T, *scheddtest.Cluster, *schedd.Application)
@@ -45,6 +46,19 @@ func TestJobs(t *testing.T) {
 		{"fields", unknownFields}, {"later", laterChain}, {"last", laterLastStep}, {"fragile", panickingInput},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
+	}
+}
+
+// catchUp waits for work that an advance has made due. That work is usually done already, but the
+// clock goes on without a worker that stalls for two seconds between its polls.
+func catchUp(t *testing.T, cluster *scheddtest.Cluster, isDone func() bool) {
+	t.Helper()
+	for triesLeft := 300; !isDone(); triesLeft-- {
+		if triesLeft == 0 {
+			t.Fatal("the work that is due has not been done")
+		}
+		time.Sleep(100 * time.Millisecond)
+		cluster.Advance(0)
 	}
 }
 

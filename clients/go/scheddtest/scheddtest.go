@@ -31,6 +31,10 @@ const (
 	batchWait = 100 * time.Millisecond
 	// startTimeout limits how long the server or a worker may take to start.
 	startTimeout = time.Minute
+	// The client is more patient than by default, since a test machine may stall and there is no other
+	// node to try. A try still ends before a default lease, which counts from the start of its poll.
+	callTimeout = time.Minute
+	tryTimeout  = 10 * time.Second
 )
 
 // Cluster belongs to one test, and stops when the test ends. Its methods fail the test on any
@@ -77,7 +81,9 @@ func Start(t testing.TB, flags ...string) *Cluster {
 		t.Fatalf("scheddtest: %s did not start: %v", program, cmp.Or(server.Wait(), err))
 	}
 	cluster.URL = ready.URL
-	cluster.Client, err = schedd.NewClient(schedd.Config{Endpoints: []string{ready.URL}})
+	cluster.Client, err = schedd.NewClient(schedd.Config{
+		Endpoints: []string{ready.URL}, Timeout: callTimeout, AttemptTimeout: tryTimeout,
+	})
 	cluster.check(err)
 	return cluster
 }
