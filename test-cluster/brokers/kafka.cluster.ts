@@ -260,7 +260,7 @@ async function testLogins(_t: TestContext, { loginPort, server }: Kafka): Promis
   await withToken(3_600_000)
   const wrong = { ...credential, password: 'wrong' }
   await isDenied(testConnection({ ...login, credential: wrong, options }), /denied access/)
-  await isDenied(withToken(-3_600_000), /denied access/)
+  await isDenied(withToken(-3_600_000), /denied access \(invalid_token/)
   await isDenied(withToken(3_600_000, 'reader'), /denied access \(CLUSTER_AUTHORIZATION_FAILED/)
   await isDenied(testConnection({ ...login, ports: [server.port], credential }), /SASL/)
   await assert.rejects(testConnection(login), /may require a credential/)

@@ -93,8 +93,10 @@ export class KafkaConnection {
   }
 
   close(): void {
+    const { socket } = this.#connection
+    if (socket === undefined || socket.destroyed) return
     // While it is connecting, the library notices only an error, and would keep its timer.
-    this.#connection.socket?.on('error', ignore).destroy(new Error('the connection was closed'))
+    socket.on('error', ignore).destroy(new Error('the connection was closed'))
   }
 
   async #open({ isRefused }: PublisherOptions): Promise<void> {
