@@ -30,7 +30,11 @@ export const kafkaFailover: Scenario = {
   async run(lab, options) {
     if (lab.cluster.nodes.length < 3) throw new Error('kafka-failover needs --nodes 3')
     const kafka = await startKafka({ brokerCount: 3 })
-    return await run(lab, kafka, options).finally(kafka.stop)
+    try {
+      return await run(lab, kafka, options)
+    } finally {
+      await kafka.stop()
+    }
   },
 }
 
