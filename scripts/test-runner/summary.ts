@@ -1,6 +1,7 @@
 // Formats the summary of a test run: skipped tests, failures and how to reproduce them, and totals.
 
-import { formatSeconds } from '../steps.ts'
+import { relative } from 'node:path'
+import { formatSeconds, root } from '../steps.ts'
 import { count } from './test-process.ts'
 import type { Failure, TestRun } from './test-run.ts'
 
@@ -19,6 +20,8 @@ export function formatSummary({ results, failures }: TestRun, ms: number): strin
     '',
     ...new Set(skips),
     ...failures.map(formatFailure),
+    // A service that keeps only the last few lines should still show every failed test.
+    ...facts.flatMap((fact) => (fact.kind === 'fail' ? [formatFailedTest(fact)] : [])),
     // These lines imitate Node's own test runner, for tools that parse its totals.
     `# tests ${passed + failed + skipped}`,
     `# pass ${passed}`,
@@ -34,4 +37,8 @@ export function formatSummary({ results, failures }: TestRun, ms: number): strin
 function formatFailure({ name, again, details }: Failure): string {
   const lines = details.split('\n').filter((text) => text.trim() !== '')
   return [`failed: ${name}`, `    again: ${again}`, ...lines.slice(0, detailLinesMax)].join('\n')
+}
+
+function formatFailedTest({ at, error }: { readonly at: string; readonly error: string }): string {
+  return `✗ ${relative(root, at)}: ${error.replaceAll(/\s+/g, ' ').slice(0, 160)}`
 }
