@@ -14,7 +14,7 @@ const packages = {
   recent: [
     ...['python=3.14', 'pip', 'flit-core=4', 'mypy=1.20', 'ruff=0.16'],
     ...['fastapi-core=0.135', 'uvicorn', 'django=6.0', 'psycopg=3.3', 'cryptography'],
-    ...['opentelemetry-sdk', 'pytest=9', 'pytest-django', 'psycopg-pool'],
+    ...['opentelemetry-sdk', 'pytest=9.1', 'asgiref=3.11', 'pytest-django', 'psycopg-pool'],
     ...['hypothesis', 'freezegun', 'jsonschema'],
   ],
 }
