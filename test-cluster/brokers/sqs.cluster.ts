@@ -43,7 +43,7 @@ async function connect(
 ) {
   const proxy = createServer((request, response) => {
     void buffer(request).then((body) => {
-      const asked = JSON.parse(`${body}` || '{}') as { Entries?: SendMessageBatchRequestEntry[] }
+      const asked = JSON.parse(String(body) || '{}') as { Entries?: SendMessageBatchRequestEntry[] }
       const [status, answer] = intercept?.(asked.Entries ?? []) ?? []
       if (status !== undefined) {
         response.writeHead(status).end(typeof answer === 'string' ? answer : JSON.stringify(answer))
