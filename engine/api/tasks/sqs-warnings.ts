@@ -11,7 +11,7 @@ const refusedCharacter = /[^\t\n\r\u{20}-\u{D7FF}\u{E000}-\u{FFFD}\u{10000}-\u{1
 
 /** A callback or a digest gets its payload when it is sent, which `isGenerated` says. */
 export function sqsWarnings(path: string, spec: Uint8Array, isGenerated: boolean): Warning[] {
-  // This runs for every new task, and reading one field is much cheaper than decoding them all.
+  // Reading one field is much cheaper than decoding them all.
   if (isGenerated || readConnectionName(spec) === '') return []
   const { target, payload } = decodeSpec(spec)
   const message = target?.queue?.sqs ? describeRefusal(payload) : undefined

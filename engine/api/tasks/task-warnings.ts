@@ -18,7 +18,7 @@ export function newTaskWarnings(
 ): Warning[] {
   const warnings = taskWarnings(path, task.asGiven ?? task, definition)
   const isDigest = task.dedupe?.onConflict === 'DEDUPE_CONFLICT_COLLECT'
-  warnings.push(...sqsWarnings(path, definition.spec, isDigest))
+  if (task.target?.queue?.sqs) warnings.push(...sqsWarnings(path, definition.spec, isDigest))
   return task.jobDispute === undefined ? warnings : [...disputeWarnings(path, task), ...warnings]
 }
 
