@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { resourceLimits } from '#engine/catalog/resource-table'
-import { application, job } from '#sdk'
+import { all, application, job } from '#sdk'
 import { forJob, openShop } from './testing/declared-shop.ts'
 import { startRecordingCluster } from './testing/recorded-cluster.ts'
 
@@ -102,6 +102,32 @@ test('RESOURCE-10: an old worker that starts first deletes nothing for a while',
   assert.equal(await listResources(), 'mail push default new shop:push')
   await runFor(2, '1')
   assert.equal(await listResources(), 'mail default', 'it was a rollback after all')
+})
+
+test('a producer creates the queues that no worker has declared yet', async (t) => {
+  const { client, clock, declare, listResources } = await open(t)
+  const define = (queue: string) => job(queue, { queue })
+  const jobs = [define('a'), define('b'), define('c'), define('d')] as const
+  const [single, many, member, scheduled] = jobs
+  application({ name: 'shop', jobs, queues: { a: { maxTasks: 9 } }, client })
+  await Promise.all([single.enqueue(), single.enqueue()])
+  await many.enqueueMany([undefined, undefined])
+  const nested = all([member.with()].values()).next(many.with())
+  await all([nested]).next(many.with()).enqueue()
+  assert.equal((await client.countTasks()).count, 7)
+  assert.equal((await client.queues.get('a')).maxTasks, 9)
+  await scheduled.schedule('ada', { cron: '0 3 * * *' })
+  await scheduled.unschedule('ada')
+  const stray = all([{ name: 'x', task: { worker: {}, queue: 'misspelt' } }]).next(many.with())
+  await assert.rejects(stray.enqueue(), /no queue misspelt.*declare/)
+
+  assert.deepEqual((await declare('1', {})).changes, [], 'an old version leaves them alone')
+  const resources = [{ queue: { queueId: 'a', maxTasks: 5 } }]
+  await declare('1', { application: 'workers', resources })
+  assert.equal((await client.queues.get('a')).maxTasks, 5)
+  await clock.advance('16m')
+  await declare('1', {})
+  assert.equal(await listResources(), 'a b c default')
 })
 
 test('the oldest replaced declarations make room for new ones', async (t) => {

@@ -26,6 +26,7 @@ import { type JobStyle, toPlainStyle } from './job-style.ts'
 import { createJobQueue, type JobQueue } from './job-tasks.ts'
 import type { Handlers, JobDefaults, Middleware } from './job-types.ts'
 import type { Implementation, Job } from './job.ts'
+import { OwnQueues } from './own-queues.ts'
 import { buildPoolId, planPools, type PoolSettings } from './pools.ts'
 import { exitBeforeRetries, listenForStop } from './work-process.ts'
 
@@ -155,7 +156,8 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     this.middleware = middleware
     this.version = options.version || process.env['SCHEDD_APP_VERSION'] || undefined
     this.connection = client
-    for (const job of jobs) job['join'](this, defaults)
+    const ownQueues = new OwnQueues(this, this.declarable.queues)
+    for (const job of jobs) job['join'](this, defaults, ownQueues)
   }
 
   /** The underlying client, for everything that the jobs API does not cover. */

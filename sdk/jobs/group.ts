@@ -2,11 +2,10 @@
 // `all(members)` makes a set that runs in parallel, and `.next(member)` adds the job that runs
 // after the set. Nothing is sent to the cluster until `enqueue` or `context.start` is called.
 
-import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../base/errors.ts'
 import type { TaskInput } from '../generated/types.ts'
 import { type AnyIterable, type ChildInput, type GroupPolicy } from '../tasks/group-client.ts'
-import { positionMark, requireUnconsumed } from '../tasks/group-client.ts'
+import { type GroupClient, positionMark, requireUnconsumed } from '../tasks/group-client.ts'
 import { elsewhere, oneOf, shape, text, whole } from '../base/shape.ts'
 import { applyChainOptions, applyToChildren, type ChainOptions } from './chain-options.ts'
 import type { JobHandle } from './job-handle.ts'
@@ -48,7 +47,7 @@ export interface GroupEnqueueOptions extends ChainOptions {
 export interface Planned<Result> {
   readonly task: Promise<TaskInput>
   readonly place: MemberPlace
-  readonly client: () => SchedulerClient
+  readonly groups: () => GroupClient
   readonly handle: (id: string) => JobHandle<Result>
 }
 
@@ -118,7 +117,7 @@ export class Group<Result = unknown> {
   /** Resolves with the handle of the last job, once all members are stored. */
   async enqueue(options: GroupEnqueueOptions = {}): Promise<JobHandle<Result>> {
     checkEnqueue(options, '')
-    const { place, client, handle } = this.planned
+    const { place, groups, handle } = this.planned
     const [stray] = Object.entries(place).find(([, value]) => value !== undefined) ?? []
     if (stray)
       throw invalidArgument(stray, 'applies only to members; a top-level group takes an id instead')
@@ -131,7 +130,7 @@ export class Group<Result = unknown> {
     const task: TaskInput = options.ifExists ? { ...named, ifExists: 'KEEP' } : named
     const { children: members, policy } = toGroupContent(this.before)
     const children = ofChain ? applyToChildren(members, options) : members
-    const { taskId } = await client().groups.create({ task, children, policy })
+    const { taskId } = await groups().create({ task, children, policy })
     return handle(taskId)
   }
 }

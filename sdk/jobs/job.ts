@@ -35,16 +35,13 @@ import type {
 } from './job-types.ts'
 import type { JobItem, JobScheduleOptions, JobSettings, MemberOptions } from './job-types.ts'
 import { serializeInput, violationsText } from './json-values.ts'
+import type { OwnQueues, QueueOwner } from './own-queues.ts'
 import type { AfterJson, InputOf, KeptByJson, OutputOf, StandardSchema } from './standard-schema.ts'
 import { toJsonSchema } from './standard-schema.ts'
 import { Strictness } from './strictness.ts'
 
 /** The part of an application that its jobs use. */
-export interface JobOwner {
-  readonly name: string
-  readonly client: SchedulerClient
-  readonly queueNames: readonly string[]
-}
+export type JobOwner = QueueOwner
 
 export const toFailureHandlerName = (job: string): string => `${job}:failure`
 
@@ -77,6 +74,7 @@ export class Job<
   private readonly handles: HandleOwner
   private readonly strictness: Strictness
   private owner: JobOwner | undefined
+  private ownQueues: OwnQueues | undefined
 
   constructor(name: Name, declaration: Declaration) {
     checkJob(name, declaration)
@@ -118,9 +116,11 @@ export class Job<
   async enqueue(input: Given, options?: EnqueueOptions): Promise<JobHandle<Result>> {
     const client = this.client()
     const task = await this.buildTask(input, options, 'input')
-    if (task.ifExists !== 'KEEP') return this.handle((await client.submitTask(task)).taskId)
+    const queues = this.getOwnQueues()
+    if (task.ifExists !== 'KEEP')
+      return this.handle((await queues.send(() => client.submitTask(task))).taskId)
     // The server refuses another job's id only if it knows this job, so check what it has kept.
-    const stored = await client.createTask(task)
+    const stored = await queues.send(() => client.createTask(task))
     const other = findOtherJob(stored, this.name)
     if (other === undefined) return this.handle(stored.taskId)
     const message = `the id ${stored.taskId} belongs to ${other}: give ${this.name} ids of its own`
@@ -145,7 +145,7 @@ export class Job<
       return await this.buildTask(input, own, `inputs[${at}]`)
     })
     const all = await Promise.all(tasks)
-    const results = await this.client().batchCreateTasks(all)
+    const results = await this.getOwnQueues().sendBatch(all)
     const violations = results.flatMap(({ error }, at) =>
       error ? { field: `inputs[${at}]`, description: error.message } : [],
     )
@@ -192,7 +192,7 @@ export class Job<
     return {
       task: build(own),
       place: { name, after, runIfFailed },
-      client: this.handles.client,
+      groups: () => this.getOwnQueues().createGroupClient(),
       handle: (id) => this.handle(id),
     }
   }
@@ -215,7 +215,8 @@ export class Job<
    */
   async schedule(id: string, when: JobScheduleOptions, input: Given): Promise<void> {
     checkScheduleOptions(when, '')
-    await this.client().schedules.apply(await this.buildSchedule(id, when, input, 'input'))
+    const schedule = await this.buildSchedule(id, when, input, 'input')
+    await this.getOwnQueues().send(() => this.client().schedules.apply(schedule))
   }
 
   /** Deletes a schedule if it exists. With `cancelRuns`, its unfinished runs are cancelled too. */
@@ -225,13 +226,14 @@ export class Job<
   }
 
   /** Makes the job part of an application, whose defaults apply from now on. */
-  protected join(owner: JobOwner, defaults: JobDefaults): void {
+  protected join(owner: JobOwner, defaults: JobDefaults, ownQueues: OwnQueues): void {
     const declaration = applyDefaults(defaults, this.ownOptions)
     checkJob(this.name, declaration)
     this.declaration = declaration
     this.template = buildTemplate(this.name, declaration)
     this.checkAttempts(this.template, `${this.name}.`)
     this.owner = owner
+    this.ownQueues = ownQueues
   }
 
   /** Describes the job to the server, which applies its policy to the tasks of all producers. */
@@ -331,7 +333,14 @@ export class Job<
   }
 
   private getOwner(): JobOwner {
-    if (this.owner !== undefined) return this.owner
+    return this.owner ?? this.refuseWithoutOwner()
+  }
+
+  private getOwnQueues(): OwnQueues {
+    return this.ownQueues ?? this.refuseWithoutOwner()
+  }
+
+  private refuseWithoutOwner(): never {
     const advice = 'list it in application({ name, jobs }), and import that module first'
     throw invalidArgument('job', `${this.name} belongs to no application: ${advice}`)
   }

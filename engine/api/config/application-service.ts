@@ -10,6 +10,7 @@ import {
   type DeclarationFacts,
   type DeclareRequest,
   revisionLabel,
+  rolloutMsMax,
 } from '#engine/catalog/declaration-record'
 import { applicationLabel, type JobMessage } from '#engine/catalog/job-record'
 import { defaultQueue } from '#engine/kernel/default-names'
@@ -71,6 +72,8 @@ type Declaring = DeclaringIn<Context>
 const declaredLabel = 'schedd/declared'
 /** The value of `declaredLabel` for a queue that was declared with only an id and no settings. */
 const idOnlyMarker = 'id'
+/** Its value for a queue that a producer has created, and that no declaration has written yet. */
+const earlyMarker = 'early'
 const namePattern = /^[A-Za-z0-9_.-]{1,63}$/
 const workersNamedMax = 10
 const schedulesPerRead = 32
@@ -85,6 +88,8 @@ interface Existing extends Deletion {
   /** The handler and the queue of a schedule's runs. */
   readonly handler?: string | undefined
   readonly queue?: string
+  /** True for a producer's queue whose declaration is still expected (RESOURCE-10). */
+  readonly isExpected?: boolean
 }
 
 /** What has to be done to make the cluster match a declaration. */
@@ -284,7 +289,10 @@ async function listExistingResources(
   await refresh(context, call)
   const queues = context.view.queues(namespace).map(({ message, record }): Existing => {
     const etag = record === undefined ? '' : formatEtag(record.version)
-    return { kind: kinds.queue, id: message.queueId, etag, labels: message.labels }
+    const { queueId: id, labels } = message
+    const isRecent = context.clock.wallMs() < (record?.createdMs ?? 0) + rolloutMsMax
+    const isExpected = isRecent && labels[declaredLabel] === earlyMarker
+    return { kind: kinds.queue, id, etag, labels, isExpected }
   })
   // Schedules come first, because they must be deleted before their queues.
   return [...ofShards.flat(), ...queues]
@@ -315,11 +323,13 @@ function compare(declared: readonly GivenResource[], existing: readonly Existing
     // Take over a queue that another application declared without settings. Otherwise a shared
     // queue's settings would depend on which application started first.
     else if (found.labels[declaredLabel] === idOnlyMarker) changed.push(stamped)
+    // A producer may have another name than its workers, and never declare anything.
+    else if (found.labels[declaredLabel] === earlyMarker) changed.push(stamped)
     else foreign.push(reportForeignResource(given, name, owner))
   }
   const undeclared = [...left.values()].filter(
-    ({ labels, id }) =>
-      labels[applicationLabel] === name && declaredLabel in labels && id !== defaultQueue,
+    ({ labels, id, isExpected }) =>
+      !isExpected && labels[applicationLabel] === name && declaredLabel in labels && id !== defaultQueue,
   )
   return { missing, changed, foreign, undeclared }
 }

@@ -82,7 +82,9 @@ export function checkReferences(context: ResourceContext, task: TaskReferences, 
   if (context.view.namespace(namespace) === undefined) {
     v.add(`${path}namespace`, `there is no namespace ${namespace}; create it first`)
   } else if (found === undefined) {
-    const remedy = 'create it first, or let the namespace create queues on use'
+    const remedy =
+      'if it belongs to an application, declare that before its producers start; otherwise ' +
+      'create it first, or let the namespace create queues on use'
     v.add(`${path}queue`, `there is no queue ${queue} in namespace ${namespace}: ${remedy}`)
   } else if (found.message.state === 'QUEUE_STATE_DRAINING') {
     v.add(`${path}queue`, `queue ${queue} is being deleted and takes no tasks`)

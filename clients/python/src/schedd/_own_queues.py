@@ -24,5 +24,5 @@ def find_missing_queues(errors: Iterable[SchedulerError]) -> set[str]:
 def encode_own_queue(application: str, queue_id: str, fields: QueueFields) -> Json:
     """The labels let the application's next declaration update or remove the queue."""
     queue = encode_queue(fields)
-    owner = {"schedd/application": application, "schedd/declared": "early" if fields else "id"}
+    owner = {"schedd/application": application, "schedd/declared": "early"}
     return {**queue, "queueId": queue_id, "labels": {**(queue.get("labels") or {}), **owner}}
