@@ -104,6 +104,19 @@ test('RESOURCE-10: an old worker that starts first deletes nothing for a while',
   assert.equal(await listResources(), 'mail default', 'it was a rollback after all')
 })
 
+test('RESOURCE-10: nor does one that declares before any worker is connected', async (t) => {
+  const { clock, declare, runFor, listResources } = await open(t)
+  const old = { ...plain, resources: [nightly('mail')] }
+  await declare('1', old)
+  await declare('2', extended)
+  const { changes } = await declare('1', old)
+  assert.match(changes.at(-1)?.warnings[0] ?? '', /declared by a newer version/)
+  assert.equal(await listResources(), 'mail push default new shop:mail shop:push')
+  await clock.advance('15m')
+  await runFor(1, '1')
+  assert.equal(await listResources(), 'mail default shop:mail')
+})
+
 test('a producer creates the queues that no worker has declared yet', async (t) => {
   const { client, clock, declare, listResources } = await open(t)
   const define = (queue: string) => job(queue, { queue })

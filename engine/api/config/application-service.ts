@@ -139,7 +139,9 @@ export const applicationMethods: Methods<'ConfigService', Context> = {
         jobs: { ...ofJobs, undeclared: goneJobs },
       })
       if (!made.some(mayBeRetried)) await storeAsCurrent(declaring, spared)
-      const changes = [...made.filter(isShown), ...stale, ...foreign]
+      // Only the first call can be a rollback's. Old workers repeat theirs during every deploy.
+      const kept = facts.isAhead ? reportSparedSchedules(undeclared, spared.schedule) : []
+      const changes = [...made.filter(isShown), ...stale, ...foreign, ...kept]
       return { changes, deferred: [], otherWorkers: [], knowsJobs, warnings }
     }
 
@@ -329,7 +331,10 @@ function compare(declared: readonly GivenResource[], existing: readonly Existing
   }
   const undeclared = [...left.values()].filter(
     ({ labels, id, isExpected }) =>
-      !isExpected && labels[applicationLabel] === name && declaredLabel in labels && id !== defaultQueue,
+      !isExpected &&
+      labels[applicationLabel] === name &&
+      declaredLabel in labels &&
+      id !== defaultQueue,
   )
   return { missing, changed, foreign, undeclared }
 }
@@ -345,7 +350,19 @@ function reportForeignResource(
   return { ...describeChange(given, 'CHANGE_ACTION_NONE'), warnings: [warning] }
 }
 
-function describeChange({ kind, id }: GivenResource, action: Change['action']): Change {
+function reportSparedSchedules(
+  undeclared: readonly Existing[],
+  spared: ReadonlySet<string>,
+): Change[] {
+  const warning =
+    `was declared by a newer version, and keeps running for up to ${rolloutMsMax / 60_000} ` +
+    'minutes; if this is a rollback, you can delete it now'
+  return undeclared
+    .filter(({ kind, id }) => kind === kinds.schedule && spared.has(id))
+    .map((one) => ({ ...describeChange(one, 'CHANGE_ACTION_NONE'), warnings: [warning] }))
+}
+
+function describeChange({ kind, id }: GivenResource | Existing, action: Change['action']): Change {
   return { kind: kind.name, resourceId: id, action, fields: [], error: null, warnings: [] }
 }
 

@@ -112,12 +112,11 @@ export function findSparedResources(declaring: Declaring): SparedResources {
   const recent = history.others.filter(
     (one) => isNewer(one) && (outlives(one, history) || nowMs < (one.firstMs ?? 0) + rolloutMsMax),
   )
-  // If the workers of a replaced revision come back, that is either a rollback, or they have merely
-  // restarted before the new ones. Only time tells which.
-  const { own, isAhead } = history
-  const isComeback = !isAhead && (own?.state === 'replaced' || own?.finishAtMs !== undefined)
+  // If an older revision comes back, that is either a rollback, or its workers have restarted
+  // before the new ones. Only time tells which. A worker declares before it connects, so its first
+  // call looks just like the deploy step of a rollback.
   const endMs = ({ firstMs = 0 }: StoredDeclaration): number => firstMs + rolloutMsMax
-  const overtaken = isComeback ? recent.filter((one) => nowMs < endMs(one)) : []
+  const overtaken = recent.filter((one) => nowMs < endMs(one))
   const newer = [...arriving.filter(isNewer), ...overtaken].map(outlineOf)
   return {
     queue: new Set([...arriving, ...recent].flatMap((one) => [...outlineOf(one).queues])),
