@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { z } from 'zod'
 import { withInputForm } from '#engine/kernel/input-form'
-import { application, job } from '#sdk'
+import { application, chain, job } from '#sdk'
 import { startRecordingCluster } from './testing/recorded-cluster.ts'
 
 const order = z.object({ order: z.int() })
@@ -62,6 +62,26 @@ test('CLIENT-35: a new argument waits for its worker, and is dropped only in the
   await clock.advance('40s')
   assert.equal(await late.result(), '{"order":3,"cents":5} application/json')
   assert.deepEqual((await client.call('ListProblems', {})).problems, [])
+})
+
+test('CLIENT-35: a step of a chain waits for the worker that knows its new field', async (t) => {
+  const { schedd, client, clock } = await startRecordingCluster(t)
+  const first = job('first', { run: () => ({ order: 1, cents: 5, unused: true }) })
+  const define = (name: string, input: typeof order) => job(name, { input, run: (given) => given })
+  const [refund, notify] = [define('refund', withCents), define('notify', order)]
+  const next = application({ name: 'shop', jobs: [first, refund, notify], client })
+  const oldRefund = define('refund', order)
+  const jobs = [first, oldRefund, job('notify', { run() {} })]
+  await using old = await application({ name: 'shop', jobs, client }).start({ log() {} })
+  const runs = await Promise.all([refund, notify].map((one) => chain(first.with(), one).enqueue()))
+  const unchanged = await chain(first.with(), oldRefund).enqueue()
+  assert.deepEqual(await unchanged.result(), { order: 1 })
+  await clock.advance('2s')
+  await schedd.work(next, { log() {} })
+  await old.stop()
+  await clock.advance('40s')
+  const results = await Promise.all(runs.map((run) => run.result()))
+  assert.deepEqual(results, [{ order: 1, cents: 5 }, { order: 1 }])
 })
 
 test('JOB-4: an argument that a deploy has removed delays nothing', async (t) => {

@@ -5,6 +5,8 @@
 //       worker is expected (JOB-4).
 
 import { createHash } from 'node:crypto'
+import { apiLimits } from '../../proto/index.ts'
+import type { TaskInput } from '../generated/types.ts'
 import { type StandardSchema, toJsonSchema } from './standard-schema.ts'
 
 const json = 'application/json'
@@ -38,6 +40,28 @@ export function formOf(input: StandardSchema | undefined): InputForm {
 /** Servers before 0.8.0 do not remove the form themselves. */
 export const withoutForm = (contentType: string): string =>
   contentType.startsWith(prefix) ? json : contentType
+
+const languageKey = 'schedd/form-language'
+
+/**
+ * Names the form of a chain's step in its metadata, unless that is full. Its content type cannot
+ * hold the form, because released workers compare that exactly.
+ */
+export function markStep(task: TaskInput, { id }: InputForm): TaskInput {
+  const metadata = { ...task.metadata, 'schedd/form': id, [languageKey]: 'node' }
+  const entries = Object.entries(metadata)
+  const fits =
+    entries.length <= apiLimits.metadataCountMax &&
+    Buffer.byteLength(entries.flat().join('')) <= apiLimits.metadataBytesMax
+  return id !== '' && fits ? { ...task, metadata } : task
+}
+
+/**
+ * A step often uses only a part of the previous result. If another language has written its form,
+ * which no worker here ever has, each such step would wait for a better worker in vain.
+ */
+export const hasComparableForm = (step: Pick<TaskInput, 'metadata'>): boolean =>
+  step.metadata?.[languageKey] === 'node'
 
 interface Schema {
   readonly $ref?: string

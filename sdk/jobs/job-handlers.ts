@@ -14,7 +14,7 @@ import { AwaitedJobs } from './awaited.ts'
 import { chainedContentType, fetchChainedInput, takesNoInput } from './chain-input.ts'
 import { parseDurationOption, optionalMs } from './durations.ts'
 import { readFailureEvent } from './failure-event.ts'
-import { findIgnoredField, formOf, withoutForm } from './input-form.ts'
+import { findIgnoredField, formOf, hasComparableForm, withoutForm } from './input-form.ts'
 import type { Declaration } from './job-options.ts'
 import type { FailureHandler, JobCall, JobContext, Middleware } from './job-types.ts'
 import { toFailureHandlerName } from './job.ts'
@@ -64,8 +64,8 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
           `it was created before the job ${name} was declared with a failure handler`,
       )
     }
-    const payload = await readInput(job, task, context)
-    if (form?.inputForm && task.contentType !== chainedContentType) checkForm(job, task, form)
+    const { payload, bytes } = await readInput(job, task, context)
+    if (form?.inputForm) checkForm(job, task, bytes, form)
     const value = await run(
       { ...task, payload, contentType: withoutForm(task.contentType) },
       context,
@@ -85,14 +85,17 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
 }
 
 /** Gives back a valid task if this version of the job would ignore a part of it (CLIENT-35). */
-function checkForm(job: ServedJob, task: WorkerTask, assigned: AssignedForm): void {
-  const { input, digest } = job.declaration
-  const form = formOf(input)
-  // The events of a digest may come from several versions, but the task names only one form.
-  if (form.id === '' || (form.id === assigned.inputForm && !digest)) return
-  const given: unknown = JSON.parse(new TextDecoder().decode(task.payloadBytes) || 'null')
-  const inputs: unknown[] = digest && Array.isArray(given) ? given : [given]
-  const field = inputs.map((one) => findIgnoredField(form, one)).find((one) => one !== undefined)
+function checkForm(
+  job: ServedJob,
+  task: WorkerTask,
+  bytes: Uint8Array,
+  assigned: AssignedForm,
+): void {
+  const isStep = task.contentType === chainedContentType
+  if (isStep && !hasComparableForm(task)) return
+  // A step with a form was written for a version of this job that does take an input.
+  const ignoresAll = isStep && takesNoInput(job.declaration)
+  const field = ignoresAll ? '*' : findUnknownField(job.declaration, bytes, assigned)
   if (field === undefined) return
   if (!assigned.mayIgnoreFields)
     throw new UnknownField(`the job ${job.name} has no field ${field} here`)
@@ -100,19 +103,33 @@ function checkForm(job: ServedJob, task: WorkerTask, assigned: AssignedForm): vo
   job.warnOnce('field', `${what}, which no worker knows`)
 }
 
+function findUnknownField(
+  { input, digest }: Declaration,
+  bytes: Uint8Array,
+  assigned: AssignedForm,
+): string | undefined {
+  const form = formOf(input)
+  // The events of a digest may come from several versions, but the task names only one form.
+  if (form.id === '' || (form.id === assigned.inputForm && !digest)) return undefined
+  const given: unknown = JSON.parse(new TextDecoder().decode(bytes) || 'null')
+  const inputs: unknown[] = digest && Array.isArray(given) ? given : [given]
+  return inputs.map((one) => findIgnoredField(form, one)).find((one) => one !== undefined)
+}
+
+/** Returns the validated input, and the JSON that it was read from. */
 async function readInput(job: ServedJob, task: WorkerTask, context: WorkerContext) {
   const { client, declaration } = job
+  const isStep = task.contentType === chainedContentType
+  let bytes = task.payloadBytes
   try {
-    if (task.contentType !== chainedContentType) {
-      return await (declaration.digest ? decodeDigestEvents : decodeInput)(job, task.payloadBytes)
-    }
-    const payload = await fetchChainedInput(task.payloadBytes, { client, task, context })
-    if (declaration.digest) return await decodeDigestEvents(job, payload)
-    return await decodeInput(job, payload, 'the result of the step before')
+    if (isStep) bytes = await fetchChainedInput(bytes, { client, task, context })
+    if (declaration.digest) return { payload: await decodeDigestEvents(job, bytes), bytes }
+    const what = isStep ? 'the result of the step before' : undefined
+    return { payload: await decodeInput(job, bytes, what), bytes }
   } catch (error) {
     // A step without input can follow any job, whatever that has returned.
-    const isStep = task.contentType === chainedContentType
-    if (isStep && error instanceof NonRetryableError && takesNoInput(declaration)) return undefined
+    if (isStep && error instanceof NonRetryableError && takesNoInput(declaration))
+      return { payload: undefined, bytes }
     // No code of the user has run, so the server may offer the task to a worker of another version.
     throw error instanceof InvalidPayload ? new UnreadablePayload(error.message) : error
   }

@@ -9,10 +9,11 @@ import { taskTemplateToWire } from '../generated/to-wire.ts'
 import type { CallbackInput, ScheduleInput, TaskInput } from '../generated/types.ts'
 import { withoutUnset } from '../base/wire-values.ts'
 import type { BatchOutcomes } from '../worker/worker-batch.ts'
+import { takesNoInput } from './chain-input.ts'
 import { Step } from './chain.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
 import { Member, type Planned } from './group.ts'
-import { formOf } from './input-form.ts'
+import { formOf, markStep } from './input-form.ts'
 import { findOtherJob, type HandleOwner, JobHandle } from './job-handle.ts'
 import { checkDeclaration, checkScheduleOptions, type Declaration } from './job-options.ts'
 import {
@@ -167,8 +168,9 @@ export class Job<
       const why = 'computes its concurrency key from an input that a chain does not have yet'
       throw invalidArgument(this.name, `${why}: give ${this.name}.step({ concurrencyKey })`)
     }
+    const form = formOf(takesNoInput(this.declaration) ? undefined : this.declaration.input)
     const build = (own: EnqueueOptions): Promise<TaskInput> =>
-      Promise.resolve(this.addOptions({}, convertEnqueueOptions(own)))
+      Promise.resolve(markStep(this.addOptions({}, convertEnqueueOptions(own)), form))
     return new Step(this.planMember(options, build))
   }
 

@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"strings"
 	"sync"
@@ -17,6 +18,15 @@ import (
 )
 
 const formPrefix = "application/json; schedd-form="
+
+// A step of a chain names its form in its metadata, because released workers compare its content
+// type exactly.
+const (
+	stepFormKey      = "schedd/form"
+	stepLanguageKey  = "schedd/form-language"
+	metadataCountMax = 64
+	metadataBytesMax = 16 * 1024
+)
 
 // unknownFieldType tells the server that the worker could run the task by ignoring a field.
 const unknownFieldType = "UnknownField"
@@ -49,6 +59,21 @@ func withoutForm(contentType string) string {
 	return contentType
 }
 
+// markStep adds a form to the task of a step, unless the form is "" or the metadata is full.
+func markStep(task Task, form string) Task {
+	metadata := map[string]string{}
+	maps.Copy(metadata, task.Metadata)
+	metadata[stepFormKey], metadata[stepLanguageKey] = form, "go"
+	size := 0
+	for key, value := range metadata {
+		size += len(key) + len(value)
+	}
+	if form != "" && len(metadata) <= metadataCountMax && size <= metadataBytesMax {
+		task.Metadata = metadata
+	}
+	return task
+}
+
 // checkForm returns the error that gives a task back, unless its valid payload may run here.
 func (d *Definition[In, Out]) checkForm(job *Job, payload []byte) error {
 	// The events of a digest may come from several versions, but the task names only one form.
@@ -56,7 +81,16 @@ func (d *Definition[In, Out]) checkForm(job *Job, payload []byte) error {
 	if job.inputForm == "" || isOwn {
 		return nil
 	}
+	// A step often uses only a part of the previous result. If another language has written its form,
+	// which no worker here ever has, each such step would wait for a better worker in vain.
+	isStep := job.Task.ContentType == chainedContentType
+	if isStep && job.Task.Metadata[stepLanguageKey] != "go" {
+		return nil
+	}
 	field := strictjson.FindIgnoredField(payload, reflect.TypeFor[In]())
+	if isStep && reflect.TypeFor[In]() == reflect.TypeFor[None]() {
+		field = "*" // The step was written for a version of this job that does take an input.
+	}
 	if field == "" {
 		return nil
 	}

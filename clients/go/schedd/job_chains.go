@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"iter"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -43,7 +44,8 @@ func (d *Definition[In, Out]) Step(options ...EnqueueOptions) Step {
 	}
 	task := d.applyCallOptions(d.buildPolicy(), own)
 	task.ContentType = chainedContentType
-	return Step{task: task}
+	_, form, _ := strings.Cut(d.findContentType(), formPrefix)
+	return Step{task: markStep(task, form)}
 }
 
 // Chain runs first and then up to 99 steps in order, and gives each the result of the one before.
@@ -84,7 +86,9 @@ func (m Member) Enqueue(ctx context.Context, client *Client, options ...EnqueueO
 	case len(own.Callbacks) > 0:
 		return "", invalid("Callbacks", "belong to the last job: give them to its Step or With")
 	}
-	return client.Groups.Create(ctx, overrideTask(m.Task, own), *m.before)
+	// The call's metadata replaces that of the last step, which holds the step's form.
+	task := markStep(overrideTask(m.Task, own), m.Task.Metadata[stepFormKey])
+	return client.Groups.Create(ctx, task, *m.before)
 }
 
 // ChainOptions are the options that [Member.ForAllSteps] gives to a whole chain.

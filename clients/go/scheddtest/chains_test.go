@@ -50,6 +50,28 @@ func chain(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
 	expect(t, must(total.ByID(client, must(named.Enqueue(ctx, client))).Result(ctx)), "104")
 }
 
+func newerSteps(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	type whole struct{ Order int }
+	type partial struct{ Order, Cents int }
+	assess, repay := schedd.Define[none, partial]("assess"), schedd.Define[whole, none]("repay")
+	assess.Handle(app, func(context.Context, *schedd.Job, none) (partial, error) { return partial{1, 5}, nil })
+	repay.Handle(app, succeed)
+	schedd.Define[none, none]("confirm").Handle(app, succeed)
+	cluster.Work(app)
+	ctx, client, first := t.Context(), app.Client, assess.With("", none{})
+	foreign := schedd.Chain(first, schedd.Define[partial, none]("repay").Step())
+	foreign.Task.Metadata["schedd/form-language"] = "node"
+	for _, steps := range []schedd.Member{schedd.Chain(first, repay.Step()), schedd.Chain(foreign, assess.Step())} {
+		id := must(steps.Enqueue(ctx, client))
+		catchUp(t, cluster, func() bool { return must(client.Tasks.Get(ctx, id)).State == schedd.TaskCompleted })
+	}
+	for _, name := range []string{"repay", "confirm"} {
+		steps := schedd.Chain(first, schedd.Define[partial, none](name).Step())
+		id := must(steps.Enqueue(ctx, client, schedd.EnqueueOptions{Metadata: map[string]string{"a": "b"}}))
+		catchUp(t, cluster, func() bool { return must(client.Tasks.Get(ctx, id)).SnoozeCount > 0 })
+	}
+}
+
 func brokenChain(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
 	options := schedd.JobOptions{Retry: oneAttempt, HasFailureHandler: true}
 	root, post := schedd.Define[float64, float64]("root"), schedd.Define[float64, float64]("post", options)

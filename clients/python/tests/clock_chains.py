@@ -139,6 +139,15 @@ class ChainsTest(unittest.TestCase):
         self.cluster.advance("1m")
         self.assertEqual([one.result(WAIT) for one in handles], [5, 7])
 
+    def test_a_step_from_another_language_does_not_wait_for_its_form(self) -> None:
+        first = self.app.job(name="first")(lambda: {"order": 7, "unused": 1})
+        last = self.app.job(name="last")(lambda order: order)
+        self.cluster.run(self.app)
+        steps = chain(first.prepare(), last.step())
+        steps._last.fields["payload"] = b'result-of:{"member":"#0"}'
+        steps._last.fields["metadata"] = {"schedd/form": "abc", "schedd/form-language": "go"}
+        self.assertEqual(steps.enqueue().result(WAIT), 7)
+
     def test_a_producer_creates_the_queues_that_no_worker_has_declared_yet(self) -> None:
         self.app.job(name="moved")(lambda: "old")
         self.cluster.run(self.app)

@@ -324,7 +324,7 @@ class App(Producer):
             and not job._definition.signature._parameters
             and task.record.content_type == CHAINED
             # A step with a form was written for a version of this job that does have parameters.
-            and not task._assignment.input_form
+            and not task._assignment.comparable_form
         ):
             # A step without input can follow any job, whatever that has returned.
             task._input = b""

@@ -186,7 +186,7 @@ class JobHandlers:
 
     def _check_form(self, task: WorkerTask) -> None:
         """Gives back a valid task if this version would ignore a part of it (CLIENT-35)."""
-        job, form = self._job, task._assignment.input_form
+        job, form = self._job, task._assignment.comparable_form
         # The events of a digest may come from several versions, but the task names only one form.
         if not form or (form == job.signature.form.id and job.digest is None):
             return

@@ -33,6 +33,15 @@ class Assignment:
     lost_worker_count: int = 0
     """The number of attempts in a row, just before this one, that have lost their worker."""
 
+    @property
+    def comparable_form(self) -> str:
+        """The input's form, or "" for a step of a chain that another language has created.
+
+        Such a step may use only a part of the previous result, and no worker here has its form.
+        """
+        is_step = self.task.content_type == "application/vnd.schedd.chained"
+        return "" if is_step and "schedd/form-language" in self.task.metadata else self.input_form
+
 
 class StopSignal:
     """The request to abort an attempt. Handlers read it through WorkerTask, which records that."""
