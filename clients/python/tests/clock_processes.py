@@ -75,9 +75,9 @@ class ProcessesTest(unittest.TestCase):
         self.addCleanup(self.server.close)
         self.port: int = self.server.getsockname()[1]
 
-    def start(self, *command: str) -> "subprocess.Popen[bytes]":
+    def start(self, *command: str, log: int = subprocess.DEVNULL) -> "subprocess.Popen[bytes]":
         here = Path(__file__).parent
-        worker = subprocess.Popen(command, cwd=here, env=self.env, stderr=subprocess.DEVNULL)
+        worker = subprocess.Popen(command, cwd=here, env=self.env, stderr=log)
         self.addCleanup(worker.wait)
         self.addCleanup(worker.kill)
         return worker
@@ -143,14 +143,17 @@ class ProcessesTest(unittest.TestCase):
         self.assertGreater(chain(jobs.find_pid.prepare(), jobs.find_pid).enqueue().result(WAIT), 0)
 
     def test_a_stop_waits_for_jobs_and_gives_back_those_that_hang(self) -> None:
-        worker = self.start(*COMMAND, "--processes", "2", "--stop-timeout", "3s")
+        options = ("--processes", "2", "--stop-timeout", "3s")
+        worker = self.start(*COMMAND, *options, log=subprocess.PIPE)
         patient = jobs.wait_for_test.enqueue(self.port)
         to_patient = self.accept_job()
         hung = jobs.hang.enqueue(self.port)
         to_hung = self.accept_job()
         worker.terminate()
         to_patient.sendall(b"finished")
-        self.assertEqual(worker.wait(WAIT_SECONDS), 0)
+        log = worker.communicate(timeout=WAIT_SECONDS)[1].decode()
+        self.assertEqual(worker.returncode, 0)
+        self.assertIn(f"task {hung.id} was interrupted", log)
         self.assertEqual((patient.result(WAIT), to_hung.recv(1)), ("finished", b""))
         # The job allows one attempt, so this state shows that the stop has not used it up.
         self.assertIn(hung.state(), ("READY", "RETRYING"))

@@ -327,7 +327,11 @@ class _Process:
             # The work may have been done. Only an interruption ends such a task as OUTCOME_UNKNOWN.
             cause = cause or "WORKER_STOPPED"
         what = (task.attempt_number, task.task_id, handler_name_of(task), error)
-        logger.error('attempt %d of task %s failed in handler "%s": %s', *what)
+        if cause == "WORKER_STOPPED" and task.record.delivery_guarantee != "AT_MOST_ONCE":
+            text = 'attempt %d of task %s was interrupted in handler "%s", and does not count: %s'
+            logger.warning(text, *what)
+        else:
+            logger.error('attempt %d of task %s failed in handler "%s": %s', *what)
         return convert_error_to_outcome(error, cause)
 
 
