@@ -31,7 +31,7 @@ const onSharedNode = [...new Set([...first, ...scenarios])].filter(
 )
 
 describe('the benchmarks', { concurrency: true }, () => {
-  test('the scenarios run on one node of sixteen shards', { timeout: 280_000 }, async (t) => {
+  test('the scenarios run on one node of sixteen shards', async (t) => {
     const lab = await Lab.open({ nodes: 1, directory: tmpdir(), smoke: true })
     t.after(() => lab.close())
     assert.equal((await lab.terms()).length, 16)
@@ -49,7 +49,7 @@ describe('the benchmarks', { concurrency: true }, () => {
     }
   })
 
-  test('the command reports on the other benchmarks', { timeout: 280_000 }, async (t) => {
+  test('the command reports on the other benchmarks', async (t) => {
     const file = join(temporaryDirectory(t), 'result.json')
     for (const [nodes, benchmarks] of [
       [1, [...microBenches, schedules]],

@@ -46,7 +46,7 @@ const [part = 1, partCount = 1] = (process.env['PART'] ?? '1/1').split('/').map(
 
 for (const release of releases.filter((_, at) => at % partCount === part - 1)) {
   const name = `a cluster of ${release.version} is upgraded, rolled back and finalized under load`
-  test(name, { timeout: 400_000 }, (t) => walk(t, release))
+  test(name, (t) => walk(t, release))
 }
 
 async function walk(t: TestContext, release: Release): Promise<void> {

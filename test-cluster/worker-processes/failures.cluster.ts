@@ -150,7 +150,8 @@ test('a job does not pay for a failure that is not its own', { concurrency: true
   }
   const cluster = await clusterFor(t, { nodes: 1, shards: 4 })
   await cluster.start()
-  const runs = [...ready].flatMap(([language, program]) => {
+  const runs = [t.test('an outage costs no attempt', (sub) => freezeNode(sub, [...ready.values()]))]
+  for (const [language, program] of ready) {
     const { withProcesses } = program
     const own = Object.entries(program.runsCommands ? cases : { ...cases, ...libraryCases })
     if (withProcesses)
@@ -158,12 +159,16 @@ test('a job does not pay for a failure that is not its own', { concurrency: true
         'a kill costs no attempt with job processes either',
         (one) => stopAndKill(one, withProcesses),
       ])
-    return own.map(([name, run]) =>
-      t.test(`${language}: ${name}`, async (sub) =>
-        run(await Trial.create(sub, cluster, program), sub),
-      ),
-    )
-  })
-  const outage = t.test('an outage costs no attempt', (sub) => freezeNode(sub, [...ready.values()]))
-  await Promise.all([...runs, outage])
+    for (const [name, run] of own) {
+      const started = Promise.withResolvers<void>()
+      const ended = t.test(`${language}: ${name}`, async (sub) => {
+        const trial = await Trial.create(sub, cluster, program)
+        await Promise.all([run(trial, sub), trial.waitForStarts(1).then(started.resolve)])
+      })
+      runs.push(ended)
+      // Twenty programs that load at once would starve those whose leases are already running.
+      await Promise.race([started.promise, ended])
+    }
+  }
+  await Promise.all(runs)
 })
