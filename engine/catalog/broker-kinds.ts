@@ -67,7 +67,11 @@ export const brokerKinds: Readonly<Record<BrokerKind, KindRules>> = {
   KAFKA: {
     plain: { scheme: 'kafka:', port: 9_092 },
     secure: { scheme: 'kafkas:', port: 9_092 },
-    options: { ca, extensions, mechanism: oneOf('PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512') },
+    options: {
+      ca,
+      extensions,
+      mechanism: oneOf('PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'AWS_MSK_IAM'),
+    },
   },
   SQS: {
     plain: { scheme: 'http:', port: 80 },

@@ -54,3 +54,10 @@ test('a login that the broker cannot use is refused instead of left out', () => 
   assert.match(choose({ type: 'nats', credentials: '' }), /only NATS/)
   assert.match(choose(ofShop, { kind: 'REDIS' }), /only SQS and Kafka/)
 })
+
+test('Kafka logs in with a plain key only if the connection asks for IAM', () => {
+  const key = { ...ofShop, ...noRole, nodeRole: false, sessionToken: '' }
+  assert.equal(choose(key), 'aws')
+  assert.equal(choose(key, { options: { mechanism: 'AWS_MSK_IAM' } }), 'msk')
+  assert.equal(choose({ ...key, sessionToken: 'temporary' }), 'msk')
+})

@@ -48,7 +48,9 @@ function chooseAwsLogin(
 ): BrokerCredential | string {
   const { nodeRole, roleArn, externalId, region } = material
   const isKafka = use.kind === 'KAFKA'
-  if (!isKafka && !nodeRole && !roleArn) return material
+  // Releases ignored a plain key on a Kafka connection, so such a broker may take no login at all.
+  const asksForIam = use.options['mechanism'] === 'AWS_MSK_IAM' || Boolean(material.sessionToken)
+  if (!(isKafka && asksForIam) && !nodeRole && !roleArn) return material
   if (!isKafka && use.kind !== 'SQS') return 'is an AWS role, which only SQS and Kafka take'
   const refusal = nodeRole ? explainForbiddenNodeRole(material, use, aws) : undefined
   if (refusal !== undefined) return `uses the node's AWS role, ${refusal}`
