@@ -58,15 +58,11 @@ export function buildAttempt(
   const destination = queue && buildDestination(queue, definition.extra?.orderingKey ?? '')
   if (!queue || !destination) return 'the task has no target that a node delivers to'
   const { connection, headers } = queue
-  const content = {
-    body: payload,
-    contentType,
-    headers,
-    trace: selectTraceHeaders(headers, ownTrace),
-  }
+  const trace = selectTraceHeaders(headers, ownTrace)
+  const message = { body: payload, contentType, headers, trace, connection, destination }
   const isStamped = task.number >= (context.stampedFrom ?? Number.POSITIVE_INFINITY)
   const stamp = isStamped ? { creationStamp: buildCreationStamp(task) } : {}
-  return { ...base, ...stamp, message: { ...content, connection, destination } }
+  return Object.assign(base, stamp, { message })
 }
 
 /**

@@ -1,18 +1,17 @@
 // The messages between the main thread and a driver's thread. They mirror the interface in
-// publisher.ts, and are posted in arrays. The main thread numbers the publishers and the calls.
+// publisher.ts. Events are posted in arrays. The main thread numbers the publishers and the calls.
 
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
 import type { FailureKind } from '#machine'
+import type { PackedCalls } from './packed-calls.ts'
 import {
   messageOf,
   OpenError,
-  type OutgoingMessage,
   type PublisherOptions,
   PublishError,
   type PublishOutcome,
   type Receipt,
 } from './publisher.ts'
-import type { SharedGate } from './send-gate.ts'
 
 export interface DriverThreadData {
   readonly kind: BrokerKind
@@ -27,17 +26,9 @@ export interface OpenRequest {
   readonly allowNetworks: readonly string[]
 }
 
-export interface PublishRequest {
-  readonly type: 'publish'
-  readonly publisher: number
-  readonly call: number
-  readonly message: Omit<OutgoingMessage, 'isWanted' | 'tryLeave' | 'gate'>
-  readonly gate: SharedGate
-}
-
 export type DriverRequest =
   | OpenRequest
-  | PublishRequest
+  | { readonly type: 'publish'; readonly publisher: number; readonly calls: PackedCalls }
   | { readonly type: 'close'; readonly publisher: number }
 
 export type PublisherEvent = { readonly publisher: number } & (

@@ -10,10 +10,10 @@ import {
   type DriverRequest,
   type DriverThreadData,
   type OpenRequest,
-  type PublishRequest,
   toPostedError,
 } from './driver-messages.ts'
 import { loadDriver } from './drivers.ts'
+import { type PublishCall, unpackCalls } from './packed-calls.ts'
 import {
   disconnectedError,
   type Driver,
@@ -21,7 +21,6 @@ import {
   type PublisherOptions,
 } from './publisher.ts'
 import { RenewedLogins } from './renewed-login.ts'
-import { SendGate } from './send-gate.ts'
 
 const port = defined(parentPort ?? undefined, 'this file is the first of a thread')
 const { kind, monotonicZeroMs } = workerData as DriverThreadData
@@ -38,14 +37,15 @@ loadDriver(kind).then(serve, (error: unknown) => {
 
 function serve(driver: Driver): void {
   emit({ type: 'loaded', windowMax: driver.windowMax })
-  port.on('message', (requests: readonly DriverRequest[]) => {
-    for (const request of requests) {
-      if (request.type === 'open') void open(driver, request)
-      else if (request.type === 'publish') void publish(request)
-      else {
-        publishers.get(request.publisher)?.close()
-        publishers.delete(request.publisher)
-      }
+  port.on('message', (request: DriverRequest) => {
+    const { publisher } = request
+    if (request.type === 'open') void open(driver, request)
+    else if (request.type === 'publish') {
+      const calls = unpackCalls(request.calls, () => clock.monotonicMs())
+      for (const call of calls) void publish(publisher, call)
+    } else {
+      publishers.get(publisher)?.close()
+      publishers.delete(publisher)
     }
   })
 }
@@ -71,17 +71,11 @@ async function open(driver: Driver, request: OpenRequest): Promise<void> {
   }
 }
 
-async function publish(request: PublishRequest): Promise<void> {
-  const { publisher, call } = request
-  const gate = SendGate.fromShared(request.gate)
+async function publish(publisher: number, { call, message }: PublishCall): Promise<void> {
   try {
     const opened = publishers.get(publisher)
     if (opened === undefined) throw disconnectedError()
-    const receipt = await opened.publish({
-      ...request.message,
-      isWanted: () => gate.isOpen,
-      tryLeave: () => gate.tryPass(clock.monotonicMs()),
-    })
+    const receipt = await opened.publish(message)
     emit({ type: 'confirmed', publisher, call, receipt })
   } catch (error) {
     emit({ type: 'failed', publisher, call, error: toPostedError(error) })

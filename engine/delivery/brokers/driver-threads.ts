@@ -8,7 +8,6 @@
 
 import { extname } from 'node:path'
 import { Worker } from 'node:worker_threads'
-import { defined } from '#base/assert'
 import { type Clock, kernelMs } from '#base/clock'
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
 import { describeCrash, type Warn } from '../thread-crash.ts'
@@ -19,6 +18,7 @@ import {
   fromPostedError,
   type PublisherEvent,
 } from './driver-messages.ts'
+import { packCalls, type PublishCall } from './packed-calls.ts'
 import {
   disconnectedError,
   type Driver,
@@ -30,6 +30,8 @@ import {
 
 /** A thread hangs if an `open` is still unsettled this long after its timeout (BROKER-11). */
 const hangMs = 30_000
+/** The calls of one turn are packed together until their payloads reach this size. */
+const postedBytesMax = 1 << 20
 
 interface DriverThreadsOptions {
   readonly clock: Clock
@@ -77,7 +79,6 @@ class DriverThread {
   private readonly worker: Worker
   private readonly loading = Promise.withResolvers<number>()
   private readonly publishers = new Map<number, PublisherProxy>()
-  private readonly requests: DriverRequest[] = []
   private lastPublisher = 0
 
   constructor(kind: BrokerKind, options: DriverThreadsOptions) {
@@ -124,8 +125,7 @@ class DriverThread {
 
   private readonly post = (request: DriverRequest): void => {
     if (request.type === 'close') this.publishers.delete(request.publisher)
-    if (this.requests.push(request) > 1) return
-    queueMicrotask(() => this.worker.postMessage(this.requests.splice(0), []))
+    this.worker.postMessage(request, request.type === 'publish' ? [request.calls.bytes.buffer] : [])
   }
 
   private receive(event: DriverEvent): void {
@@ -158,6 +158,8 @@ class PublisherProxy implements Publisher {
   private readonly listener: PublisherOptions
   private readonly post: (request: DriverRequest) => void
   private readonly calls = new Map<number, PromiseWithResolvers<Receipt>>()
+  private readonly unposted: PublishCall[] = []
+  private unpostedBytes = 0
   private lastCall = 0
   private state: 'OPENING' | 'OPEN' | 'CLOSED' = 'OPENING'
 
@@ -167,19 +169,22 @@ class PublisherProxy implements Publisher {
     this.post = post
   }
 
-  publish(outgoing: OutgoingMessage): Promise<Receipt> {
+  publish(message: OutgoingMessage): Promise<Receipt> {
     if (this.state === 'CLOSED') return Promise.reject(disconnectedError())
-    const { taskId, deduplicationId, token, destination, headers, contentType, timeoutMs } =
-      outgoing
-    // The body may be a view of a much larger buffer, all of which would be posted.
-    const content = { headers, contentType, body: new Uint8Array(outgoing.body) }
-    const message = { taskId, deduplicationId, token, destination, timeoutMs, ...content }
-    const gate = defined(outgoing.gate, 'a message for another thread has a gate').toShared()
     const call = ++this.lastCall
     const answer = Promise.withResolvers<Receipt>()
     this.calls.set(call, answer)
-    this.post({ type: 'publish', publisher: this.number, call, message, gate })
+    if (this.unposted.push({ call, message }) === 1) queueMicrotask(this.postCalls)
+    this.unpostedBytes += message.body.length
+    if (this.unpostedBytes >= postedBytesMax) this.postCalls()
     return answer.promise
+  }
+
+  private readonly postCalls = (): void => {
+    const calls = this.unposted.splice(0)
+    this.unpostedBytes = 0
+    if (calls.length === 0 || this.state === 'CLOSED') return
+    this.post({ type: 'publish', publisher: this.number, calls: packCalls(calls) })
   }
 
   receive(event: PublisherEvent): void {

@@ -12,7 +12,7 @@ import { until } from '../testing/test-servers.ts'
 import { MessageExecutor, messageLimits } from './message-executor.ts'
 import { publishQueueLimits, type PublishQueueSettings } from './publish-queue.ts'
 import { disconnectedError, PublishError } from './publisher.ts'
-import { SendGate } from './send-gate.ts'
+import { packCalls, unpackCalls } from './packed-calls.ts'
 
 function executorFor(
   t: TestContext,
@@ -348,9 +348,9 @@ test('a lease that expires within the driver costs no attempt (BROKER-12)', asyn
   const { report } = run(executor, attemptThrough('a', { trust: session.lease() }))
   await until(() => broker.published.length === 1)
   const { message, fail } = broker.published[0] ?? assert.fail()
-  const posted = structuredClone(message.gate?.toShared() ?? assert.fail())
+  const posted = structuredClone(packCalls([{ call: 1, message }]))
   nowMs = 100
-  assert.equal(SendGate.fromShared(posted).tryPass(nowMs), false)
+  assert.equal(unpackCalls(posted, () => nowMs)[0]?.message.tryLeave(), false)
   fail(new PublishError('UNSENT', 'the gate is closed'))
   assert.equal((await report).outcome, 'NOT_SENT')
 })

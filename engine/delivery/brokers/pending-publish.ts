@@ -8,7 +8,7 @@ import { defaultNamespace } from '#engine/kernel/default-names'
 import { type FailureKind, joinKey } from '#machine'
 import type { AttemptReport, MessageAttempt, RunningAttempt } from '../attempt.ts'
 import { mayBeSent } from '../lease-deadline.ts'
-import { isReservedHeader } from '../webhook/request-headers.ts'
+import { formatInstant, isReservedHeader } from '../webhook/request-headers.ts'
 import type { OutgoingMessage, PublishOutcome, Receipt } from './publisher.ts'
 import { SendGate } from './send-gate.ts'
 
@@ -224,7 +224,7 @@ export class PendingPublish implements RunningAttempt {
     assert(!this.isReported, 'an attempt is reported once (DELIVERY-1)')
     this.gate.close()
     const { response = noBytes, backoffMs } = more
-    const report: AttemptReport = {
+    const report: { -readonly [Field in keyof AttemptReport]: AttemptReport[Field] } = {
       outcome,
       status: 0,
       error,
@@ -233,12 +233,13 @@ export class PendingPublish implements RunningAttempt {
       // The wall clock may have been set back meanwhile.
       endedAtMs: Math.max(this.clock.wallMs(), this.startedAtMs),
       retryAfterMs: 0,
-      ...(backoffMs === undefined ? {} : { backoffMs }),
     }
+    if (backoffMs !== undefined) report.backoffMs = backoffMs
     const contentType = response.length > 0 ? 'application/json' : ''
-    const isPlain = kind === 'NONE' && contentType === ''
-    const details = { kind, errorType: '', contentType, truncated: false }
-    this.report = isPlain ? report : { ...report, details }
+    if (kind !== 'NONE' || contentType !== '') {
+      report.details = { kind, errorType: '', contentType, truncated: false }
+    }
+    this.report = report
     this.holder?.forget(this)
     this.owner.reported(this)
   }
@@ -255,7 +256,7 @@ function buildMessageHeaders(attempt: MessageAttempt): Record<string, string> {
     'idempotency-key': attempt.taskId,
     'task-attempt': `${attempt.attempt}`,
     'task-fencing-token': `${attempt.token}`,
-    'scheduled-time': new Date(attempt.scheduledMs).toISOString(),
+    'scheduled-time': formatInstant(attempt.scheduledMs),
   }
   if (scheduleId !== '') headers['schedule-id'] = scheduleId
   // A task never has both this header and `schedule-id`, so it fits within SQS's limit on

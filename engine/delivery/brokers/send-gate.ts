@@ -3,7 +3,7 @@
 // the message was sent even if the driver's thread has crashed or hangs.
 //   BROKER-12. No message passes a closed gate, so what `hasPassed` says after `close` is final.
 
-import { type LeaseDeadline, mayBeSent, SessionDeadline } from '../lease-deadline.ts'
+import { type LeaseDeadline, mayBeSent } from '../lease-deadline.ts'
 
 // These are the bits of a gate's cell.
 const passed = 1
@@ -12,37 +12,29 @@ const leaseExpired = 4
 
 /** Cells are cut from slabs and never reused. A slab is collected with the last of its gates. */
 const slabCells = 1_024
-let freeCells: Int32Array = new Int32Array(0)
+let lastCell: GateCell | undefined
 
-function allocateCell(): Int32Array {
-  if (freeCells.length === 0) freeCells = new Int32Array(new SharedArrayBuffer(4 * slabCells))
-  const cell = freeCells.subarray(0, 1)
-  freeCells = freeCells.subarray(1)
-  return cell
+interface GateCell {
+  readonly slab: Int32Array
+  readonly index: number
 }
 
-/** A gate in the form that can be posted to another thread. */
-export interface SharedGate {
-  readonly cell: Int32Array
-  readonly lease: { readonly session: SharedArrayBuffer; readonly run: number } | undefined
+function allocateCell(): GateCell {
+  lastCell =
+    lastCell === undefined || lastCell.index + 1 === slabCells
+      ? { slab: new Int32Array(new SharedArrayBuffer(4 * slabCells)), index: 0 }
+      : { slab: lastCell.slab, index: lastCell.index + 1 }
+  return lastCell
 }
 
 export class SendGate {
-  private readonly lease: LeaseDeadline | undefined
-  private readonly cell: Int32Array
+  readonly lease: LeaseDeadline | undefined
+  readonly cell: GateCell
 
-  constructor(lease: LeaseDeadline | undefined, cell: Int32Array = allocateCell()) {
+  /** Pass the `cell` of another thread's gate to share its decision. */
+  constructor(lease: LeaseDeadline | undefined, cell: GateCell = allocateCell()) {
     this.lease = lease
     this.cell = cell
-  }
-
-  static fromShared({ cell, lease }: SharedGate): SendGate {
-    return new SendGate(lease && { ...lease, session: new SessionDeadline(lease.session) }, cell)
-  }
-
-  toShared(): SharedGate {
-    const { cell, lease } = this
-    return { cell, lease: lease && { ...lease, session: lease.session.shared } }
   }
 
   get isOpen(): boolean {
@@ -62,16 +54,16 @@ export class SendGate {
   /** Returns whether the message may be sent now. A redirected message passes more than once. */
   tryPass(monotonicMs: number): boolean {
     if (!mayBeSent({ trust: this.lease }, monotonicMs)) {
-      Atomics.or(this.cell, 0, closed | leaseExpired)
+      Atomics.or(this.cell.slab, this.cell.index, closed | leaseExpired)
     }
-    return (Atomics.compareExchange(this.cell, 0, 0, passed) & closed) === 0
+    return (Atomics.compareExchange(this.cell.slab, this.cell.index, 0, passed) & closed) === 0
   }
 
   close(): void {
-    Atomics.or(this.cell, 0, closed)
+    Atomics.or(this.cell.slab, this.cell.index, closed)
   }
 
   private has(bit: number): boolean {
-    return (Atomics.load(this.cell, 0) & bit) !== 0
+    return (Atomics.load(this.cell.slab, this.cell.index) & bit) !== 0
   }
 }

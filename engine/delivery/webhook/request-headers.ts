@@ -128,7 +128,7 @@ let lastInstantMs = Number.NaN
 let lastInstantText = ''
 
 /** Formats a time as RFC 3339, with milliseconds. */
-function formatInstant(ms: number): string {
+export function formatInstant(ms: number): string {
   if (ms !== lastInstantMs) {
     lastInstantMs = ms
     lastInstantText = new Date(ms).toISOString()
