@@ -61,6 +61,16 @@ export class SlotMap<K, V extends {}> {
     for (const slot of this.#slots.values()) yield this.#values[slot] as V
   }
 
+  /** Returns the matching values in insertion order. It allocates nothing for the others. */
+  filter(matches: (value: V) => boolean): V[] {
+    const found: V[] = []
+    this.#slots.forEach((slot) => {
+      const value = this.#values[slot] as V
+      if (matches(value)) found.push(value)
+    })
+    return found
+  }
+
   *[Symbol.iterator](): Generator<[K, V]> {
     for (const [key, slot] of this.#slots) yield [key, this.#values[slot] as V]
   }

@@ -89,8 +89,8 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'taken-over-fills-the-host',
     rule: 'LIMIT-12',
     file: 'engine/scheduler/limits/resource-queues.ts',
-    find: 'if (!machine.isTakenOver(task)) continue',
-    replace: 'continue',
+    find: ' || machine.isTakenOver(task)',
+    replace: '',
     effect: 'a receiver that reports hours later gets a few dozen tasks, and then no more',
   },
   {

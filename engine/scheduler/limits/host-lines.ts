@@ -20,8 +20,8 @@ export class HostLines {
   readonly #places = new Map<string, Place>()
   /** The number of tasks that this step has released for each target, from any queue. */
   readonly #released = new Map<string, number>()
-  /** The last result of `countAhead` in this step. Most tasks are like the one before them. */
-  #ahead: { waitList: string; priority: number; count: number } | undefined
+  /** Each target's last result of `countAhead` in this step. Its tasks are mostly alike. */
+  readonly #ahead = new Map<string, { waitList: string; priority: number; count: number }>()
 
   constructor(shard: Contender, turns: HostTurns) {
     this.#shard = shard
@@ -30,7 +30,7 @@ export class HostLines {
 
   /** Starts a scheduler step. */
   begin(): void {
-    this.#ahead = undefined
+    if (this.#ahead.size > 0) this.#ahead.clear()
     if (this.#released.size > 0) this.#released.clear()
     for (const [waitList, place] of this.#places) {
       if (this.#shard.machine().heldCount(waitList) === 0) this.#leave(place)
@@ -58,11 +58,11 @@ export class HostLines {
   countAhead(waitList: string, target: string, priority: number, nowMs: number): number {
     const turns = this.#turns.get(target)
     if (turns === undefined) return 0
-    if (this.#ahead?.waitList !== waitList || this.#ahead.priority !== priority) {
-      const count = turns.countAhead(this.#places.get(waitList)?.line, priority, nowMs)
-      this.#ahead = { waitList, priority, count }
-    }
-    return this.#ahead.count
+    const last = this.#ahead.get(target)
+    if (last?.waitList === waitList && last.priority === priority) return last.count
+    const count = turns.countAhead(this.#places.get(waitList)?.line, priority, nowMs)
+    this.#ahead.set(target, { waitList, priority, count })
+    return count
   }
 
   /** Releases the wait list's part of `room`. Returns whether room was left for other lines. */

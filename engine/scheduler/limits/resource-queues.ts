@@ -18,6 +18,7 @@ import type {
   HostWait,
 } from '#engine/delivery/circuit-breaker'
 import { toHostSignal } from '#engine/delivery/host-of'
+import { setBounded } from '#engine/kernel/caches'
 import { hostOfTask, routeOfTask, timedOutRoute } from '#engine/shard/task-host'
 import {
   type AttemptRecord,
@@ -87,7 +88,10 @@ const quickRestMs = 20
 /** The most tasks that a step releases only in order to look for another route among them. */
 const searchedPerStepMax = 128
 
+const cachedListsMax = 256
+
 interface Permit {
+  readonly key: string
   readonly permit: HostPermit
   readonly task: number
 }
@@ -113,7 +117,8 @@ export class ResourceQueues {
   private metQuick = false
   /** Caches the last task's host between the check and the acquisition. */
   private lastHost: { readonly task: TaskRecord; readonly host: string } | undefined
-  private lastList: { name: string; queue: string; waitList: string } | undefined
+  /** The wait list that each host's last task had. */
+  private readonly lastLists = new Map<string, { queue: string; waitList: string }>()
 
   constructor(options: {
     readonly breakers: CircuitBreakers
@@ -150,19 +155,19 @@ export class ResourceQueues {
     this.isUnfinished = false
     this.moved = 0
     this.metQuick = false
-    const before = this.leased.size
     const nowMs = this.monotonicMs()
-    for (const [key, { permit, task, token }] of this.leased) {
+    const ended = this.leased.filter(
+      ({ task, token }) => machine.leaseTokenOf(task) !== token || machine.isTakenOver(task),
+    )
+    for (const { key, permit, task, token } of ended) {
+      this.leased.delete(key)
       if (machine.leaseTokenOf(task) === token) {
-        if (!machine.isTakenOver(task)) continue
         // The receiver has responded and continues asynchronously (LIMIT-12).
-        this.leased.delete(key)
         this.breakers.leave(permit, 'ANSWERED', nowMs)
         if (this.hasSuspects(permit.host))
           this.recordRoute(permit, machine.readTask(key), token, 'ANSWERED')
         continue
       }
-      this.leased.delete(key)
       const record = machine.readTask(key)
       const attempt = record?.attempts.findLast((one) => one.token === token)
       const retryAfterMs = attempt?.details?.retryAfterMs
@@ -177,7 +182,7 @@ export class ResourceQueues {
       const concernsRoute = attempt?.outcome === 'TIMED_OUT' || this.hasSuspects(permit.host)
       if (concernsRoute && !wasAborted) this.recordRoute(permit, record, token, signal)
     }
-    if (this.leased.size < before) this.onRoom()
+    if (ended.length > 0) this.onRoom()
   }
 
   private hasSuspects(host: string): boolean {
@@ -329,7 +334,8 @@ export class ResourceQueues {
     if (host === '') return
     const route = this.hasSuspects(host) ? routeOfTask(task) : ''
     const permit = this.breakers.enter(host, this.monotonicMs(), route)
-    if (permit !== undefined) this.planned.set(task.key, { permit, task: task.number })
+    if (permit !== undefined)
+      this.planned.set(task.key, { key: task.key, permit, task: task.number })
   }
 
   /** Marks the permits of these tasks as used by another node, which has stolen the work. */
@@ -345,10 +351,10 @@ export class ResourceQueues {
    * that got no lease.
    */
   settleGrants(machine: Machine): void {
-    for (const [key, { permit, task }] of this.planned) {
+    for (const { key, permit, task } of this.planned.values()) {
       const token = machine.leaseTokenOf(task)
       if (token === undefined) this.breakers.leave(permit, 'NONE', this.monotonicMs())
-      else this.leased.set(key, { permit, task, token })
+      else this.leased.set(key, { key, permit, task, token })
     }
     this.planned.clear()
   }
@@ -443,10 +449,14 @@ export class ResourceQueues {
     }
     // Reuse the last string, so that it is hashed once for many tasks. The namespace need not be
     // compared, because `name` begins with it.
-    if (this.lastList?.name !== name || this.lastList.queue !== queue) {
-      const list = { type: this.of.type, queue: siblingKey(key, queue), breaker: name }
-      this.lastList = { name, queue, waitList: waitListKey(list) }
-    }
-    return this.lastList.waitList
+    const last = this.lastLists.get(name)
+    if (last?.queue === queue) return last.waitList
+    const waitList = waitListKey({
+      type: this.of.type,
+      queue: siblingKey(key, queue),
+      breaker: name,
+    })
+    setBounded(this.lastLists, name, { queue, waitList }, cachedListsMax)
+    return waitList
   }
 }

@@ -4,7 +4,7 @@
 // the schema that task-spec.ts uses.
 
 import protobuf from 'protobufjs/minimal.js'
-import { compareBytes } from '#base/order'
+import { cacheByBytes } from '#base/bytes-cache'
 
 export const httpMethods = ['', 'POST', 'PUT', 'PATCH', 'GET', 'DELETE', 'HEAD'] as const
 
@@ -80,18 +80,13 @@ export function splitSpec(spec: Uint8Array): SpecParts {
   return parts
 }
 
-/** The target that was decoded last. Consecutive tasks mostly share their target. */
-let last: Readonly<WebhookTarget> | undefined
+/** Decodes a webhook target, and throws if it is malformed. Most tasks share a few targets. */
+export const readWebhookTarget: (bytes: Uint8Array) => Readonly<WebhookTarget> =
+  cacheByBytes(decodeWebhookTarget)
 
-/**
- * Decodes a webhook target, and throws if it is malformed. Consecutive calls with equal bytes
- * return the same object.
- */
-export function readWebhookTarget(bytes: Uint8Array): Readonly<WebhookTarget> {
-  if (last !== undefined && compareBytes(bytes, last.encoded) === 0) return last
+function decodeWebhookTarget(encoded: Uint8Array): WebhookTarget {
   const target: WebhookTarget = {
-    // Copy the bytes, since a view would keep a whole batch of payloads alive.
-    encoded: Buffer.from(bytes),
+    encoded,
     url: '',
     method: 0,
     headers: Object.create(null),
@@ -115,7 +110,6 @@ export function readWebhookTarget(bytes: Uint8Array): Readonly<WebhookTarget> {
     else if (tag === toVarintTag(8)) target.unsigned = reader.bool()
     else reader.skipType(tag & 7)
   }
-  last = target
   return target
 }
 
@@ -181,18 +175,10 @@ export function readPayloadLength(spec: Uint8Array): number {
   })
 }
 
-/** Caches the last target: consecutive tasks mostly share it, and parsing costs ten times more. */
-let lastTarget: Uint8Array = noBytes
-let lastName = ''
-
 /** Reads the target's broker connection or webhook host, or returns '' if it has neither. */
-function readTargetName(target: Uint8Array): string {
-  if (compareBytes(target, lastTarget) !== 0) {
-    lastName = readTargetConnection(target) || parseHost(readTargetUrl(target))
-    lastTarget = new Uint8Array(target) // This copies, unlike `slice` on a Buffer.
-  }
-  return lastName
-}
+const readTargetName = cacheByBytes(
+  (target) => readTargetConnection(target) || parseHost(readTargetUrl(target)),
+)
 
 function readTargetConnection(target: Uint8Array | undefined): string {
   return decodeUtf8(findProtoField(findProtoField(target, tags.queue), tags.connection))
