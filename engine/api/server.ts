@@ -55,6 +55,7 @@ import {
   reflectionMethod,
 } from './reflection/reflection-service.ts'
 import { withBoundedRequests } from './request/bounded-requests.ts'
+import { unboxRequest, withBoxedRequests } from './request/boxed-requests.ts'
 import { CallStreams, type StreamedMethod } from './request/call-streams.ts'
 import { tracedMethod, withCallerTrace } from './request/caller-trace.ts'
 import type { CallContext, Proof } from './request/context.ts'
@@ -269,7 +270,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     const maxMs = findDeadlineMaxMs(path)
     const readsTrace = path === tracedMethod && node.environment.tracer !== undefined
     const limits = { clock: node.clock, maxMs, readsTrace, proofOf: guard && proofOf }
-    return unary(limits, findHandler(api, path), onError)
+    return unboxRequest(unary(limits, findHandler(api, path), onError))
   }
   const calls = new CallStreams({ clock: node.clock, methods: listStreamedMethods(api), onError })
   const streams: Api['streams'] = {
@@ -286,7 +287,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     )
   }
   for (const name of serviceNames) {
-    const definition = defineService(name)
+    const definition = withBoxedRequests(defineService(name))
     const methods = Object.entries(definition).map(
       ([method, { requestStream, responseStream }]) => {
         const path = `${name}/${method}`
