@@ -336,6 +336,10 @@ class ShardMachine implements Machine {
     return this.#state.tasks.changed()
   }
 
+  listDirtyTasks(): ReturnType<Machine['listDirtyTasks']> {
+    return this.#state.tasks.listChanged()
+  }
+
   get loadedUntilMs(): number {
     return this.#state.timers.loadedUntilMs
   }

@@ -245,6 +245,8 @@ export interface Machine {
   changesWritten(): void
   /** Tasks that are newer than the store, for listing; undefined marks a removed one. */
   dirtyTasks(): ReadonlyMap<string, TaskRecord | undefined>
+  /** Returns the same as a list, which costs far less. Later entries may replace its records. */
+  listDirtyTasks(): readonly { readonly key: string; readonly record: TaskRecord | undefined }[]
 
   // ---- Loading timers from the due index.
   /** Rows due before this are in the wheel. */

@@ -285,12 +285,16 @@ export class Overlay<
 
   /** Every record that is newer than the store. */
   *changedRecords(): Generator<R> {
-    for (const { record } of this.#changedSlots()) if (record !== undefined) yield record
+    for (const { record } of this.listChanged()) if (record !== undefined) yield record
   }
 
   /** All keys whose record, or removal, is newer than the store. */
   changed(): Map<string, R | undefined> {
-    return new Map(this.#changedSlots().map(({ key, record }) => [key, record]))
+    return new Map(this.listChanged().map(({ key, record }) => [key, record]))
+  }
+
+  listChanged(): readonly { readonly key: string; readonly record: R | undefined }[] {
+    return this.#dirty.concat(this.#frozen?.filter(({ dirty }) => dirty === undefined) ?? [])
   }
 
   /** Returns every record in memory, for invariant checks. */
@@ -317,10 +321,6 @@ export class Overlay<
     assert(cleanBytes === this.#cleanBytes, 'the cache knows its bytes')
     assert(pinnedBytes === this.#pinnedBytes, 'the pins know their bytes')
     assert(this.#clean.size <= this.#bounds.recordsMax, 'the cache is bounded')
-  }
-
-  #changedSlots(): Slot<R, P, T>[] {
-    return this.#dirty.concat(this.#frozen?.filter(({ dirty }) => dirty === undefined) ?? [])
   }
 
   #isCached(slot: Slot<R, P, T>): boolean {

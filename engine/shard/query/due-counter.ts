@@ -56,16 +56,20 @@ export class DueCounter {
     // The view and the unflushed tasks are taken in the turn in which the bound moves. Together
     // they are the state at that moment, and the machine accounts for every later change.
     const view = store.view()
-    const unflushed = machine.dirtyTasks()
+    const unflushed = machine.listDirtyTasks()
     const queues = Map.groupBy(machine.counts(), ({ namespace }) => namespace)
     dueCounts.untilMs = span.untilMs
-    for (const task of unflushed.values()) {
+    for (const { record: task } of unflushed) {
       if (task !== undefined && task.nextAttemptAtMs >= span.fromMs) dueCounts.track(task, 1)
     }
+    // In a peak very many tasks are unflushed, and most scans find no timer to look up among them.
+    let unflushedKeys: Set<string> | undefined
     const batch: DueTimer[] = []
     const collect = (dueMs: number, number: number, value: Uint8Array): void => {
       const { kind, key } = keys.decodeDueValue(value)
-      if (kind === fireKind && !unflushed.has(key)) batch.push({ key, number, dueMs })
+      if (kind !== fireKind) return
+      unflushedKeys ??= new Set(unflushed.map((task) => task.key))
+      if (!unflushedKeys.has(key)) batch.push({ key, number, dueMs })
     }
     const context = { view, group, dueCounts, clock: this.#clock }
     const countBatch = async (): Promise<void> => {
