@@ -30,7 +30,10 @@ test('PEAK-3: removals wait in a peak until they are long overdue, and always co
   append(log, [{ type: 'RaiseLevel', level: 10 }])
   await driven.follow(log)
   assert.deepEqual(limitsAt(-1), none)
-  assert.deepEqual(limitsAt(0), [0, removalLimits.perEntryMax])
+  const { perEntryMin, lagMsPerTask, perEntryMax } = removalLimits
+  assert.deepEqual(limitsAt(0), [0, perEntryMin])
+  assert.deepEqual(limitsAt(5 * lagMsPerTask), [0, perEntryMin + 5])
+  assert.deepEqual(limitsAt(200 * lagMsPerTask), [0, perEntryMax])
   const { lagMsMax, overduePerEntryMax } = removalLimits
   assert.deepEqual(limitsAt(lagMsMax), [overduePerEntryMax, overduePerEntryMax])
 })

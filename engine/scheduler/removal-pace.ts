@@ -9,9 +9,15 @@ import { rulesSince } from '#base/feature-levels'
 import type { ShardReplica } from '#engine/shard/replica'
 
 export const removalLimits = {
-  /** The maximum removals per entry. Each costs every replica a read; all take about 1 ms. */
+  /**
+   * An entry may remove `perEntryMin` tasks, and one more for each `lagMsPerTask` that the oldest
+   * removal is late. Each costs every replica a read. At full speed, the shards that catch up after
+   * a short peak would fill the event loop together, and cause the next peak.
+   */
+  perEntryMin: 16,
+  lagMsPerTask: 1_000,
   perEntryMax: 64,
-  /** The same for overdue removals. Entries then follow each other until none is overdue. */
+  /** The maximum for overdue removals. Entries then follow each other until none is overdue. */
   overduePerEntryMax: 256,
   /**
    * The longest delay of a removal. It covers the longest postponement and a minute to catch up.
@@ -30,5 +36,6 @@ export function computeRemovalLimit(
   const lagMs = clockMs - machine.nextRemovalMs()
   if (lagMs < 0 || machine.level < rulesSince.removalsArePaced) return undefined
   if (lagMs >= removalLimits.lagMsMax) return removalLimits.overduePerEntryMax
-  return isPostponed ? 0 : removalLimits.perEntryMax
+  const { perEntryMin, lagMsPerTask, perEntryMax } = removalLimits
+  return isPostponed ? 0 : Math.min(perEntryMin + Math.floor(lagMs / lagMsPerTask), perEntryMax)
 }

@@ -13,11 +13,17 @@ import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { MachineEvent } from '#machine'
 import type { Entry } from '#raft/core'
 import { eventsPerRow } from './event-log.ts'
-import { flushAgeMaxMs, FlushPolicy, flushRecordsMax, wideChangesMax } from './flush-policy.ts'
+import {
+  flushAgeMaxMs,
+  FlushPolicy,
+  flushRecordsMax,
+  urgentFlushRecords,
+  wideChangesMax,
+} from './flush-policy.ts'
 import { deferralLimits, FlushScheduler } from './flush-scheduler.ts'
 
 const { lateCount, windowMs } = peakLimits
-const many = { dirtyCount: 2 * flushRecordsMax, dirtyBytes: 0 }
+const many = { dirtyCount: urgentFlushRecords, dirtyBytes: 0 }
 const task = { key: 'default/a', queue: 'default' }
 
 function nodeOf({ shards = 1, heapBytes = 2 ** 32 } = {}) {
@@ -49,6 +55,17 @@ test('a flush waits for the end of the peak, and then for its turn', () => {
   policy.reset()
   policy.recordApplied(many, 0, [])
   assert.deepEqual(verdict(), [true, true])
+})
+
+test('a flush is left to the background until that falls behind, or a quota needs it', () => {
+  const { policy } = nodeOf()
+  const some = { ...many, dirtyCount: flushRecordsMax }
+  policy.recordApplied(some, 0, [])
+  assert.deepEqual([policy.isWanted(some), policy.isFull(some)], [true, false])
+  assert.equal(policy.isFull(many), true)
+  policy.keepRecent()
+  assert.equal(policy.isFull(some), true)
+  assert.equal(nodeOf({ shards: 256 }).policy.isFull(some), true, "the node's budget is used up")
 })
 
 test('PEAK-2: no flush waits beyond the bounds of memory, log and batch', () => {
@@ -84,7 +101,7 @@ test('PEAK-2: no flush waits beyond the bounds of memory, log and batch', () => 
 })
 
 test('a shard that flushes makes room for the others to wait', () => {
-  const { run, policy, others } = nodeOf({ shards: 2, heapBytes: 20 << 20 })
+  const { run, policy, others } = nodeOf({ shards: 2, heapBytes: 40 << 20 })
   run(1_000)
   policy.recordApplied(many, 0, [])
   assert.equal(policy.isWanted(many), true)

@@ -10,8 +10,13 @@ import type { Clock } from '#base/clock'
 import type { Machine, MachineEvent } from '#machine'
 import { deferralLimits, type FlushScheduler } from './flush-scheduler.ts'
 
-/** The number of changed records that triggers a flush. */
+/** The number of changed records that triggers a flush in the background. */
 export const flushRecordsMax = 1_000
+/**
+ * With this many, the background has not kept up, and a flush runs without rests. Until then a busy
+ * node flushes less often, which saves writes: more of a task's changes fall into one flush.
+ */
+export const urgentFlushRecords = 4_000
 /** The number of changed bytes that triggers a flush. */
 export const flushBytesMax: number = 4 << 20
 /** The age of the oldest unflushed change that triggers a flush. */
@@ -83,7 +88,8 @@ export class FlushPolicy {
     // A shard without changed records would free nothing of the node's budget.
     if (this.isOverBudget && dirty.dirtyCount > 0) return true
     if (this.#since.deferredCount > 0 && this.#fitsBudgets()) return false
-    return isLarge(dirty)
+    const mayWait = !this.#since.isRead && this.#fitsBudgets()
+    return isLarge(dirty, mayWait ? urgentFlushRecords : flushRecordsMax)
   }
 
   /** Whether a flush should begin in the background. */
@@ -92,7 +98,7 @@ export class FlushPolicy {
     const nowMs = this.#clock.monotonicMs()
     const isOld = dirtyMs !== undefined && nowMs - dirtyMs >= flushAgeMaxMs
     if (this.#isPostponed() && this.#fitsBudgets()) return isOld && isRead
-    return isOld || entryCount >= flushEntriesMax || isLarge(dirty)
+    return isOld || entryCount >= flushEntriesMax || isLarge(dirty, flushRecordsMax)
   }
 
   /**
@@ -132,8 +138,8 @@ export class FlushPolicy {
   }
 }
 
-function isLarge({ dirtyCount, dirtyBytes }: Dirty): boolean {
-  return dirtyCount >= flushRecordsMax || dirtyBytes >= flushBytesMax
+function isLarge({ dirtyCount, dirtyBytes }: Dirty, recordsMax: number): boolean {
+  return dirtyCount >= recordsMax || dirtyBytes >= flushBytesMax
 }
 
 function createEmptyStats() {
