@@ -177,4 +177,5 @@ export const metadataSince = {
   archiveBundles: 11,
   catalogRows: 12,
   extensions: 12,
+  AWS_MSK_IAM: 12,
 } as const

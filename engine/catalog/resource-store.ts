@@ -12,6 +12,7 @@ export type ResourceReader = Pick<
 /** A field that an older node would drop when it changes the resource. */
 export type ResourceField =
   | 'extensions'
+  | 'AWS_MSK_IAM'
   | 'ics_url'
   | 'ics_only'
   | 'ics_except'

@@ -123,7 +123,8 @@ export async function startNatsBroker(): Promise<Broker> {
   const open = () => connect({ servers: `127.0.0.1:${server.port}`, user: 'guest', pass: 'guest' })
   const admin = await open()
   const streams = (await jetstreamManager(admin, { timeout: 60_000 })).streams
-  await streams.add({ name: 'ORDERS', subjects: ['orders.>'] })
+  const tenMinutesNs = 600e9
+  await streams.add({ name: 'ORDERS', subjects: ['orders.>'], duplicate_window: tenMinutesNs })
   await streams.add({ name: 'SMALL', subjects: ['small'], max_msgs: 1, discard: 'new' })
   await streams.add({ name: 'NARROW', subjects: ['narrow'], max_msg_size: narrowBytesMax })
   await admin.close()

@@ -9,6 +9,7 @@ import { temporaryDirectory } from '#engine/testing/solo-shard'
 import type { SchedulerClient } from '#sdk'
 import { backUp, patiently, reload, schedctl } from '../backup/operator.ts'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
+import { prepareBrokerChecks } from './broker-checks.ts'
 import { checkLimits, createLimitedQueues } from './limit-checks.ts'
 import { type MixedCluster, placeLeaders } from './mixed-cluster.ts'
 import { rootKey } from './node-at.ts'
@@ -46,7 +47,15 @@ export async function prepareStageChecks(
   if (release === firstRelease) return await prepareBackups(t, mixed, client)
   if (release === lastBeforeLevel10) return await prepareProblems(mixed)
   if (release === lastBeforeLevel11) return await prepareJobs(mixed, client)
-  return await prepareLimits(mixed)
+  const [limits, broker] = [await prepareLimits(mixed), await prepareBrokerChecks(t, client)]
+  return {
+    ...limits,
+    upgraded: async () => await broker?.upgraded(),
+    async finalized() {
+      await limits.finalized?.()
+      await broker?.finalized()
+    },
+  }
 }
 
 /** Limits hold while the versions are mixed, and while permits replace allowances. */
