@@ -65,7 +65,8 @@ export async function openRabbitmq(lab: Lab): Promise<Destination> {
     pid: server.pid ?? 0,
     async prepare(queue) {
       connection ??= await connectRabbitmq(lab, server.port)
-      await admin.queueDeclare({ queue, durable: true })
+      // RabbitMQ 4 stores every classic queue in this format. Older servers must be asked for it.
+      await admin.queueDeclare({ queue, durable: true, arguments: { 'x-queue-version': 2 } })
       return { message: { connection, rabbitmq: { routingKey: queue } } }
     },
     async check(queue, count) {

@@ -31,5 +31,7 @@ export interface JobQueue {
 export interface JobSystem {
   openQueue(language: Language, name: string): Promise<JobQueue>
   startMeter(): Promise<CostMeter>
+  /** Waits until the servers have done the work that an earlier load has left them. */
+  quiet(): Promise<void>
   close(): Promise<void>
 }

@@ -81,6 +81,8 @@ export async function runScene(
     const perMs = await warmUpBacklog(system, scene, warmUpMs)
     return await drainBacklog(system, scene, tasks ?? Math.ceil(perMs * measureMs))
   }
+  // An earlier backlog had many times as many jobs, so what is left of it would outweigh a loop.
+  if (!smoke) await system.quiet()
   return await runChecked(system, scene, async (queue) => {
     const loop = (durationMs: number) => rejectIfStalled(queue.loop(load, durationMs))
     if (load === 'result') await queue.startWorker(slots)

@@ -3,7 +3,8 @@
 import { startRedis } from '../../test-cluster/servers/redis.ts'
 import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
 import { CostMeter } from '../cost-meter.ts'
-import type { Lab } from '../lab.ts'
+import { type Lab, pause } from '../lab.ts'
+import { readTreeUsage, totalMs } from '../process-usage.ts'
 import { installPeerPackages, installPythonPackages } from '../peers/peer-packages.ts'
 import { startTunedPostgres } from '../peers/postgresql.ts'
 import type { JobSystem } from './job-queue.ts'
@@ -19,6 +20,7 @@ export function wrapLab(lab: Lab): JobSystem {
         ? openPythonQueue('schedd', urls, name)
         : openNodeQueue((run) => connectSchedd(lab.cluster.endpoints, name, run)),
     startMeter: () => lab.startMeter(),
+    quiet: () => lab.quiet(),
     close: () => lab.close(),
   }
 }
@@ -45,5 +47,20 @@ export async function startGraphile(): Promise<JobSystem> {
 
 function wrapServer(server: ServerProcess, openQueue: JobSystem['openQueue']): JobSystem {
   const metered = { nodes: [server.pid ?? 0], generator: process.pid, sink: 0, adminAddresses: [] }
-  return { openQueue, startMeter: () => CostMeter.start(metered), close: () => server.stop() }
+  return {
+    openQueue,
+    startMeter: () => CostMeter.start(metered),
+    quiet: () => waitUntilIdle(server.pid ?? 0),
+    close: () => server.stop(),
+  }
+}
+
+/** Waits until a server uses under a tenth of a core. Redis may still be rewriting its log. */
+async function waitUntilIdle(pid: number): Promise<void> {
+  const checkMs = 300
+  for (let usedMs = checkMs; usedMs >= checkMs / 10; ) {
+    const beforeMs = totalMs(readTreeUsage(pid))
+    await pause(checkMs)
+    usedMs = totalMs(readTreeUsage(pid)) - beforeMs
+  }
 }

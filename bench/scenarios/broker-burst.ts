@@ -20,7 +20,9 @@ import { warmUp } from '../warm-up.ts'
 const tasksDefault = 100_000
 const warmUpTasksMax = 10_000
 const drainMsMax = 600_000
-const pollMs = 200
+/** Metrics cost the nodes CPU, so they are read often only when the burst is about to end. */
+const pollMsMin = 100
+const pollMsMax = 2_000
 /** The planned gap between the registration and the due time, in which the tasks are flushed. */
 const quietBeforeMs = 4_000
 
@@ -117,7 +119,7 @@ async function sendBurst(
     count,
     dueMs: () => dueMs,
   })
-  await pause(Math.max(0, dueMs - Date.now() - pollMs))
+  await pause(Math.max(0, dueMs - Date.now() - 2 * pollMsMin))
   const meter = await lab.startMeter()
   const cpuBeforeMs = totalMs(readTreeUsage(destination.pid))
   const metrics = await awaitResults(lab, queue, count)
@@ -134,11 +136,14 @@ async function sendBurst(
 
 /** Waits until the queue's tasks have finished, and returns the metrics of that moment. */
 async function awaitResults(lab: Lab, queue: string, count: number): Promise<NodeMetrics[]> {
-  for (const untilMs = performance.now() + drainMsMax; performance.now() < untilMs; ) {
-    await pause(pollMs)
+  const startMs = performance.now()
+  for (let waitMs = 5 * pollMsMin; performance.now() < startMs + drainMsMax; ) {
+    await pause(Math.min(Math.max(waitMs, pollMsMin), pollMsMax))
     const metrics = await lab.metrics()
     const finished = sumForQueue(metrics, 'tasks_finished_total', queue)
     if (finished >= count) return metrics
+    const leftMs = ((performance.now() - startMs) * (count - finished)) / Math.max(1, finished)
+    waitMs = leftMs / 3
     // The counters can miss tasks when a leader changes. An exact count costs more.
     const isIdle = sumMetric(metrics, 'leases') + sumMetric(metrics, 'tasks_ready') === 0
     if (isIdle && (await lab.countOpenTasks(queue)) === 0) return metrics

@@ -103,6 +103,7 @@ async function watchMinutes(
       buildP99('batch', batchMs.splice(0)),
       ...cpuGauges.map((read) => read()),
       { name: 'memory', value: sum(lab.pss()) / 2 ** 20, unit: 'MiB' },
+      { name: 'stored', value: await lab.metric('tasks'), unit: 'tasks' },
     ]
     console.log(`  minute ${minute}: ${figures.map(formatFigure).join('; ')}`)
     all.push(...figures.map((figure) => ({ ...figure, name: `minute ${minute}: ${figure.name}` })))
