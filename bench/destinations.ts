@@ -56,7 +56,16 @@ export async function openKafka(lab: Lab): Promise<Destination> {
   }
 }
 
-export async function openRabbitmq(lab: Lab): Promise<Destination> {
+const rabbitmqQueues = {
+  quorum: { 'x-queue-type': 'quorum' },
+  // RabbitMQ 4 stores every classic queue in this format. Older servers must be asked for it.
+  classic: { 'x-queue-version': 2 },
+} as const
+
+export async function openRabbitmq(
+  lab: Lab,
+  type: keyof typeof rabbitmqQueues,
+): Promise<Destination> {
   const server = await startRabbitmq()
   const url = `amqp://guest:guest@127.0.0.1:${server.port}`
   const admin = new Connection({ url, acquireTimeout: 120_000 }).on('error', () => {})
@@ -65,8 +74,7 @@ export async function openRabbitmq(lab: Lab): Promise<Destination> {
     pid: server.pid ?? 0,
     async prepare(queue) {
       connection ??= await connectRabbitmq(lab, server.port)
-      // RabbitMQ 4 stores every classic queue in this format. Older servers must be asked for it.
-      await admin.queueDeclare({ queue, durable: true, arguments: { 'x-queue-version': 2 } })
+      await admin.queueDeclare({ queue, durable: true, arguments: rabbitmqQueues[type] })
       return { message: { connection, rabbitmq: { routingKey: queue } } }
     },
     async check(queue, count) {

@@ -50,8 +50,12 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const bursts = Object.entries({
     webhooks,
     Kafka: await measure(lab, await openKafka(lab), options),
-    RabbitMQ: await measure(lab, await openRabbitmq(lab), options),
+    'RabbitMQ, quorum': await measure(lab, await openRabbitmq(lab, 'quorum'), options),
   })
+  if (!options.smoke) {
+    const classic = await measure(lab, await openRabbitmq(lab, 'classic'), options)
+    bursts.push(['RabbitMQ, classic', classic])
+  }
   const figures = bursts.flatMap(([name, burst]): Figure[] => {
     const cpu = (part: string, ms: number): Figure => {
       return { name: `${name}: CPU ${part}`, value: (ms * 1_000) / count, unit: 's/M tasks' }
