@@ -23,15 +23,17 @@ export function quickChecks(): Step[] {
 export function slowChecks(): Step[] {
   const withTypes = ['--type-aware', '--report-unused-disable-directives']
   return [
-    commandStep('types (tsc)', 'tsc', ['-p', '.', ...incremental('main')]),
-    commandStep('types of the dashboard (tsc)', 'tsc', ['-p', 'web', ...incremental('web')]),
+    commandStep('types (tsc)', 'tsc', ['-p', '.', ...listTscFlags('main')]),
+    commandStep('types of the dashboard (tsc)', 'tsc', ['-p', 'web', ...listTscFlags('web')]),
     commandStep('unused files and packages (knip)', 'knip', ['--no-config-hints']),
     commandStep('lint with types (oxlint)', 'oxlint', withTypes, lintSummary),
   ]
 }
 
-function incremental(name: string): string[] {
-  return ['--incremental', '--tsBuildInfoFile', `node_modules/.cache/tsc/${name}.json`]
+/** Several checkers would each repeat much of the work, while other jobs need the cores. */
+function listTscFlags(name: string): string[] {
+  const cacheFile = `node_modules/.cache/tsc/${name}.json`
+  return ['--checkers', '1', '--incremental', '--tsBuildInfoFile', cacheFile]
 }
 
 function lintSummary(output: string): string | undefined {

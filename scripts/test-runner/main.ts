@@ -58,6 +58,8 @@ async function main(): Promise<boolean> {
     return true
   }
   stopTestsOnSignal()
+  // The type checker, the linter and many servers are written in Go. This trades memory for CPU.
+  if (!isQuick) process.env['GOGC'] ??= '300'
   process.env['SCHEDD_TEST_BUNDLE'] ??= await bundleProgram()
   const lanes = chooseLaneCount()
   console.log(`${jobs.length} jobs, ${lanes} at a time`)

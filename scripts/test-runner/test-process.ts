@@ -40,12 +40,13 @@ export interface FileResult {
 }
 
 const outputBytesMax = 256 * 1024
-/** With every core busy, these flags save a seventh of a batch's CPU time. */
-const batchArguments = [
+/** With every core busy, these flags save about a tenth of a test's CPU time. */
+const thriftyFlags = [
   '--min-semi-space-size=32',
+  '--initial-old-space-size=256',
   '--single-threaded-gc',
-  join(import.meta.dirname, 'batch-main.ts'),
 ]
+const batchMain = join(import.meta.dirname, 'batch-main.ts')
 const running = new Set<ChildProcess>()
 
 export async function runTestProcess(what: TestProcess): Promise<ProcessResult> {
@@ -108,7 +109,8 @@ function nodeArguments(
     `--test-reporter-destination=${reportFile}`,
     `--test-timeout=${testMsMax}`,
     ...(namePattern === undefined ? [] : [`--test-name-pattern=${namePattern}`]),
-    ...(paths.length > 1 ? batchArguments : []),
+    ...thriftyFlags,
+    ...(paths.length > 1 ? [batchMain] : []),
     ...paths,
   ]
 }
