@@ -1,3 +1,6 @@
+// Tests the cache for decoded bytes. A failure means that a task gets the target of another, or
+// that targets are decoded again and again.
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cacheByBytes } from './bytes-cache.ts'
