@@ -93,3 +93,18 @@ for (const { nodes, awaited, backlog } of cases) {
       })
     }))
 }
+
+test('a loop of enqueues without a worker adds few writes to its own', () =>
+  playScene({ nodes: 3, timing: {}, disk: { writeMs: 0, syncMs: 0 } }, async (scene) => {
+    const enqueue = async (prefix: string): Promise<void> => {
+      for (let at = 0; at < jobCount; at += 1) {
+        await scene.call('CreateTask', { task: { taskId: `${prefix}-${at}`, ...job } })
+        await scene.pass(0.002)
+      }
+    }
+    await scene.pass(5)
+    await enqueue('first')
+    await assertCosts(scene, { commits: 1.45, fsyncs: 3.8, peerMessages: 6.8, ms: 4 }, () =>
+      enqueue('counted'),
+    )
+  }))

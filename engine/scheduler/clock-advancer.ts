@@ -22,7 +22,7 @@ import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
 export const advanceIntervalMs = 3
 /**
  * A task on a wait list needs an advance only to be shown as READY. That advance waits this long
- * for a worker's lease, whose entry would carry it, and happens at most once in `heldIntervalMs`.
+ * for a worker's lease, whose entry would carry it, and happens about once in `heldIntervalMs`.
  */
 const heldWaitMs = 25
 const heldIntervalMs = 100
@@ -152,8 +152,18 @@ export class ClockAdvancer {
     if (this.#heldDueMs <= machine.clockMs) return timerMs
     // A test clock may stand still, so that a later time would never come.
     const canWait = this.#options.clock.expect === undefined
-    const laterMs = Math.max(this.#firstHeldDueMs + heldWaitMs, machine.clockMs + heldIntervalMs)
-    return Math.min(timerMs ?? Infinity, canWait ? laterMs : this.#heldDueMs)
+    return Math.min(timerMs ?? Infinity, canWait ? this.#chooseHeldAdvanceMs() : this.#heldDueMs)
+  }
+
+  /**
+   * While tasks keep coming, all shards choose the same multiples of `heldIntervalMs`, so that
+   * their advances share one log write instead of delaying the producer one after another.
+   */
+  #chooseHeldAdvanceMs(): number {
+    const { clockMs } = this.#options.replica.machine
+    const earliestMs = Math.max(this.#firstHeldDueMs, clockMs) + heldWaitMs
+    const wasIdle = earliestMs > clockMs + 2 * heldIntervalMs
+    return wasIdle ? earliestMs : Math.ceil(earliestMs / heldIntervalMs) * heldIntervalMs
   }
 
   /** The longest session TTL. */
