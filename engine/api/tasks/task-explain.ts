@@ -285,7 +285,8 @@ function explainHostDelay({
     THROTTLED: `asked to slow down${since}`,
     BUSY: 'has as many attempts under way as it keeps up with',
   }[reason]
-  const message = `it waits for ${name}, which ${why}; ${waiting} tasks of its queue wait for it`
+  const others = waiting === 1 ? '1 task of its queue waits' : `${waiting} tasks of its queue wait`
+  const message = `it waits for ${name}, which ${why}; ${others} for it`
   return buildExplanation(hostReasons[reason], message, nextTryMs)
 }
 

@@ -7,6 +7,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import test, { type TestContext } from 'node:test'
 import { type Clock, systemClock } from '#base/clock'
+import type { BrokerKind } from '#engine/catalog/broker-kinds'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { apiCodec } from '#proto'
 import type { MessageAttempt } from '../attempt.ts'
@@ -14,6 +15,9 @@ import { until } from '../testing/test-servers.ts'
 import { allowThreadFaults } from '../testing/thread-faults.ts'
 import { ConnectionRegistry } from './connection-registry.ts'
 import { MessageExecutor } from './message-executor.ts'
+
+const password = { type: 'basic', username: 'shop', password: 'example' } as const
+const awsKey = { type: 'aws', accessKeyId: 'a', secretAccessKey: 'b', region: 'us-east-1' } as const
 
 async function listen(t: TestContext, serve: (socket: Socket) => void): Promise<number> {
   const server = createServer((socket) => {
@@ -44,7 +48,7 @@ async function startRedis(t: TestContext, replies: Record<string, string> = {}) 
   return { port, streams }
 }
 
-async function connect(t: TestContext, kind: 'REDIS' | 'KAFKA', port: number, clock = systemClock) {
+async function connect(t: TestContext, kind: BrokerKind, port: number, clock = systemClock) {
   const store = new SoloTable()
   const value = apiCodec('Connection').encode({
     kind: `CONNECTION_KIND_${kind}`,
@@ -53,7 +57,7 @@ async function connect(t: TestContext, kind: 'REDIS' | 'KAFKA', port: number, cl
   })
   const changes = [{ kind: 'connection', key: 'default/a', expected: 'absent', value }] as const
   await store.change({ changes, requestHash: 0, atMs: 1 })
-  const material = { type: 'basic', username: 'shop', password: 'example' } as const
+  const material = kind === 'SQS' ? awsKey : password
   const networks = ['127.0.0.1/32']
   const crashes: unknown[] = []
   const source = new ConnectionRegistry({
@@ -131,4 +135,32 @@ test('a Kafka broker that resets a login fails the connection, and not even the 
   const { check, crashes } = await connect(t, 'KAFKA', port)
   await assert.rejects(check(), { name: 'OpenError', kind: 'CONNECT' })
   assert.deepEqual(crashes, [])
+})
+
+/** What a mistyped port may answer: HTTP, SSH, Redis, RabbitMQ and TLS. */
+const foreignAnswers = [
+  'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n',
+  'SSH-2.0-OpenSSH_9.2\r\n',
+  '-ERR unknown command\r\n',
+  'AMQP\x00\x00\x09\x01',
+  '\x15\x03\x03\x00\x02\x02\x0a',
+]
+
+for (const kind of ['RABBITMQ', 'KAFKA', 'NATS', 'REDIS', 'SQS'] as const) {
+  test(`${kind}: the port of another service fails only its own connection`, async (t) => {
+    let answer = ''
+    const port = await listen(t, (socket) => socket.resume().end(answer))
+    const { check, crashes } = await connect(t, kind, port)
+    // A crash can follow its failure, so every answer has a later check that would meet it.
+    for (answer of [...foreignAnswers, '']) {
+      await assert.rejects(check(), { name: 'OpenError' }, answer)
+    }
+    assert.deepEqual(crashes, [])
+  })
+}
+
+test("RabbitMQ's management port is named as the wrong one", async (t) => {
+  const port = await listen(t, (socket) => socket.resume().write(`${foreignAnswers[0]}`))
+  const { check } = await connect(t, 'RABBITMQ', port)
+  await assert.rejects(check(), { kind: 'CONNECT', message: /does not answer like RabbitMQ/ })
 })

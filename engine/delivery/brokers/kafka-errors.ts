@@ -59,7 +59,8 @@ export function toOpenError(error: unknown, place: string): OpenError {
   // connection breaks during one.
   const root = causes.at(-1) as Error & { readonly apiId?: string }
   const isDenied = codeOf(root) === 'PLT_KFK_AUTHENTICATION' || /SASL/.test(root.apiId ?? '')
-  if (isDenied) return toAccessDeniedError(place, root.apiId ?? root.message, error)
+  const hint = root.apiId === 'ILLEGAL_SASL_STATE' ? ': this port may expect no login' : ''
+  if (isDenied) return toAccessDeniedError(place, (root.apiId ?? root.message) + hint, error)
   return toConnectError(root, place)
 }
 

@@ -4,6 +4,7 @@
 // Each exchange has its own channel, because RabbitMQ refuses a message by closing the channel.
 // Messages are "mandatory", so one that no queue takes is returned before its confirmation.
 
+import type { Socket } from 'node:net'
 import type { Connection } from 'rabbitmq-client'
 import { codeOf, toAccessDeniedError, buildTlsOptions, toConnectError } from './driver-support.ts'
 import { parseSizeLimit, ExchangeChannel, parseForbiddenTopic } from './exchange-channel.ts'
@@ -34,6 +35,8 @@ const channelsMax = 200
 const forbiddenMax = 10_000
 /** The library sends headers in one frame of 8,192 bytes; the rest is for other properties. */
 const headersBytesMax = 7_500
+/** No real frame comes near this size. */
+const frameBytesMax = 1 << 20
 const emptyReceipt: Receipt = {}
 
 export function createRabbitmqDriver(library: RabbitmqLibrary): Driver {
@@ -54,15 +57,31 @@ async function open(library: RabbitmqLibrary, options: PublisherOptions): Promis
     acquireTimeout: openTimeoutMs,
   })
   try {
+    refuseForeignFrames(connection)
     await waitForConnection(connection)
     return new RabbitmqPublisher(connection, options)
   } catch (error) {
     connection.unsafeDestroy()
     const place = `${endpoint.host}:${endpoint.port}`
     const isRefused = ['ACCESS_REFUSED', 'NOT_ALLOWED', 'NOT_FOUND'].includes(codeOf(error))
-    throw isRefused
-      ? toAccessDeniedError(place, messageOf(error), error)
-      : toConnectError(error, place)
+    // The library puts the name of the refused method in front, even if there is none.
+    const why = messageOf(error).replace(/^undefined: /, '')
+    throw isRefused ? toAccessDeniedError(place, why, error) : toConnectError(error, place)
+  }
+}
+
+/**
+ * The library takes any answer for a frame. It reads "HTTP/1.1", as RabbitMQ's management port
+ * sends it, as a length of over a gigabyte, and then throws from an event handler. That would end
+ * the thread and all its connections. No option prevents it, so we guard the private socket.
+ */
+function refuseForeignFrames(connection: Connection): void {
+  const socket = Reflect.get(connection, '_socket') as Socket
+  const read = socket.read.bind(socket)
+  socket.read = (size) => {
+    if (size === undefined || size <= frameBytesMax) return read(size)
+    socket.destroy(new Error('it does not answer like RabbitMQ; check the port and the use of TLS'))
+    return null
   }
 }
 
