@@ -76,6 +76,7 @@ async function openRabbitmq() {
     }
   }
   class ScriptedConnection extends EventEmitter {
+    _socket = { read: () => null }
     constructor() {
       super()
       setImmediate(() => this.emit('connection'))
