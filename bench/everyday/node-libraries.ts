@@ -1,6 +1,7 @@
 // Connects to schedd, BullMQ and Graphile Worker as their tutorials do, with default options. The
 // adapters in peers/ are tuned for webhooks instead.
 
+import pg from 'pg'
 import { application, job, SchedulerClient } from '#sdk'
 import type { GraphileWorker } from '../peers/graphile-worker.ts'
 import { peerPackage } from '../peers/peer-packages.ts'
@@ -85,7 +86,11 @@ export async function connectGraphile(
 ): Promise<NodeLibrary> {
   const graphile = await peerPackage<GraphileWorker>('graphile-worker')
   const logger = new graphile.Logger(() => () => {})
-  const options = { connectionString: postgresAddress(port), logger, noHandleSignals: true }
+  // The library's own pool has the same size. But it closes in the background without an error
+  // handler, so stopping the server could end this process. A failed query still rejects.
+  const pgPool = new pg.Pool({ connectionString: postgresAddress(port) })
+  pgPool.on('error', () => {}).on('connect', (client) => client.on('error', () => {}))
+  const options = { pgPool, logger, noHandleSignals: true }
   const utils = await graphile.makeWorkerUtils(options)
   await utils.migrate()
   return {
@@ -96,6 +101,9 @@ export async function connectGraphile(
       const runner = await graphile.run({ ...options, concurrency, taskList: { [name]: run } })
       return () => runner.stop()
     },
-    close: () => utils.release(),
+    async close() {
+      await utils.release()
+      await pgPool.end()
+    },
   }
 }
