@@ -17,7 +17,16 @@ import { ConnectionRegistry } from './connection-registry.ts'
 import { MessageExecutor } from './message-executor.ts'
 
 const password = { type: 'basic', username: 'shop', password: 'example' } as const
-const awsKey = { type: 'aws', accessKeyId: 'a', secretAccessKey: 'b', region: 'us-east-1' } as const
+const awsKey = {
+  type: 'aws',
+  accessKeyId: 'a',
+  secretAccessKey: 'b',
+  region: 'us-east-1',
+  sessionToken: '',
+  nodeRole: false,
+  roleArn: '',
+  externalId: '',
+} as const
 
 async function listen(t: TestContext, serve: (socket: Socket) => void): Promise<number> {
   const server = createServer((socket) => {
