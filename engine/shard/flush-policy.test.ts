@@ -192,6 +192,24 @@ test('a background flush rests between its slices, until a caller waits for it',
   )
 })
 
+test('FLUSH-2: an urgent flush outruns the changes that are made meanwhile', async (t) => {
+  const { driven, log } = await inPeak(t)
+  const writes = t.mock.method(driven.store, 'write').mock
+  const flushed = driven.replica.flush()
+  const fields = { type: 'CreateTask', definition: anyDefinition, requestHash: 0 } as const
+  let createdCount = 0
+  while (writes.callCount() === 0 && createdCount < taskCount) {
+    const create = () => ({ ...fields, key: `default/new-${createdCount++}` })
+    append(log, Array.from({ length: 500 }, create))
+    await driven.follow(log)
+    await nextTurn()
+  }
+  await flushed
+  assert.ok(createdCount < taskCount, `${createdCount} tasks were created meanwhile`)
+  assert.ok(createdCount > 1_000, 'the flush still yields')
+  await driven.replica.stop()
+})
+
 test('a replica that only follows or replays late starts is in no peak', async (t) => {
   const { driven, log } = await inPeak(t)
   assert.equal(driven.replica.isPostponed, true)

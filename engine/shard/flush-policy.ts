@@ -66,6 +66,8 @@ export class FlushPolicy {
     since.heldBytes = heldBytes
     this.#node.unwrittenBytes += dirty.dirtyBytes - since.recordBytes
     since.recordBytes = dirty.dirtyBytes
+    this.#node.noteChanged(dirty.dirtyCount - since.recordCount)
+    since.recordCount = dirty.dirtyCount
     if (this.#isPostponed() && this.#fitsBudgets()) since.deferredCount = dirty.dirtyCount
   }
 
@@ -150,6 +152,7 @@ function createEmptyStats() {
     bytes: 0,
     heldBytes: 0,
     recordBytes: 0,
+    recordCount: 0,
     wideCount: 0,
     deferredCount: 0,
     isRead: false,

@@ -2,6 +2,8 @@
 // time. Shards fill up at the same pace and so flush at the same moments. Encoding them
 // concurrently delayed the node's requests by up to 30 ms.
 // It also accounts for the memory that the shards' unflushed changes may fill.
+//   FLUSH-2. Urgent flushes encode faster than the node changes records, however long its turns of
+//       the event loop are. Otherwise the last shards in the queue would stop applying (FLUSH-1).
 
 import { getHeapStatistics } from 'node:v8'
 
@@ -19,6 +21,9 @@ export const deferralLimits = {
   shardBytesMax: 64 << 20,
 } as const
 
+/** A change costs its record's row and a share of index pages. The rest serves to catch up. */
+const rowsPerChange = 2
+
 export class FlushScheduler {
   /** The estimated memory of the unflushed changes of all shards. Their policies update it. */
   heldBytes = 0
@@ -30,6 +35,8 @@ export class FlushScheduler {
    * too.
    */
   urgentCount = 0
+  /** The rows that urgent flushes have yet to encode before they may yield (FLUSH-2). */
+  private owedRows = 0
   private isTaken = false
   private readonly paused = new Set<() => void>()
   private readonly waiting: (() => void)[] = []
@@ -51,6 +58,17 @@ export class FlushScheduler {
     for (const resume of paused) resume()
   }
 
+  /** Takes the number of records that an entry has added to the next flush of its shard. */
+  noteChanged(count: number): void {
+    this.owedRows = this.isTaken && this.urgentCount > 0 ? this.owedRows + count * rowsPerChange : 0
+  }
+
+  /** Takes the size of an encoded slice, and returns whether the next must follow at once. */
+  isBehindAfter(rowCount: number): boolean {
+    this.owedRows = Math.max(0, this.owedRows - rowCount)
+    return this.owedRows > 0
+  }
+
   /** Acquires the lock: at once if the result is undefined, otherwise when it resolves. */
   begin(): Promise<void> | undefined {
     if (this.isTaken) return new Promise((resolve) => this.waiting.push(resolve))
@@ -60,7 +78,8 @@ export class FlushScheduler {
 
   end(): void {
     const next = this.waiting.shift()
-    if (next === undefined) this.isTaken = false
-    else next()
+    if (next !== undefined) return next()
+    this.isTaken = false
+    this.owedRows = 0
   }
 }

@@ -411,8 +411,12 @@ export class ShardReplica implements StateMachine {
     this.eventLog.flushInto(batch, set.meta.appliedIndex, stored.format)
     const deferredCount = this.flushPolicy.reset()
     const { group, store } = this
-    const nextSlice = (): Promise<void> =>
-      this.flushScheduler.urgentCount > 0 ? nextTurn(this.clock) : this.background.nextSlice()
+    const nextSlice = (rowCount: number): Promise<void> => {
+      if (this.flushScheduler.isBehindAfter(rowCount)) return Promise.resolve()
+      return this.flushScheduler.urgentCount > 0
+        ? nextTurn(this.clock)
+        : this.background.nextSlice()
+    }
     await encodeChanges(batch, set, { group, store, stored, nextSlice, deferredCount })
     return { batch, stored, applied, changes: set.changes }
   }

@@ -75,8 +75,8 @@ interface FlushOptions {
   readonly store: StateStore
   /** The new meta row. Its format is the one that is written. */
   readonly stored: StoredMeta
-  /** Resolves when the next slice may be encoded. */
-  readonly nextSlice: () => Promise<void>
+  /** Takes the size of the last slice, and resolves when the next may be encoded. */
+  readonly nextSlice: (rowCount: number) => Promise<void>
   /**
    * How many of the changes were postponed on purpose. They do not mean that flushes are falling
    * behind, so the flush may take more turns for them.
@@ -119,7 +119,7 @@ export async function encodeChanges(
   const turnsMax = flushTurnsMax * (1 + options.deferredCount / freshCount)
   const perTurn = Math.max(changesPerTurn, Math.ceil(changes.length / turnsMax))
   for (let from = 0; from < changes.length; ) {
-    if (from > 0) await nextSlice()
+    if (from > 0) await nextSlice(perTurn)
     from += encodeSlice(to, changes.slice(from, from + perTurn))
     if (overflow !== undefined && overflow.partBytes > 0) await overflow.writePart()
   }
@@ -127,7 +127,7 @@ export async function encodeChanges(
     const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.blocksLeft / turnsMax))
     writer.writeTo(batch, blocksPerTurn)
     while (writer.blocksLeft > 0 && !writer.isFull) {
-      await nextSlice()
+      await nextSlice(blocksPerTurn)
       writer.writeTo(batch, blocksPerTurn)
     }
     while (writer.blocksLeft > 0) {

@@ -100,6 +100,14 @@ export const peakMutants: readonly Mutant[] = [
     effect: 'callers wait behind the flushes after a peak',
   },
   {
+    id: 'flushes-fall-behind',
+    rule: 'FLUSH-2',
+    file: 'engine/shard/flush-scheduler.ts',
+    find: 'return this.owedRows > 0',
+    replace: 'return false',
+    effect: 'the shards of an overloaded node stop answering while they wait for their flush',
+  },
+  {
     id: 'flushing-rows-read-twice',
     rule: 'EVENT-2',
     file: 'engine/shard/event-log.ts',
