@@ -14,6 +14,7 @@ import type { RaftGroupId } from '#base/brand'
 import { pause, systemClock } from '#base/clock'
 import { Scratch } from '#base/scratch'
 import type { DamagedRaftGroup } from '#raft/host/ports'
+import { HeldFiles } from './held-files.ts'
 import {
   countsKey,
   raftGroupRange,
@@ -152,6 +153,7 @@ async function open(directory: string, options: StateStoreOptions): Promise<Stat
 class LevelStateStore implements StateStore {
   failure: StateFailure | undefined
   readonly compactor: StateCompactor | undefined
+  private readonly heldFiles: HeldFiles | undefined
   private readonly db: Database
   private readonly directory: string
   private readonly metadataCopyFile: string | undefined
@@ -169,6 +171,7 @@ class LevelStateStore implements StateStore {
     this.db = db
     this.directory = directory
     this.metadataCopyFile = metadataCopyFile
+    this.heldFiles = space && new HeldFiles(directory, space.disk)
     this.compactor =
       space &&
       new StateCompactor({
@@ -194,6 +197,7 @@ class LevelStateStore implements StateStore {
       }
     }
     if (this.metadataCopyFile !== undefined) await this.reconcileMetadata(this.metadataCopyFile)
+    this.heldFiles?.start(systemClock)
   }
 
   get damagedRaftGroups(): readonly DamagedRaftGroup[] {
@@ -313,6 +317,7 @@ class LevelStateStore implements StateStore {
   async close(): Promise<void> {
     this.isClosed = true
     await this.lastWrite
+    await this.heldFiles?.close()
     await this.db.close()
     openHere.delete(this.directory)
   }
