@@ -6,7 +6,7 @@
 // bytes per entry are promoted.
 
 export class SlotMap<K, V extends {}> {
-  readonly #slots = new Map<K, number>()
+  #slots = new Map<K, number>()
   readonly #values: (V | undefined)[] = []
   /** Slots from this index on have not been used since the last `clear`. */
   #used = 0
@@ -46,8 +46,9 @@ export class SlotMap<K, V extends {}> {
   }
 
   clear(): void {
-    this.#slots.clear()
-    this.#values.fill(undefined)
+    // A Map that has been promoted would allocate its next table in the old generation too.
+    this.#slots = new Map()
+    this.#values.fill(undefined, 0, this.#used)
     this.#free.length = 0
     this.#used = 0
   }

@@ -3,7 +3,10 @@
 // tasks are due at once, and a "scavenge" is a collection of V8's young generation.
 
 import { availableParallelism } from 'node:os'
-import { setFlagsFromString } from 'node:v8'
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+
+/** A machine with 4 GiB has a somewhat larger heap than this. */
+const ampleHeapBytes = 1_536 * 2 ** 20
 
 /** Sets V8's flags for the whole process. Call it before starting a node. */
 export function tuneHeap(): void {
@@ -31,9 +34,11 @@ export function tuneHeap(): void {
   // short, and leaves the rest of its memory untouched.
   setFlagsFromString('--minor-gc-task-trigger=25')
   // On a machine with much memory, V8 lets the heap grow to as much as four times its live objects
-  // before it collects again. Without this limit, the nodes of 0.7.0 used 20 % more memory in the
-  // `midnight` benchmark and 36 % more in `burst`, and saved at most 5 % of their CPU.
-  setFlagsFromString('--heap-growing-percent=60')
+  // before it collects again. A lower limit saves memory, but each full collection holds up calls
+  // for 100 to 500 ms on two busy cores. With 60 %, the `sustained` benchmark has one every seven
+  // seconds, so that limit is only for machines with little memory.
+  const isMemoryScarce = getHeapStatistics().heap_size_limit < ampleHeapBytes
+  setFlagsFromString(`--heap-growing-percent=${isMemoryScarce ? 60 : 150}`)
   // When a peak begins, V8 compiles hundreds of functions. On a small machine, its helper threads
   // would take most of the CPU from the main thread, so allow only one for every four cores.
   const helperCount = Math.min(Math.ceil(availableParallelism() / 4), 4)
