@@ -1,8 +1,10 @@
 // The metrics by namespace and queue. They consist of the counters from metrics-counters.ts, and
 // gauges of the tasks in the shards that this node leads.
 
+import { nextTurn } from '#base/clock'
 import { Holds } from '#engine/catalog/holds'
 import { ResourceView } from '#engine/catalog/resource-view'
+import type { DueNow } from '#engine/scheduler/local-shard'
 import {
   attemptOutcomes,
   countedStates,
@@ -24,6 +26,8 @@ import type { NodeParts } from '../replicas/shard-set.ts'
 const dueQueuesMax = 500
 /** How long a scrape waits for a large backlog to be counted. */
 const countWaitMs = 2_000
+/** After this time the remaining counts begin together, so that a busy node still answers. */
+const spreadMsMax = 500
 
 const outcomes = namesByCode(attemptOutcomes, 'record')
 /**
@@ -137,6 +141,22 @@ function addStored(page: MetricsPage, node: NodeParts, names: readonly string[])
 }
 
 /**
+ * Counts the due tasks of the shards that this node leads. Each count visits its shard's unflushed
+ * tasks, so they begin in separate turns of the event loop, and calls are served in between.
+ */
+function countDue({ shards, clock }: NodeParts): Promise<DueNow[]> {
+  const led = [...shards.locals.values()].filter(({ handle }) => handle.isLeader)
+  const untilMs = clock.monotonicMs() + spreadMsMax
+  let turn = Promise.resolve()
+  return Promise.all(
+    led.map((local) => {
+      turn = turn.then(() => (clock.monotonicMs() < untilMs ? nextTurn(clock) : undefined))
+      return turn.then(() => local.dueNow(countWaitMs))
+    }),
+  )
+}
+
+/**
  * Adds the number, age and wait reasons of the due tasks in the shards that this node leads.
  * Returns the names of the reported queues.
  */
@@ -147,8 +167,7 @@ async function addDue(
 ): Promise<string[]> {
   const held = new Map<string, number>()
   const byQueue = new Map<string, { count: number; sinceMs: number }>()
-  const led = [...node.shards.locals.values()].filter(({ handle }) => handle.isLeader)
-  const answers = await Promise.all(led.map((local) => local.dueNow(countWaitMs)))
+  const answers = await countDue(node)
   for (const due of answers) {
     for (const [reason, count] of due.held) held.set(reason, (held.get(reason) ?? 0) + count)
     for (const [name, { pending, retrying, oldestMs }] of due.queues) {
