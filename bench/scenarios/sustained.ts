@@ -64,6 +64,10 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     probe.run(),
   ])
   const endMs = performance.now()
+  figures.push(
+    buildP99('whole run: creation', listLatencies(probe.creations)),
+    buildP99('whole run: cancel', listLatencies(probe.cancellations)),
+  )
   // An overloaded cluster gets the time to catch up, so that late tasks do not count as lost.
   await lab.sink.waitForArrivals(count - refused.length, 120_000 + count)
   figures.push({ name: 'caught up after', value: performance.now() - endMs, unit: 'ms' })
@@ -90,6 +94,12 @@ async function watchMinutes(
     receivers: () => totalMs(readUsage(lab.sink.pid)),
   }).map(([name, readMs]) => watchCpu(name, readMs))
   const all: Figure[] = []
+  const seen = { creations: 0, cancellations: 0 }
+  const takeNew = (kind: keyof typeof seen): number[] => {
+    const calls = probe[kind].slice(seen[kind])
+    seen[kind] += calls.length
+    return listLatencies(calls)
+  }
   const startMs = Date.now()
   for (let minute = 1; minute <= minutes; minute += 1) {
     const untilMs = startMs + minute * minuteMs
@@ -98,8 +108,8 @@ async function watchMinutes(
     const figures = [
       { name: 'delivered', value: arrived.count, unit: 'tasks' },
       { name: 'delay p99', value: arrived.delayP99Ms ?? Number.NaN, unit: 'ms' },
-      buildP99('creation', listLatencies(probe.creations.splice(0))),
-      buildP99('cancel', listLatencies(probe.cancellations.splice(0))),
+      buildP99('creation', takeNew('creations')),
+      buildP99('cancel', takeNew('cancellations')),
       buildP99('batch', batchMs.splice(0)),
       ...cpuGauges.map((read) => read()),
       { name: 'memory', value: sum(lab.pss()) / 2 ** 20, unit: 'MiB' },
