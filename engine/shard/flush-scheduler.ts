@@ -21,7 +21,7 @@ export const deferralLimits = {
   shardBytesMax: 64 << 20,
 } as const
 
-/** A change costs its record's row and a share of index pages. The rest serves to catch up. */
+/** A change costs one row and part of an index page, so two rows for each shrink the backlog. */
 const rowsPerChange = 2
 
 export class FlushScheduler {
@@ -58,12 +58,12 @@ export class FlushScheduler {
     for (const resume of paused) resume()
   }
 
-  /** Takes the number of records that an entry has added to the next flush of its shard. */
+  /** Adds to the owed rows for newly changed records, if a flush is urgent. */
   noteChanged(count: number): void {
     this.owedRows = this.isTaken && this.urgentCount > 0 ? this.owedRows + count * rowsPerChange : 0
   }
 
-  /** Takes the size of an encoded slice, and returns whether the next must follow at once. */
+  /** Deducts a slice from the owed rows, and returns whether the next must follow at once. */
   isBehindAfter(rowCount: number): boolean {
     this.owedRows = Math.max(0, this.owedRows - rowCount)
     return this.owedRows > 0

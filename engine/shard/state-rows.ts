@@ -75,7 +75,7 @@ interface FlushOptions {
   readonly store: StateStore
   /** The new meta row. Its format is the one that is written. */
   readonly stored: StoredMeta
-  /** Takes the size of the last slice, and resolves when the next may be encoded. */
+  /** Resolves when the next slice may be encoded. `rowCount` is the work that the last one did. */
   readonly nextSlice: (rowCount: number) => Promise<void>
   /**
    * How many of the changes were postponed on purpose. They do not mean that flushes are falling
@@ -119,9 +119,11 @@ export async function encodeChanges(
   const turnsMax = flushTurnsMax * (1 + options.deferredCount / freshCount)
   const perTurn = Math.max(changesPerTurn, Math.ceil(changes.length / turnsMax))
   for (let from = 0; from < changes.length; ) {
-    if (from > 0) await nextSlice(perTurn)
-    from += encodeSlice(to, changes.slice(from, from + perTurn))
+    const count = encodeSlice(to, changes.slice(from, from + perTurn))
+    from += count
     if (overflow !== undefined && overflow.partBytes > 0) await overflow.writePart()
+    // A slice that has reached `sliceBytesMax` is enough for one turn, however few rows it has.
+    if (from < changes.length) await nextSlice(count < perTurn ? Infinity : count)
   }
   for (const writer of [due, terms, to.dead.index]) {
     const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.blocksLeft / turnsMax))

@@ -23,11 +23,9 @@ export const shardMutants: readonly Mutant[] = [
     id: 'meta-with-every-record',
     rule: 'cost',
     file: 'engine/shard/state-rows.ts',
-    find: '    from += encodeSlice(to, changes.slice(from, from + perTurn))\n',
-    replace: `    for (const change of changes.slice(from, from + perTurn)) {
-      from += encodeSlice(to, [change])
-      batch.put(keys.metaKey(group), encodeMeta(stored))
-    }
+    find: '    from += count\n',
+    replace: `    from += count
+    for (let at = 0; at < count; at += 1) batch.put(keys.metaKey(group), encodeMeta(stored))
 `,
     effect: 'the state store writes more rows for each task',
   },
