@@ -7,7 +7,6 @@
 
 import { type FileHandle, open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Clock, Timer } from '#base/clock'
 import type { DataDisk } from './data-disk.ts'
 import { ampleBytes } from './disk-budget.ts'
 
@@ -21,7 +20,7 @@ export class HeldFiles {
   readonly #directory: string
   readonly #disk: DataDisk
   readonly #handles = new Map<string, FileHandle>()
-  #timer: Timer | undefined
+  #timer: NodeJS.Timeout | undefined
   #updating: Promise<void> | undefined
 
   constructor(directory: string, disk: DataDisk) {
@@ -29,11 +28,11 @@ export class HeldFiles {
     this.#disk = disk
   }
 
-  /** Repeats `update` until `close` is called. */
-  start(clock: Clock): void {
-    this.#timer = clock.after(updateEveryMs, () => {
-      this.#updating = this.update().then(() => this.start(clock))
-    })
+  /** Repeats `update` until `close` is called. The timer does not keep the process alive. */
+  start(): void {
+    this.#timer = setTimeout(() => {
+      this.#updating = this.update().then(() => this.start())
+    }, updateEveryMs).unref()
   }
 
   /** Opens new files, and closes deleted ones. It never fails, because it only saves time. */
@@ -42,10 +41,10 @@ export class HeldFiles {
   }
 
   async close(): Promise<void> {
-    this.#timer?.cancel()
+    clearTimeout(this.#timer)
     await this.#updating
     // An update that was under way has set the next timer.
-    this.#timer?.cancel()
+    clearTimeout(this.#timer)
     await this.#hold([])
   }
 

@@ -197,7 +197,7 @@ class LevelStateStore implements StateStore {
       }
     }
     if (this.metadataCopyFile !== undefined) await this.reconcileMetadata(this.metadataCopyFile)
-    this.heldFiles?.start(systemClock)
+    this.heldFiles?.start()
   }
 
   get damagedRaftGroups(): readonly DamagedRaftGroup[] {
