@@ -46,7 +46,7 @@ export class SlotMap<K, V extends {}> {
   }
 
   clear(): void {
-    // A Map that has been promoted would allocate its next table in the old generation too.
+    // Replace the Map, because clearing a promoted one allocates a table in the old generation.
     this.#slots = new Map()
     this.#values.fill(undefined, 0, this.#used)
     this.#free.length = 0

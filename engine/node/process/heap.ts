@@ -2,11 +2,17 @@
 // cap memory, which is bounded by the limits of each cache and buffer. A "peak" is a time when many
 // tasks are due at once, and a "scavenge" is a collection of V8's young generation.
 
-import { availableParallelism } from 'node:os'
+import { availableParallelism, totalmem } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 
-/** A machine with 4 GiB has a somewhat larger heap than this. */
-const ampleHeapBytes = 1_536 * 2 ** 20
+/**
+ * Returns whether the node has less memory than the recommended 4 GiB. The bounds are lower than
+ * that, because the kernel keeps some for itself, and the heap gets half of the rest.
+ */
+function isMemoryScarce(): boolean {
+  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
+  return memoryBytes < 3.5 * 2 ** 30 || getHeapStatistics().heap_size_limit < 1.5 * 2 ** 30
+}
 
 /** Sets V8's flags for the whole process. Call it before starting a node. */
 export function tuneHeap(): void {
@@ -37,8 +43,7 @@ export function tuneHeap(): void {
   // before it collects again. A lower limit saves memory, but each full collection holds up calls
   // for 100 to 500 ms on two busy cores. With 60 %, the `sustained` benchmark has one every seven
   // seconds, so that limit is only for machines with little memory.
-  const isMemoryScarce = getHeapStatistics().heap_size_limit < ampleHeapBytes
-  setFlagsFromString(`--heap-growing-percent=${isMemoryScarce ? 60 : 150}`)
+  setFlagsFromString(`--heap-growing-percent=${isMemoryScarce() ? 60 : 150}`)
   // When a peak begins, V8 compiles hundreds of functions. On a small machine, its helper threads
   // would take most of the CPU from the main thread, so allow only one for every four cores.
   const helperCount = Math.min(Math.ceil(availableParallelism() / 4), 4)
