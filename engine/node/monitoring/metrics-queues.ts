@@ -144,16 +144,17 @@ function addStored(page: MetricsPage, node: NodeParts, names: readonly string[])
  * Counts the due tasks of the shards that this node leads. Each count visits its shard's unflushed
  * tasks, so they begin in separate turns of the event loop, and calls are served in between.
  */
-function countDue({ shards, clock }: NodeParts): Promise<DueNow[]> {
-  const led = [...shards.locals.values()].filter(({ handle }) => handle.isLeader)
+async function countDue({ shards, clock }: NodeParts): Promise<DueNow[]> {
+  const led = [...shards.locals].filter(([, { handle }]) => handle.isLeader)
   const untilMs = clock.monotonicMs() + spreadMsMax
   let turn = Promise.resolve()
-  return Promise.all(
-    led.map((local) => {
-      turn = turn.then(() => (clock.monotonicMs() < untilMs ? nextTurn(clock) : undefined))
-      return turn.then(() => local.dueNow(countWaitMs))
-    }),
-  )
+  const counts = led.map(async ([shard, local]) => {
+    turn = turn.then(() => (clock.monotonicMs() < untilMs ? nextTurn(clock) : undefined))
+    await turn
+    const isStillLed = shards.locals.get(shard) === local && local.handle.isLeader
+    return isStillLed ? [await local.dueNow(countWaitMs)] : []
+  })
+  return (await Promise.all(counts)).flat()
 }
 
 /**
