@@ -11,6 +11,18 @@ import { ProblemFixture } from '../testing/problem-fixture.ts'
 const [minuteMs, hourMs] = [60_000, 3_600_000]
 const id = 'dead-letters/default'
 
+test("a problem that is newer than the node's cached list can be acknowledged", async (t) => {
+  const p = await ProblemFixture.start(t)
+  // A survey is cached only if it has taken some time.
+  const listing = p.list()
+  await p.f.cluster.pass(200)
+  await listing
+  await p.f.addDeadLetter('a')
+  assert.deepEqual(await p.lines(), [])
+  await p.acknowledge(id)
+  assert.deepEqual(await p.lines(), [`${id} 1 (known)`])
+})
+
 test('PROBLEM-3: an acknowledgement says who and why, and ends at its time', async (t) => {
   const p = await ProblemFixture.start(t)
   await assert.rejects(p.acknowledge(id), /has no problem dead-letters\/default; it may be over/)

@@ -89,6 +89,18 @@ export class ProblemReader {
     return { list, completeAtMs: isWhole ? (forecast?.atMs ?? scene.nowMs) : 0 }
   }
 
+  /**
+   * Returns a list that has the problem with this key if it exists. Another node may have shown the
+   * caller a problem that is newer than this node's caches.
+   */
+  async lookFor(key: string): Promise<ProblemList> {
+    const { list } = await this.read()
+    if (list.get(key) !== undefined) return list
+    this.surveys.expire()
+    this.forecasts.expire()
+    return (await this.read()).list
+  }
+
   private takeSurvey(): Promise<Survey> {
     const scopes = this.options.view.namespaces().map(({ message }) => keyPrefix(message.namespace))
     const query = { scopes, readsDue: true, readsSchedules: true, readsDetails: true }
@@ -121,6 +133,11 @@ class SingleFlightCache<Value> {
     this.clock = clock
     this.ageMsMax = ageMsMax
     this.load = load
+  }
+
+  /** Drops the cached value. A load that is under way is still shared. */
+  expire(): void {
+    if (this.untilMs !== Infinity) this.value = undefined
   }
 
   get(): Promise<Value> {

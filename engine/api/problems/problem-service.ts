@@ -63,7 +63,7 @@ export const problemMethods: Methods<'NotificationService', ProblemContext> = {
     checkText({ v, field: 'note' }, request.note, apiLimits.reasonCharsMax)
     const untilMs = checkEnd(v, timestampMs(request.until), clock.wallMs())
     v.check()
-    const problem = findProblem((await reader.read()).list, key)
+    const problem = findProblem(await reader.lookFor(key), key)
     const given = {
       actor: call.actor ?? 'anonymous',
       note: request.note,
@@ -87,7 +87,7 @@ export const problemMethods: Methods<'NotificationService', ProblemContext> = {
     v.check()
     await store.refresh(call.timeoutMs)
     if (store.table.get('acknowledgement', key) === undefined) {
-      findProblem((await reader.read()).list, key)
+      findProblem(await reader.lookFor(key), key)
       return {}
     }
     await commitChanges(context, { call, requestId, method: 'UnacknowledgeProblem' }, () =>
