@@ -4,6 +4,7 @@
 // It also accounts for the memory that the shards' unflushed changes may fill.
 //   FLUSH-2. Urgent flushes encode faster than the node changes records, however long its turns of
 //       the event loop are. Otherwise the last shards in the queue would stop applying (FLUSH-1).
+//       A flush of large records still yields whenever a slice reaches its limit of bytes.
 
 import { getHeapStatistics } from 'node:v8'
 

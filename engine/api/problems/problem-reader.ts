@@ -2,7 +2,7 @@
 // forecast. The results are shared by all callers on this node.
 //   PROBLEM-4. A node runs at most one survey and one forecast at a time, and caches each in
 //       proportion to how long it took. So the cost does not grow with the number of open
-//       dashboards.
+//       dashboards. Only a request to change a problem that is not listed drops the caches early.
 
 import type { Clock } from '#base/clock'
 import { LimitView } from '#engine/scheduler/limits/limit-view'

@@ -6,12 +6,14 @@ import { availableParallelism, totalmem } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 
 /**
- * Returns whether the node has less memory than the recommended 4 GiB. The bounds are lower than
- * that, because the kernel keeps some for itself, and the heap gets half of the rest.
+ * A node with the recommended 4 GiB has more than this. The kernel keeps some memory for itself,
+ * and the heap gets half of the rest.
  */
+const ample = { memoryBytes: 3.5 * 2 ** 30, heapBytes: 1.5 * 2 ** 30 } as const
+
 function isMemoryScarce(): boolean {
   const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
-  return memoryBytes < 3.5 * 2 ** 30 || getHeapStatistics().heap_size_limit < 1.5 * 2 ** 30
+  return memoryBytes < ample.memoryBytes || getHeapStatistics().heap_size_limit < ample.heapBytes
 }
 
 /** Sets V8's flags for the whole process. Call it before starting a node. */
