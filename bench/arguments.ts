@@ -22,6 +22,7 @@ export interface BenchArguments {
   readonly rate: number | undefined
   readonly pending: number | undefined
   readonly minutes: number | undefined
+  readonly producers: number | undefined
   readonly slowFsync: boolean
   readonly repeat: number
   readonly batch: boolean
@@ -87,6 +88,7 @@ is also a name: ${sceneNames.join(', ')}
   --rate N           precision: tasks a second (default 1,000); sustained: the same (default 3,333)
   --pending N        sustained: tasks that stay pending (default 1,000,000)
   --minutes N        sustained: how long the load lasts (default 10)
+  --producers N      sustained: N producers, each of which waits for its batch
   --slow-fsync       every sync of every server takes ${syncDelayMs} ms longer; needs a C compiler
   --repeat N         repetitions, each on a fresh cluster (default 1; with peers 2: forth and back)
   --peers            beside BullMQ, Graphile Worker and pg-boss, in the scenarios that they can run
@@ -151,7 +153,9 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (values.against !== undefined && !values['in-turn'] && names.some(isScene)) {
     throw new UsageError('--against: an everyday scene also needs --in-turn')
   }
-  const parseCount = (name: 'tasks' | 'rate' | 'pending' | 'minutes'): number | undefined => {
+  const parseCount = (
+    name: 'tasks' | 'rate' | 'pending' | 'minutes' | 'producers',
+  ): number | undefined => {
     const text = values[name]
     return text === undefined ? undefined : parsePositiveInteger(`--${name}`, text)
   }
@@ -168,6 +172,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     rate: parseCount('rate'),
     pending: parseCount('pending'),
     minutes: parseCount('minutes'),
+    producers: parseCount('producers'),
     slowFsync: values['slow-fsync'],
     repeat: parsePositiveInteger('--repeat', values.repeat ?? (peers.length > 0 ? '2' : '1')),
     batch: values.batch,
@@ -192,6 +197,7 @@ function parseOptions(args: readonly string[]) {
         rate: { type: 'string' },
         pending: { type: 'string' },
         minutes: { type: 'string' },
+        producers: { type: 'string' },
         'slow-fsync': { type: 'boolean', default: false },
         repeat: { type: 'string' },
         peers: { type: 'boolean', default: false },

@@ -17,6 +17,8 @@ export interface ScenarioOptions {
   readonly pending: number | undefined
   /** Overrides the duration of `sustained`. */
   readonly minutes: number | undefined
+  /** The number of closed-loop producers in `sustained`. By default its load is open-loop. */
+  readonly producers: number | undefined
   /** Whether concurrent `createTask` calls are batched. */
   readonly batch: boolean
   /** A string that differs between repetitions. Scenarios include it in their task ids. */

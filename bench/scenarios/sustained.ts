@@ -1,6 +1,7 @@
 // Holds a steady load for minutes, on top of many pending tasks. Tasks are created, delivered and
 // removed at the same rate, so work that the nodes postpone in a peak shows in the later minutes.
 
+import { closedLoop, type ClosedLoopOptions } from '../closed-loop.ts'
 import { checkDeliveries } from '../delivered.ts'
 import { computePercentiles, type Figure } from '../distribution.ts'
 import { type Lab, pause } from '../lab.ts'
@@ -45,7 +46,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   await options.barrier.wait()
 
   const batchMs: number[] = []
-  const addMany = async (tasks: readonly DueTask[]) => {
+  const addMany = async (tasks: readonly Pick<DueTask, 'taskId'>[]) => {
     // The tasks are due in five seconds, unless a smoke run has shortened the minute.
     const [sentMs, at] = [performance.now(), Date.now() + Math.round(minuteMs / 12)]
     const spread = tasks.map(({ taskId }, i) => ({ taskId, at, url: urls[i % hostCount] }))
@@ -55,11 +56,11 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
       .finally(() => batchMs.push(performance.now() - sentMs))
   }
   const prefix = `sustained-${options.run}-`
-  const count = Math.round((perSecond * minutes * minuteMs) / 1_000)
+  const load = { prefix, perSecond, intervalMs, durationMs: minutes * minuteMs }
   const probe = new Probe(restCaller(lab), `probe-${prefix}`, probePace)
   const meter = await lab.startMeter()
-  const [{ refused, errors }, figures] = await Promise.all([
-    openLoop({ addMany }, { prefix, count, perSecond, intervalMs }),
+  const [{ refused, count }, figures] = await Promise.all([
+    produce(addMany, load, options.producers),
     watchMinutes(lab, { probe, batchMs }, minutes, minuteMs).finally(() => probe.stop()),
     probe.run(),
   ])
@@ -76,9 +77,21 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   await lab.quiet(300_000)
   await options.barrier.wait()
   const { exactness, faults: wrong } = await checkDeliveries(lab.sink, { prefix, count, refused })
+  const errors = refused.slice(0, 5).map(({ why }) => why)
   const faults = [...wrong, ...filled.errors, ...errors, ...probe.errors.slice(0, 5)]
   if (exactness.duplicates > 0) faults.push(`${exactness.duplicates} tasks were doubled`)
   return { figures, tasks: count, costs, costsAtRest: costs, exactness, faults }
+}
+
+async function produce(
+  addMany: Parameters<typeof closedLoop>[0],
+  load: Omit<ClosedLoopOptions, 'producers'>,
+  producers: number | undefined,
+): ReturnType<typeof closedLoop> {
+  if (producers !== undefined) return await closedLoop(addMany, { ...load, producers })
+  const count = Math.round((load.perSecond * load.durationMs) / 1_000)
+  const { refused } = await openLoop({ addMany }, { ...load, count })
+  return { count, refused }
 }
 
 /** Prints and collects each minute's figures. A call counts for the minute in which it ends. */
