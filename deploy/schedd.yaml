@@ -43,3 +43,4 @@ webhook:
 tasks:
   # Longer payloads are refused; at most 1048576.
   payloadBytesMax: 262144
+  throttleProducers: true

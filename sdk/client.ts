@@ -84,16 +84,11 @@ import { CredentialClient, SecretClient } from './resources/secret-client.ts'
 import { applySchemes } from './calls/endpoints.ts'
 import { createClientSecurity } from './calls/security.ts'
 import { StickyShard } from './tasks/sticky-shard.ts'
-import {
-  BatchEntry,
-  type Created,
-  type Entry,
-  failedResult,
-  TaskBatches,
-} from './tasks/task-batch.ts'
+import { BatchEntry, type Created, failedResult, TaskBatches } from './tasks/task-batch.ts'
 import { toWireOverrides, wireChangesOf, wireTaskOf } from './tasks/task-codec.ts'
 import { followTaskLog, readTaskLog, type TaskLog, type TaskLogOptions } from './tasks/task-log.ts'
 import { tracedBatch, tracedCreate, withTrace } from './tasks/task-tracing.ts'
+import { waitForThrottle } from './tasks/throttle.ts'
 import {
   pageOf,
   shortName,
@@ -204,7 +199,8 @@ export class SchedulerClient {
   /**
    * Creates any number of tasks, and returns one result for each, in order. A task that could not
    * be created has an `error` in its result. The call itself rejects only if its options are
-   * invalid.
+   * invalid. If the cluster is overloaded, the call resolves up to five seconds after its tasks are
+   * stored, in order to slow the caller down.
    */
   batchCreateTasks(
     inputs: readonly TaskInput[],
@@ -225,7 +221,7 @@ export class SchedulerClient {
       throw invalidArgument('requestIds', `${counts}: give one for each`)
     }
     const results: BatchResult[] = Array.from({ length: inputs.length })
-    const entries: Entry[] = []
+    const entries: BatchEntry[] = []
     for (let position = 0; position < inputs.length; position += 1) {
       const input = inputs[position] as TaskInput
       try {
@@ -242,6 +238,8 @@ export class SchedulerClient {
     }
     const mayShare = this.autoBatch && (options.requestId ?? requestIds) === undefined
     await this.batches.write(entries, { budget, returnTasks, mayShare, waitForQuota })
+    const throttleMs = entries.reduce((sum, entry) => sum + entry.throttleMs, 0)
+    if (options.waitForThrottle !== false) await waitForThrottle(throttleMs, budget)
     return results
   }
 

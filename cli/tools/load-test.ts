@@ -107,7 +107,7 @@ export class LoadTest {
     plannedMs: number,
   ): Promise<void> {
     try {
-      const results = await this.client.batchCreateTasks(tasks)
+      const results = await this.client.batchCreateTasks(tasks, { waitForThrottle: false })
       this.ackMs.push(performance.now() - plannedMs)
       for (const [i, { error }] of results.entries()) {
         if (error === undefined) this.created += 1

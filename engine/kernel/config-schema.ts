@@ -200,6 +200,12 @@ const tasks = z.strictObject({
       'The largest payload that this node accepts. It still runs tasks with larger payloads ' +
         'that other nodes have accepted.',
     ),
+  throttleProducers: z
+    .boolean()
+    .default(true)
+    .describe(
+      'Whether this node asks producers to wait after their batches when it is overloaded.',
+    ),
 })
 
 const webhook = z.strictObject({

@@ -74,17 +74,20 @@ export class ClockAdvancer {
   /**
    * Adds a clock advance to the plan if one is needed, and otherwise schedules the next step. The
    * clock advances when something is due, and ahead of any other command: a session's TTL counts
-   * from the shard clock, which must therefore be current (LEADER-4).
+   * from the shard clock, which must therefore be current (LEADER-4). `startCount` is the number of
+   * attempts that the plan starts on this node.
    */
   addAdvance(
     others: WorkPlan | undefined,
     nowMs: number | undefined,
     startedMs: number,
+    startCount: number,
   ): WorkPlan | undefined {
     const { machine } = this.#options.replica
     const removalsMax = computeRemovalLimit(
       this.#options.replica,
       Math.max(nowMs ?? 0, machine.clockMs),
+      startCount,
     )
     const paced = {
       type: 'AdvanceClock',

@@ -53,6 +53,8 @@ interface Leader {
 export class GrantPlanner {
   /** True if this step found ready tasks, but other shards had taken all executor slots. */
   isWaitingItsTurn = false
+  /** The number of tasks that this step grants to this node's executor. */
+  startCount = 0
   readonly #options: LeaderSchedulerOptions
   readonly #leader: Leader
   readonly #contender: Contender
@@ -122,6 +124,7 @@ export class GrantPlanner {
     for (const queues of this.#resources) queues.begin(machine, this.#backlog.readsMax)
     this.#options.limits.begin(term)
     this.isWaitingItsTurn = false
+    this.startCount = 0
   }
 
   /** Must be called once the plan of a proposed entry has been settled. */
@@ -202,6 +205,7 @@ export class GrantPlanner {
     const { sessionId } = session
     const keys = tasks.map((task) => task.key)
     this.#leader.onGrant(startedMs)
+    this.startCount = keys.length
     const grant = commandToFields({ type: 'GrantLeases', sessionId, start: true, keys })
     const settle: WorkPlan['settle'] = (error, [, outcome]) => {
       const { machine } = replica

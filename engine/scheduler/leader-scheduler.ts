@@ -146,7 +146,8 @@ export class LeaderScheduler {
     const due = nowMs === undefined ? undefined : this.planDue(nowMs, startedMs)
     const report = this.shouldDeferReport(due, startedMs) ? undefined : this.planReport(nowMs)
     if (report !== undefined) this.reportedAtMs = startedMs
-    const plan = this.advancer.addAdvance(mergePlans([oldSessions, report, due]), nowMs, startedMs)
+    const others = mergePlans([oldSessions, report, due])
+    const plan = this.advancer.addAdvance(others, nowMs, startedMs, this.grants.startCount)
     if (plan === undefined || plan.commands.length === 0) {
       this.stuckFromMs = nowMs === undefined ? startedMs : Infinity
       // Callers that requested work still get an empty answer.

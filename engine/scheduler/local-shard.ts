@@ -6,7 +6,7 @@ import { type RaftGroupId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { RetentionCounts } from '#engine/catalog/retention-counts'
 import { notLeaderError, overloaded, type SchedulerError } from '#engine/kernel/errors'
-import { isWaitBegun } from '#engine/shard/codec/command-codec'
+import { countCreations, isWaitBegun } from '#engine/shard/codec/command-codec'
 import { findDeadLetters } from '#engine/shard/query/dead-letters'
 import { DueCounter } from '#engine/shard/query/due-counter'
 import { type FailureGroups, groupFailures } from '#engine/shard/query/failure-groups'
@@ -112,6 +112,9 @@ interface LocalShardOptions {
   readonly reasons?: WaitReasons
   /** The calendars that forecasts evaluate schedules with. By default there are none. */
   readonly timeSources?: TimeSources
+  readonly backpressure?: { readonly msPerTask: number }
+  /** Called with the number of tasks that a client's committed write has asked to create. */
+  readonly onCreations?: (count: number) => void
   readonly isSlowStart?: (atMs: number) => boolean
   readonly hostRateOf?: (host: string) => number | undefined
   readonly nodeId?: number
@@ -163,11 +166,14 @@ export class LocalShard implements ShardHandlers {
           return
         }
         const { machine } = this.replica
+        this.options.onCreations?.(countCreations(commands))
+        const throttleMsPerTask = this.options.backpressure?.msPerTask ?? 0
         resolve({
           outcomes,
           tasks: request.returnTasks.map((key) => machine.readTask(key)),
           schedules: request.returnSchedules.map((key) => machine.readSchedule(key)),
           clockMs: machine.clockMs,
+          ...(throttleMsPerTask > 0 && { throttleMsPerTask }),
         })
       })
     })

@@ -21,9 +21,13 @@ test('PEAK-3: removals wait in a peak until they are long overdue, and always co
   ])
   await driven.follow(log)
   const { machine } = driven.replica
-  const limitsAt = (lagMs: number) =>
+  const limitsAt = (lagMs: number, isOverloaded = false) =>
     [true, false].map((isPostponed) =>
-      computeRemovalLimit({ machine, isPostponed }, clock.wallMs() + 1_000 + lagMs),
+      computeRemovalLimit(
+        { machine, isPostponed, isOverloaded },
+        clock.wallMs() + 1_000 + lagMs,
+        7,
+      ),
     )
   const none = [undefined, undefined]
   assert.deepEqual(limitsAt(0), none, 'older nodes would not know the limit')
@@ -36,4 +40,6 @@ test('PEAK-3: removals wait in a peak until they are long overdue, and always co
   assert.deepEqual(limitsAt(200 * lagMsPerTask), [0, perEntryMax])
   const { lagMsMax, overduePerEntryMax } = removalLimits
   assert.deepEqual(limitsAt(lagMsMax), [overduePerEntryMax, overduePerEntryMax])
+  assert.deepEqual(limitsAt(lagMsMax - 1, true), [0, 7], 'PEAK-6: one for each start')
+  assert.deepEqual(limitsAt(lagMsMax, true), limitsAt(lagMsMax))
 })

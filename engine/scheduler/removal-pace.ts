@@ -1,9 +1,12 @@
 // Limits how fast finished tasks are deleted when their retention ends. Retention is usually a
 // whole number of days, so the tasks of an earlier midnight expire just when tonight's are due, and
 // deleting them would slow down that load peak.
-//   PEAK-3. No task is removed while the shard postpones its background work for a peak. At other
-//       times each entry removes a few. Once a removal is overdue by `lagMsMax`, it goes on in a
-//       peak too, and with more in each entry.
+//   PEAK-3. No task is removed while the shard postpones its background work for a peak. Normally
+//       each entry removes a few. Once a removal is overdue by `lagMsMax`, it goes on in a peak
+//       too, and with more in each entry.
+//   PEAK-6. If an overload outlasts the postponement, an entry removes only as many tasks as it
+//       starts on the leader's node. Working off minutes of postponed removals at that time would
+//       take the CPU from tasks that are late already.
 
 import { rulesSince } from '#base/feature-levels'
 import type { ShardReplica } from '#engine/shard/replica'
@@ -26,16 +29,20 @@ export const removalLimits = {
 } as const
 
 /**
- * Returns how many tasks may be removed by an entry that advances the shard clock to `clockMs`, or
- * undefined for no limit.
+ * Returns how many tasks may be removed by an entry that advances the shard clock to `clockMs` and
+ * starts `startCount` attempts on this node, or undefined for no limit.
  */
 export function computeRemovalLimit(
-  { machine, isPostponed }: Pick<ShardReplica, 'machine' | 'isPostponed'>,
+  replica: Pick<ShardReplica, 'machine' | 'isPostponed' | 'isOverloaded'>,
   clockMs: number,
+  startCount: number,
 ): number | undefined {
+  const { machine } = replica
   const lagMs = clockMs - machine.nextRemovalMs()
   if (lagMs < 0 || machine.level < rulesSince.removalsArePaced) return undefined
   if (lagMs >= removalLimits.lagMsMax) return removalLimits.overduePerEntryMax
+  if (replica.isPostponed) return 0
+  if (replica.isOverloaded) return startCount
   const { perEntryMin, lagMsPerTask, perEntryMax } = removalLimits
-  return isPostponed ? 0 : Math.min(perEntryMin + Math.floor(lagMs / lagMsPerTask), perEntryMax)
+  return Math.min(perEntryMin + Math.floor(lagMs / lagMsPerTask), perEntryMax)
 }

@@ -289,6 +289,11 @@ export class ShardReplica implements StateMachine {
     return this.background.postpones(`shard ${this.group}`)
   }
 
+  /** Whether the node itself is the reason that many tasks are late (PEAK-4). */
+  get isOverloaded(): boolean {
+    return this.background.isOverloaded
+  }
+
   get wantsFlush(): boolean {
     return this.flushing === undefined && this.flushPolicy.isWanted(this.current)
   }

@@ -47,6 +47,11 @@ export interface BatchCreateOptions extends CallOptions {
    * fail immediately. Defaults to true.
    */
   readonly waitForQuota?: boolean
+  /**
+   * Whether the call waits for up to five seconds before it resolves, if an overloaded cluster asks
+   * for that. Turn it off while you hold a lock or a transaction. Defaults to true.
+   */
+  readonly waitForThrottle?: boolean
 }
 
 export interface SubmittedTask {

@@ -66,7 +66,9 @@ async function send(client: OutboxClient, some: readonly Sent[]): Promise<void> 
   if (some.length === 0) return
   const tasks = some.map(({ task }) => task)
   const requestIds = some.map(({ row }) => row.request_id)
-  const results = await client.batchCreateTasks(tasks, { requestIds, waitForQuota: false })
+  // The relay's transaction is open, and a database may end one that stays idle.
+  const options = { requestIds, waitForQuota: false, waitForThrottle: false }
+  const results = await client.batchCreateTasks(tasks, options)
   for (const [at, one] of some.entries()) one.error = results[at]?.error
 }
 

@@ -29,6 +29,7 @@ import { attemptTimeoutMs, decideRetry } from '../calls/call-retry-policy.ts'
 import { partsPerSlot } from '../calls/slots.ts'
 import { estimateTaskBytes } from './task-codec.ts'
 import { extractWarnings } from '../base/warnings.ts'
+import { msOf } from '../base/wire-values.ts'
 
 export interface Created {
   readonly taskId: string
@@ -51,7 +52,8 @@ export interface Entry {
   isSettled: boolean
   /** The error of an earlier attempt that may have been applied. */
   maybeDone: SchedulerError | undefined
-  succeed(created: Created): void
+  /** `throttleMs` is this task's share of the wait that an overloaded cluster asks for. */
+  succeed(created: Created, throttleMs: number): void
   fail(error: SchedulerError): void
 }
 
@@ -325,11 +327,12 @@ function separateFailures(
 /** Settles the entries that succeeded, and returns the failures. */
 function settleResults(
   { entries, connection }: EntryBatch,
-  { results }: BatchCreateTasksResponse__Output,
+  { results, throttleTime }: BatchCreateTasksResponse__Output,
   requestId: string,
 ): Failed[] {
   const failures: Failed[] = []
   const callInfo = { requestId, endpoint: connection.address }
+  const throttleMs = (msOf(throttleTime) ?? 0) / entries.length
   for (const [i, entry] of entries.entries()) {
     const result = results[i]
     if (result === undefined) {
@@ -337,7 +340,7 @@ function settleResults(
       const details = { ...callInfo, tryAgain: 'sameRequestId', answered: true } as const
       failures.push({ entry, error: new SchedulerError('INTERNAL', message, details) })
     } else if (result.error === null) {
-      settle(entry, result)
+      settle(entry, result, throttleMs)
     } else {
       failures.push({ entry, error: convertItemError(result.error, callInfo, entry.path) })
     }
@@ -345,10 +348,10 @@ function settleResults(
   return failures
 }
 
-function settle(entry: Entry, created: Created): void {
+function settle(entry: Entry, created: Created, throttleMs: number): void {
   if (entry.isSettled) return
   entry.isSettled = true
-  entry.succeed(created)
+  entry.succeed(created, throttleMs)
 }
 
 function settleFailed({ entry, error }: Failed): void {
@@ -389,6 +392,7 @@ export class BatchEntry implements Entry {
   readonly requestId: string
   readonly bytes: number
   isSettled = false
+  throttleMs = 0
   maybeDone: SchedulerError | undefined = undefined
   private readonly results: BatchResult[]
   private readonly position: number
@@ -411,7 +415,8 @@ export class BatchEntry implements Entry {
     return `tasks[${this.position}].`
   }
 
-  succeed({ taskId, existing, task: wireTask }: Created): void {
+  succeed({ taskId, existing, task: wireTask }: Created, throttleMs: number): void {
+    this.throttleMs = throttleMs
     const task = wireTask === null ? undefined : taskOf(wireTask)
     this.results[this.position] = { taskId, error: undefined, existing, task }
   }

@@ -33,6 +33,7 @@ export interface Commands {
     readonly labels?: Readonly<Record<string, string>>
     readonly priority?: number
   }
+  createBatch: CallFields & { readonly payload: string }
   getTask: CallFields & { readonly taskId: string }
   cancelTask: CallFields & { readonly taskId: string; readonly etag?: string }
   waitTask: CallFields & { readonly taskId: string; readonly timeoutMs: number }

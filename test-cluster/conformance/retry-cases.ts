@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { pause, systemClock } from '#base/clock'
 import { notLeaderError, overloaded, SchedulerError } from '#engine/kernel/errors'
+import { toDuration } from '#engine/kernel/wire-time'
 import {
   applyThen,
   badGateway,
@@ -26,6 +27,24 @@ const losses: Readonly<Record<string, Step>> = {
   'the node falls silent': ignore,
   'a proxy answers 502': badGateway,
   'the node does not know either': refuse(new SchedulerError('OUTCOME_UNKNOWN', 'no commit')),
+}
+
+/** Creates a batch whose answer asks for a wait, and returns how long the client took after it. */
+async function createThrottled(
+  s: Session,
+  throttleMs: number,
+  deadlineMs: number,
+): Promise<number> {
+  let answeredMs = 0
+  s.script.always('create', async (call) => {
+    const answer = await call.forward()
+    answeredMs = systemClock.monotonicMs()
+    return { ...answer, throttleTime: toDuration(throttleMs) }
+  })
+  await s.ok('createBatch', { ...job, deadlineMs })
+  const waitedMs = systemClock.monotonicMs() - answeredMs
+  assert.equal((await s.taskIds()).length, 2)
+  return waitedMs
 }
 
 async function assertCreatedOnce(s: Session): Promise<void> {
@@ -130,6 +149,19 @@ export const retryCases: readonly Case[] = [
       const { retryAfterMs, metadata } = await s.fails('createTask', job, 'OVERLOADED yes')
       assert.deepEqual([retryAfterMs, metadata], [hourMs + 500, { limit: 'tasks_max' }])
       assert.equal(s.script.calls('create').length, 1)
+    },
+  },
+  {
+    name: 'overload: a batch returns only after the wait that the node advises',
+    async run(s) {
+      const waitedMs = await createThrottled(s, 1_200, 30_000)
+      assert.ok(waitedMs >= 1_150, `the call returned after ${waitedMs} ms`)
+    },
+  },
+  {
+    name: 'overload: a batch succeeds even if the advised wait exceeds its deadline',
+    async run(s) {
+      await createThrottled(s, hourMs, 4_000)
     },
   },
   {

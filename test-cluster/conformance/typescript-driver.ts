@@ -69,6 +69,12 @@ const operations: { [O in Op]: Operation<O> } = {
     }
     return client.createTask(task, options).then(describeTask)
   },
+  async createBatch({ payload }, { client }, options) {
+    const task = { worker: { handler: 'job' }, payload }
+    for (const { error } of await client.batchCreateTasks([task, task], options)) {
+      if (error !== undefined) throw error
+    }
+  },
   getTask: ({ taskId }, { client }, options) => client.getTask(taskId, options).then(describeTask),
   async cancelTask({ taskId, etag }, { client }, options) {
     return describeTask(

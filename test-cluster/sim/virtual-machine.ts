@@ -71,6 +71,8 @@ export class VirtualMachine {
   isOff = true
   /** The interval at which a starved process gets the CPU, or 0 if it is not starved. */
   starvedMs = 0
+  /** The utilization that its event loop reports. Computing takes no virtual time. */
+  utilization = 0
   private hasProcessor = true
   startCount = 0
   /** The true times at which its processes ended. */
@@ -336,6 +338,7 @@ export class VirtualProcess {
       clock,
       random,
       ...(sim.location && { backups: sim.location.seenBy(this) }),
+      watchEventLoop: () => () => machine.utilization,
       openDirectory: (request) => this.openDirectory(request),
       openState: async () => disk.openState(this),
       openLog: async (directory) => {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"time"
 
 	"schedd.invalid/schedd.git/clients/go/internal/protojson"
 )
@@ -15,6 +16,9 @@ const (
 	batchTasksMax = 1000
 	batchBytesMax = 3 << 20
 )
+
+// throttleMax is the longest that a call waits because the cluster is overloaded.
+const throttleMax = 5 * time.Second
 
 // BatchResult is the outcome of one task or schedule of a batch. It was created unless Err is set.
 type BatchResult struct {
@@ -38,8 +42,12 @@ type batchItem[T any] struct {
 // With [WithRequestID], repeating the whole batch creates only the missing tasks. Use the RequestID
 // of the returned error for that. To retry a single task, pass the RequestID of its result's error
 // to Create.
+//
+// If the cluster is overloaded, the call returns up to five seconds after its tasks are stored, in
+// order to slow the caller down.
 func (t Tasks) CreateBatch(ctx context.Context, tasks []Task, options ...Option) ([]BatchResult, error) {
-	return batch[Task]{t.client, "task"}.create(ctx, len(tasks), options, func(i int) (string, Task) {
+	b := batch[Task]{client: t.client, kind: "task"}
+	return b.create(ctx, len(tasks), options, func(i int) (string, Task) {
 		task := tasks[i]
 		task.ContentType = detectContentType(task.Payload, task.ContentType)
 		return task.ID, task
@@ -49,7 +57,8 @@ func (t Tasks) CreateBatch(ctx context.Context, tasks []Task, options ...Option)
 // CreateBatch creates any number of schedules. It works like [Tasks.CreateBatch], and also takes
 // [AllowExisting].
 func (s Schedules) CreateBatch(ctx context.Context, schedules []Schedule, options ...Option) ([]BatchResult, error) {
-	return batch[Schedule]{s.client, "schedule"}.create(ctx, len(schedules), options, func(i int) (string, Schedule) {
+	b := batch[Schedule]{client: s.client, kind: "schedule"}
+	return b.create(ctx, len(schedules), options, func(i int) (string, Schedule) {
 		schedule := schedules[i]
 		schedule.Task.ContentType = detectContentType(schedule.Task.Payload, schedule.Task.ContentType)
 		return schedule.ID, schedule
@@ -60,9 +69,12 @@ func (s Schedules) CreateBatch(ctx context.Context, schedules []Schedule, option
 type batch[T any] struct {
 	client *Client
 	kind   string
+	// throttle is the sum of the waits that the nodes have asked for.
+	throttle time.Duration
 }
 
-func (b batch[T]) create(ctx context.Context, count int, options []Option, itemAt func(int) (id string, body T)) ([]BatchResult, error) {
+func (b *batch[T]) create(ctx context.Context, count int, options []Option, itemAt func(int) (id string, body T)) ([]BatchResult, error) {
+	began := time.Now()
 	results := make([]BatchResult, count)
 	batchID := chooseRequestID(options)
 	var items []*batchItem[T]
@@ -84,13 +96,26 @@ func (b batch[T]) create(ctx context.Context, count int, options []Option, itemA
 		items = append(items, &batchItem[T]{body: body, requestID: requestID, result: &results[i]})
 	}
 	b.createAll(ctx, items, options)
+	b.waitForThrottle(ctx, began)
 	return results, b.combineErrors(results, batchID)
+}
+
+// waitForThrottle slows the caller down, for at most half of the time that it has left. All items
+// have their results by now, so a cancellation only ends the wait.
+func (b *batch[T]) waitForThrottle(ctx context.Context, began time.Time) {
+	left := b.client.config.Timeout - time.Since(began)
+	if deadline, ok := ctx.Deadline(); ok {
+		left = time.Until(deadline)
+	}
+	if wait := min(b.throttle, throttleMax, left/2); wait > 0 {
+		sleep(ctx, wait)
+	}
 }
 
 // combineErrors returns the error of the whole batch, based on the item that most needs a retry. It
 // has the batch's request id, because repeating the batch with an item's id would create all items
 // again.
-func (b batch[T]) combineErrors(results []BatchResult, batchID string) error {
+func (b *batch[T]) combineErrors(results []BatchResult, batchID string) error {
 	urgency := map[TryAgain]int{TryAgainYes: 1, TryAgainSameRequestID: 2}
 	var failures []error
 	var leading *Error
@@ -113,7 +138,7 @@ func (b batch[T]) combineErrors(results []BatchResult, batchID string) error {
 }
 
 // createAll sends the items, and retries those that failed for a transient reason.
-func (b batch[T]) createAll(ctx context.Context, items []*batchItem[T], options []Option) {
+func (b *batch[T]) createAll(ctx context.Context, items []*batchItem[T], options []Option) {
 	ctx, cancel := b.client.withDeadline(ctx, 0)
 	defer cancel()
 	tries := b.client.newTries()
@@ -143,7 +168,7 @@ func (b batch[T]) createAll(ctx context.Context, items []*batchItem[T], options 
 }
 
 // tryBatch makes one try, and returns the error of each item.
-func (b batch[T]) tryBatch(ctx context.Context, tries *tries, items []*batchItem[T], options []Option) []*Error {
+func (b *batch[T]) tryBatch(ctx context.Context, tries *tries, items []*batchItem[T], options []Option) []*Error {
 	bodies, requestIDs := make([]T, len(items)), make([]string, len(items))
 	for i, item := range items {
 		bodies[i], requestIDs[i] = item.body, item.requestID
@@ -158,8 +183,10 @@ func (b batch[T]) tryBatch(ctx context.Context, tries *tries, items []*batchItem
 			Existing   bool
 			Error      *status
 		}
+		ThrottleTime time.Duration
 	}
 	err := tries.next(ctx, r, &answer)
+	b.throttle += answer.ThrottleTime
 	if err == nil && len(answer.Results) != len(items) {
 		err = &Error{Code: ErrInternal, Message: "the answer lacks results", TryAgain: TryAgainNo}
 	}

@@ -5,6 +5,7 @@ import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
+import { toDuration } from '#engine/kernel/wire-time'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { WriteRequest } from '#engine/scheduler/shard-calls'
 import { readPayloadLength } from '#engine/shard/codec/spec-parts'
@@ -61,6 +62,8 @@ interface Creations {
   readonly shard: RaftGroupId
   readonly tasks: readonly NewTask[]
   readonly returnTasks: boolean
+  /** Called with the time that the shard's leader asks the producer to wait for these tasks. */
+  readonly onThrottle?: (ms: number) => void
 }
 
 /** The created task, the existing task with the same dedupe key, or the reason for a refusal. */
@@ -122,8 +125,13 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     }
     await admit(context, valid, call)
     const byShard = Map.groupBy(valid, ({ name }) => name.shard)
+    let throttleMs = 0
+    const onThrottle = (ms: number): void => {
+      throttleMs += ms
+    }
     const writes = [...byShard].map(async ([shard, group]) => {
-      const written = await createInParts(context, { shard, tasks: group, returnTasks }, call)
+      const creations = { shard, tasks: group, returnTasks, onThrottle }
+      const written = await createInParts(context, creations, call)
       for (const [at, { origin, name }] of group.entries()) {
         const result = defined(written[at], 'each task has a result')
         results[origin.position] =
@@ -136,6 +144,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       results,
       succeededCount,
       warnings: dedupeWarnings(valid.flatMap((one) => one.warnings)),
+      throttleTime: throttleMs < 1 ? null : toDuration(Math.round(throttleMs)),
     }
   },
 
@@ -233,11 +242,12 @@ async function createInParts(
 /** Writes the tasks of one shard in one call. Rejects if that call fails as a whole. */
 async function create(
   context: TaskContext,
-  { shard, tasks, returnTasks }: Creations,
+  { shard, tasks, returnTasks, onThrottle }: Creations,
   call: CallContext,
 ): Promise<Result[]> {
   const write = buildCreateRequest(tasks, returnTasks)
   const answer = await context.router.call(shard, 'write', write, deadlineOf(context, call))
+  onThrottle?.(tasks.length * (answer.throttleMsPerTask ?? 0))
   const results: Result[] = []
   for (const [at, task] of tasks.entries()) {
     const { name } = task

@@ -49,3 +49,18 @@ test('PEAK-4: a node is overloaded only while tasks are late and wait for it in 
   assert.equal(peak.isOverloaded(calmMs - 1), true)
   assert.equal(peak.isOverloaded(calmMs), false, 'the tasks wait for something else now')
 })
+
+test('PEAK-7: creations shorten a postponement, unless they are few or came before the peak', () => {
+  const postponesAfter = (seconds: number, createdPerSecond: number) => {
+    const peak = new Peak()
+    peak.noteCreations(1_000_000)
+    for (let second = 0; second <= seconds; second += 1) {
+      peak.noteLateStarts(1_000, second * 1_000)
+      peak.noteCreations(createdPerSecond)
+    }
+    return peak.postpones('flush', seconds * 1_000)
+  }
+  assert.equal(postponesAfter(9, 500), true)
+  assert.equal(postponesAfter(20, 500), false)
+  assert.equal(postponesAfter(100, 499), true)
+})

@@ -91,6 +91,11 @@ export class BackgroundScheduler {
     if (count > 0) this.#peak.noteLateStarts(count, this.#clock.monotonicMs())
   }
 
+  /** Takes the number of tasks that clients have created in the shards that this node leads. */
+  noteCreations(count: number): void {
+    this.#peak.noteCreations(count)
+  }
+
   /** Notes that a whole batch of tasks has had to wait for one step of the node's schedulers. */
   noteOverload(): void {
     this.#peak.noteOverload(this.#clock.monotonicMs())

@@ -101,6 +101,11 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
     'Attempts of the shards led here that other nodes and workers run',
     leases - own,
   )
+  page.gauge(
+    'schedd_producer_throttle_seconds',
+    'How long this node asks producers to wait for each task of a batch, because of overload',
+    shards.backpressure.msPerTask / 1_000,
+  )
   page.gauge('schedd_executor_slots', 'Attempts that this node can run at the same time', slots)
   page.gauge('schedd_executor_in_flight', 'Attempts that this node runs', running)
   page.gauge(

@@ -4,6 +4,7 @@
 import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { performance } from 'node:perf_hooks'
 import { type Clock, systemClock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
@@ -67,6 +68,11 @@ export interface NodeEnvironment {
   readonly backups?: { open(location: string): BackupStore; readonly unarchivedBytesMax: number }
   /** Returns the disk of the data directory at `path`. If it is absent, space never runs out. */
   dataDisk?(path: string): DataDisk
+  /**
+   * Returns a function that gives the event loop's utilization since its previous call, from 0 to
+   * 1. If it is absent, the event loop counts as idle.
+   */
+  watchEventLoop?(): () => number
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>
@@ -96,6 +102,14 @@ export interface NodeEnvironment {
 export const realEnvironment: NodeEnvironment = {
   clock: systemClock,
   random: randomInt,
+  watchEventLoop: () => {
+    let last = performance.eventLoopUtilization()
+    return () => {
+      const before = last
+      last = performance.eventLoopUtilization()
+      return performance.eventLoopUtilization(last, before).utilization
+    }
+  },
   openDirectory: openDataDirectory,
   dataDisk: (path) => new DataDisk(path),
   openState: async ({ path, state, metadataCopyFile, nodeId }) => {

@@ -29,6 +29,7 @@ import type { RevokedLease, TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import { createRaftNode, type Membership, type RestoredState } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
+import type { Backpressure } from '../dispatch/backpressure.ts'
 import type { BurstPace } from '../dispatch/burst-pace.ts'
 import { TaskCounters } from '../counters/metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
@@ -43,7 +44,7 @@ import {
 } from './replica-jobs.ts'
 import type { RunningMember } from './replica-manager.ts'
 import { SlowStart } from '../dispatch/slow-start.ts'
-import { paceSteps } from './step-pacing.ts'
+import { paceProducers, paceSteps } from './step-pacing.ts'
 import { WorkStealer } from '../dispatch/work-stealer.ts'
 
 /** The interval at which the node looks for leases that it holds without a running attempt. */
@@ -73,6 +74,7 @@ export class ShardSet {
   private readonly queues: ResourceView
   private readonly slotTurns = new LaneTurns()
   private readonly pace: BurstPace
+  readonly backpressure: Backpressure
   private readonly slowStart: SlowStart
   readonly executing: NodeExecutor
   readonly stealer: WorkStealer
@@ -132,6 +134,7 @@ export class ShardSet {
         ),
       wakeWaiting: () => this.onSlotFree(),
     })
+    this.backpressure = paceProducers(options, this.locals)
     this.stealer = new WorkStealer({
       ...session,
       executor: this.executing,
@@ -236,6 +239,8 @@ export class ShardSet {
       limits: this.limits.view,
       limiter: limits,
       timeSources: createTimeSources(() => this.queues, options.environment.random),
+      backpressure: this.backpressure,
+      onCreations: (count) => options.background.noteCreations(count),
       isSlowStart: (atMs) => this.slowStart.rateAt(atMs) < Infinity,
       hostRateOf: (host) => this.limits.connections.estimateRateMax(host),
       nodeId: options.self,
@@ -285,7 +290,12 @@ export class ShardSet {
   }
 
   private listenTo(replica: ShardReplica, handle: RaftGroupHandle, work: WorkerMatcher): void {
-    replica.listen({ revoked: (leases) => this.onRevoked(handle, work, leases) })
+    replica.listen({
+      revoked: (leases) => this.onRevoked(handle, work, leases),
+      applied: ({ term }, summary) => {
+        if (term === replica.ledTerm) this.backpressure.noteStarts(summary)
+      },
+    })
     this.history.follow(replica, () => handle.isLeader && replica.appliedTerm === replica.ledTerm)
   }
 
@@ -467,6 +477,7 @@ export class ShardSet {
       { name: 'drive sessions', run: () => this.driveSessions() },
       createLoadJob(options, locals),
       this.prefetcher,
+      this.backpressure,
       createFlushJob(options, locals),
       createCatchUpJob(options, locals),
       createBackfillJob(options, locals),

@@ -1,9 +1,10 @@
 // Connects two rate limits to the loop that runs a node's leader schedulers: the pacing of bursts
 // while clients are calling (burst-pace.ts), and the slow start after a cluster pause
-// (slow-start.ts).
+// (slow-start.ts). It also sets up the pacing of producers (backpressure.ts).
 
 import type { Slots } from '#engine/scheduler/leader-options'
 import type { LocalShard } from '#engine/scheduler/local-shard'
+import { Backpressure } from '../dispatch/backpressure.ts'
 import { BurstPace } from '../dispatch/burst-pace.ts'
 import type { NodeContext } from './node-context.ts'
 import type { SlowStart } from '../dispatch/slow-start.ts'
@@ -30,7 +31,7 @@ export function paceSteps(node: NodeContext, paced: PacingOptions): BurstPace {
     // write depends on the receiving node and on the shard's leader.
     callCount: () =>
       [...locals.values()].reduce((sum, one) => sum + one.callCount, node.router.callCount),
-    createdCount: () => [...locals.values()].reduce((sum, one) => sum + one.createdCount, 0),
+    createdCount: () => countCreated(locals),
     onFullBatch: () => node.background.noteOverload(),
     resumeAt: (atMs) => wakeups.resumeAt(atMs),
   })
@@ -43,4 +44,16 @@ export function paceSteps(node: NodeContext, paced: PacingOptions): BurstPace {
     },
   })
   return pace
+}
+
+export function paceProducers(node: NodeContext, locals: PacingOptions['locals']): Backpressure {
+  return new Backpressure({
+    isOverloaded: () => node.config.tasks.throttleProducers && node.background.isOverloaded,
+    readUtilization: node.environment.watchEventLoop?.() ?? (() => 0),
+    createdCount: () => countCreated(locals),
+  })
+}
+
+function countCreated(locals: PacingOptions['locals']): number {
+  return [...locals.values()].reduce((sum, one) => sum + one.createdCount, 0)
 }

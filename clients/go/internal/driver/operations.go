@@ -53,6 +53,9 @@ func execute(ctx context.Context, c command) (message, error) {
 		client.Close()
 	case "createTask":
 		return describeTask(client.Tasks.Create(ctx, buildTask(c), requestID))
+	case "createBatch":
+		_, err := client.Tasks.CreateBatch(ctx, []schedd.Task{buildTask(c), buildTask(c)})
+		return nil, err
 	case "getTask":
 		return describeTask(client.Tasks.Get(ctx, c.TaskID))
 	case "cancelTask":

@@ -82,6 +82,12 @@ class Session:
             fields["at"] = EPOCH + c["dueMs"] * MS if "dueMs" in c else None
             fields |= {"worker": "job", "payload": c["payload"], "content_type": "text/plain"}
             return describe_task(await call(client.tasks.create, request_id=request_id, **fields))
+        if op == "createBatch":
+            tasks = [{"worker": "job", "payload": c["payload"]}] * 2
+            for result in await call(client.tasks.create_many, tasks):
+                if result.error:
+                    raise result.error
+            return {}
         if op == "getTask":
             return describe_task(await call(client.tasks.get, c["taskId"]))
         if op == "cancelTask":

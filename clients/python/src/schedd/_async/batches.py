@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import timedelta
 
 from schedd._async.calls import AsyncCalls
 from schedd._async.runtime import Interruption, sleep
 from schedd._batch import Item, split_into_batches
+from schedd._clock import monotonic
 from schedd._errors import SchedulerError, build_cancellation
 from schedd._results import BatchResult
 from schedd._retries import Call, Retries
 from schedd._wire import Json, decode
+
+_THROTTLE_SECONDS_MAX = 5.0
 
 
 class AsyncBatches:
@@ -20,12 +24,20 @@ class AsyncBatches:
         self._calls = calls
         self._kind = kind
         self._options = options
+        self._throttle = timedelta()
+        """The sum of the waits that overloaded nodes have asked for."""
 
     async def create(self, items: Sequence[Item], request_id: str) -> None:
         """Creates the items, and stores each outcome in its item."""
+        ends = monotonic() + self._calls.settings.timeout.total_seconds()
         try:
             for batch in split_into_batches(items):
                 await self._create_batch(batch)
+            # The wait comes last, so that it slows the caller down without making its tasks late.
+            asked = self._throttle.total_seconds()
+            seconds = min(asked, _THROTTLE_SECONDS_MAX, (ends - monotonic()) / 2)
+            if seconds > 0:
+                await sleep(seconds)
         except Interruption as interruption:
             # Report the request id of the whole call, not that of the interrupted batch. A caller
             # who repeated the call with an item's request id would create all items again.
@@ -58,7 +70,9 @@ class AsyncBatches:
         request_ids = [item.request_id for item in batch]
         body = {plural: [item.body for item in batch], "requestIds": request_ids, **self._options}
         call = Call("POST", self._calls.path(f"{plural}:batchCreate"), body, True, request_ids[0])
-        results: Sequence[Json] = (await self._calls.call(call, retries)).get("results", ())
+        answer = await self._calls.call(call, retries)
+        self._throttle += decode(timedelta, answer.get("throttleTime") or "0s")
+        results: Sequence[Json] = answer.get("results", ())
         if len(results) != len(batch):
             message = f"the node answered for {len(results)} of {len(batch)} {plural}"
             raise SchedulerError("INTERNAL", message, answered=True)

@@ -51,7 +51,8 @@ class Tasks:
         """Creates any number of tasks, in batches that each have the client's timeout.
 
         A refused task does not raise, so check the `error` of each result. To repeat the call,
-        give the same `request_id` and the same tasks in the same order.
+        give the same `request_id` and the same tasks in the same order. If the cluster is
+        overloaded, the call returns up to five seconds after its tasks are stored.
         """
         request_id = request_id or new_request_id()
         items = build_task_items(tasks, request_id)
