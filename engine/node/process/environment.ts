@@ -37,6 +37,7 @@ import {
   recordFile,
   type StateStore,
 } from '#storage'
+import { type HeapGoal, setHeapGoal } from './heap.ts'
 import { memberFilePath } from './member-file.ts'
 
 export interface NodeSecrets extends SecretSource {
@@ -73,6 +74,8 @@ export interface NodeEnvironment {
    * 1. If it is absent, the event loop counts as idle.
    */
   watchEventLoop?(): () => number
+  /** Tunes the process's garbage collector. If it is absent, the collector is left alone. */
+  setHeapGoal?(goal: HeapGoal): void
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>
@@ -110,6 +113,7 @@ export const realEnvironment: NodeEnvironment = {
       return performance.eventLoopUtilization(last, before).utilization
     }
   },
+  setHeapGoal,
   openDirectory: openDataDirectory,
   dataDisk: (path) => new DataDisk(path),
   openState: async ({ path, state, metadataCopyFile, nodeId }) => {

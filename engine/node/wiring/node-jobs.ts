@@ -8,6 +8,7 @@ import type { Propose } from '#engine/cluster/metadata/metadata-machine'
 import { createRecoveryReportJob } from '#engine/cluster/recovery/recovery-order'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { LeaderWork } from './metadata-wiring.ts'
+import { createHeapJob } from '../process/heap-job.ts'
 import type { ReplicaManager } from '../replicas/replica-manager.ts'
 import { createRestoreReportJob } from './restored-start.ts'
 import type { NodeParts } from '../replicas/shard-set.ts'
@@ -48,6 +49,7 @@ export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[
     ...node.reclaimer.backgroundJobs(),
     ...node.scrubber.backgroundJobs(),
     ...node.leaderships.backgroundJobs(),
+    createHeapJob(node.background, node.environment),
     { name: 'announce readiness', run: () => node.announceIfReady() },
   ]
 }
