@@ -53,6 +53,8 @@ export class Lab implements Subject {
   /** How long the nodes took to become ready when they first started. */
   startMs = 0
   private isProfiled = false
+  /** Whether V8's CPU profiler samples the nodes. */
+  isSampled = false
   private isSmokeRun = false
   private readonly directory: string
   /** Maps the scenario's name for each task from `add` to the id that the client generated. */
@@ -103,7 +105,8 @@ export class Lab implements Subject {
     const lab = new Lab(cluster, await Sink.start(), { directory, autoBatch })
     try {
       if (options.archive) lab.s3 = await archiveToS3(cluster)
-      lab.isProfiled = profiling.length > 0 || nodeArguments.length > 0
+      lab.isSampled = profiling.length > 0
+      lab.isProfiled = lab.isSampled || nodeArguments.length > 0
       lab.isSmokeRun = options.smoke === true
       const beganMs = performance.now()
       await cluster.start()

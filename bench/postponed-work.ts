@@ -47,6 +47,8 @@ function hasCaughtUp(now: readonly NodeMetrics[], before: readonly NodeMetrics[]
 }
 
 async function isIdle(lab: Lab): Promise<boolean> {
+  // The profiler keeps waking every thread, so the CPU time cannot show that a node is idle.
+  if (lab.isSampled) return true
   const before = lab.cpuMs()
   await pause(idleCheckMs)
   return lab.cpuMs().every((ms, node) => ms - (before[node] ?? 0) <= idleShareMax * idleCheckMs)
