@@ -1,7 +1,7 @@
 // Detects peaks, and decides how long each kind of work waits for one. A node is in a peak while
 // many attempts of the shards that it leads start late. A backlog alone is no peak, because a pause
 // may hold it while the node is idle.
-//   PEAK-1. A peak postpones each kind of work for between two and four minutes, and the next peak
+//   PEAK-1. A peak postpones each kind of work for at most two to four minutes, and the next peak
 //       can postpone it only after a calm. The limit differs from kind to kind, so under a load
 //       that never ends they resume one after another, and never all at once.
 //   PEAK-4. While the node itself is the reason that tasks are late, it is overloaded. Unlike a

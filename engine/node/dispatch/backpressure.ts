@@ -5,7 +5,7 @@
 // stored. If the node held the call instead, the calls queued behind it would miss their deadlines.
 //   PEAK-5. The wait grows only while the node is overloaded (PEAK-4), its event loop is busy,
 //       tasks start seconds late, and creations exceed `createdPerStart` times the starts. So a
-//       backlog that waits for workers, or leaves the node idle, does not slow producers down.
+//       backlog of workers' tasks alone, or one that leaves the node idle, slows no producer down.
 
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { EntrySummary } from '#engine/shard/entry-summary'
