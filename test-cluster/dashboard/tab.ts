@@ -53,6 +53,11 @@ export async function openTab(t: TestContext, context: BrowserContext): Promise<
     const isOfOutage = /net::ERR_(CONNECTION_|EMPTY_RESPONSE)|status of 50[34]/.test(message.text())
     if (!(isOfOutage && inOutage.has(page))) complaints.push(message.text())
   })
+  // The browser's own message names neither the request nor the cause.
+  page.on('response', async (response) => {
+    if (response.status() !== 500) return
+    complaints.push(`${response.url()} answered ${await response.text().catch(String)}`)
+  })
   t.after(() => assert.deepEqual(complaints, []))
   return page
 }
