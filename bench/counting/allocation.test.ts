@@ -44,7 +44,7 @@ test('what a leader allocates for a run of a stored schedule', () => {
 /** Few enough that no flush begins, whose progress would depend on the disk. */
 const requests = 10
 /** The limit for one call of `createTask`, in the client and the leader together. */
-const callBytesMax = 27_800
+const callBytesMax = 28_100
 
 test('what a client and a leader allocate for a call of createTask', async (t) => {
   const fixture = await startTaskFixture(t)

@@ -16,6 +16,7 @@ import { isReport } from '#engine/shard/codec/command-codec'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import { DiskFailure, StateDamageError } from '#storage'
 import { allowsAt, commandLevel, type ShardFeature } from './metadata/feature-levels.ts'
+import { copyRecords } from './shard-answers.ts'
 
 /** The wait between two tries while a shard has no leader. It doubles up to `retryDelayMaxMs`. */
 const retryDelayMinMs = 10
@@ -217,7 +218,7 @@ export async function answerLocally<N extends ShardCallName>(
   timeoutMs: number,
 ): Promise<AnswerOf<N>> {
   try {
-    return await shard[name](request, timeoutMs)
+    return copyRecords(await shard[name](request, timeoutMs))
   } catch (error) {
     if (!(error instanceof StateDamageError || error instanceof DiskFailure)) throw error
     const message = 'the serving node has a disk failure and is stopping'

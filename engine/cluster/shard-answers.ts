@@ -1,6 +1,7 @@
-// Encodes a shard's response for another node. A call may name more records than fit into one
-// message, as a batch cancel of a thousand large tasks does. By then the write has happened, so the
-// call must not fail. The response names the remaining records instead, and the caller reads them.
+// Prepares a shard's response for its caller: as a copy on this node, or encoded for another one.
+// A call may name more records than fit into one message, as a batch cancel of a thousand large
+// tasks does. By then the write has happened, so the call must not fail. The response names the
+// remaining records instead, and the caller reads them.
 
 import { pack, unpack } from 'msgpackr'
 import type { AnswerOf, ReadRequest, ShardCallName } from '#engine/scheduler/shard-calls'
@@ -32,6 +33,21 @@ interface WireAnswer {
 interface Records {
   readonly tasks?: readonly (TaskRecord | undefined)[]
   readonly schedules?: readonly (ScheduleRecord | undefined)[]
+}
+
+/**
+ * Copies the records of a response. The state machine changes its records in place, so a caller on
+ * the same node would otherwise see them change whenever it awaits something. A shallow copy is
+ * enough, because the machine replaces the nested values.
+ */
+export function copyRecords<A extends object>(answer: A): A {
+  const { tasks, schedules } = answer as Records
+  if (!tasks?.length && !schedules?.length) return answer
+  return {
+    ...answer,
+    ...(tasks && { tasks: tasks.map((task) => task && { ...task }) }),
+    ...(schedules && { schedules: schedules.map((schedule) => schedule && { ...schedule }) }),
+  }
 }
 
 export function encodeAnswer(answer: Answer, bytesMax: number = Infinity): Uint8Array {

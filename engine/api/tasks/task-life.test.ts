@@ -351,3 +351,21 @@ test('counts, batches, results and explanations are of the records', async (t) =
     ['ATTEMPT_OUTCOME_FAILED_PERMANENT'],
   )
 })
+
+test('a task that was read from a shard of this node stays as it was read', async (t) => {
+  const fixture = await startTaskFixture(t)
+  const { router, shard, rpc } = fixture
+  await create(fixture, { taskId: 'a' })
+  const { group } = shard.local
+  const read = { tasks: ['default/a', 'default/none'], schedules: [], stale: false }
+  const page = { namespace: 'default', afterId: '', scanMax: 9, limit: 9, filter: {}, stale: false }
+  const answers = [
+    await router.call(group, 'read', read, Infinity),
+    await router.call(group, 'list', { ...page, kind: 'task' }, Infinity),
+  ]
+  await rpc('CancelTask', { taskId: 'a' })
+  assert.deepEqual(
+    answers.map(({ tasks }) => tasks.map((task) => task?.state)),
+    [['PENDING', undefined], ['PENDING']],
+  )
+})

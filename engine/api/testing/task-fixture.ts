@@ -15,6 +15,7 @@ import { taskService } from '../tasks/task-handlers.ts'
 
 export interface TaskFixture {
   readonly shard: SoloShard
+  readonly router: Router
   /** Calls a method by its name, with the request as the server would decode it. */
   readonly rpc: (method: string, request: object) => Promise<object>
 }
@@ -49,5 +50,5 @@ export async function startTaskFixture(
     const decoded = codec.decode(codec.encode(request))
     return defined(handler, method)(decoded as never, { timeoutMs: 5_000 })
   }
-  return { shard, rpc }
+  return { shard, router, rpc }
 }
