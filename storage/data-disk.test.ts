@@ -120,3 +120,29 @@ test('a pass is skipped if the tables cannot be listed or the disk cannot be mea
   await assertSkipped()
   await store.close()
 })
+
+test('the memtable is enlarged only with both memory and space to spare', async (t) => {
+  const { disk, leaveFree } = createVolume(t, 100_000)
+  const choose = async (memory: number) =>
+    (await disk.chooseFileSizes(memory * mebibyte)).largeWriteBufferBytes
+  assert.deepEqual([await choose(7_800), await choose(4_096)], [256 * mebibyte, undefined])
+  leaveFree(10_000)
+  assert.equal(await choose(7_800), undefined)
+})
+
+test('SPACE-7: a large memtable keeps to the usual size once space is scarce', async (t) => {
+  const { path, disk, leaveFree } = createVolume(t, 100_000)
+  const buffers = { writeBufferBytes: 4 * mebibyte, largeWriteBufferBytes: 32 * mebibyte }
+  const sizes = { ...(await disk.chooseFileSizes()), ...buffers }
+  const store = await openStateStore(join(path, 'state'), { space: { disk, sizes } })
+  const measureAfterWrites = async (): Promise<number> => {
+    for (let i = 0; i < 12; i += 1) await writeRows(store, createRows())
+    return await disk.measureStateLogs()
+  }
+  const withRoom = await measureAfterWrites()
+  leaveFree(3_000)
+  const withoutRoom = await measureAfterWrites()
+  await store.close()
+  assert.ok(withRoom > 11 * mebibyte, `${withRoom} bytes`)
+  assert.ok(withoutRoom <= buffers.writeBufferBytes, `${withoutRoom} bytes`)
+})

@@ -12,6 +12,7 @@ import {
   chooseFileSizes,
   computeDiskBudget,
   type DiskBudget,
+  enlargeWriteBuffer,
   type FileSizes,
   isTooFull,
 } from './disk-budget.ts'
@@ -47,8 +48,10 @@ export class DataDisk {
     this.readVolume = readVolume
   }
 
-  async chooseFileSizes(): Promise<FileSizes> {
-    return chooseFileSizes((await this.readVolume()).totalBytes)
+  /** `memoryBytes` is the memory of the machine or container. By default it counts as small. */
+  async chooseFileSizes(memoryBytes = 0): Promise<FileSizes> {
+    const { freeBytes, totalBytes } = await this.readVolume()
+    return enlargeWriteBuffer(chooseFileSizes(totalBytes), { memoryBytes, freeBytes })
   }
 
   /**

@@ -22,6 +22,8 @@ export interface FileSizes {
    * large ones cost less than many small ones. After a crash this much is replayed from the log.
    */
   readonly writeBufferBytes: number
+  /** If this is set, the memtable has this size instead while the disk has room (SPACE-7). */
+  readonly largeWriteBufferBytes?: number
   readonly tableBytes: number
   /** The size of a segment of the write-ahead log. */
   readonly segmentBytes: number
@@ -32,6 +34,22 @@ export function chooseFileSizes(totalBytes: number): FileSizes {
   const share = (divisor: number): number =>
     Math.max(mebibyte, Math.floor(Math.min(totalBytes, 8192 * mebibyte) / divisor))
   return { writeBufferBytes: share(64), tableBytes: share(512), segmentBytes: share(128) }
+}
+
+/** A machine with 8 GiB has more memory than this, although the kernel keeps some for itself. */
+const largeWriteBufferNeeds = { memoryBytes: 7168 * mebibyte, freeBytes: 16_384 * mebibyte }
+
+/**
+ * Doubles the memtable if the machine has memory and space to spare. Under a steady load, LevelDB
+ * rewrites most of the store for each memtable, so this halves the work of its merges.
+ */
+export function enlargeWriteBuffer(
+  sizes: FileSizes,
+  machine: { readonly memoryBytes: number; readonly freeBytes: number },
+): FileSizes {
+  const { memoryBytes, freeBytes } = largeWriteBufferNeeds
+  if (machine.memoryBytes < memoryBytes || machine.freeBytes < freeBytes) return sizes
+  return { ...sizes, largeWriteBufferBytes: 2 * sizes.writeBufferBytes }
 }
 
 export interface DiskBudget {

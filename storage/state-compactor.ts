@@ -2,10 +2,12 @@
 // data arrives, so an idle store would keep the space of deleted tasks for ever.
 //   SPACE-3. A pass compacts a few tables at a time. LevelDB deletes the inputs of a merge only at
 //       its end, so one merge of a large range would need as much free space as the range holds.
+//   SPACE-7. The disk's budget assumes memtables of the usual size. When space gets scarce, a large
+//       memtable is therefore written out before it outgrows that size.
 
 import { pause, systemClock } from '#base/clock'
 import type { DataDisk } from './data-disk.ts'
-import type { FileSizes } from './disk-budget.ts'
+import { ampleBytes, type FileSizes } from './disk-budget.ts'
 import { currentManifest, type TableInfo } from './state-check.ts'
 
 /** The size of one slice of a pass, in full tables. */
@@ -79,10 +81,11 @@ export class StateCompactor {
    * therefore waits while the old copies are dropped. The Raft log keeps its changes meanwhile.
    */
   async makeRoom(bytes: number): Promise<void> {
-    const { disk, sizes } = this.#options
+    const { disk, sizes, compactRange } = this.#options
     this.writtenBytes += bytes
     if (this.writtenBytes - this.#checkedAtBytes < sizes.writeBufferBytes / 4) return
     this.#checkedAtBytes = this.writtenBytes
+    if (await this.#isMemtableTooLarge().catch(() => false)) await compactRange(firstKey, firstKey)
     if (await disk.hasRoomFor(bytes).catch(() => true)) return
     // The write alone may still fit on a disk that a pass would fill.
     if (this.#pass === undefined && !(await this.#hasRoomForPass())) return
@@ -95,6 +98,14 @@ export class StateCompactor {
       this.#isHoldingWrite = false
       timer.cancel()
     }
+  }
+
+  /** Returns whether the memtable could exceed its budget before the next check (SPACE-7). */
+  async #isMemtableTooLarge(): Promise<boolean> {
+    const { disk, sizes } = this.#options
+    if (sizes.largeWriteBufferBytes === undefined) return false
+    if ((await disk.readVolume()).freeBytes >= 2 * ampleBytes) return false
+    return (await disk.measureStateLogs()) > sizes.writeBufferBytes / 2
   }
 
   #joinPass(mustWait: () => boolean): Promise<boolean> {

@@ -122,7 +122,8 @@ async function catchDamage(check: Promise<unknown>): Promise<StateDamageError | 
 }
 
 function createDatabase(directory: string, options: StateStoreOptions): Database {
-  const { writeBufferBytes, tableBytes } = options.space?.sizes ?? chooseFileSizes(Infinity)
+  const sizes = options.space?.sizes ?? chooseFileSizes(Infinity)
+  const writeBufferBytes = sizes.largeWriteBufferBytes ?? sizes.writeBufferBytes
   const share = 1 - writeBufferSpread * (((options.node ?? 0) * goldenRatio) % 1)
   return new Level<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'view',
@@ -131,7 +132,7 @@ function createDatabase(directory: string, options: StateStoreOptions): Database
     writeBufferSize: options.writeBufferBytes ?? Math.round(writeBufferBytes * share),
     cacheSize: 32 * 1024 * 1024,
     blockSize: 8 * 1024,
-    maxFileSize: options.maxFileBytes ?? tableBytes,
+    maxFileSize: options.maxFileBytes ?? sizes.tableBytes,
   })
 }
 

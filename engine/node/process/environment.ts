@@ -37,7 +37,7 @@ import {
   recordFile,
   type StateStore,
 } from '#storage'
-import { type HeapGoal, setHeapGoal } from './heap.ts'
+import { type HeapGoal, readMemoryBytes, setHeapGoal } from './heap.ts'
 import { memberFilePath } from './member-file.ts'
 
 export interface NodeSecrets extends SecretSource {
@@ -118,7 +118,7 @@ export const realEnvironment: NodeEnvironment = {
   dataDisk: (path) => new DataDisk(path),
   openState: async ({ path, state, metadataCopyFile, nodeId }) => {
     const disk = new DataDisk(path)
-    const space = { disk, sizes: await disk.chooseFileSizes() }
+    const space = { disk, sizes: await disk.chooseFileSizes(readMemoryBytes()) }
     return await openStateStore(state, { metadataCopyFile, node: nodeId, space })
   },
   openLog: async ({ path, wal }) => {

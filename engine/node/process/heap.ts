@@ -11,8 +11,13 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8'
  */
 const ample = { memoryBytes: 3.5 * 2 ** 30, heapBytes: 1.5 * 2 ** 30 } as const
 
+/** Returns the memory of the machine, or the limit of the process's container if that is lower. */
+export function readMemoryBytes(): number {
+  return Math.min(totalmem(), process.constrainedMemory() || Infinity)
+}
+
 function isMemoryScarce(): boolean {
-  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
+  const memoryBytes = readMemoryBytes()
   return memoryBytes < ample.memoryBytes || getHeapStatistics().heap_size_limit < ample.heapBytes
 }
 
