@@ -37,6 +37,8 @@ function run(options: {
   /** The executor is full, and this many of its attempts end in a millisecond. */
   readonly endsPerMs?: number
   readonly areHostsFull?: boolean
+  /** A busy event loop runs every timer this much too late. */
+  readonly lagMs?: number
   /** The burst begins with this run. Otherwise, its ramp-up is over. */
   readonly isNewBurst?: boolean
 }): Grant[] {
@@ -44,7 +46,7 @@ function run(options: {
   let nowMs = beginMs
   const timers = new Set<{ readonly atMs: number; readonly act: () => void }>()
   const after: Clock['after'] = (delayMs, act) => {
-    const timer = { atMs: nowMs + delayMs, act }
+    const timer = { atMs: nowMs + delayMs + (options.lagMs ?? 0), act }
     timers.add(timer)
     return { cancel: () => void timers.delete(timer) }
   }
@@ -130,6 +132,12 @@ test('NODE-10: a batch grows if tasks are created faster than the slowest pace, 
   assert.equal(lastCount(3), batchSize + (3 - slowestPerMs) * 40)
   assert.equal(lastCount(100), batchSize + batchGrowthMax)
   assert.equal(lastCount(3, true), batchSize / 2, 'schedules are not created by those calls')
+})
+
+test('NODE-10: starts keep up with creations even if the steps come late', () => {
+  const shards = [{ commitMs: batchWaitMsMax - 1, due: 5_000 }]
+  const grants = run({ shards, forMs: 5_000, createdPerMs: 1, lagMs: 200 }).slice(-3)
+  assert.deepEqual([grants.at(-1)?.count], gapsOf(grants))
 })
 
 test('a late batch is followed by a rest that grows with the delay, within a bound', () => {

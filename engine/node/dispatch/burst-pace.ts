@@ -130,7 +130,9 @@ export class BurstPace implements Slots {
   /** Adds the new tasks, less those that one batch per `batchWaitMsMax` would start meanwhile. */
   private updateGrowth(elapsedMs: number): void {
     const createdCount = this.options.createdCount()
-    const coveredCount = (elapsedMs * this.options.batchSize()) / batchWaitMsMax
+    // A step that a busy event loop has delayed still grants only one batch.
+    const coveredMs = Math.min(elapsedMs, batchWaitMsMax)
+    const coveredCount = (coveredMs * this.options.batchSize()) / batchWaitMsMax
     const growth = this.growth + createdCount - this.createdCount - coveredCount
     this.growth = Math.min(Math.max(0, growth), batchGrowthMax)
     this.createdCount = createdCount
