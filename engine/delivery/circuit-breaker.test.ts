@@ -48,6 +48,16 @@ test('however many hosts hang, another one finds room (LIMIT-7)', () => {
   assert.equal(all.explainWait('another', 0), undefined)
 })
 
+test('a freed permit gives its capacity back once, and its signal still counts', () => {
+  const all = breakers()
+  const permits = fill(all, 'h', 0)
+  for (const permit of permits.filter((_, at) => at % 2 === 0)) all.free(permit)
+  assert.equal(fill(all, 'h', 0).length, perHostMax / 2)
+  for (const permit of permits) all.leave(permit, permit.isFreed ? 'ANSWERED' : 'SILENT', 1)
+  assert.equal(all.openReason('h'), undefined)
+  assert.equal(all.roomAt('h', 5_000), perHostMax / 2)
+})
+
 test('one that answers fast soon has all there is; one that is slow never (LIMIT-6)', () => {
   const inFlightAfter = (latencyMs: number): number => {
     const all = breakers()

@@ -50,6 +50,8 @@ export interface HostPermit {
   readonly isProbe: boolean
   /** Another node runs the attempt, so it uses none of this node's capacity. */
   isElsewhere: boolean
+  /** The attempt has ended, so it uses no capacity at all. */
+  isFreed: boolean
   /** The attempt's route, if that was suspect when the attempt began. */
   readonly suspect: SuspectRoute | undefined
 }
@@ -117,7 +119,9 @@ const windowMs = 500
 
 interface Host {
   inFlight: number
-  /** When `inFlight` last rose from zero. */
+  /** The attempts in flight, plus those that were freed and have not left yet. */
+  permitCount: number
+  /** When `permitCount` last rose from zero. */
   busySinceMs: number
   /**
    * The start of the current counting window. The next two fields count the responses in this
@@ -167,7 +171,8 @@ export class CircuitBreakers {
     const known = this.hosts.get(name)
     if (this.computeRoom(name, known, nowMs, route) < 1) return undefined
     const host = known ?? this.addHost(name, nowMs)
-    if (host.inFlight === 0) host.busySinceMs = nowMs
+    if (host.permitCount === 0) host.busySinceMs = nowMs
+    host.permitCount += 1
     host.inFlight += 1
     this.inFlight += 1
     const { open } = host
@@ -176,7 +181,8 @@ export class CircuitBreakers {
       open.isProbing = true
       this.probes += 1
     }
-    return { host: name, atMs: nowMs, isProbe: open !== undefined, isElsewhere: false, suspect }
+    const isProbe = open !== undefined
+    return { host: name, atMs: nowMs, isProbe, isElsewhere: false, isFreed: false, suspect }
   }
 
   /**
@@ -187,6 +193,18 @@ export class CircuitBreakers {
     if (permit.isElsewhere) return
     permit.isElsewhere = true
     this.inFlight -= 1
+  }
+
+  /**
+   * Frees the capacity of an attempt that has ended. Its signal follows with `leave`: if successes
+   * were counted sooner than failures, scattered failures would look consecutive.
+   */
+  free(permit: HostPermit): void {
+    const host = this.hosts.get(permit.host)
+    if (host === undefined || permit.isFreed) return
+    permit.isFreed = true
+    host.inFlight -= 1
+    if (!permit.isElsewhere) this.inFlight -= 1
   }
 
   /** Returns the number of attempts to the host that could be admitted now. */
@@ -277,12 +295,12 @@ export class CircuitBreakers {
   leave(permit: HostPermit, signal: HostSignal, nowMs: number, retryAfterMs = 0): void {
     const host = this.hosts.get(permit.host)
     assert(
-      host !== undefined && host.inFlight > 0,
+      host !== undefined && host.permitCount > 0,
       'an attempt enters before it leaves',
       () => permit,
     )
-    host.inFlight -= 1
-    if (!permit.isElsewhere) this.inFlight -= 1
+    this.free(permit)
+    host.permitCount -= 1
     const { suspect } = permit
     if (suspect !== undefined) suspect.inFlight -= 1
     if (permit.isProbe) {
@@ -331,6 +349,7 @@ export class CircuitBreakers {
     if (this.hosts.size >= hostLimits.hostsMax) this.evictHosts(nowMs)
     const host: Host = {
       inFlight: 0,
+      permitCount: 0,
       busySinceMs: nowMs,
       windowFromMs: nowMs,
       answered: 0,
@@ -349,7 +368,7 @@ export class CircuitBreakers {
   private evictHosts(nowMs: number): void {
     const drop = (isIt: (host: Host) => boolean): void => {
       for (const [name, host] of this.hosts) {
-        if (host.inFlight === 0 && isIt(host)) this.hosts.delete(name)
+        if (host.permitCount === 0 && isIt(host)) this.hosts.delete(name)
       }
     }
     drop((host) => host.open === undefined && countRecentResponses(host, nowMs) === 0)

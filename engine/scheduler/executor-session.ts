@@ -95,6 +95,8 @@ export class ExecutorSession {
    * may name leases that were already released or granted again.
    */
   settledCount = 0
+  /** While this node leads the shard, its planner learns here that an attempt has succeeded. */
+  onSuccess: ((key: string, token: number) => void) | undefined
 
   constructor(options: ExecutorSessionOptions) {
     this.options = options
@@ -219,6 +221,7 @@ export class ExecutorSession {
         this.options.onResult()
         return
       }
+      if (judged.outcome === 'SUCCEEDED') this.onSuccess?.(key, token)
       if (judged.outcome === 'TARGET_DISABLED') this.disable(attempt, judged.error)
       this.finish(number, token, snoozeIfUnsent(task, judged), key)
     })

@@ -99,13 +99,15 @@ export class GrantPlanner {
     this.#localLine.join()
     this.#backlog.lead()
     for (const queues of this.#resources) queues.lead(this.#contender)
-    const { limits, replica } = this.#options
+    const { limits, replica, session, hosts } = this.#options
+    session.onSuccess = (key, token) => hosts?.noteSuccess(key, token)
     replica.machine.setWeightOverrides((queue, key) => limits.view.weightOf(queue, key))
   }
 
   follow(): void {
     this.#localLine.leave()
     this.#backlog.end()
+    this.#options.session.onSuccess = undefined
     this.#options.limits.follow()
     for (const queues of this.#resources) queues.reset()
   }

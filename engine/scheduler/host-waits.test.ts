@@ -429,6 +429,20 @@ test('what its receiver took over leaves room, however long it takes (LIMIT-12)'
   assert.equal(fixture.startedCount(), all.length)
 })
 
+test('only a success makes room before its result is committed (LIMIT-31)', async (t) => {
+  const fixture = await startHosts(t)
+  await create(fixture, [...ids('good', 20), ...ids('bad', 20)])
+  await settle(fixture)
+  end(fixture, 'good', 'SUCCEEDED')
+  end(fixture, 'bad', 'TIMED_OUT')
+  // One entry carries both the results and the next grants.
+  fixture.clock.pass(5)
+  fixture.scheduler.pump()
+  while (!fixture.scheduler.isSettled) await nextTurn()
+  assert.deepEqual(underWay(fixture, 'good'), ids('good', 2 * perHostMax).slice(perHostMax))
+  assert.deepEqual(underWay(fixture, 'bad'), [])
+})
+
 test('a snooze counts as a response and closes an open circuit breaker', async (t) => {
   const fixture = await startHosts(t)
   const { clock, breakers } = fixture

@@ -94,6 +94,14 @@ export const schedulerMutants: readonly Mutant[] = [
     effect: 'a receiver that reports hours later gets a few dozen tasks, and then no more',
   },
   {
+    id: 'success-holds-its-host',
+    rule: 'LIMIT-31',
+    file: 'engine/scheduler/limits/resource-queues.ts',
+    find: 'leased?.token === token',
+    replace: 'leased?.token === -1',
+    effect: 'with slow commits, tasks wait for a host whose connections are idle',
+  },
+  {
     id: 'key-deaf-to-throttling',
     rule: 'LIMIT-13',
     file: 'engine/scheduler/limits/resource-queues.ts',

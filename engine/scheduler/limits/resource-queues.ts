@@ -9,6 +9,8 @@
 //       counts against the host.
 //   LIMIT-13. A throttling response also throttles the concurrency key, on all hosts.
 //   LIMIT-15. A task with a fairness key never overtakes tasks of its queue that wait for its host.
+//   LIMIT-31. An attempt that has succeeded on this node makes room at its host at once, before its
+//       result is committed. Otherwise slow commits would leave the host's connections idle.
 
 import { SlotMap } from '#base/slot-map'
 import type {
@@ -183,6 +185,12 @@ export class ResourceQueues {
       if (concernsRoute && !wasAborted) this.recordRoute(permit, record, token, signal)
     }
     if (ended.length > 0) this.onRoom()
+  }
+
+  /** Makes room for another attempt, because this one has succeeded (LIMIT-31). */
+  noteSuccess(key: string, token: number): void {
+    const leased = this.leased.get(key)
+    if (leased?.token === token) this.breakers.free(leased.permit)
   }
 
   private hasSuspects(host: string): boolean {
