@@ -36,7 +36,7 @@ export function chooseFileSizes(totalBytes: number): FileSizes {
   return { writeBufferBytes: share(64), tableBytes: share(512), segmentBytes: share(128) }
 }
 
-/** A machine with 8 GiB has more memory than this, although the kernel keeps some for itself. */
+/** The bound for memory is 7 GiB, because a machine with 8 GiB reports somewhat less. */
 const largeWriteBufferNeeds = { memoryBytes: 7168 * mebibyte, freeBytes: 16_384 * mebibyte }
 
 /**

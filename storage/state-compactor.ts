@@ -14,7 +14,7 @@ import { currentManifest, type TableInfo } from './state-check.ts'
 const tablesPerSlice = 4
 /** Merging a slice rewrites about this many tables at most, including those that it overlaps. */
 const tablesPerMergeMax = 16
-/** A write waits this long at most for a pass, which may have nothing to free. */
+/** A write waits this long at most for a compaction, which may have nothing to free. */
 const holdMsMax = 5_000
 const pollMs = 100
 
@@ -41,6 +41,7 @@ export class StateCompactor {
   readonly #options: CompactorOptions
   #checkedAtBytes = 0
   #pass: Promise<boolean> | undefined
+  #writingOut: Promise<void> | undefined
   #isHoldingWrite = false
 
   constructor(options: CompactorOptions) {
@@ -81,19 +82,23 @@ export class StateCompactor {
    * therefore waits while the old copies are dropped. The Raft log keeps its changes meanwhile.
    */
   async makeRoom(bytes: number): Promise<void> {
-    const { disk, sizes, compactRange } = this.#options
+    const { disk, sizes } = this.#options
     this.writtenBytes += bytes
     if (this.writtenBytes - this.#checkedAtBytes < sizes.writeBufferBytes / 4) return
     this.#checkedAtBytes = this.writtenBytes
-    if (await this.#isMemtableTooLarge().catch(() => false)) await compactRange(firstKey, firstKey)
+    if (await this.#isMemtableTooLarge().catch(() => false)) await this.#holdFor(this.#writeOut())
     if (await disk.hasRoomFor(bytes).catch(() => true)) return
     // The write alone may still fit on a disk that a pass would fill.
     if (this.#pass === undefined && !(await this.#hasRoomForPass())) return
+    await this.#holdFor(this.#joinPass(() => false))
+  }
+
+  async #holdFor(work: Promise<unknown>): Promise<void> {
     const { promise: timeout, resolve } = Promise.withResolvers<void>()
     const timer = systemClock.after(holdMsMax, resolve)
     this.#isHoldingWrite = true
     try {
-      await Promise.race([this.#joinPass(() => false), timeout])
+      await Promise.race([work, timeout])
     } finally {
       this.#isHoldingWrite = false
       timer.cancel()
@@ -106,6 +111,14 @@ export class StateCompactor {
     if (sizes.largeWriteBufferBytes === undefined) return false
     if ((await disk.readVolume()).freeBytes >= 2 * ampleBytes) return false
     return (await disk.measureStateLogs()) > sizes.writeBufferBytes / 2
+  }
+
+  /** Writes the memtable to a table. LevelDB answers only when its current merge has ended too. */
+  #writeOut(): Promise<void> {
+    this.#writingOut ??= this.#options.compactRange(firstKey, firstKey).finally(() => {
+      this.#writingOut = undefined
+    })
+    return this.#writingOut
   }
 
   #joinPass(mustWait: () => boolean): Promise<boolean> {
