@@ -58,6 +58,17 @@ test('a freed permit gives its capacity back once, and its signal still counts',
   assert.equal(all.roomAt('h', 5_000), perHostMax / 2)
 })
 
+test('throttling halves the real concurrency, although successes were freed first (LIMIT-9)', () => {
+  for (const replacedCount of [0, perHostMax - 1]) {
+    const all = breakers()
+    const [throttled, ...others] = fill(all, 'h', 0)
+    for (const permit of others) all.free(permit)
+    for (const permit of fill(all, 'h', 0, replacedCount)) all.free(permit)
+    all.leave(defined(throttled), 'THROTTLED', 1)
+    assert.equal(all.roomAt('h', 1), perHostMax / 2)
+  }
+})
+
 test('one that answers fast soon has all there is; one that is slow never (LIMIT-6)', () => {
   const inFlightAfter = (latencyMs: number): number => {
     const all = breakers()

@@ -50,7 +50,7 @@ export interface HostPermit {
   readonly isProbe: boolean
   /** Another node runs the attempt, so it uses none of this node's capacity. */
   isElsewhere: boolean
-  /** The attempt has ended, so it uses no capacity at all. */
+  /** The attempt has ended, so it uses no capacity of its host or of this node. */
   isFreed: boolean
   /** The attempt's route, if that was suspect when the attempt began. */
   readonly suspect: SuspectRoute | undefined
@@ -123,6 +123,8 @@ interface Host {
   permitCount: number
   /** When `permitCount` last rose from zero. */
   busySinceMs: number
+  /** The most attempts that have been in flight since then. */
+  peakInFlight: number
   /**
    * The start of the current counting window. The next two fields count the responses in this
    * window and in the previous one.
@@ -171,9 +173,13 @@ export class CircuitBreakers {
     const known = this.hosts.get(name)
     if (this.computeRoom(name, known, nowMs, route) < 1) return undefined
     const host = known ?? this.addHost(name, nowMs)
-    if (host.permitCount === 0) host.busySinceMs = nowMs
+    if (host.permitCount === 0) {
+      host.busySinceMs = nowMs
+      host.peakInFlight = 0
+    }
     host.permitCount += 1
     host.inFlight += 1
+    host.peakInFlight = Math.max(host.peakInFlight, host.inFlight)
     this.inFlight += 1
     const { open } = host
     const suspect = route === '' ? undefined : host.routes?.enter(route, isSilent(host), nowMs)
@@ -351,6 +357,7 @@ export class CircuitBreakers {
       inFlight: 0,
       permitCount: 0,
       busySinceMs: nowMs,
+      peakInFlight: 0,
       windowFromMs: nowMs,
       answered: 0,
       answeredBefore: 0,
@@ -364,7 +371,7 @@ export class CircuitBreakers {
     return host
   }
 
-  /** Evicts idle hosts with a closed breaker; if that is not enough, all with none in flight. */
+  /** Evicts idle hosts with a closed breaker; if that is not enough, all without permits. */
   private evictHosts(nowMs: number): void {
     const drop = (isIt: (host: Host) => boolean): void => {
       for (const [name, host] of this.hosts) {
@@ -425,7 +432,9 @@ const throttleLiftMargin = 32
  */
 function halve(host: Host, permit: HostPermit, nowMs: number): void {
   if (permit.atMs <= host.halvedAtMs) return
-  host.throttleLimit = Math.max(1, Math.floor(Math.min(host.throttleLimit, host.inFlight + 1) / 2))
+  // The attempts that ran beside this one may have been freed or replaced before its signal came.
+  const concurrency = Math.min(host.permitCount + 1, host.peakInFlight)
+  host.throttleLimit = Math.max(1, Math.floor(Math.min(host.throttleLimit, concurrency) / 2))
   host.halvedAtMs = nowMs
 }
 

@@ -434,7 +434,8 @@ export class ShardSet {
     this.options.clock.soon(() => {
       this.isWakeScheduled = false
       for (const { scheduler, local } of this.shards.values()) {
-        if (local.replica.machine.readyCount > 0) this.options.wakeups.soon(scheduler)
+        const isWaiting = local.replica.machine.readyCount > 0 || scheduler.waitsForResources
+        if (isWaiting) this.options.wakeups.soon(scheduler)
       }
     })
   }

@@ -1,8 +1,8 @@
 // Holds due tasks back while their host or concurrency key cannot take more attempts. Each such
 // resource has a circuit breaker that hands out permits. A task holds its permit from the planning
-// of its grant to the end of its lease, and a task that gets none is moved to the resource's wait
-// list. A shard's leader has one instance for hosts and one for concurrency keys; the code says
-// "host" for both.
+// of its grant until it succeeds or its lease ends, and a task that gets none is moved to the
+// resource's wait list. A shard's leader has one instance for hosts and one for concurrency keys;
+// the code says "host" for both.
 //   LIMIT-10. A task waits for its host in that host's own wait list, where it blocks no other
 //       task, and is released once, when the host has room for it.
 //   LIMIT-12. An attempt that its receiver has accepted for asynchronous processing no longer
