@@ -128,7 +128,14 @@ async function drain(client: SchedulerClient, taskCount: number): Promise<void> 
   await client.queues.resume('limited')
   const ask = async () => {
     const { count } = await client.countTasks({ states: ['COMPLETED'] })
-    return count === taskCount || `${count} of ${taskCount} have`
+    if (count === taskCount) return true
+    const open: string[] = []
+    for (const { taskId, state } of (await client.listTasks({ pageSize: 100 })).tasks) {
+      if (state === 'COMPLETED' || state === 'CANCELLED') continue
+      if (state === 'FAILED') assert.fail(JSON.stringify(await client.explainTask(taskId)))
+      open.push(`${taskId} is ${state}`)
+    }
+    return open.join(', ')
   }
   await eventually('all tasks complete', ask, patiently)
 }

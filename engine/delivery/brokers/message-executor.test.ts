@@ -369,3 +369,15 @@ test("after a stall, the driver's thread has time to pass a confirmation on", as
   nowMs += 100_000
   assert.equal((await lost.report).outcome, 'TIMED_OUT')
 })
+
+test("a wait for the node's own driver uses up no attempt, but one for the broker does", async (t) => {
+  const never = () => new Promise<never>(() => {})
+  const settings = new ScriptedBroker().settings()
+  const executor = executorFor(t, {
+    loading: { ...settings, driver: never },
+    silent: { ...settings, driver: async () => ({ windowMax: 1, open: never }) },
+  })
+  const send = (name: string) => run(executor, attemptThrough(name, { timeoutMs: 1 })).report
+  assert.equal((await send('loading')).outcome, 'NOT_SENT')
+  assert.equal((await send('silent')).outcome, 'FAILED_RETRYABLE')
+})

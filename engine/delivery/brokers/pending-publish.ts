@@ -26,6 +26,8 @@ export interface Holder {
    * message.
    */
   forget(pending: PendingPublish): void
+  /** Returns whether loading the driver has left a message too little time to reach its broker. */
+  hasWaitedForDriver(sinceMs: number): boolean
   /** Returns why the queue has not published the message yet. */
   whyWaiting(): { readonly error: string; readonly kind: FailureKind }
 }
@@ -71,6 +73,8 @@ export class PendingPublish implements RunningAttempt {
   private readonly done: Done
   private holder: Holder | undefined
   private startedAtMs: number
+  /** When the wait for the broker began, on the monotonic clock. */
+  private readonly queuedAtMs: number
   /** A driver may buffer a message, so the broker can have it only once it has passed the gate. */
   private readonly gate: SendGate
   private isInDriver = false
@@ -100,7 +104,8 @@ export class PendingPublish implements RunningAttempt {
     this.owner = owner
     this.done = done
     this.startedAtMs = clock.wallMs()
-    this.deadlineMs = clock.monotonicMs() + Math.min(timeoutMs, brokerWaitMsMax)
+    this.queuedAtMs = clock.monotonicMs()
+    this.deadlineMs = this.queuedAtMs + Math.min(timeoutMs, brokerWaitMsMax)
   }
 
   get awaitsAnswer(): boolean {
@@ -182,6 +187,8 @@ export class PendingPublish implements RunningAttempt {
         `it was still queued for the broker after ${timeoutMs} ms`,
         'CONNECT',
       )
+    } else if (this.holder?.hasWaitedForDriver(this.queuedAtMs) === true) {
+      this.release('the node was still loading the driver')
     } else {
       const { error, kind } = this.holder?.whyWaiting() ?? { error: 'it waited', kind: 'CONNECT' }
       this.reportFailure('UNSENT', error, kind)

@@ -23,6 +23,8 @@ import {
 export const publishQueueLimits = {
   /** The timeout for connecting to one address and authenticating. */
   openTimeoutMs: 4_000,
+  /** Loading the driver may take this much of a message's wait, which leaves time to connect. */
+  loadingMsMax: 1_000,
   /**
    * The delay before reconnecting after a failure. It doubles with each further failure, up to
    * `reopenMsMax`.
@@ -72,6 +74,8 @@ export class PublishQueue implements Holder {
   private isOpening = false
   private isClosed = false
   private resolvedAtMs = 0
+  /** When the driver was first ready, or Infinity until then. */
+  private loadedAtMs = Number.POSITIVE_INFINITY
   private failures = 0
   private lastFailure: Failure | undefined
   private reopening: NodeJS.Timeout | undefined
@@ -103,6 +107,11 @@ export class PublishQueue implements Holder {
     // further messages (BROKER-6).
     if (window?.unconfirmed.has(pending) === true) this.retireWindow(window)
     for (const old of this.retired) if (old.unconfirmed.delete(pending)) this.closeIfDone(old)
+  }
+
+  hasWaitedForDriver(sinceMs: number): boolean {
+    if (this.window !== undefined || this.lastFailure !== undefined) return false
+    return this.loadedAtMs > sinceMs + publishQueueLimits.loadingMsMax
   }
 
   whyWaiting(): Failure {
@@ -177,6 +186,7 @@ export class PublishQueue implements Holder {
     let failure: Failure | undefined
     try {
       const driver = await this.settings.driver()
+      this.loadedAtMs = Math.min(this.loadedAtMs, this.clock.monotonicMs())
       const endpoints = await this.settings.endpoints.list()
       await openFirst(endpoints, (endpoint) => this.openAt(driver, endpoint))
       this.resolvedAtMs = this.clock.monotonicMs()
