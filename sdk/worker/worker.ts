@@ -54,7 +54,7 @@ const graceMsDefault = 1_000
 /** How long `stop` waits for a node to acknowledge the reports about abandoned handlers. */
 const lastReportsMsMax = 1_000
 export const leaseTtlMsDefault = 15_000
-const clientVersion = '@schedd/client 0.8.0'
+const clientVersion = '@schedd/client 0.9.0'
 
 /**
  * These error codes reject the report itself. Other errors concern the node or the connection, and
