@@ -6,7 +6,7 @@
 
 import protobuf from 'protobufjs'
 import protojson from 'protobufjs/ext/protojson.js'
-import { camelCase, maskPath } from './field-path.ts'
+import { camelCase, maskPath, snakeCase } from './field-path.ts'
 import { parseDuration, parseTimestamp } from './json-span.ts'
 import { readBytes } from './read/bytes.ts'
 import { readChoice, type Reading, quoteInput } from './read/index.ts'
@@ -54,6 +54,8 @@ interface Position {
   readonly depth: number
   readonly refuseWords: boolean
   readonly problems: JsonProblem[]
+  /** Within an update request, these are the paths of its mask, which may be none. */
+  readonly maskPaths?: readonly string[] | undefined
 }
 
 type Plain = unknown
@@ -63,6 +65,7 @@ interface Layout {
   /** This is set if the type has a notation of its own, as a duration does. */
   readonly readScalar: ((value: JsonValue, position: Position) => Plain) | undefined
   readonly bytesFields: readonly protobuf.Field[]
+  readonly maskField: protobuf.Field | undefined
 }
 
 const layouts = new WeakMap<protobuf.Type, Layout>()
@@ -71,7 +74,8 @@ function layoutOf(type: protobuf.Type): Layout {
   const known = layouts.get(type)
   if (known !== undefined) return known
   const bytesFields = type.fieldsArray.filter((field) => field.type === 'bytes' && !field.repeated)
-  const layout = { readScalar: wellKnown[type.fullName], bytesFields }
+  const maskField = type.fieldsArray.find(isMask)
+  const layout = { readScalar: wellKnown[type.fullName], bytesFields, maskField }
   layouts.set(type, layout)
   return layout
 }
@@ -85,12 +89,13 @@ export function parseMessage(type: protobuf.Type, json: JsonValue, position: Pos
   if (position.problems.length >= problemsMax) return null
   if (position.depth > depthMax) return addProblem(position, 'is nested too deeply')
   const { path, depth, problems, refuseWords } = position
+  const maskPaths = position.maskPaths ?? peekMaskPaths(type, json, position)
   const members: Record<string, Plain> = {}
   const named = new Map<string, string>()
   for (const [key, value] of Object.entries(expandShorthands(type, json, position))) {
     if (position.problems.length >= problemsMax) break
     const field = findField(type, key)
-    const at = { path: joinPath(path, key), depth: depth + 1, problems, refuseWords }
+    const at = { path: joinPath(path, key), depth: depth + 1, problems, refuseWords, maskPaths }
     if (field === undefined) {
       addProblem(at, ...describeUnknownField(type, key))
       continue
@@ -280,7 +285,11 @@ const isMask = ({ type }: protobuf.Field): boolean => type.endsWith('google.prot
  * Parses an update mask. Its paths refer to the request's resource, whose type shows which steps
  * are map keys and so must not be renamed (PROTO-8).
  */
-function parseMask(value: JsonValue, request: protobuf.Type, position: Position): Plain {
+function parseMask(
+  value: JsonValue,
+  request: protobuf.Type,
+  position: Position,
+): { readonly paths: string[] } | null {
   const list = isObject(value) ? value['paths'] : value
   const paths = typeof list === 'string' ? list.split(',') : list
   if (!Array.isArray(paths) || !paths.every((path) => typeof path === 'string')) {
@@ -298,6 +307,22 @@ function parseMask(value: JsonValue, request: protobuf.Type, position: Position)
   return { paths: given.map((path) => (resource ? maskPath(resource, path) : path)) }
 }
 
+/** Reads the mask ahead of the other fields. Returns undefined if the type is not an update. */
+function peekMaskPaths(
+  type: protobuf.Type,
+  json: Members,
+  position: Position,
+): readonly string[] | undefined {
+  const { maskField } = layoutOf(type)
+  if (maskField === undefined) return undefined
+  const mask = readMember(json, maskField.name) ?? ''
+  // A wrong mask is reported when its own turn comes.
+  return parseMask(mask, type, { ...position, problems: [] })?.paths ?? []
+}
+
+const readMember = (json: Members, name: string): JsonValue | undefined =>
+  json[name] ?? json[snakeCase(name)]
+
 // --------------------------------------------------------------------------------- readable bytes
 
 const suggestShorthands = (path: string): string => {
@@ -308,7 +333,8 @@ const suggestShorthands = (path: string): string => {
 /** Expands shorthands such as `payloadText` and `payloadJson` to `payload` and a content type. */
 function expandShorthands(type: protobuf.Type, given: Members, position: Position): Members {
   const bytes = layoutOf(type).bytesFields
-  const json = bytes.reduce(camelCaseShorthands, given)
+  let json = bytes.reduce(camelCaseShorthands, given)
+  for (const { name } of bytes) json = dropUnsetForms(type, json, name, position)
   let members = json
   for (const { name } of bytes) {
     const [text, value] = [json[`${name}Text`], json[`${name}Json`]]
@@ -325,10 +351,49 @@ function expandShorthands(type: protobuf.Type, given: Members, position: Positio
     const content = typeof text === 'string' ? text : JSON.stringify(value ?? null)
     const contentType = value === undefined ? 'text/plain; charset=utf-8' : 'application/json'
     const isTyped = findField(type, 'contentType') === undefined || hasType(json)
-    const typed = isTyped ? {} : { contentType }
+    const typeKey = 'content_type' in json ? 'content_type' : 'contentType'
+    const typed = isTyped ? {} : { [typeKey]: contentType }
     members = { ...others, ...typed, [name]: Buffer.from(content).toString('base64') }
   }
   return members
+}
+
+/**
+ * Removes the forms of a bytes field whose `null` means unset. `payloadJson: null` is ambiguous: it
+ * is a valid payload, but generated clients also send it whenever their caller has not set the
+ * field. It counts as a payload only if there is no other form, and if the request sets the payload
+ * anyway. Otherwise an update of the priority would erase the payload.
+ */
+function dropUnsetForms(
+  type: protobuf.Type,
+  json: Members,
+  name: string,
+  position: Position,
+): Members {
+  const [textKey, jsonKey] = [`${name}Text`, `${name}Json`]
+  const nullKeys = [name, textKey, jsonKey].filter((key) => json[key] === null)
+  if (nullKeys.length === 0) return json
+  const hasOtherForm = (json[name] ?? json[textKey] ?? null) !== null
+  const keepsJson = !hasOtherForm && isSetByRequest(type, json, name, position)
+  const unset = keepsJson ? nullKeys.filter((key) => key !== jsonKey) : nullKeys
+  return Object.fromEntries(Object.entries(json).filter(([key]) => !unset.includes(key)))
+}
+
+/** A creation sets every field. An update or an override has to say that it sets this one. */
+function isSetByRequest(
+  type: protobuf.Type,
+  json: Members,
+  name: string,
+  { path, maskPaths }: Position,
+): boolean {
+  if (type.name === 'TaskOverrides') {
+    const flag = readMember(json, 'overridePayload')
+    return flag === true || flag === 'true'
+  }
+  if (maskPaths === undefined) return true
+  // The paths of a mask begin inside the request's resource.
+  const own = [...path.split('.').slice(1), name].map(snakeCase).join('.')
+  return maskPaths.some((masked) => masked === '*' || `${own}.`.startsWith(`${masked}.`))
 }
 
 /** Renames `payload_text` and `payload_json` to camel case, since fields allow both spellings. */

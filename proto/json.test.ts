@@ -171,6 +171,49 @@ test('a payload may be text or JSON, and says which it is', () => {
   )
 })
 
+type Content = { readonly payload: Uint8Array; readonly contentType: string } | null | undefined
+const showContent = (content: Content): string =>
+  `${Buffer.from(content?.payload ?? []).toString()}|${content?.contentType}`
+const [unset, jsonNull] = ['|', 'null|application/json']
+
+test('null is unset beside another form of the content, and is JSON on its own', () => {
+  const cases: [JsonValue, string][] = [
+    [{ payloadJson: null }, jsonNull],
+    [{ payloadText: null }, unset],
+    [{ payloadJson: null, payload: 'YQ==' }, 'a|'],
+    [{ payload_json: null, payload_text: '' }, '|text/plain; charset=utf-8'],
+    [{ payloadJson: 0, payload: null, payloadText: null }, '0|application/json'],
+    [{ payloadJson: 0, content_type: null }, '0|application/json'],
+  ]
+  for (const [json, expected] of cases) assert.equal(showContent(fromJson('Task', json)), expected)
+  const { data } = fromJson('AttemptCompleted', { dataText: 'done', dataJson: null })
+  assert.equal(Buffer.from(data).toString(), 'done')
+  assert.ok(problemsOf('Task', { payload: 'test', payloadJson: null })['payload'])
+})
+
+test('null replaces a payload only if the request asks for that', () => {
+  const content = { priority: 5, payloadJson: null }
+  const ofTask = (updateMask: JsonValue): string =>
+    showContent(fromJson('UpdateTaskRequest', { task: content, updateMask }).task)
+  for (const mask of [null, '', [], 'priority,contentType']) assert.equal(ofTask(mask), unset)
+  for (const mask of ['priority, payload', ['payload']]) assert.equal(ofTask(mask), jsonNull)
+
+  const ofSchedule = (more: object): string => {
+    const request = { schedule: { task_template: content }, ...more }
+    return showContent(fromJson('UpdateScheduleRequest', request).schedule?.taskTemplate)
+  }
+  assert.equal(ofSchedule({}), unset)
+  assert.equal(ofSchedule({ updateMask: 'taskTemplate.priority' }), unset)
+  assert.equal(ofSchedule({ update_mask: 'taskTemplate.payload' }), jsonNull)
+  assert.equal(ofSchedule({ updateMask: 'task_template' }), jsonNull)
+
+  const ofOverrides = (more: object): string =>
+    showContent(fromJson('TaskOverrides', { ...content, ...more }))
+  assert.equal(ofOverrides({}), unset)
+  assert.equal(ofOverrides({ overridePayload: false }), unset)
+  assert.equal(ofOverrides({ override_payload: true }), jsonNull)
+})
+
 test('a word is no base64, unless its type says so', () => {
   for (const payload of ['nightly', 'test', '{"a":1}']) {
     assert.match(problemsOf('Task', { payload })['payload'] ?? '', /payloadText|…Text/, payload)

@@ -13,6 +13,7 @@ test('a filter that names its parts and leaves all of them empty is refused', ()
     { filter: { labelSelector: '' } },
     { filter: { label_selector: ' ', queues: [] } },
     { filter: { queues: [''], states: [], scheduleTime: { from: null } } },
+    { filter: { queues: [], states: [] } },
     { queueId: '' },
     { queue_id: '', filter: {} },
   ]
@@ -30,6 +31,7 @@ test('all is meant by {}, and filled parts pass', () => {
     { filter: {} },
     { filter: null },
     { filter: { queues: ['mail'], minAttemptCount: 0 } },
+    { filter: { target: 'a', queues: [], states: [] } },
     { filter: {}, queueId: 'mail' },
     { filter: { minAttemptCount: 2 } },
   ]
@@ -40,7 +42,8 @@ test('all is meant by {}, and filled parts pass', () => {
 test('an empty part beside a filled one is refused by name', () => {
   const wrong: [Json, RegExp][] = [
     [{ filter: { labelSelector: '', queues: ['mail'] } }, /filter.labelSelector: is empty/],
-    [{ filter: { target: 'a', queues: [] } }, /filter.queues: is empty/],
+    [{ filter: { target: 'a', queues: [''] } }, /filter.queues: is empty/],
+    [{ filter: { failureKinds: [] }, queueId: 'mail' }, /filter.failureKinds: is empty/],
     [{ filter: { target: 'a', scheduleId: null } }, /filter.scheduleId: is empty/],
     [{ filter: { endTime: { from: '2027-01-01T00:00:00Z', until: null } } }, /endTime.until: is/],
     [{ filter: { target: 'a' }, queue_id: '' }, /queueId: is empty/],
@@ -48,6 +51,12 @@ test('an empty part beside a filled one is refused by name', () => {
   for (const [json, message] of wrong) {
     assert.throws(() => refuseEmptyFilter('PurgeDeadLettersRequest', json), message)
   }
+})
+
+test('an encoder that writes all defaults need not know the newer fields', () => {
+  const texts = { labelSelector: '', scheduleIdPrefix: '', target: '' }
+  const filter = { ...texts, states: [], queues: ['mail'], minConsecutiveFailures: 0 }
+  refuseEmptyFilter('BulkPauseSchedulesRequest', { filter })
 })
 
 test('a filter from an encoder that writes all defaults passes', () => {

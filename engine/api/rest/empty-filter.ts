@@ -1,7 +1,8 @@
 // Rejects a bulk request whose filter has an empty field. That usually comes from an unset variable
 // in a script, and would change more tasks than intended. The check is in the REST gateway because
 // JSON distinguishes an empty string from an absent field and protobuf does not. `"filter": {}`
-// still selects everything.
+// still selects everything. Generated clients send every list that is not set as `[]`, so an empty
+// list is ignored if another field of the filter has a value.
 
 import { internalRoot, type JsonProblem, JsonProblems, type JsonValue } from '#proto'
 
@@ -13,7 +14,8 @@ export function refuseEmptyFilter(request: string, json: Members): void {
   if (!bulkRequestName.test(request)) return
   const { filter = null, queueId = null, queue_id: sameId = null } = json
   const queue = queueId ?? sameId
-  const members = Object.entries(isObject(filter) ? filter : {})
+  const given = Object.entries(isObject(filter) ? filter : {})
+  const members = isEmpty(filter) ? given : given.filter(([, value]) => !isEmptyList(value))
   if (queue !== null) members.push(['queueId', queue])
   if (members.length === 0) return
   if (members.some(([, value]) => !isEmpty(value))) {
@@ -32,18 +34,25 @@ export function refuseEmptyFilter(request: string, json: Members): void {
 }
 
 /**
+ * How many fields with a default each filter had when it was first released. Today's schema may
+ * have more, which the encoder of a released program does not write.
+ */
+const firstFieldCounts: Readonly<Record<string, number>> = {
+  TaskFilter: 16,
+  ScheduleFilter: 6,
+  QueueFilter: 3,
+}
+
+/**
  * Returns whether the filter spells out all of its fields. Some protobuf-to-JSON encoders always do
  * that, so their empty fields must be accepted.
  */
 function namesEveryField(request: string, filter: Members): boolean {
   const type = internalRoot().lookupType(`sched.v1.${request}`).fields['filter']?.resolvedType
-  const fields = type && 'fieldsArray' in type ? type.fieldsArray : []
-  const withDefault = fields.filter((field) => !field.hasPresence && !isSingleMessage(field))
-  return Object.keys(filter).length >= withDefault.length
+  return Object.keys(filter).length >= (firstFieldCounts[type?.name ?? ''] ?? 0)
 }
 
-const isSingleMessage = (field: { repeated: boolean; resolvedType: object | null }): boolean =>
-  !field.repeated && field.resolvedType !== null && 'fieldsArray' in field.resolvedType
+const isEmptyList = (value: JsonValue): boolean => Array.isArray(value) && value.length === 0
 
 /**
  * Finds the empty fields in a value, including nested ones such as the ends of a range. 0 and false
