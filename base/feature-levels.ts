@@ -104,6 +104,8 @@ export const rulesSince = {
   snoozesKeepLogs: 12,
   /** Brokers can tell a new task from a deleted one with the same id (ShardMeta.stampedFrom). */
   messagesAreStamped: 12,
+  /** New content after an attempt is not mistaken for the old content (CONTENT-1). */
+  contentIsRevised: 13,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
@@ -148,6 +150,8 @@ export const shardsSince = {
   permits: 12,
   /** Applied declarations are kept, and workers learn the form of a task's input (JOB-4). */
   safeDeploys: 12,
+  /** An update or a redrive can give its task a new idempotency key (CONTENT-1). */
+  newKeys: 13,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

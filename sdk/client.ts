@@ -21,6 +21,7 @@ import type {
   PreviewOptions,
   ReadOptions,
   RedriveOptions,
+  UpdateTaskOptions,
   RetryOptions,
   SubmittedTask,
   TaskCount,
@@ -272,12 +273,15 @@ export class SchedulerClient {
   async updateTask(
     taskId: string,
     changes: TaskChanges,
-    options: ChangeOptions = {},
+    options: UpdateTaskOptions = {},
   ): Promise<ChangedTask> {
-    const { task, paths } = wireChangesOf(changes)
+    const { newIdempotencyKey = false } = options
+    const isKeyOnly = newIdempotencyKey && Object.keys(changes).length === 0
+    const { task, paths } = isKeyOnly ? { task: {}, paths: [] } : wireChangesOf(changes)
     const request = {
       task: { ...task, ...this.identifyTask(taskId, options) },
       updateMask: { paths },
+      newIdempotencyKey,
     }
     return toChangedTask(await this.calls.call('UpdateTask', request, options), 'UpdateTask')
   }

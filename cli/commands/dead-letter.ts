@@ -24,6 +24,7 @@ const redriveOptions = {
   '--host <host>': 'override the host of the webhook URL; path and query stay',
   '--overwrite': 'allow one --url or --host for dead letters of different endpoints',
   '--to-queue <queue>': 'override the queue',
+  ...flags.newKey,
   ...flags.due,
   ...flags.etag,
 }
@@ -104,10 +105,17 @@ async function parseDeadLetterFilter({ queue = '', ...others }: Options<typeof f
 }
 
 async function parseRedriveOverrides(options: Options<typeof redriveOptions>) {
-  const { data, contentType, url, host, message, toQueue, label } = options
-  if ((data ?? contentType ?? url ?? host ?? message ?? toQueue ?? label) === undefined) return null
+  const { data, contentType, url, host, message, toQueue, label, newKey } = options
+  const first = data ?? contentType ?? url ?? host ?? message ?? toQueue ?? label ?? newKey
+  if (first === undefined) return null
   const broker = message === undefined ? {} : { target: { queue: parseDestination(message) } }
-  return { ...(await parseOverrides(options)), ...broker, host: host ?? '', queue: toQueue ?? '' }
+  return {
+    ...(await parseOverrides(options)),
+    ...broker,
+    host: host ?? '',
+    queue: toQueue ?? '',
+    newIdempotencyKey: newKey === true,
+  }
 }
 
 /** Prints the number of matches and returns the request. */

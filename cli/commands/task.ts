@@ -87,10 +87,12 @@ export const taskCommands = [
   command({
     usage: 'update <id>',
     summary: 'change the given fields of a task',
-    options: { ...definitionOptions, ...flags.etag },
+    options: { ...definitionOptions, ...flags.newKey, ...flags.etag },
     async run({ call, write, done, out, namespace }, options, taskId) {
       const { task: changes, paths } = await parseTaskOptions(options)
-      assertChanges(paths, '--in 10m or --priority 9')
+      const newIdempotencyKey = options.newKey === true
+      const changed = newIdempotencyKey ? [...paths, 'idempotency key'] : paths
+      assertChanges(changed, '--in 10m or --priority 9')
       if (paths.includes('callbacks') || lacksContentType(options)) {
         const { task: stored } = await call('GetTask', { namespace, taskId })
         changes.callbacks = mergeCallbacks(stored?.callbacks ?? [], changes.callbacks ?? [])
@@ -100,9 +102,10 @@ export const taskCommands = [
       }
       const { dryRun: validateOnly = false, etag = '' } = options
       const task = { ...changes, namespace, taskId, etag }
-      const response = await write('UpdateTask', { task, updateMask: { paths }, validateOnly })
+      const request = { task, updateMask: { paths }, validateOnly, newIdempotencyKey }
+      const response = await write('UpdateTask', request)
       if (validateOnly) return out.note(`task ${taskId} would be changed (dry run)`)
-      await done(taskKind, response.task, `task/${taskId} changed: ${paths.join(', ')}`)
+      await done(taskKind, response.task, `task/${taskId} changed: ${changed.join(', ')}`)
       noteInFlight(out, response, 'continues with the old definition')
     },
   }),

@@ -23,6 +23,7 @@ import {
 export const flags = {
   requestId: { '--request-id <id>': 'request id of an earlier run, to retry it idempotently' },
   etag: { '--etag <etag>': 'proceed only if the resource still has this etag' },
+  newKey: { '--new-key': 'renew the idempotency key, so that no receiver drops it as a repeat' },
   ifExists: { '--if-exists': 'succeed even if the resource does not exist' },
   validate: { '--dry-run': 'validate the request without changing anything' },
   wait: { '--wait': 'wait for the operation to finish' },

@@ -208,6 +208,8 @@ function taskDetails(task: Task, show: CellFormatter): Details {
     ['callbacks', (task.callbacks ?? []).map(formatTarget).join(', ')],
     ['events', text(task.eventCount)],
     ['payload', formatPayload(task)],
+    ['in doubt', task['contentInDoubt'] ? 'the receiver may have kept an earlier payload' : ''],
+    ['idempotency key', text(task['renewedIdempotencyKey'])],
     ['labels', map(task.labels)],
     ['metadata', map(task.metadata)],
     ['attempts', formatAttemptCount(task)],

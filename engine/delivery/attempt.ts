@@ -8,6 +8,8 @@ import type { LeaseDeadline } from './lease-deadline.ts'
 export interface AttemptBase {
   readonly namespace: string
   readonly taskId: string
+  /** The idempotency key, if a client has renewed it. Otherwise the key is the task's id. */
+  readonly renewedKey?: string | undefined
   /** The number of this attempt, starting at 1. */
   readonly attempt: number
   /** The maximum number of attempts, or 0 if there is no limit. */
@@ -48,7 +50,7 @@ export interface StoredWebhookAttempt extends WebhookAttempt {
 export interface MessageAttempt extends AttemptBase {
   readonly webhook?: undefined
   readonly message: BrokerMessage
-  /** Tells this task from earlier ones with its id. It is absent before feature level 12. */
+  /** Tells this content from earlier content with its id. It is absent before feature level 12. */
   readonly creationStamp?: string
 }
 

@@ -167,6 +167,8 @@ export interface AddChildren {
 export interface UpdateTask extends ConditionalWrite {
   readonly type: 'UpdateTask'
   readonly definition: TaskDefinition
+  /** If true, the task gets a new idempotency key. */
+  readonly renewsKey?: boolean | undefined
 }
 
 export interface CancelTask extends ConditionalWrite {
@@ -220,6 +222,8 @@ export interface RetryTask extends ConditionalWrite {
   readonly definition?: TaskDefinition | undefined
   /** True if the client chose `fireAtMs`. Otherwise `fireAtMs` is the time of the request. */
   readonly isTimeChosen?: boolean | undefined
+  /** If true, the task gets a new idempotency key. */
+  readonly renewsKey?: boolean | undefined
 }
 
 /** Removes the record of a task before its retention has passed. */
@@ -591,6 +595,8 @@ export type Outcome =
       readonly changedCount?: number
       /** The key of the task that `inFlightAttempt` belongs to, if the command names no task. */
       readonly inFlightTask?: string
+      /** The key of a run whose content DefineSchedule has left in doubt (CONTENT-1). */
+      readonly doubtfulTask?: string
       /** The key of the task that holds the dedupe key, if it is returned instead of a new task. */
       readonly existingTask?: string
     }

@@ -9,7 +9,14 @@ import { decodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
 import { readWebhookTarget, type SpecParts } from '#engine/shard/codec/spec-parts'
 import { resolvePayload } from '#engine/shard/task-output'
 import type { TraceHeaders } from '#engine/shard/task-tracer'
-import { idOf, namespaceOf, type ShardMeta, type Tally, type TaskRecord } from '#machine'
+import {
+  formatIdempotencyKey,
+  idOf,
+  namespaceOf,
+  type ShardMeta,
+  type Tally,
+  type TaskRecord,
+} from '#machine'
 
 interface AttemptContext {
   readonly shard: number
@@ -31,6 +38,7 @@ export function buildAttempt(
   const base = {
     namespace: namespaceOf(task.key),
     taskId: idOf(task.key),
+    renewedKey: task.extra?.revision?.keyIndex ? formatIdempotencyKey(task) : undefined,
     attempt: lease.attempt,
     // Receivers compare the maximum with the attempt's number. That number includes attempts that
     // do not count towards the limit, so they are added here too. A maximum of 0 means no limit.
@@ -61,8 +69,11 @@ export function buildAttempt(
   const trace = selectTraceHeaders(headers, ownTrace)
   const message = { body: payload, contentType, headers, trace, connection, destination }
   const isStamped = task.number >= (context.stampedFrom ?? Number.POSITIVE_INFINITY)
-  const stamp = isStamped ? { creationStamp: buildCreationStamp(task) } : {}
-  return Object.assign(base, stamp, { message })
+  const revision = task.extra?.revision
+  if (!isStamped && revision === undefined) return Object.assign(base, { message })
+  // A broker must not take new content for a repeat of the old (CONTENT-2).
+  const creationStamp = buildCreationStamp(task) + (revision ? `+${revision.index}` : '')
+  return Object.assign(base, { creationStamp, message })
 }
 
 /**

@@ -12,7 +12,9 @@ import {
   findDecidingAttempt,
   hasEnded,
   hasFailedWaiting,
+  formatIdempotencyKey,
   idOf,
+  isContentInDoubt,
   type Lease,
   retainedUntilMs,
   splitKey,
@@ -113,6 +115,8 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     awaited: progressToWire(task, 'before'),
     started: progressToWire(task, 'started'),
     eventCount: extra?.collected?.events.length ?? 0,
+    renewedIdempotencyKey: extra?.revision?.keyIndex ? formatIdempotencyKey(task) : '',
+    contentInDoubt: isContentInDoubt(task),
   }
 }
 

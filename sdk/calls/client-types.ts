@@ -106,6 +106,14 @@ export interface ChangeOptions extends NamespaceOptions {
   readonly etag?: string
 }
 
+export interface UpdateTaskOptions extends ChangeOptions {
+  /**
+   * Gives the task a new idempotency key, so that a receiver processes it even if it has processed
+   * an earlier attempt. Defaults to false.
+   */
+  readonly newIdempotencyKey?: boolean
+}
+
 export interface CancelOptions extends ChangeOptions {
   readonly reason?: string
 }
@@ -136,7 +144,7 @@ export interface RetryOptions extends ChangeOptions {
 }
 
 /** Changes to apply before a dead letter runs again. */
-export interface RedriveOptions extends RetryOptions {
+export interface RedriveOptions extends RetryOptions, UpdateTaskOptions {
   readonly payload?: Payload
   /**
    * The media type of the new payload. By default the task keeps its content type if that suits the

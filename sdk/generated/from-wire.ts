@@ -373,6 +373,8 @@ export function taskOf(wire: MessageOutputs['Task']): Task {
     awaited: wire.awaited ? groupProgressOf(wire.awaited) : undefined,
     started: wire.started ? groupProgressOf(wire.started) : undefined,
     eventCount: wire.eventCount,
+    renewedIdempotencyKey: wire.renewedIdempotencyKey,
+    contentInDoubt: wire.contentInDoubt,
   }
 }
 

@@ -2003,6 +2003,16 @@ export interface Task extends Target {
   readonly started: GroupProgress | undefined
   /** The number of events in the payload, if the task is a digest. */
   readonly eventCount: number
+  /**
+   * The idempotency key, if `newIdempotencyKey` has renewed it: the task's id, a plus sign and a
+   * number. It is empty while the key is the task's id.
+   */
+  readonly renewedIdempotencyKey: string
+  /**
+   * True if the payload or target changed after an attempt that may have been processed under the
+   * same idempotency key. A success then does not prove that the present payload was processed.
+   */
+  readonly contentInDoubt: boolean
 }
 
 /** The record of one try to run a task. */

@@ -4,7 +4,7 @@ import { getHeader, type HeaderSource } from './headers.ts'
 
 /** One attempt of a task, received as an HTTP request. */
 export interface Delivery {
-  /** The task's id, the same for all its attempts. */
+  /** The task's id and idempotency key. A renewed key has `+` and a number after the id. */
   readonly id: string
   readonly body: Uint8Array
   readonly contentType: string

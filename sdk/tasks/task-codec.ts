@@ -123,15 +123,19 @@ function mapBytes(map: Readonly<Record<string, string>> | undefined): number {
 }
 
 /** Builds the overrides for a redrive or a manual run. Returns null if nothing is overridden. */
-export function toWireOverrides(options: TaskChanges): TaskOverrides | null {
+export function toWireOverrides(
+  options: TaskChanges & { readonly newIdempotencyKey?: boolean },
+): TaskOverrides | null {
   const { payload, contentType, labels, metadata, queue, priority, webhook, message } = options
   const target = webhook ?? message
   const first = payload ?? contentType ?? labels ?? metadata ?? queue ?? priority ?? target
-  if (first === undefined) return null
+  const { newIdempotencyKey = false } = options
+  if (first === undefined && !newIdempotencyKey) return null
   const given = payload === undefined ? undefined : payloadOf({ payload })
   return {
     payload: given?.payload ?? new Uint8Array(0),
     overridePayload: given !== undefined,
+    newIdempotencyKey,
     contentType: contentType ?? (isTextLikeJson(payload) ? (given?.contentType ?? '') : ''),
     labels: labels ?? {},
     metadata: metadata ?? {},

@@ -8,6 +8,7 @@ import { catalogMutants } from './catalog-mutants.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { codecMutants } from './codec-mutants.ts'
 import { connectionLimitMutants } from './connection-limit-mutants.ts'
+import { contentMutants } from './content-mutants.ts'
 import { countingMutants } from './counting-mutants.ts'
 import { creationIndexMutants } from './creation-index-mutants.ts'
 import { deliveryMutants } from './delivery-mutants.ts'
@@ -40,6 +41,7 @@ export const mutants: readonly Mutant[] = [
   ...clusterMutants,
   ...codecMutants,
   ...connectionLimitMutants,
+  ...contentMutants,
   ...countingMutants,
   ...creationIndexMutants,
   ...deliveryMutants,

@@ -10,7 +10,7 @@ import { type CommandOptions, schedctl } from '../schedctl.ts'
 import type { Method } from '../session.ts'
 import { pairLines, parsePairLines, buildCommandWithPayload } from '../form-input.ts'
 import { findActiveWait } from '../tasks/family.ts'
-import { type Changes, buildOverrides } from '../tasks/task-actions.ts'
+import { type Changes, newKeyField, buildOverrides } from '../tasks/task-actions.ts'
 
 export interface BulkKind {
   /** The verb on the button, such as "Cancel". */
@@ -158,7 +158,8 @@ export const label: BulkKind = {
 /**
  * Reads the changes to make to dead letters before they are retried. Empty fields change nothing.
  */
-const readChanges = ({ url, host, payload, queue }: Values): Changes => ({
+const readChanges = ({ url, host, payload, queue, newKey }: Values): Changes => ({
+  newKey: newKey || undefined,
   host: host || undefined,
   url: url || undefined,
   payload: payload || undefined,
@@ -193,6 +194,7 @@ export const retry: BulkKind = {
         url,
         toQueue,
         overwrite,
+        newKey: Boolean(values['newKey']),
       })
     },
   },
@@ -233,6 +235,7 @@ export const fixFields: readonly Field[] = [
     isFor: ({ host, url, payload }) => Boolean(host || url || payload),
     section: fix.section,
   },
+  { ...newKeyField, section: fix.section },
 ]
 
 export const purge: BulkKind = {

@@ -124,6 +124,8 @@ function renderDetails(task: Task, route: Route): ComponentChildren {
     ['Concurrency key', task.concurrencyKey],
     ['Ordering key', task.orderingKey],
     ['Dedupe key', task.dedupe?.key],
+    ['Idempotency key', task.renewedIdempotencyKey],
+    ['In doubt', task.contentInDoubt && 'The receiver may have kept an earlier payload.'],
     ['Shard', task.shard],
   ])
 }

@@ -146,7 +146,7 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
   const { namespace, taskId = '', target, queue = '' } = task
   const isFailed = task.state === 'TASK_STATE_FAILED'
   const text = payloadText(task.payload)
-  const initial = { url: target?.webhook?.url ?? '', payload: text ?? '', queue }
+  const initial = { url: target?.webhook?.url ?? '', payload: text ?? '', queue, newKey: '' }
   const fields: Field[] = [
     {
       name: 'url',
@@ -157,6 +157,7 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
     },
     { name: 'payload', label: 'Payload', isLong: true, isFor: () => text !== undefined },
     { name: 'queue', label: 'Queue', suggestions: queues, isRequired: true },
+    { ...newKeyField, isFor: () => (task.attemptCount ?? 0) > 0 },
   ]
   const changesOf = (values: Values): Changes =>
     Object.fromEntries(
@@ -170,17 +171,20 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
     initial,
     command(values) {
       const { url, payload, queue: to } = changesOf(values)
+      const newKey = Boolean(values['newKey'])
       if (isFailed)
         return buildCommandWithPayload(payload, 'dlq redrive', [taskId], {
           namespace,
           url,
           toQueue: to,
+          newKey,
         })
       if (Object.keys(changesOf(values)).length === 0) return ''
       return buildCommandWithPayload(payload, 'task update', [taskId], {
         namespace,
         url,
         queue: to,
+        newKey,
       })
     },
     send: (values, requestId) =>
@@ -188,16 +192,26 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
   }
 }
 
+export const newKeyField: Field = {
+  name: 'newKey',
+  label: 'Renew the idempotency key',
+  help: 'A receiver then does the work even if it has processed an earlier attempt.',
+  type: 'checkbox',
+}
+
 export interface Changes {
+  readonly newKey?: string | undefined
   readonly url?: string | undefined
   readonly host?: string | undefined
   readonly payload?: string | undefined
   readonly queue?: string | undefined
 }
 
-export function buildOverrides({ url, host, payload, queue }: Changes): object | undefined {
-  if ((url ?? host ?? payload ?? queue) === undefined) return undefined
+export function buildOverrides(changes: Changes): object | undefined {
+  const { url, host, payload, queue, newKey } = changes
+  if ((url ?? host ?? payload ?? queue ?? newKey) === undefined) return undefined
   return {
+    ...(newKey && { newIdempotencyKey: true }),
     ...(host !== undefined && { host: host.trim() }),
     ...(url !== undefined && { target: { webhook: { url: url.trim() } } }),
     ...(payload !== undefined && { payload: toBase64(payload), overridePayload: true }),
@@ -225,8 +239,14 @@ async function update(task: Task, changes: Changes, requestId: string): Promise<
     ...(queue !== undefined && { queue: queue.trim() }),
   }
   const updateMask = Object.keys(fields).join()
-  if (updateMask === '') return 'Nothing was changed.'
-  await patch(pathOf(task), { task: { ...fields, etag: task.etag }, updateMask, requestId })
+  const renewal = changes.newKey ? { newIdempotencyKey: true } : undefined
+  if (updateMask === '' && renewal === undefined) return 'Nothing was changed.'
+  await patch(pathOf(task), {
+    task: { ...fields, etag: task.etag },
+    updateMask,
+    requestId,
+    ...renewal,
+  })
   return 'Task saved.'
 }
 

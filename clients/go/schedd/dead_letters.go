@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"net/http"
+	"slices"
 )
 
 // DeadLetters reads failed tasks and runs them again. [Tasks.Delete] discards one.
@@ -21,8 +22,15 @@ func (d DeadLetters) Get(ctx context.Context, taskID string) (*DeadLetter, error
 	return fetch[DeadLetter](ctx, d.client, r, "deadLetter")
 }
 
-// Redrive runs a dead letter again, under its id and with fresh retry limits. It takes [WithEtag].
+// Redrive runs a dead letter again, under its id and with fresh retry limits. It takes [WithEtag]
+// and [NewIdempotencyKey].
 func (d DeadLetters) Redrive(ctx context.Context, taskID string, options ...Option) (*Task, error) {
+	options = slices.Clone(options)
+	for i, option := range options {
+		if option.field == newKeyField {
+			options[i] = Option{"overrides", object{newKeyField: true}}
+		}
+	}
 	r := d.client.newRequest(http.MethodPost, "deadLetters", nil, options...).on(taskID, ":redrive")
 	return fetch[Task](ctx, d.client, r, "task")
 }

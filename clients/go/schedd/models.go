@@ -150,6 +150,12 @@ type Task struct {
 	Started *GroupProgress
 	// The number of events in the payload, if the task is a digest.
 	EventCount int
+	// The idempotency key, if `new_idempotency_key` has renewed it: the task's id, a plus sign and
+	// a number. It is empty while the key is the task's id.
+	RenewedIdempotencyKey string
+	// True if the payload or target changed after an attempt that may have been processed under the
+	// same idempotency key. A success then does not prove that the present payload was processed.
+	ContentInDoubt bool
 	// Set by Create if the same request id or dedupe key had made the task before.
 	Existing bool `api:"-"`
 }

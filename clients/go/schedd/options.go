@@ -38,6 +38,12 @@ func AllowExisting() Option { return Option{"allowExisting", true} }
 // CancelTasks makes the deletion of a schedule cancel its unfinished tasks.
 func CancelTasks() Option { return Option{"cancelTasks", true} }
 
+// NewIdempotencyKey makes an update or a redrive renew the task's idempotency key, so that a
+// receiver processes the task even if it has processed an earlier attempt.
+func NewIdempotencyKey() Option { return Option{newKeyField, true} }
+
+const newKeyField = "newIdempotencyKey"
+
 // chooseRequestID returns the caller's request id, or a new one.
 func chooseRequestID(options []Option) string {
 	for _, option := range options {

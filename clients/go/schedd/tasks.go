@@ -62,7 +62,8 @@ func (t Tasks) Attempts(ctx context.Context, id string) iter.Seq2[*Attempt, erro
 }
 
 // Update changes the fields that the mask names, such as "priority" or "labels.team", to their
-// values in task. With a nil mask, it changes those that are not zero.
+// values in task. With a nil mask, it changes those that are not zero. It takes
+// [NewIdempotencyKey].
 func (t Tasks) Update(ctx context.Context, task Task, mask []string, options ...Option) (*Task, error) {
 	// Clearing the time would make the task due at once. A variable that is zero by mistake must
 	// not make a task run early.

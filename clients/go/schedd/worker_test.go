@@ -105,6 +105,11 @@ func TestDeadLetterIsRedriven(t *testing.T) {
 	equal(t, must(client.DeadLetters.Get(ctx, "a")).Attempts[0].Error.Message, "no such user")
 	must(client.DeadLetters.Redrive(ctx, "a"))
 	equal(t, string(waitFor(t, client, "a").Result.Data), "a")
+
+	must(client.Tasks.Create(ctx, Task{ID: "b", Target: ToWorker("any")}))
+	waitFor(t, client, "b")
+	renewed := must(client.DeadLetters.Redrive(ctx, "b", NewIdempotencyKey()))
+	equal(t, string(waitFor(t, client, "b").Result.Data), renewed.RenewedIdempotencyKey)
 }
 
 func TestTaskWhoseIDIsDotsIsReported(t *testing.T) {

@@ -283,7 +283,8 @@ class LiveTest(unittest.TestCase):
             self.assertEqual(letters.get("a").reason, "PERMANENT_ERROR")
             (attempt,) = tasks.attempts("a")
             self.assertIn("raise NonRetryableError", attempt.error.stack if attempt.error else "")
-            letters.redrive("a", payload="new")
+            redriven = letters.redrive("a", payload="new", new_idempotency_key=True)
+            self.assertRegex(redriven.renewed_idempotency_key, r"^a\+\d+$")
             tasks.retry("b")
             for operation in (
                 letters.redrive_all(task_id_prefix="c"),

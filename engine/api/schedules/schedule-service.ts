@@ -39,6 +39,7 @@ import {
 } from '../request/shard-calls.ts'
 import { required } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
+import { listRunWarnings } from '../tasks/content-warnings.ts'
 import { describeInFlightAttempt } from '../tasks/task-calls.ts'
 import { sha256Hex } from '../tasks/task-extras.ts'
 import { assertDiskHasRoom } from '../request/disk-admission.ts'
@@ -397,7 +398,7 @@ async function tryUpdate(
       buildScheduleReply(context, requireWrittenSchedule(written), true, call),
     ),
     inFlightAttempt: await readInFlightAttempt(context, written, call),
-    warnings,
+    warnings: [...warnings, ...listRunWarnings(requireAccepted(written))],
   }
 }
 

@@ -26,6 +26,7 @@ import {
   writeTask,
 } from './task-calls.ts'
 import { parseDueTime, readRequestTime } from './task-input.ts'
+import { listContentWarnings } from './content-warnings.ts'
 import { admitOverrides, withOverrides } from './task-overrides.ts'
 
 /** The maximum number of records that each shard scans for one page. */
@@ -91,11 +92,14 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
       if (overrides !== null) {
         const { task } = await readTask(context, request, call)
         const definition = withOverrides(task.definition, overrides)
-        command = { ...retry, expectedVersion: etag || task.version, definition }
+        const renewsKey = overrides.newIdempotencyKey || undefined
+        command = { ...retry, expectedVersion: etag || task.version, definition, renewsKey }
       }
       const written = await writeTask(context, name, command, call)
       const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === 0
-      if (!lostRace || attempt >= updateTriesMax) return { task: buildChangeReply(written).task }
+      if (lostRace && attempt < updateTriesMax) continue
+      const warnings = listContentWarnings('overrides.payload', written.task)
+      return { task: buildChangeReply(written).task, warnings }
     }
   },
 }

@@ -1,6 +1,7 @@
 // Guards a bulk redrive (a retry of many failed tasks) against overrides that would replace
 // different URLs, hosts or payloads with a single one. The old values would be lost, and the
-// mistake might go unnoticed: a refund that is sent to the invoice endpoint may well succeed.
+// mistake might go unnoticed: a refund that is sent to the invoice endpoint may well succeed. The
+// same scan finds tasks whose new content a receiver may drop as a repeat.
 
 import type { RaftGroupId } from '#base/brand'
 import { Violations } from '#engine/kernel/violations'
@@ -8,12 +9,14 @@ import { decodeSpec, type Spec } from '#engine/shard/codec/task-spec'
 import type { DeadCursor } from '#engine/shard/query/dead-letters'
 import { toPathPattern, targetOf } from '#engine/shard/query/failure-cause'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
+import { hasSameContent, idOf, mayKeyBeUsed, type TaskRecord } from '#machine'
 import type { CallContext, ShardContext } from '../request/context.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 import type { Warning } from '../request/warnings.ts'
 import { scanLimitPerShard } from './newest-order.ts'
-import type { Overrides } from './task-overrides.ts'
+import { buildUsedKeyWarning } from './content-warnings.ts'
+import { type Overrides, withOverrides } from './task-overrides.ts'
 
 /** The number of dead letters to request per call. A shard returns fewer if payloads are large. */
 const pageSize = 500
@@ -74,11 +77,16 @@ export async function checkDifferences(
     ...(overrides.target?.webhook ? [paths, urls] : []),
     ...(overrides.host === '' ? [] : [hosts]),
     ...(overrides.overridePayload ? [payloads] : []),
-  ]
-  if (aspects[0] === undefined || onDifference === 'ON_DIFFERENCE_OVERWRITE') return []
+  ].filter(() => onDifference !== 'ON_DIFFERENCE_OVERWRITE')
+  const changesContent = overrides.overridePayload || overrides.host !== '' || !!overrides.target
+  const reusesKeys = changesContent && !overrides.newIdempotencyKey
+  if (aspects.length === 0 && !reusesKeys) return []
+  let doubtful: TaskRecord | undefined
   // Keep at most two values per aspect, which is enough to prove a difference.
   const seen = new Map(aspects.map((aspect) => [aspect, new Set<string>()]))
-  const note = (spec: Spec): void => {
+  const note = (task: TaskRecord): void => {
+    if (reusesKeys && doubtful === undefined && wouldBeInDoubt(task, overrides)) doubtful = task
+    const spec = decodeSpec(task.definition.spec)
     for (const [{ valueOf }, values] of seen) if (values.size < 2) values.add(valueOf(spec))
   }
   const areWhole = await onEveryShard(context, call, (shard, deadlineMs) =>
@@ -95,9 +103,15 @@ export async function checkDifferences(
     }
   }
   v.check()
-  if (areWhole.every(Boolean)) return [...warnings.values()]
+  if (doubtful) warnings.set('key', buildUsedKeyWarning('overrides.payload', idOf(doubtful.key)))
+  if (aspects[0] === undefined || areWhole.every(Boolean)) return [...warnings.values()]
   const message = 'overwrites older tasks that were not compared: only the newest were'
   return [...warnings.values(), { code: 'NOT_ALL_COMPARED', field: aspects[0].field, message }]
+}
+
+function wouldBeInDoubt(task: TaskRecord, overrides: Overrides): boolean {
+  const { definition } = task
+  return mayKeyBeUsed(task) && !hasSameContent(definition, withOverrides(definition, overrides))
 }
 
 /** Scans the shard's matching dead letters up to a limit, and returns whether it saw them all. */
@@ -105,14 +119,14 @@ async function scanDeadLetters(
   context: ShardContext,
   { namespace, filter }: Redrive,
   { shard, deadlineMs }: { readonly shard: RaftGroupId; readonly deadlineMs: number },
-  note: (spec: Spec) => void,
+  note: (task: TaskRecord) => void,
 ): Promise<boolean> {
   const queue = filter.queues?.length === 1 ? (filter.queues[0] ?? '') : ''
   const query = { namespace, queue, filter, limit: pageSize, scanMax: pageSize, stale: false }
   let from: DeadCursor | undefined
   for (let left = scanLimitPerShard(context.shardCount()); left > 0; left -= pageSize) {
     const page = await context.router.call(shard, 'deadLetters', { ...query, from }, deadlineMs)
-    for (const task of page.tasks) note(decodeSpec(task.definition.spec))
+    for (const task of page.tasks) note(task)
     if (page.next === undefined) return true
     from = page.next
   }

@@ -18,6 +18,8 @@ export function mergeTask(
     readonly current: TaskDefinition
     readonly changes: WireTask
     readonly mask: readonly string[]
+    /** If true, an update that names no field is valid. */
+    readonly mayBeEmpty?: boolean
     /** Fills in the fields that a task leaves unset. */
     readonly inherit?: (task: WireTask) => WireTask
   },
@@ -25,6 +27,7 @@ export function mergeTask(
   const v = new Violations()
   const { changes, mask, current: before } = options
   const change = { message: 'Task', current, changes, mask } as const
+  if (options.mayBeEmpty === true && maskPaths(change).length === 0) return before
   let merged = mergeMasked(v, change)
   const named = new Set(maskPaths(change).map((path) => camelCase(path.split('.')[0] ?? '')))
   // A new delay replaces the time. Naming both is a contradiction, which the parser reports.

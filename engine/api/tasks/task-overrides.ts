@@ -73,6 +73,8 @@ export async function admitOverrides(
   await resolveSecrets(context, { namespace, secrets }, { violations: v, path }, call)
   v.check()
   if (overrides?.host) assertFeatureEnabled(context, 'failureCauses', `${path}host`)
+  if (overrides?.newIdempotencyKey)
+    assertFeatureEnabled(context, 'newKeys', `${path}new_idempotency_key`)
   if (!overrides?.queue) return
   const destination = { namespace, queue: overrides.queue }
   await resolveReferences(context, [destination], call)
@@ -89,10 +91,15 @@ export function encodeOverrides(overrides: Overrides | null): { overrides?: Uint
 /** Applies an operation's stored overrides, or returns undefined if it has none. */
 export function withStoredOverrides(
   definition: TaskDefinition,
-  { details }: OperationRequest,
+  request: OperationRequest,
 ): TaskDefinition | undefined {
-  if (!(details['overrides'] instanceof Uint8Array)) return undefined
-  return withOverrides(definition, apiCodec('TaskOverrides').decode(details['overrides']))
+  const overrides = readStoredOverrides(request)
+  return overrides && withOverrides(definition, overrides)
+}
+
+export function readStoredOverrides({ details }: OperationRequest): Overrides | undefined {
+  const stored = details['overrides']
+  return stored instanceof Uint8Array ? apiCodec('TaskOverrides').decode(stored) : undefined
 }
 
 /** Applies overrides that have already been validated. */

@@ -16,6 +16,7 @@ import type { CallContext } from '../request/context.ts'
 import { splitBySize } from '../request/entry-size.ts'
 import type { Methods } from '../request/methods.ts'
 import {
+  assertFeatureEnabled,
   deadlineOf,
   buildCommandGuards,
   isRefused,
@@ -51,6 +52,7 @@ import {
 } from './task-defaults.ts'
 import { readRequestTime } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
+import { buildUsedKeyWarning, listContentWarnings } from './content-warnings.ts'
 import { sqsWarnings } from './sqs-warnings.ts'
 import { taskWarnings } from './task-warnings.ts'
 import { addedSecrets } from './webhook-references.ts'
@@ -88,7 +90,10 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     const write = { shard: created.name.shard, tasks: [created], returnTasks: true }
     const result = defined((await create(context, write, call))[0], 'the task has a result')
     if (!('task' in result)) throw result.error
-    return { task: result.task, existing: result.existing, deleted: result.deleted, warnings }
+    const { task: shown, existing, deleted } = result
+    if (!shown?.contentInDoubt) return { task: shown, existing, deleted, warnings }
+    const doubt = buildUsedKeyWarning('task.payload', shown.taskId)
+    return { task: shown, existing, deleted, warnings: [...warnings, doubt] }
   },
 
   async BatchCreateTasks(context, request, call) {
@@ -163,6 +168,8 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       checkReferences(context, { namespace, queue: to.queue }, { violations: v, path: 'task.' })
       v.check()
     }
+    const renewsKey = request.newIdempotencyKey || undefined
+    if (renewsKey) assertFeatureEnabled(context, 'newKeys', 'new_idempotency_key')
     if (!request.validateOnly) context.quotas.admitChanges(namespace)
     for (let attempt = 1; ; attempt += 1) {
       const read = await readTask(context, changes, call)
@@ -173,6 +180,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
         current,
         changes,
         mask: request.updateMask?.paths ?? [],
+        mayBeEmpty: request.newIdempotencyKey,
         jitter: { stableKey: key, random: context.random },
         inherit: (task) =>
           inherit(context, namespace, withJobFallbacks(context.view, namespace, task)),
@@ -195,7 +203,8 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
       await context.quotas.admitPayload(namespace, readPayloadLength(spec) - payloadBytes, call)
       const expectedVersion = etag ?? read.task.version
       const command = { type: 'UpdateTask', key, expectedVersion, definition, requestHash } as const
-      const written = await writeTask(context, name, command, call)
+      const written = await writeTask(context, name, { ...command, renewsKey }, call)
+      warnings.push(...listContentWarnings('task.payload', written.task))
       const lostRace = isRefused(written.outcome, 'VERSION_MISMATCH') && etag === undefined
       if (!lostRace || attempt >= updateTriesMax) return { ...buildChangeReply(written), warnings }
     }

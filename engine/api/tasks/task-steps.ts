@@ -44,7 +44,12 @@ import { parseTaskFilter, timeFields } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { checkDifferences } from './redrive-differences.ts'
 import { buildCancelCommand } from './task-actions.ts'
-import { admitOverrides, encodeOverrides, withStoredOverrides } from './task-overrides.ts'
+import {
+  admitOverrides,
+  encodeOverrides,
+  readStoredOverrides,
+  withOverrides,
+} from './task-overrides.ts'
 
 /** The maximum number of records that one page scans, whether or not they match. */
 const scanPerPageMax = 5_000
@@ -289,11 +294,14 @@ export const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => 
   // A task that failed because of its dependencies resumes automatically when they are redriven.
   if (task.state !== 'FAILED' || task.endReason === 'DEPENDENCY_FAILED') return undefined
   if (isKnownDone(task)) return undefined
+  const overrides = readStoredOverrides(request)
   // The version keeps a repeated command from redriving a task that has failed again.
   const expectedVersion = task.version
-  const definition = withStoredOverrides(task.definition, request)
   const retry = { key: task.key, expectedVersion, fireAtMs: nowMs, requestHash: 0 }
-  return { type: 'RetryTask', ...retry, ...(definition && { definition }) }
+  if (overrides === undefined) return { type: 'RetryTask', ...retry }
+  const definition = withOverrides(task.definition, overrides)
+  const renewsKey = overrides.newIdempotencyKey || undefined
+  return { type: 'RetryTask', ...retry, definition, renewsKey }
 }
 
 const labelsCommand: CommandFor<TaskRecord> = (task, request) => {

@@ -7,7 +7,13 @@ import type { Output } from '#engine/kernel/wire-types'
 import { progressToWire } from '#engine/shard/family-output'
 import { leaseToWire, taskToWire } from '#engine/shard/task-output'
 import type { TaskTracer } from '#engine/shard/task-tracer'
-import { countedAttempts, idOf, limits, namespaceOf, type TaskRecord } from '#machine'
+import {
+  countedAttempts,
+  formatIdempotencyKey,
+  limits,
+  namespaceOf,
+  type TaskRecord,
+} from '#machine'
 import { findReportedWait } from '../tasks/awaited-tasks.ts'
 import { countLostWorkers } from './lost-workers.ts'
 import { readFormOfTask } from './worker-versions.ts'
@@ -18,7 +24,7 @@ export function buildAssignment(
   clockMs: number,
   { tracer, view }: { readonly tracer?: TaskTracer | undefined; readonly view?: ResourceView } = {},
 ): Output<'WorkerAssignment'> {
-  const { lease, definition, key } = task
+  const { lease, definition } = task
   const { maxAttempts } = definition.retry
   const isOnce = definition.guarantee === 'AT_MOST_ONCE'
   const own = taskToWire(task, { shard, clockMs, full: true, isForReceiver: true })
@@ -29,7 +35,7 @@ export function buildAssignment(
     task: traceContext === undefined ? wire : { ...wire, traceContext },
     attempt: lease === undefined ? null : { ...leaseToWire(lease), cancelRequested: false },
     // For a schedule's run, the task id consists of the schedule's id and the scheduled time.
-    idempotencyKey: idOf(key),
+    idempotencyKey: formatIdempotencyKey(task),
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
     lostWorkerCount: countLostWorkers(task),
     inputForm: '',

@@ -260,7 +260,7 @@ export class PendingPublish implements RunningAttempt {
 function buildMessageHeaders(attempt: MessageAttempt): Record<string, string> {
   const { message, scheduleId } = attempt
   const headers: Record<string, string> = {
-    'idempotency-key': attempt.taskId,
+    'idempotency-key': attempt.renewedKey ?? attempt.taskId,
     'task-attempt': `${attempt.attempt}`,
     'task-fencing-token': `${attempt.token}`,
     'scheduled-time': formatInstant(attempt.scheduledMs),
@@ -283,7 +283,7 @@ function buildMessageHeaders(attempt: MessageAttempt): Record<string, string> {
  * namespaces may share a stream. A task without a stamp has the id that older versions send, so
  * that its retry is dropped after an upgrade too. Names have no slash, so the forms cannot collide.
  */
-function buildDeduplicationId({ namespace, taskId, creationStamp }: MessageAttempt): string {
+export function buildDeduplicationId({ namespace, taskId, creationStamp }: MessageAttempt): string {
   const key = joinKey(namespace, taskId)
   if (creationStamp !== undefined) return `${key}/${creationStamp}`
   return namespace === defaultNamespace ? taskId : key

@@ -133,7 +133,7 @@ class RabbitmqPublisher implements Publisher {
       routingKey,
       mandatory: true,
       durable: !transient,
-      messageId: taskId,
+      messageId: headers['idempotency-key'] ?? taskId,
       appId: 'schedd',
       headers,
       ...(contentType === '' ? {} : { contentType }),

@@ -48,8 +48,8 @@ export function buildWebhookHeaders(
   wallMs: number,
   keys: readonly SigningKey[] = noKeys,
 ): string[] | string {
-  const { taskId, webhook } = attempt
-  const id = toMessageId(taskId)
+  const { taskId, renewedKey: idempotencyKey = taskId, webhook } = attempt
+  const id = toMessageId(idempotencyKey)
   const timestamp = formatUnixSeconds(wallMs)
   const headers = [
     'user-agent',
@@ -61,7 +61,7 @@ export function buildWebhookHeaders(
     // The key is the same for all attempts. For a run of a schedule, the task id consists of the
     // schedule's id and the nominal time.
     'idempotency-key',
-    taskId,
+    idempotencyKey,
     'task-attempt',
     `${attempt.attempt}`,
     'task-fencing-token',

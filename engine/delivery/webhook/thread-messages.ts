@@ -93,6 +93,7 @@ export type StartFields = [
   trace: [traceparent: string, tracestate: string] | null,
   awaited: string | null,
   connectionsMax: number | null,
+  renewedKey: string | null,
 ]
 
 export type Order = CutFields | StartFields
@@ -148,6 +149,7 @@ export function toStartFields(
     trace === undefined ? null : [trace.traceparent, trace.tracestate],
     attempt.awaited ?? null,
     attempt.connectionsMax ?? null,
+    attempt.renewedKey ?? null,
   ]
 }
 
@@ -156,6 +158,7 @@ export function fromStartFields(f: StartFields, trust: LeaseDeadline | undefined
   return {
     namespace: f[3],
     taskId: f[4],
+    renewedKey: f[17] ?? undefined,
     attempt: f[5],
     maxAttempts: f[6],
     token: f[7],

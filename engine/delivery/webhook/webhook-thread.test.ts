@@ -271,3 +271,10 @@ test('a stray error breaks off the attempts in flight, and a new thread takes ov
   await thread.stop(600_000)
   assert.equal((await last).outcome, 'BROKEN_OFF', 'a crash does not hold up a stop')
 })
+
+test('a renewed key replaces the id in both headers by which receivers drop repeats', async (t) => {
+  const server = await receiver(t)
+  await report(startThread(t), { ...attemptOn(server.url), renewedKey: 'a.b+7' })
+  const expected = { 'idempotency-key': 'a.b+7', 'webhook-id': 'a%2Eb+7' }
+  assert.partialDeepStrictEqual({ ...server.seen[0]?.headers }, expected)
+})

@@ -63,11 +63,12 @@ export function isKnownDone(task: TaskRecord): boolean {
 }
 
 /**
- * Returns whether the task's content may have been replaced since the attempt. A debounced edit
- * gives a retrying task new content, and restarts its attempt count and its age. If a success of
- * the old content completed the task, that edit would never be delivered.
+ * Returns whether the task's content may have been replaced since the attempt ended. If a
+ * success of the old content completed the task, the new content would never be delivered.
  */
-function mayHaveHadOtherContent({ extra }: TaskRecord, { attempt }: AttemptRecord): boolean {
+function mayHaveHadOtherContent({ extra }: TaskRecord, { attempt, token }: AttemptRecord): boolean {
+  if (token <= (extra?.revision?.outdatedToken ?? 0)) return true
+  // Before feature level 13 a debounced edit left no revision, but restarted the count and the age.
   if (extra?.reservation === undefined) return false
   return extra.agesFromMs !== undefined && attempt <= extra.attemptsBefore
 }

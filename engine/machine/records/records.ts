@@ -365,6 +365,22 @@ export interface TaskExtra {
   readonly slot?: (typeof slotStates)[number] | undefined
   readonly cancelMark?: CancelMark | undefined
   readonly snoozed?: SnoozedAttempt | undefined
+  readonly revision?: Revision | undefined
+}
+
+/**
+ * The last change of a task's target, payload or idempotency key that followed an attempt
+ * (revisions.ts). Log indexes name the changes, because a restored cluster never repeats them.
+ */
+export interface Revision {
+  /** The log index of the change. */
+  readonly index: number
+  /** The log index at which the idempotency key was last renewed, or 0 if it never was. */
+  readonly keyIndex: number
+  /** The token of the last attempt that had ended before the change, or 0 if none had. */
+  readonly outdatedToken: number
+  /** True if the key may have been used before a restore, or by a task that this one replaced. */
+  readonly hasLostAttempts: boolean
 }
 
 /**

@@ -30,6 +30,7 @@ import {
   withRequest,
 } from '../tasks/idempotency.ts'
 import { putBackSchedule } from '../dispatch/leader-view.ts'
+import { isContentInDoubt, reviseTask } from '../tasks/revisions.ts'
 import { isRuleActive } from '../level.ts'
 import { keepsPause } from '../pause-rule.ts'
 import { limits } from '../limits.ts'
@@ -260,6 +261,7 @@ interface Changed {
   readonly changedCount: number
   readonly inFlightAttempt?: number
   readonly inFlightTask?: string
+  readonly doubtfulTask?: string
 }
 
 /**
@@ -275,9 +277,8 @@ function updateRuns(state: State, schedule: ScheduleRecord, template: TaskDefini
     const mayBeRetried = task.definition.guarantee === 'AT_LEAST_ONCE'
     if (!isWaiting(task) && !(mayBeRetried && isRuleActive(state, 'retriesTakeTemplate'))) continue
     const { fireAtMs } = task.definition
-    changeTask(state, task, task.state, (t) => {
-      t.definition = { ...template, fireAtMs }
-    })
+    changeTask(state, task, task.state, (t) => reviseTask(state, t, { ...template, fireAtMs }))
+    if (isWaiting(task) && isContentInDoubt(task)) changed = { doubtfulTask: task.key, ...changed }
     changed = { ...changed, changedCount: changed.changedCount + 1 }
   }
   return changed

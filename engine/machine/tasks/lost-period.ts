@@ -117,6 +117,10 @@ export function mayHaveStartedChildrenBeforeRestore(
   return line.some((task, at) => stageAt(at) === 'started' && mayHaveRun(state, task))
 }
 
+export function mayHaveRunBeforeRestore(state: State, task: TaskRecord): boolean {
+  return state.lostPeriod !== undefined && mayHaveRun(state, task)
+}
+
 function mayHaveRun(state: State, { number, definition, origin, extra }: TaskRecord): boolean {
   if (extra?.family?.isInDoubt === true) return true
   if (isRestored(state, number)) {

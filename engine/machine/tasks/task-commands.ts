@@ -40,6 +40,7 @@ import {
   withRequest,
 } from './idempotency.ts'
 import { chooseDedupeKey, findOtherHandler } from './job-keys.ts'
+import { hasSucceeded } from '../attempts/late-success.ts'
 import { isRuleActive } from '../level.ts'
 import {
   computeDueMsAfterEdit,
@@ -69,7 +70,7 @@ import {
   setCancelMark,
   type State,
 } from '../state.ts'
-import type { AttemptOutcome } from '../records/states.ts'
+import { buildReplacingRevision, isKeyUnsafe, isRefusal, reviseTask } from './revisions.ts'
 import { dueAtMs, hasEnded, isWaiting, plainTask } from './task-rules.ts'
 import { buildCancelMark, clearCancelMark, findOperationAbove } from '../undo/cancel-marks.ts'
 
@@ -156,22 +157,15 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
   // meant for the old task cannot change the new one.
   const version = task.version + 1
   const requests = withRequest(task.requests, { hash, version, attempt: 0 })
-  insertTask(state, { key, definition, requests, origin: undefined, version })
+  const revision = buildReplacingRevision(state, task, definition)
+  const extra = revision && { ...plainTask, revision }
+  insertTask(state, { key, definition, requests, origin: undefined, version, extra })
   return ok(version)
 }
 
-const refusedOutcomes: readonly AttemptOutcome[] = [
-  'FAILED_RETRYABLE',
-  'FAILED_PERMANENT',
-  'THROTTLED',
-  'TARGET_DISABLED',
-  'NOT_SENT',
-]
-
-/** Returns whether a receiver may have processed the task, and so remembers its idempotency key. */
+/** Returns whether an attempt has succeeded or has had an unknown outcome. */
 function mayHaveArrived({ attempts, endReason }: TaskRecord): boolean {
-  if (endReason === 'OUTCOME_UNKNOWN') return true
-  return attempts.some(({ outcome }) => !refusedOutcomes.includes(outcome))
+  return endReason === 'OUTCOME_UNKNOWN' || !attempts.every(isRefusal)
 }
 
 /**
@@ -216,9 +210,9 @@ function resolveConflict(
       }
       // A task that has started children cannot be edited, because they belong to its old content.
       const isEditable = isWaiting(task) && task.extra?.family?.started === undefined
-      if (createsTaskForLateEdit(reservation) && !isEditable) {
+      if (createsTaskForLateEdit(reservation) && (!isEditable || isKeyUnsafe(state, task))) {
         // A retry of the old content must not arrive after the new task, which takes the key.
-        if (task.state === 'RETRYING') {
+        if (isEditable || task.state === 'RETRYING') {
           cancelNow(state, task, { hash: 0, reason: '', end: 'REPLACED' })
         } else if (!hasEnded(task)) {
           changeTask(state, task, task.state, (t) =>
@@ -284,7 +278,7 @@ function redefine(
   assertDefinition(definition)
   const agesFromMs = nowMs(state)
   changeTask(state, task, task.state, (t) => {
-    t.definition = definition
+    reviseTask(state, t, definition)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     if (resetsRetries) addExtra(t, { attemptsBefore: t.attemptCount, agesFromMs })
     if (isWaiting(t)) t.nextAttemptAtMs = computeDueMsAfterEdit(state, definition)
@@ -295,7 +289,9 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
   const task = state.tasks.read(command.key)
   if (task === undefined) return notFound
   const refused =
-    checkWritePreconditions(task, command) ?? refuseIfMayHaveRunBeforeRestore(state, task)
+    checkWritePreconditions(task, command) ??
+    refuseIfTooLateForNewKey(task, command) ??
+    refuseIfMayHaveRunBeforeRestore(state, task)
   if (refused !== undefined) return refused
   const { definition, requestHash: hash } = command
   const attempt = task.lease?.attempt ?? 0
@@ -303,7 +299,7 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
   const moved = dueAtMs(definition) !== dueAtMs(task.definition)
   if (moved && definition.guarantee === 'AT_LEAST_ONCE') markIfMayHaveRunBeforeRestore(state, task)
   changeTask(state, task, task.state, (t) => {
-    t.definition = definition
+    reviseTask(state, t, definition, command.renewsKey)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     // A retry keeps its time unless the client gives a new one. If an attempt is in flight, the new
     // time applies to the next attempt.
@@ -456,13 +452,14 @@ export function retryTask(state: State, command: RetryTask): Outcome {
     refuseIfDedupeKeyTaken(state, task) ??
     refuseIfAncestorCancelled(state, task) ??
     refuseIfTooManyWait(state, task) ??
+    refuseIfTooLateForNewKey(task, command) ??
     refuseIfStillFailing(task)
   if (refused !== undefined) return refused
   const fireAtMs = chooseRedriveTime(state, task, command)
   const definition = { ...(command.definition ?? task.definition), fireAtMs }
   assertDefinition(definition)
   changeTask(state, task, 'PENDING', (t) => {
-    t.definition = definition
+    reviseTask(state, t, definition, command.renewsKey)
     t.nextAttemptAtMs = computeDueMsAfterEdit(state, definition)
     markRedriven(state, t)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
@@ -490,6 +487,20 @@ export function refuseIfAncestorCancelled(state: State, task: TaskRecord): Outco
   const isSwept = task.extra?.family?.sweep !== undefined
   if (!isSwept && !hasCancelledAncestor(state.tasks, task)) return undefined
   return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'CANCELLED_ABOVE' }
+}
+
+/**
+ * Refuses a new idempotency key if the task could complete without an attempt that carries it: by
+ * the attempt in flight, or by an earlier success after which it only waits for its children.
+ */
+function refuseIfTooLateForNewKey(
+  task: TaskRecord,
+  { renewsKey }: UpdateTask | RetryTask,
+): Outcome | undefined {
+  if (renewsKey !== true) return undefined
+  const { lease, version } = task
+  if (lease !== undefined) return { ok: false, code: 'TASK_IN_FLIGHT', version }
+  return hasSucceeded(task) ? { ok: false, code: 'TASK_DELIVERED', version } : undefined
 }
 
 /** Refuses a redrive that would fail again at once, because too many awaited tasks have failed. */

@@ -48,7 +48,8 @@ test('fields that a newer build added at the end are ignored', () => {
         CreateTask: 8,
         CancelTask: 6,
         GrantLeases: 6,
-        RetryTask: 7,
+        UpdateTask: 6,
+        RetryTask: 8,
         DeleteTask: 8,
         RemoveSchedule: 8,
       }

@@ -67,6 +67,7 @@ const creation = { key: text, definition, requestHash: number }
 const additions = { children: listOf(newChild), seals: flag }
 /** If this is dropped, the command does the same, but its operation cannot be undone. */
 const operation = optional(text, { since: 12, isDroppable: true, none: 0 })
+const renewsKey = optional(flag, { since: 13, none: 0 })
 const removal = {
   requestHash: number,
   memoryMs: number,
@@ -98,7 +99,7 @@ const declared: Declarations = {
     replaces: optional(flag, { since: 10, none: 0 }),
     isJob: optional(flag, { since: 11, isDroppable: true, none: 0 }),
   },
-  UpdateTask: { code: 3, since: 0, ...target, definition, requestHash: number },
+  UpdateTask: { code: 3, since: 0, ...target, definition, requestHash: number, renewsKey },
   CancelTask: {
     code: 4,
     since: 0,
@@ -132,6 +133,7 @@ const declared: Declarations = {
     requestHash: number,
     // This is safe to drop, because below its level the state machine treats every time as chosen.
     isTimeChosen: optional(flag, { since: 11, isDroppable: true, none: 0 }),
+    renewsKey,
   },
   DeleteTask: { code: 23, since: 0, ...target, force: flag, ...removal },
   TouchLeases: {

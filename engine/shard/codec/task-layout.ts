@@ -15,6 +15,7 @@ import {
   namesByCode,
   overrunStages,
   type ReleasedAttempt,
+  type Revision,
   slotStates,
   type SnoozedAttempt,
   type TaskExtra,
@@ -120,7 +121,14 @@ const snoozed = recordLayout<SnoozedAttempt>(3, {
   output: attemptOutput,
 })
 
-const extra = recordLayout<TaskExtra>(14, {
+const revision = recordLayout<Revision>(4, {
+  index: number,
+  keyIndex: number,
+  outdatedToken: number,
+  hasLostAttempts: flag,
+})
+
+const extra = recordLayout<TaskExtra>(15, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -140,6 +148,7 @@ const extra = recordLayout<TaskExtra>(14, {
   slot: optional(oneOf(slotStates, 'slot state'), { since: 11 }),
   cancelMark: optional(cancelMark, { since: 12 }),
   snoozed: optional(snoozed, { since: 12 }),
+  revision: optional(revision, { since: 13 }),
 })
 
 /**

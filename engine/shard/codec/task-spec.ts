@@ -1,6 +1,6 @@
 // Encodes and decodes `TaskDefinition.spec`, which holds a task's target, payload, labels and
-// metadata. The API writes these bytes, delivery and queries read them, and the state machine never
-// looks inside.
+// metadata. The API writes these bytes, delivery and queries read them, and the state machine only
+// compares them.
 
 import type { WireTask } from '#engine/kernel/wire-types'
 import type { TaskDefinition } from '#machine'

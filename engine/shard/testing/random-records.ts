@@ -193,7 +193,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     event: bytes,
     countMax: natural,
   }),
-  UpdateTask: complete({ type: typed('UpdateTask'), ...write, definition }),
+  UpdateTask: complete({ type: typed('UpdateTask'), ...write, definition, renewsKey: maybe(yes) }),
   CancelTask: complete({
     type: typed('CancelTask'),
     ...write,
@@ -217,6 +217,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     fireAtMs: natural,
     definition: maybe(definition),
     isTimeChosen: maybe(yes),
+    renewsKey: maybe(yes),
   }),
   DeleteTask: complete({
     type: typed('DeleteTask'),
@@ -359,6 +360,14 @@ const taskExtra = complete<TaskExtra>({
     complete({ operation: text, state, nextAttemptAtMs: natural, removedCount: natural }),
   ),
   snoozed: maybe(complete({ attempt: natural, token: natural, output })),
+  revision: maybe(
+    complete({
+      index: natural,
+      keyIndex: natural,
+      outdatedToken: natural,
+      hasLostAttempts: fc.boolean(),
+    }),
+  ),
 })
 
 export const task: fc.Arbitrary<TaskRecord> = complete({ ...taskFields, extra: maybe(taskExtra) })

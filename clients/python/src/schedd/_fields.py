@@ -278,6 +278,10 @@ class Overrides(TypedDict, total=False):
     """Replaces the host and port of a webhook's URL, as in `new.example.com:8443`, and its scheme
     too if that is given, as in `https://new.example.com`. Path and query stay. Not together with
     `target`."""
+    new_idempotency_key: bool
+    """If true, a redriven task gets a new idempotency key, so that a receiver processes it even if
+    it has processed an earlier attempt. A new task, such as a triggered run, has a key of its own
+    anyway."""
 
 
 API_NAMES = {

@@ -741,6 +741,12 @@ class Task:
     before the task ends."""
     event_count: int = 0
     """The number of events in the payload, if the task is a digest."""
+    renewed_idempotency_key: str = ""
+    """The idempotency key, if `new_idempotency_key` has renewed it: the task's id, a plus sign and
+    a number. It is empty while the key is the task's id."""
+    content_in_doubt: bool = False
+    """True if the payload or target changed after an attempt that may have been processed under the
+    same idempotency key. A success then does not prove that the present payload was processed."""
 
     def decoded(self) -> Any:
         """Decodes `payload` by its content type, to a JSON value, a string or bytes."""

@@ -148,16 +148,23 @@ class Tasks:
         *,
         etag: Optional[str] = None,
         request_id: Optional[str] = None,
+        new_idempotency_key: bool = False,
         **changes: Unpack[TaskChanges],
     ) -> TaskChange:
-        """Replaces the given fields, each as a whole. None clears any field except the time."""
+        """Replaces the given fields, each as a whole. None clears any field except the time.
+
+        With `new_idempotency_key`, a receiver does not drop the task as a repeat.
+        """
         # Clearing the time would make the task due at once. A variable that is None by mistake must
         # not make a task run early.
         timeless = [key for key in ("at", "delay") if key in changes and changes.get(key) is None]
         if timeless and changes.get("at") is None and changes.get("delay") is None:
             raise invalid_argument(timeless[0], "is None: give a time, leave it out, or call run")
         task = encode_task(TaskChanges, changes)
-        body = {"task": {**task, "etag": etag}, "updateMask": build_update_mask(task)}
+        # Nodes before 0.9.0 refuse the field, even if it is false.
+        renewal = {"newIdempotencyKey": True} if new_idempotency_key else {}
+        mask = None if renewal and not task else build_update_mask(task)
+        body = {"task": {**task, "etag": etag}, "updateMask": mask, **renewal}
         answer = self._calls.write(self._path(task_id), body, request_id, "PATCH")
         return decode(TaskChange, answer)
 
