@@ -253,6 +253,11 @@ export const coverageGoals: readonly CoverageGoal[] = [
   aimAtWorkload('tenants', 16, saw('fair share')),
   aimAtWorkload('takeovers', 2, saw('reported later')),
   aimAtWorkload('digests', 2, saw('digest again')),
+  aimAtWorkload('edits', 16, [
+    ...saw('edit by update', 'edit by redrive', 'edit by bulk redrive', 'edit by replace'),
+    ...saw('edit by debounce', 'edit by template', 'content in doubt', 'key renewed'),
+    ...saw('message revised'),
+  ]),
   aimAtWorkload('groups', 2, [
     ...saw('redriven group', 'abandoned group', 'reused group', 'family cancelled'),
     ...saw('waiter began', 'child started', 'stale start'),

@@ -124,7 +124,7 @@ const peakRuns = 5
 const workerRuns = 7
 /** Another one in seven runs has one of these workloads, in rotation. */
 export const extraKinds = ['lines', 'takeovers', 'tenants'] as const
-/** Of this many runs, one has queues with limits, three have groups or digests, and two jobs. */
+/** Of this many runs, one has limits, one edits, three groups or digests, and two jobs. */
 const limitRuns = 21
 /** `large groups` is not drawn: it takes thousands of tasks and over a minute. */
 export type ExtraKind =
@@ -133,12 +133,14 @@ export type ExtraKind =
   | 'groups'
   | 'large groups'
   | 'digests'
+  | 'edits'
   | 'jobs'
 
 function chooseExtraWorkload(seed: number): ExtraKind | '' {
   if (seed % limitRuns === 2) return 'limits'
   if (seed % limitRuns === 16 || seed % limitRuns === 19) return 'groups'
   if (seed % limitRuns === 20) return 'digests'
+  if (seed % limitRuns === 9) return 'edits'
   if (seed % limitRuns === 12 || seed % limitRuns === 15) return 'jobs'
   if (seed % workerRuns !== 4) return ''
   return extraKinds[Math.floor(seed / workerRuns) % extraKinds.length] ?? ''
@@ -156,7 +158,7 @@ export function drawPlan(seed: number): SimulationPlan {
   const extra = chooseExtraWorkload(seed)
   const isDrawnCalm = prng.range(0, 8) === 0
   // Fairness and timing can be checked only when no faults interfere.
-  const judgesTimes = !['', 'groups', 'digests', 'jobs'].includes(extra)
+  const judgesTimes = !['', 'groups', 'digests', 'edits', 'jobs'].includes(extra)
   const isCalm = isDrawnCalm || extra === 'tenants' || (judgesTimes && seed % 2 === 0)
   const cutsLinks = nodes === 3 && !isCalm && seed % maskRuns === 1
   const hasSpares = nodes > replicationFactor

@@ -25,12 +25,22 @@ export interface Arrival {
   readonly token: number
   readonly node: number
   readonly body: string
+  /** What a receiver or broker that drops repeats sees of the attempt. */
+  readonly envelope?: Envelope
   /** The true times at which the request was sent and received. */
   readonly sentMs: number
   readonly arrivedMs: number
   readonly manner: Manner
   /** The token with which a receiver that answered 202 reports the outcome later. */
   readonly reportToken?: string
+}
+
+export interface Envelope {
+  /** The webhook's URL, or the message's subject. */
+  readonly address: string
+  readonly idempotencyKey: string
+  /** Only a message has this id. */
+  readonly deduplicationId?: string
 }
 
 const nothing = new Uint8Array(0)
@@ -66,6 +76,10 @@ export class Receivers {
     // Tasks with an ordering key retry often, because a retry must block the tasks behind it.
     if (body.startsWith('extra line') && !this.isHealed && this.prng.range(0, 4) === 0) {
       return 'asksForRetry'
+    }
+    // Content is at risk when it changes after an attempt whose outcome is unknown.
+    if (body.startsWith('extra edit') && !this.isHealed) {
+      return this.prng.pick(['answers', 'losesAnswer', 'losesAnswer', 'unreachable', 'refuses'])
     }
     if (body.startsWith('extra member doomed')) return 'refuses'
     if (/extra (member|event)/.test(body) && !this.isHealed && this.prng.range(0, 3) === 0) {

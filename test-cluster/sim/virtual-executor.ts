@@ -5,8 +5,16 @@
 import type { Clock } from '#base/clock'
 import type { ReportedAttempt } from '#engine/catalog/secrets/report-tokens'
 import type { Attempt, AttemptReport, Executor, RunningAttempt } from '#engine/delivery/attempt'
+import { buildDeduplicationId } from '#engine/delivery/brokers/pending-publish'
 import { mayBeSent } from '#engine/delivery/lease-deadline'
-import { type Arrival, keyOf, type Manner, type Receivers, buildReport } from './receivers.ts'
+import {
+  type Arrival,
+  type Envelope,
+  keyOf,
+  type Manner,
+  type Receivers,
+  buildReport,
+} from './receivers.ts'
 
 /** What the executor needs of its simulation. */
 export interface ExecutorContext {
@@ -123,6 +131,7 @@ export class VirtualExecutor implements Executor {
       token: attempt.token,
       node: this.node,
       body: bodyOf(attempt),
+      envelope: readEnvelope(attempt),
       sentMs,
       arrivedMs: this.sim.trueMs(),
       manner,
@@ -173,6 +182,14 @@ export class VirtualExecutor implements Executor {
     if (running.wasSent) this.finish(running, 'losesAnswer')
     else if (!running.isDone) this.notSent(running, why)
   }
+}
+
+function readEnvelope(attempt: Attempt): Envelope {
+  const idempotencyKey = attempt.renewedKey ?? attempt.taskId
+  if (attempt.webhook !== undefined) return { address: attempt.webhook.url, idempotencyKey }
+  const { destination } = attempt.message
+  const address = destination.type === 'NATS' ? destination.subject : ''
+  return { address, idempotencyKey, deduplicationId: buildDeduplicationId(attempt) }
 }
 
 function bodyOf(attempt: Attempt): string {

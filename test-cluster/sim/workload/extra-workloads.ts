@@ -2,6 +2,7 @@
 
 import type { ExtraKind, SimulationPlan } from '../plan.ts'
 import { Digests } from './digests.ts'
+import { Edits } from './edits.ts'
 import { Groups, type Script } from './groups.ts'
 import { Jobs } from './jobs.ts'
 import { Limited } from './limited.ts'
@@ -29,6 +30,7 @@ const factories: Readonly<
   'large groups': (_, sight) => new Groups(sight, ['retained', 'swept', 'swept']),
   jobs: (_, sight) => new Jobs(sight),
   digests: (_, sight) => new Digests(sight),
+  edits: (_, sight) => new Edits(sight),
 }
 
 export function createExtraWorkload(
