@@ -233,8 +233,8 @@ async function crowdSilentBroker(t: TestContext, kafka: Kafka): Promise<void> {
   const step = await held.promise
   relay.onStep = undefined
   const waiting = countTo(100).map((key) => send(key))
-  await send('queued before the broker counts as slow', ['crowded'])
-  await send('offered after that', ['crowded'])
+  await send('queued before the broker counts as slow', ['postponed'])
+  await send('offered after that', ['postponed'])
   step.forward()
   await Promise.all([first, ...waiting])
   await send('last')

@@ -3,11 +3,16 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { startNats } from '../servers/nats.ts'
+import { jetstreamManager } from '@nats-io/jetstream'
+import { connect } from '@nats-io/transport-node'
+import { eventually } from '../rig/cluster-fixture.ts'
+import { type NatsCluster, startNats, startNatsCluster } from '../servers/nats.ts'
 import { serverFor } from '../servers/server-for.ts'
+import { withColdCache } from '../servers/tool-cache.ts'
 import { startNatsBroker } from './brokers.ts'
 import { type Delivery, formatOutcome, patientDeliveryTo, testConnection } from './delivery.ts'
 import { runFailureSuite } from './failure-suite.ts'
+import { assertVerdict, type Verdict } from './verdicts.ts'
 
 const guest = { type: 'basic', username: 'guest', password: 'guest' } as const
 const to = (subject: string) => ({ type: 'NATS', subject }) as const
@@ -23,8 +28,6 @@ authorization { users: [
 async function started(t: TestContext): Promise<Delivery | undefined> {
   const server = await serverFor(t, () => startNats([], configuration))
   if (server === undefined) return undefined
-  const { connect } = await import('@nats-io/transport-node')
-  const { jetstreamManager } = await import('@nats-io/jetstream')
   const admin = await connect({ servers: `127.0.0.1:${server.port}`, user: 'guest', pass: 'guest' })
   await (await jetstreamManager(admin, { timeout: 60_000 })).streams.add({
     name: 'ORDERS',
@@ -106,3 +109,71 @@ test('a connection test needs JetStream and its replies, but no further permissi
   await assert.rejects(testAs('guest', { domain: 'hub' }), /has no JetStream in the domain hub/)
   await assert.rejects(testConnection({ kind: 'NATS', ports: [plain.port] }), /has no JetStream/)
 })
+
+test('only an answer with a place in a stream is a confirmation (BROKER-1)', async (t) => {
+  const server = await serverFor(t, startNats)
+  if (server === undefined) return
+  const echo = await connect({ servers: `127.0.0.1:${server.port}` })
+  t.after(() => echo.close())
+  echo.subscribe('echo', { callback: (_error, message) => void message.respond(message.data) })
+  await echo.flush()
+  const delivery = patientDeliveryTo(t, { kind: 'NATS', ports: [server.port] })
+  const table: [answer: object, Verdict][] = [
+    [{ ok: true }, 'brokerError'],
+    [{ stream: 'ORDERS', seq: 0 }, 'brokerError'],
+    [{ error: { code: 409, err_code: 10_158, description: 'in process' } }, 'postponed'],
+  ]
+  for (const [answer, verdict] of table) {
+    const body = Buffer.from(JSON.stringify(answer))
+    assertVerdict(await delivery.send({ taskId: 'a', destination: to('echo'), body }), verdict)
+  }
+})
+
+// The older version remembers the id of a message that it has refused.
+for (const [version, retryVerdict] of [
+  ['2.10.29', 'postponed'],
+  ['2.12.4', 'refused'],
+] as const) {
+  test(
+    `a full work queue with three replicas of NATS ${version} gets its message once it has room`,
+    withColdCache,
+    async (t) => {
+      const cluster = await serverFor(t, () => startNatsCluster(version))
+      if (cluster !== undefined) await overfillWorkQueue(t, cluster, retryVerdict)
+    },
+  )
+}
+
+async function overfillWorkQueue(
+  t: TestContext,
+  { ports, servers }: NatsCluster,
+  retryVerdict: Verdict,
+): Promise<void> {
+  const admin = await connect({ servers: `127.0.0.1:${ports[0]}` })
+  t.after(() => admin.close())
+  const name = 'orders'
+  const limits = { retention: 'workqueue', discard: 'new', max_msgs: 1, num_replicas: 3 } as const
+  // A cluster without a leader leaves requests unanswered.
+  const hasty = await jetstreamManager(admin, { checkAPI: false, timeout: 1_000 })
+  await eventually(
+    'the stream exists',
+    () => hasty.streams.add({ name, ...limits }).then(() => true as const, String),
+    { timeoutMs: 120_000 },
+  ).catch((error: Error) => assert.fail([error, ...servers.map((s) => s.printed)].join('\n')))
+  const { streams } = await jetstreamManager(admin, { timeout: 60_000 })
+  const delivery = patientDeliveryTo(t, { kind: 'NATS', ports })
+  const send = async (taskId: string, ...allowed: Verdict[]): Promise<true | string> => {
+    const report = await delivery.send({ taskId, destination: to(name), body: Buffer.from(taskId) })
+    return assertVerdict(report, ...allowed) === 'confirmed' || report.error
+  }
+  await eventually('the stream listens', () => send('first', 'confirmed', 'refused'))
+  await send('first', 'confirmed')
+  await send('second', 'refused')
+  await send('second', retryVerdict)
+  await streams.update(name, { max_msgs: 5, duplicate_window: 100_000_000 })
+  await eventually('it arrives, and loses no attempt', () =>
+    send('second', 'confirmed', 'postponed'),
+  )
+  assert.equal((await streams.getMessage(name, { seq: 2 }))?.string(), 'second')
+  assert.equal((await streams.info(name)).state.messages, 2)
+}

@@ -9,7 +9,7 @@ import type { TaskRecord } from '#machine'
 const verdicts = {
   confirmed: /^SUCCEEDED NONE, not retried: $/,
   unreachable: /^FAILED_RETRYABLE CONNECT, always retried: never sent: /,
-  crowded: /^SNOOZED NONE, always retried: never sent: /,
+  postponed: /^SNOOZED NONE, always retried: never sent: /,
   denied: /^FAILED_RETRYABLE CONFIGURATION, always retried: never sent: .* denied access /,
   refused: /^FAILED_RETRYABLE BROKER, retried unless at most once: not taken: /,
   oversized: /^FAILED_PERMANENT BROKER, not retried: never sent: /,

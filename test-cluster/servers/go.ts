@@ -23,9 +23,14 @@ export interface Go {
   run(script: string, cwd: string, env?: NodeJS.ProcessEnv): Promise<string>
 }
 
+/** Returns the folder with Go's programs. Rejects with {@link MissingTool}. */
+export function fetchGoToolchain(): Promise<string> {
+  return condaPackages('go', ['go-nocgo=1.24'])
+}
+
 /** Skips the test and returns undefined if Go is not available. */
 export async function goFor(t: TestContext): Promise<Go | undefined> {
-  const programs = await orSkip(t, condaPackages('go', ['go-nocgo=1.24']))
+  const programs = await orSkip(t, fetchGoToolchain())
   if (programs === undefined) return undefined
   // The race detector needs a C compiler and the C library's headers.
   const probe = spawnSync('gcc', ['-E', '-'], { input: '#include <stdlib.h>\n' })

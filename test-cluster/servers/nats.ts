@@ -1,9 +1,10 @@
-// A real NATS server with JetStream for tests.
+// Starts real NATS servers with JetStream for tests, alone or as a cluster.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePorts } from '#engine/kernel/free-ports'
 import { debianProgram } from './debian-packages.ts'
+import { goProgram } from './go-programs.ts'
 import { serverFolder, ServerProcess } from './server-process.ts'
 
 /**
@@ -25,4 +26,29 @@ export async function startNats(
   const server = new ServerProcess({ port, folder, command })
   await server.start()
   return server
+}
+
+export interface NatsCluster {
+  readonly ports: readonly number[]
+  readonly servers: readonly ServerProcess[]
+  stop(): Promise<void>
+}
+
+/** Starts three servers of exactly this version. They may not have elected a leader yet. */
+export async function startNatsCluster(version: string): Promise<NatsCluster> {
+  const file = await goProgram('nats-server', `github.com/nats-io/nats-server/v2@v${version}`)
+  const ports = [...(await freePorts(6))]
+  const routes = ports.splice(3).map((port) => `nats://127.0.0.1:${port}`)
+  const servers = ports.map((port, i) => {
+    const args = ['--addr', '127.0.0.1', '--port', `${port}`, '--name', `n${i}`, '-js', '-sd', '.']
+    args.push('--cluster_name', 'tests', '--cluster', `${routes[i]}`, '--routes', routes.join())
+    const command = { file, args, env: {} }
+    return new ServerProcess({ port, folder: serverFolder('nats'), command })
+  })
+  const stop = async (): Promise<void> => void (await Promise.all(servers.map((s) => s.stop())))
+  await Promise.all(servers.map((server) => server.start())).catch(async (error: unknown) => {
+    await stop()
+    throw error
+  })
+  return { ports, servers, stop }
 }

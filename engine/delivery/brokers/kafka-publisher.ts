@@ -280,5 +280,5 @@ function formatPartition({ topic, index }: Pick<KafkaPartition, 'topic' | 'index
 }
 
 function createCrowdedError(): PublishError {
-  return new PublishError('CROWDED', 'too many messages wait for the leader of its partition')
+  return new PublishError('POSTPONED', 'too many messages wait for the leader of its partition')
 }

@@ -2,6 +2,7 @@
 // driver never reconnects, because the publish queue replaces a lost publisher with a new one
 // (BROKER-3).
 
+import type { PubAck } from '@nats-io/jetstream'
 import type { MsgHdrsImpl, NatsConnection } from '@nats-io/transport-node'
 import { closeSocketsOnFailure } from './abandoned-sockets.ts'
 import { libraryTimeoutMarginMs } from './answer-timeout.ts'
@@ -35,6 +36,8 @@ const windowMax = 1_000
 const pingMs = 10_000
 /** JetStream's error codes for a message, or its headers, that exceed the stream's limit. */
 const oversizedCodes = [10_054, 10_097]
+/** JetStream's error code for "duplicate message id is in process". */
+const reservedIdCode = 10_158
 
 export function createNatsDriver(libraries: NatsLibraries): Driver {
   return { windowMax, open: (options) => closeSocketsOnFailure(() => open(libraries, options)) }
@@ -136,8 +139,7 @@ class NatsPublisher implements Publisher {
     try {
       // The attempt's own deadline comes first, and also replaces the publisher (BROKER-6).
       const options = { headers, timeout: message.timeoutMs + libraryTimeoutMarginMs }
-      const ack = await this.stream.publish(subject, body, options)
-      return { stream: ack.stream, sequence: ack.seq, duplicate: ack.duplicate }
+      return toReceipt(await this.stream.publish(subject, body, options), subject)
     } catch (error) {
       throw this.classifyError(error, subject)
     }
@@ -167,6 +169,7 @@ class NatsPublisher implements Publisher {
       return new PublishError('REFUSED', `no stream takes ${subject}`, { cause: error })
     }
     if (error instanceof JetStreamApiError) {
+      if (error.code === reservedIdCode) return createReservedIdError()
       const why = `the stream refused it: ${messageOf(error)}`
       const outcome = oversizedCodes.includes(error.code) ? 'IMPOSSIBLE' : 'REFUSED'
       return new PublishError(outcome, why, { cause: error })
@@ -184,4 +187,24 @@ class NatsPublisher implements Publisher {
     this.isClosed = true
     this.connection.close().catch(ignore)
   }
+}
+
+/** Throws unless the answer names the message's place in a stream (BROKER-1). */
+function toReceipt(ack: Partial<PubAck>, subject: string): Receipt {
+  const { stream, seq = 0, duplicate = false } = ack
+  if (typeof stream === 'string' && seq > 0) return { stream, sequence: seq, duplicate }
+  if (typeof stream === 'string' && duplicate) throw createReservedIdError()
+  // The library takes any JSON for an acknowledgement, even the reply of an ordinary subscriber.
+  throw new PublishError('UNKNOWN', `the answer on ${subject} is no acknowledgement of a stream`)
+}
+
+/**
+ * A replicated stream reserves a message's id before it stores the message. If NATS 2.10 then finds
+ * the stream full, it keeps the reservation for the whole duplicate window, and answers every retry
+ * with "duplicate of sequence 0". Counting those retries would end the task although the stream may
+ * have room again. Another id is no way out, because the answer is the same while an earlier copy
+ * is still being replicated.
+ */
+function createReservedIdError(): PublishError {
+  return new PublishError('POSTPONED', 'the stream still reserves its id for an earlier attempt')
 }

@@ -43,7 +43,7 @@ const brokerWaitMsMax = 5_000
 const crowdedBackoffMs = 1_000
 
 const failures: Record<
-  Exclude<PublishOutcome, 'CROWDED'>,
+  Exclude<PublishOutcome, 'POSTPONED'>,
   { outcome: AttemptReport['outcome']; prefix: string }
 > = {
   UNSENT: { outcome: 'FAILED_RETRYABLE', prefix: 'never sent' },
@@ -157,7 +157,7 @@ export class PendingPublish implements RunningAttempt {
   reportFailure(outcome: PublishOutcome, why: string, kind: FailureKind): void {
     if (this.isReported) return
     this.gate.close()
-    if (outcome === 'CROWDED') return this.postpone(why)
+    if (outcome === 'POSTPONED') return this.postpone(why)
     if (outcome === 'UNSENT' && this.gate.hasLeaseExpired) return this.releaseExpiredLease()
     // A message that has not left the driver never will (DELIVERY-2), so its outcome is known.
     const isUnsent = outcome === 'UNSENT' || (outcome === 'UNKNOWN' && !this.gate.hasPassed)

@@ -107,8 +107,11 @@ export interface Publisher {
 export type PublishOutcome =
   /** The message did not leave this node. */
   | 'UNSENT'
-  /** The message did not leave this node, because too many wait. That uses no attempt. */
-  | 'CROWDED'
+  /**
+   * The message must wait its turn, behind too many others or behind an earlier copy of itself. The
+   * broker has not taken it, and the task uses no attempt.
+   */
+  | 'POSTPONED'
   /** The broker rejected the message, but may accept it later. */
   | 'REFUSED'
   /** The broker can never accept the message in this form. */
