@@ -152,6 +152,8 @@ export const shardsSince = {
   safeDeploys: 12,
   /** An update or a redrive can give its task a new idempotency key (CONTENT-1). */
   newKeys: 13,
+  /** The catalog records when each form of a job's input was first seen (JOB-4). */
+  seenForms: 13,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const
@@ -182,4 +184,5 @@ export const metadataSince = {
   catalogRows: 12,
   extensions: 12,
   AWS_MSK_IAM: 12,
+  seenForms: 13,
 } as const

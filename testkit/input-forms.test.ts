@@ -54,14 +54,57 @@ test('CLIENT-35: a new argument waits for its worker, and is dropped only in the
     ['2 tasks wait for another version in queue default'],
   )
   assert.deepEqual([await stateOf(early), said], ['RETRYING', []])
+  assert.match(problems[0]?.detail ?? '', /has no field cents/)
+  const explained = await client.call('ExplainTask', { taskId: early.id })
+  assert.match(JSON.stringify(explained), /can read its input: the job refund has no field cents/)
 
   await skip(5)
   assert.equal(await early.result(), '{"order":2} application/json')
   assert.match(said.join('\n'), /^the job refund .* runs without the field cents[^\n]*$/)
+  assert.equal(await stateOf(late), 'COMPLETED', 'all tasks of a form share one wait')
+  assert.deepEqual((await client.call('ListProblems', {})).problems, [])
+})
+
+test('JOB-4: a lasting difference costs no second turn, and a new form waits again', async (t) => {
+  const { client, clock, define, stateOf, skip } = await openRefunds(t)
+  await define(order).work()
+  const { refund } = define(withCents)
+  await (await refund.enqueue({ order: 1 })).result()
+  await skip(15)
+  const limit = (maxDispatchesPerSecond: number) =>
+    client.call('UpdateQueue', {
+      queue: { queueId: 'default', rateLimit: { maxDispatchesPerSecond } },
+    })
+  await limit(0.02)
+  await clock.advance('60s')
+  const usual = await refund.enqueue({ order: 2, cents: 5 })
+  await clock.advance('5s')
+  assert.equal(await stateOf(usual), 'COMPLETED')
+
+  await limit(100)
+  const next = define(order.extend({ note: z.string() }))
+  const changed = await next.refund.enqueue({ order: 3, note: 'a' })
+  await clock.advance('5s')
   await next.work()
   await clock.advance('40s')
-  assert.equal(await late.result(), '{"order":3,"cents":5} application/json')
-  assert.deepEqual((await client.call('ListProblems', {})).problems, [])
+  assert.equal(await changed.result(), '{"order":3,"note":"a"} application/json')
+})
+
+test('JOB-4: a task that was given back unread keeps its start deadline', async (t) => {
+  const { client, clock, define, stateOf } = await openRefunds(t)
+  await define(order).work()
+  const enqueue = (startDeadline: '5s' | '1m') =>
+    Promise.all([
+      define(withCents).refund.enqueue({ order: 1, cents: 5 }, { startDeadline }),
+      define(z.int()).refund.enqueue(7, { startDeadline }),
+    ])
+  const runs = [...(await enqueue('5s')), ...(await enqueue('1m'))]
+  const readStates = async () => (await Promise.all(runs.map(stateOf))).join(' ')
+  await clock.advance('10s')
+  assert.equal(await readStates(), 'EXPIRED EXPIRED RETRYING RETRYING')
+  await client.queues.pause('default')
+  await clock.advance('60s')
+  assert.equal(await readStates(), 'EXPIRED EXPIRED EXPIRED EXPIRED')
 })
 
 test('CLIENT-35: a step of a chain waits for the worker that knows its new field', async (t) => {

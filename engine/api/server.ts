@@ -236,7 +236,7 @@ export interface PublicServer {
   answer(
     path: string,
     request: object,
-    call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp'>,
+    call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp' | 'userAgent'>,
   ): Promise<object>
   /** Logs the calls that access control refuses. It is undefined if access control is off. */
   readonly refusals: Refusals | undefined

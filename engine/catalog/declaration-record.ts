@@ -93,7 +93,7 @@ export function buildDeclarationKey({
   namespace,
   application,
   revision,
-}: DeclarationFacts): string {
+}: Pick<DeclarationFacts, 'namespace' | 'application' | 'revision'>): string {
   return childKey(joinKey(namespace, application), revision)
 }
 

@@ -133,6 +133,7 @@ const countLimits = {
   joinToken: 'joinTokensMax',
   job: 'jobsMax',
   declaration: 'declarationsMax',
+  seenForms: 'jobsMax',
 } as const
 
 export const resourceKinds = Object.keys(countLimits) as readonly ResourceKind[]

@@ -148,6 +148,8 @@ export interface AttemptReport {
   readonly isInterrupted?: boolean
   /** True if the attempt was aborted because its worker could not renew the lease. */
   readonly isLeaseLost?: boolean
+  /** True for a snooze whose worker could not read the input, and so ran no handler (JOB-4). */
+  readonly isUnread?: boolean
   /** The snooze that the receiver requested in a failure response. */
   readonly snoozeMs?: number
   /**

@@ -353,6 +353,8 @@ export interface AttemptResult {
   readonly isInterrupted?: boolean | undefined
   /** True if the attempt was aborted because its lease could not be renewed (ATTEMPT-4). */
   readonly isLeaseLost?: boolean | undefined
+  /** True for a snooze whose worker could not read the input, and so ran no handler (JOB-4). */
+  readonly isUnread?: boolean | undefined
   /**
    * The task's key, for a success that is to count even if its lease has ended (LEASE-9). Only a
    * leased task can be found by its number. Other results leave the key out to keep entries small.

@@ -42,6 +42,7 @@ export {
   dueAtMs,
   buildDueExtra,
   isSnoozed,
+  isUnstarted,
   hasEnded,
   isWaiting,
   holdsLeaseOrOrderingKey,

@@ -2,7 +2,7 @@
 // no worker took in time. The state machine checks each task again when the entry is applied.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { dueAtMs, hasMissedStartDeadline, type TaskRecord } from '#machine'
+import { dueAtMs, hasMissedStartDeadline, isUnstarted, type TaskRecord } from '#machine'
 import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 /** Minimum time between two scans for missed start deadlines. */
@@ -20,9 +20,10 @@ export class MissedStarts {
     this.options = options
   }
 
-  note({ key, state, definition }: TaskRecord): void {
+  note(task: TaskRecord): void {
+    const { key, definition } = task
     const { startDeadlineMs } = definition
-    if (startDeadlineMs === 0 || state !== 'PENDING') return
+    if (startDeadlineMs === 0 || !isUnstarted(task)) return
     this.deadlines.set(key, dueAtMs(definition) + startDeadlineMs)
   }
 

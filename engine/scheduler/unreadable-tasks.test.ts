@@ -9,7 +9,7 @@ import { unreadableLimits, UnreadableTasks } from './unreadable-tasks.ts'
 
 const { tasksMax } = unreadableLimits
 const definition = { queue: 'default', retry: { maxAgeMs: 0 } }
-const refusal = { outcome: 'FAILED_PERMANENTLY' } as unknown as AttemptReport
+const refusal = { outcome: 'FAILED_PERMANENTLY', error: '' } as unknown as AttemptReport
 const versions = { own: '2', others: [], canIgnoreFields: true }
 
 function open(taskCount: number) {

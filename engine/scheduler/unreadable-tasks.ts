@@ -4,7 +4,7 @@
 //   JOB-4. Such a task waits until every version that could take it has refused it, and no fitting
 //       worker is expected any more. Until then it is postponed for at least a second each time,
 //       and uses up no attempt. It then runs without the field if any version can do that, and
-//       otherwise it fails.
+//       otherwise it fails. Its start deadline holds throughout.
 //
 // The refusals are kept in the leader's memory only. A new leader offers the task to each version
 // once more, which costs a little time and nothing else.
@@ -28,6 +28,7 @@ export const unreadableLimits = {
   tasksMax: 10_000,
   /** A task that nobody has refused for this long may have ended, and is not listed as waiting. */
   idleMsMax: 120_000,
+  reasonCharsMax: 300,
 } as const
 
 interface Refusals {
@@ -42,6 +43,8 @@ interface Refusals {
   readonly hasUntried: boolean
   readonly queue: string
   readonly handler: string
+  /** The last worker's message, if it has only named a field that it would ignore. */
+  readonly reason: string
 }
 
 export class UnreadableTasks {
@@ -81,6 +84,8 @@ export class UnreadableTasks {
         lastMs: nowMs,
         isWaived,
         hasUntried,
+        // The message about an invalid input may quote it, and problems must not show payloads.
+        reason: canIgnoreFields ? report.error.slice(0, unreadableLimits.reasonCharsMax) : '',
       })
       // The task is due again at once, though behind the others that are due. A worker that refuses
       // it even then must not get it back in a tight loop. An aging task is snoozed instead, which
@@ -89,7 +94,7 @@ export class UnreadableTasks {
       if (isReleased) return { ...report, outcome: 'NOT_SENT' }
     }
     const backoffMs = Math.min(waitMsMin * 2 ** (task.extra?.snoozeCount ?? 0), waitMsMax)
-    return { ...report, outcome: 'SNOOZED', backoffMs, agesAnew: true }
+    return { ...report, outcome: 'SNOOZED', backoffMs, agesAnew: true, isUnread: true }
   }
 
   /** Returns whether the worker that gets the task now may ignore the fields that it lacks. */
@@ -118,7 +123,8 @@ export class UnreadableTasks {
     return [...byJob.values()].map((some) => {
       const { queue, handler } = some[0] as Refusals
       const sinceMs = Math.min(...some.map(({ firstMs }) => firstMs))
-      return { queue, handler, count: some.length, sinceMs }
+      const { reason = '' } = some.find((one) => one.reason !== '') ?? {}
+      return { queue, handler, count: some.length, sinceMs, reason }
     })
   }
 

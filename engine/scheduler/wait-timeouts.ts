@@ -14,6 +14,7 @@ import {
   isTooOld,
   isWaitList,
   hasMissedStartDeadline,
+  isUnstarted,
   type TaskRecord,
   TimingWheel,
 } from '#machine'
@@ -95,8 +96,9 @@ export class WaitTimeouts {
   }
 }
 
-function startDeadlineOf({ definition, state }: TaskRecord): number {
-  const isUntried = definition.startDeadlineMs > 0 && state === 'PENDING'
+function startDeadlineOf(task: TaskRecord): number {
+  const { definition } = task
+  const isUntried = definition.startDeadlineMs > 0 && isUnstarted(task)
   return isUntried ? dueAtMs(definition) + definition.startDeadlineMs : Infinity
 }
 

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { z } from 'zod'
 import { findIgnoredField, formOf } from './input-form.ts'
+import { decodeInput } from './payloads.ts'
 
 test('an ignored field is found at any depth, and a renamed or free one is not', () => {
   const mail = z.object({ kind: z.literal('mail') })
@@ -23,4 +24,10 @@ test('an ignored field is found at any depth, and a renamed or free one is not',
   for (const [schema, input, field] of cases) {
     assert.equal(findIgnoredField(formOf(schema), input), field, JSON.stringify(input))
   }
+})
+
+test("a strict schema does not see Python's list of unset fields", async () => {
+  const job = { name: 'ship', declaration: { input: z.strictObject({ a: z.int() }) } }
+  const payload = Buffer.from('{"$schedd:unset":[["a"]],"a":1}')
+  assert.deepEqual(await decodeInput(job, payload), { a: 1 })
 })

@@ -37,9 +37,23 @@ export async function decodeInput(
   } catch {
     throw unfit('it is not UTF-8')
   }
-  const checked = await parseAndValidate(json, declaration.input)
+  const checked = await parseAndValidate(removeUnsetMarker(json), declaration.input)
   if (checked.ok) return checked.value
   throw unfit(violationsText(checked.violations))
+}
+
+/**
+ * Removes the argument in which the Python client lists the defaults that it has filled in. Servers
+ * leave it in a failure handler's event, and before 0.9.0 in every payload.
+ */
+function removeUnsetMarker(json: string): string {
+  if (!json.includes('"$schedd:unset"')) return json
+  try {
+    const { '$schedd:unset': marker, ...rest } = JSON.parse(json) as Record<string, unknown>
+    return marker === undefined ? json : JSON.stringify(rest)
+  } catch {
+    return json
+  }
 }
 
 /** Splits the payload of a digest into the payloads of its events. */

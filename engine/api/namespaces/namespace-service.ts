@@ -66,7 +66,7 @@ const namespaces: EditableType<Namespace, ServiceContext> = {
       table.list('rule', keyPrefix(id)).length + table.list('channel', keyPrefix(id)).length
     assertNone(id, notifying, 'notification rules or channels')
     const keys = buildKeyRemovals(table, { namespace: id })
-    const declared = (['job', 'declaration'] as const).flatMap((kind) =>
+    const declared = (['job', 'declaration', 'seenForms'] as const).flatMap((kind) =>
       buildRemovals(table.list(kind, keyPrefix(id))),
     )
     return [

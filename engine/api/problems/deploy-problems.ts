@@ -101,12 +101,14 @@ export function findUnreadableTasks(queue: QueueTotals, { nowMs }: ProblemInputs
   if (nowMs < sinceMs + unreadableGraceMs) return []
   const count = unreadable.reduce((sum, one) => sum + one.count, 0)
   const jobs = formatNames([...new Set(unreadable.map(({ handler }) => handler))].sort())
+  const [reason] = unreadable.flatMap((one) => one.reason || []).sort()
+  const example = reason === undefined ? '' : ` One says: ${reason}.`
   const words = (): ProblemText => ({
     title: `${formatCount(count, 'task waits', 'tasks wait')} for another version in queue ${id}`,
-    detail: `Its workers would refuse the input of ${jobs}, or ignore a part of it.`,
+    detail: `Its workers would refuse the input of ${jobs}, or ignore a part of it.${example}`,
     remedy:
       "Start workers of the producer's version, or pause the queue. Otherwise the tasks fail, or " +
-      'run without that part, about 15 minutes after they were enqueued.',
+      'run without that part, within about 15 minutes.',
     command: `worker list --queue ${id}`,
   })
   const subject = queueSubject(queue, 'unreadable')

@@ -39,6 +39,8 @@ export interface CallContext {
   readonly untilMs?: number
   /** The client's address. It is absent for internal calls. */
   readonly peer?: string
+  /** The `User-Agent` header of a REST call, or ''. It is absent for other calls. */
+  readonly userAgent?: string
   /**
    * Returns whether the client has disconnected or cancelled. It is absent if that cannot happen.
    */

@@ -34,7 +34,7 @@ export interface GatewayOptions {
   readonly answer: (
     method: string,
     request: object,
-    call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp'>,
+    call: Pick<CallContext, 'peer' | 'proof' | 'trace' | 'hasHungUp' | 'userAgent'>,
   ) => Promise<object>
   /** Called for unexpected errors, which have no error code. */
   readonly onError: (path: string, error: unknown) => void
@@ -70,6 +70,7 @@ export class RestGateway {
       const trace = readTraceHeaders((name) => request.headers[name])
       const response = await answer(found.route.method, message, {
         peer,
+        userAgent: request.headers['user-agent'] ?? '',
         proof: session ?? proof,
         hasHungUp: () => !request.socket.readable,
         ...(trace && { trace }),

@@ -39,6 +39,7 @@ import type { Warning } from '../request/warnings.ts'
 import { withJobPolicy } from '../tasks/job-policy.ts'
 import { disputeWarnings } from '../tasks/ambiguous-jobs.ts'
 import { connectionsOf } from '../tasks/message-input.ts'
+import { readJobForm, recordForms } from '../tasks/record-forms.ts'
 import {
   checkReferences,
   inherit,
@@ -87,6 +88,9 @@ export async function checkSchedule(
     secrets: call.isApplied === true ? [] : addedSecrets(own, known?.taskTemplate),
   }
   await resolveReferences(context, [references], call)
+  // An update may carry the stored form, and its caller is then not the form's producer.
+  if (before === undefined && call.isApplied !== true)
+    await recordForms(context, [{ namespace, input: readJobForm(own) }], call)
   if (missingCalendars(context, namespace, message).length > 0) await refresh(context, call)
 
   const v = new Violations()

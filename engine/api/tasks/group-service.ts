@@ -35,6 +35,7 @@ import {
   type WrittenTask,
 } from './task-calls.ts'
 import { assertNotDraining, resolveReferences, type TaskReferences } from './task-defaults.ts'
+import { recordForms } from './record-forms.ts'
 import { readRequestTime } from './task-input.ts'
 
 /** The maximum number of tasks to read from a shard in one call. */
@@ -52,6 +53,7 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
     const policy = parseWaitPolicy(v, 'policy', request.policy)
     checkMember(v, 'task.', task)
     await resolveReferences(context, [own, ...references], call)
+    await recordForms(context, [own, ...references], call)
     const origin = { position: 0, serial: 0, path: 'task.', requestId, references: own }
     const root = buildNewTask(context, task, { ...origin, ...readRequestTime(context) }, v)
     const { name: parent } = root
@@ -97,6 +99,7 @@ export const groupMethods: Methods<'TaskService', TaskContext> = {
     const given = withJobPolicies(context, request.children, parent.namespace)
     const references = childReferences(v, given, parent.namespace)
     await resolveReferences(context, references, call)
+    await recordForms(context, references, call)
     const stage = token === 0 ? 'before' : 'started'
     const siblings = { parent, stage, children: given, references } as const
     const { children, warnings } = buildChildren(context, v, siblings)

@@ -11,6 +11,7 @@ import { computeRequestHash, locate, type Located } from '../request/shard-calls
 import { checkNamespace, checkPayload, type InputContext } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { connectionsOf } from './message-input.ts'
+import { readJobForm } from './record-forms.ts'
 import type { TaskContext } from './task-calls.ts'
 import { checkReferences, inherit, inputRules, type TaskReferences } from './task-defaults.ts'
 import { sha256Hex, parseDedupe } from './task-extras.ts'
@@ -140,6 +141,7 @@ export function collectReferences(task: WireTask, namespace: string): Required<T
     payloadBytes: task.payload?.length ?? 0,
     secrets: listSecretReferences(task),
     connections: connectionsOf(task),
+    input: readJobForm(task),
   }
 }
 

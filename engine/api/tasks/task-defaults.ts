@@ -13,6 +13,7 @@ import type { CallContext, ResourceContext } from '../request/context.ts'
 import { hasBackoff } from '../request/policy-input.ts'
 import { commitChanges, refresh } from '../request/resource-calls.ts'
 import type { InputContext } from '../request/validate.ts'
+import type { JobForm } from './record-forms.ts'
 import { checkQueueCount } from './task-quotas.ts'
 import type { SecretReference } from './webhook-references.ts'
 
@@ -25,6 +26,7 @@ export interface TaskReferences {
   /** The secrets and credentials that the webhooks of the task and its callbacks use. */
   readonly secrets?: readonly SecretReference[]
   readonly payloadBytes?: number
+  readonly input?: JobForm | undefined
 }
 
 type At = Pick<InputContext, 'violations' | 'path'>

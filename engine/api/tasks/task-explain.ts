@@ -192,8 +192,12 @@ function explainPending(task: TaskRecord): Explanation {
 function explainRetrying(task: TaskRecord): Explanation {
   const { nextAttemptAtMs, attemptCount } = task
   if (isSnoozed(task)) {
-    const message = 'its worker or receiver has put it off until then; no attempt was counted'
-    return buildExplanation('PUT_OFF', message, nextAttemptAtMs)
+    const { unread, released } = task.extra ?? {}
+    const cause =
+      unread !== undefined && unread.token === released?.token
+        ? `it waits for a worker that can read its input: ${unread.error}`
+        : 'its worker or receiver has put it off until then'
+    return buildExplanation('PUT_OFF', `${cause}; no attempt was counted`, nextAttemptAtMs)
   }
   const why = describeRequestedWait(task) ?? 'the backoff of its retry policy'
   const message = `it waits for attempt ${attemptCount + 1}, after ${why}`

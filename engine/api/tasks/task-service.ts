@@ -50,6 +50,7 @@ import {
   resolveSecrets,
   type TaskReferences,
 } from './task-defaults.ts'
+import { recordForms } from './record-forms.ts'
 import { readRequestTime } from './task-input.ts'
 import { mergeTask } from './task-merge.ts'
 import { buildUsedKeyWarning, listContentWarnings } from './content-warnings.ts'
@@ -81,6 +82,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     const references = collectReferences(task, '')
     const moment = readRequestTime(context)
     await resolveReferences(context, [references], call)
+    if (references.input && !request.validateOnly) await recordForms(context, [references], call)
     const origin = { position: 0, serial: 0, path: 'task.', requestId, references, ...moment }
     const created = buildNewTask(context, task, origin, v)
     v.check()
@@ -113,6 +115,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     v.check()
     const allReferences = tasks.map((task) => collectReferences(task, request.namespace))
     await resolveReferences(context, allReferences, call)
+    await recordForms(context, allReferences, call)
     const results = Array.from<Output<'BatchCreateTasksResult'>>({ length: tasks.length })
     const valid: NewTask[] = []
     const { nowMs, latestMs } = readRequestTime(context)

@@ -1,5 +1,7 @@
 // Builds the message that hands a leased task to a worker.
 
+import type { Clock } from '#base/clock'
+import type { ResourceStore } from '#engine/catalog/resource-store'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import type { Router } from '#engine/cluster/router'
 import { toDuration } from '#engine/kernel/wire-time'
@@ -16,7 +18,8 @@ import {
 } from '#machine'
 import { findReportedWait } from '../tasks/awaited-tasks.ts'
 import { countLostWorkers } from './lost-workers.ts'
-import { readFormOfTask } from './worker-versions.ts'
+import { readsUnsetMarker, removeUnsetMarker } from './unset-marker.ts'
+import { isLastingDifference, readFormOfTask, type WorkerIdentity } from './worker-versions.ts'
 
 export function buildAssignment(
   task: TaskRecord,
@@ -45,20 +48,39 @@ export function buildAssignment(
   }
 }
 
-/** Tells the worker whether it has to give the task back rather than ignore a field (JOB-4). */
-export function addInputForm(
+export interface InputOptions {
+  readonly router: Pick<Router, 'allows'>
+  readonly clock: Clock
+  /** If this is absent, only a shard's leader lets a worker ignore fields. */
+  readonly store?: ResourceStore
+}
+
+interface Grant {
+  readonly task: TaskRecord
+  readonly worker: WorkerIdentity
+  /** The keys of the tasks that have waited long enough for a fitting worker. */
+  readonly waived: readonly string[] | undefined
+}
+
+/**
+ * Prepares a job's input for one worker, and tells that worker whether it has to give the task back
+ * rather than ignore a field (JOB-4).
+ */
+export function adaptInput(
   assignment: Output<'WorkerAssignment'>,
-  task: TaskRecord,
-  router: Pick<Router, 'allows'>,
-  waived: readonly string[] | undefined,
+  { task, worker, waived }: Grant,
+  { router, store, clock }: InputOptions,
 ): Output<'WorkerAssignment'> {
+  const { task: wire } = assignment
+  if (wire !== null && !readsUnsetMarker(worker))
+    Object.assign(wire, { payload: removeUnsetMarker(wire.payload, wire.contentType) })
   const inputForm = readFormOfTask(task)
   // An older leader would make a dead letter of a task that is given back for such a field.
   if (inputForm === '' || !router.allows('safeDeploys')) return assignment
-  return Object.assign(assignment, {
-    inputForm,
-    mayIgnoreFields: waived?.includes(task.key) === true,
-  })
+  const mayIgnoreFields =
+    waived?.includes(task.key) === true ||
+    (store !== undefined && isLastingDifference({ store, clock }, task, inputForm, worker))
+  return Object.assign(assignment, { inputForm, mayIgnoreFields })
 }
 
 /**

@@ -30,6 +30,7 @@ import type { TaskTracer } from '#engine/shard/task-tracer'
 import { idOf, splitKey } from '#machine'
 import { shardOf } from '#proto'
 import type { AdoptedQueues } from './adopted-queues.ts'
+import type { InputOptions } from './assignment.ts'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { PollingWorkers } from './polling-workers.ts'
@@ -43,7 +44,7 @@ import { formatVersion } from './worker-versions.ts'
 /** The time between two checks for silent workers. */
 const checkIntervalMs = 500
 
-export interface GatewayOptions {
+export interface GatewayOptions extends InputOptions {
   readonly nodeId: number
   readonly router: Router
   readonly clock: Clock

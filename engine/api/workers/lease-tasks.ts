@@ -17,14 +17,19 @@ import type { CallContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
 import { responseMarginMs } from '../request/status.ts'
 import { checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
-import { addInputForm, buildAssignment } from './assignment.ts'
+import { adaptInput, buildAssignment } from './assignment.ts'
 import type { Leases } from './dispatcher.ts'
 import type { WorkerGateway } from './gateway.ts'
 import type { PollingWorker } from './polling-workers.ts'
 import { sessionLifeMs } from './session-life.ts'
 import { linkLimits, type ShardLink } from './shard-link.ts'
 import { WaitingPoll } from './waiting-poll.ts'
-import { checkInterests, checkWorkerId, deriveSessionId } from './worker-hello.ts'
+import {
+  checkInterests,
+  checkWorkerId,
+  clientVersionCharsMax,
+  deriveSessionId,
+} from './worker-hello.ts'
 import type { WorkerPool } from './worker-pool.ts'
 import { buildNotStartedReport } from './worker-reports.ts'
 import { formatVersion } from './worker-versions.ts'
@@ -166,7 +171,9 @@ async function waitForLeases(
   if (clock.monotonicMs() >= untilMs) waiting.endIfIdle()
   try {
     return (await waiting.result).flatMap(({ tasks, link, clockMs, waived }) =>
-      tasks.map((task) => toLeased(gateway, task, link.group, { clockMs, waived })),
+      tasks.map((task) =>
+        toLeased(gateway, wanted.worker, task, { shard: link.group, clockMs, waived }),
+      ),
     )
   } finally {
     gateway.polls.delete(waiting)
@@ -210,6 +217,7 @@ function parseLeaseRequest(
       queues,
       handlers,
       address: call.peer ?? '',
+      clientVersion: call.userAgent?.slice(0, clientVersionCharsMax) ?? '',
       overdueCount,
       labels,
     },
@@ -227,12 +235,12 @@ function parseLeaseRequest(
 
 function toLeased(
   gateway: WorkerGateway,
+  worker: PollingWorker,
   task: TaskRecord,
-  shard: number,
-  { clockMs, waived }: Pick<Leases, 'clockMs' | 'waived'>,
+  { shard, clockMs, waived }: Pick<Leases, 'clockMs' | 'waived'> & { readonly shard: number },
 ): Leased {
   const plain = buildAssignment(task, shard, clockMs, gateway.options)
-  const assignment = addInputForm(plain, task, gateway.options.router, waived)
+  const assignment = adaptInput(plain, { task, worker, waived }, gateway.options)
   return { key: task.key, token: task.lease?.token ?? 0, assignment }
 }
 
@@ -277,7 +285,7 @@ async function readLeases(
     lease !== undefined && state !== 'CANCELLED' && wanted.sessions.includes(lease.sessionId)
   return tasks.flatMap((task) =>
     task !== undefined && isStillHeld(task) && isOwn(task)
-      ? [toLeased(gateway, task, group, { clockMs })]
+      ? [toLeased(gateway, wanted.worker, task, { shard: group, clockMs })]
       : [],
   )
 }

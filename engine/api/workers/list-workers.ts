@@ -41,7 +41,7 @@ export function workersHere({
     return { ...listed, ...state, credits, overdueCount, nodeId }
   })
   const unknown = { capacity: 0, credits: 0, clientVersion: '', draining: false }
-  const polling = pollers.list().map((poller) => ({ ...poller, ...unknown, polls: true, nodeId }))
+  const polling = pollers.list().map((poller) => ({ ...unknown, ...poller, polls: true, nodeId }))
   return [...connected, ...polling].map((worker) => {
     const adoptedQueues = adopted?.listInterests(worker).map(({ queue }) => queue) ?? []
     return adoptedQueues.length === 0 ? worker : { ...worker, adoptedQueues }

@@ -18,6 +18,8 @@ export interface PollingWorker {
   readonly queues: readonly string[]
   readonly handlers: readonly string[]
   readonly address: string
+  /** The `User-Agent` of its calls. */
+  readonly clientVersion?: string
   readonly overdueCount: number
   readonly labels: Readonly<Record<string, string>>
 }

@@ -6,7 +6,7 @@ import type { Router } from '#engine/cluster/router'
 import type { WorkOrder, WorkPick } from '#engine/scheduler/work-calls'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { TaskRecord } from '#machine'
-import { addInputForm, buildAssignment } from './assignment.ts'
+import { adaptInput, buildAssignment, type InputOptions } from './assignment.ts'
 import type { ConnectedWorker } from './connected-worker.ts'
 import type { Leases, Taker } from './dispatcher.ts'
 import { sessionLifeMs } from './session-life.ts'
@@ -20,7 +20,7 @@ import { buildNotStartedReport } from './worker-reports.ts'
  */
 const lateShare = 0.25
 
-export interface StreamTakerOptions {
+export interface StreamTakerOptions extends InputOptions {
   readonly nodeId: number
   readonly clock: Clock
   readonly router: Router
@@ -83,6 +83,7 @@ export class StreamTaker implements Taker {
     worker.credits -= 1
     worker.hold({ key, token, shard: link.group })
     const assignment = buildAssignment(task, link.group, clockMs, this.#options)
-    worker.stream.send({ assignment: addInputForm(assignment, task, this.#options.router, waived) })
+    const grant = { task, worker: worker.info, waived }
+    worker.stream.send({ assignment: adaptInput(assignment, grant, this.#options) })
   }
 }

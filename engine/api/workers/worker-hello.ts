@@ -15,7 +15,7 @@ import type { WorkerInfo } from './connected-worker.ts'
 export type WireHello = NonNullable<MessageOutputs['PollTasksRequest']['hello']>
 
 const handlersMax = apiLimits.workerHandlerCountMax
-const clientVersionCharsMax = 128
+export const clientVersionCharsMax = 128
 const handlerPattern = /^[A-Za-z0-9_.:~-]{1,128}$/
 const leaseTtlSpan = {
   unset: apiLimits.workerLeaseMsDefault,

@@ -2,7 +2,10 @@
 // A worker's labels give its version. The shard's leader decides what follows (JOB-4).
 
 import {
+  buildDeclarationKey,
+  decodeDeclaration,
   isRollingOut,
+  isWaiting,
   listDeclarations,
   outlineOf,
   revisionLabel,
@@ -10,12 +13,13 @@ import {
   type StoredDeclaration,
 } from '#engine/catalog/declaration-record'
 import { applicationLabel } from '#engine/catalog/job-record'
+import { detectLanguage, findDeployTime, listSeenForms } from '#engine/catalog/seen-forms'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { chainedContentType, readInputForm, stepFormKey } from '#engine/kernel/input-form'
 import type { HeldTask, WorkerVersions } from '#engine/scheduler/work-calls'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
 import { specToWire } from '#engine/shard/codec/task-spec'
-import { splitKey, type TaskRecord } from '#machine'
+import { namespaceOf, siblingKey, splitKey, type TaskRecord } from '#machine'
 import type { ServiceContext } from '../request/context.ts'
 import { locate, readShard } from '../request/shard-calls.ts'
 
@@ -27,14 +31,18 @@ const readTimeoutMs = 5_000
 /** The error type of a worker that could run the task only by ignoring a field of its input. */
 const unknownField = 'UnknownField'
 
-export interface ServingWorker {
+export interface WorkerIdentity {
+  readonly labels: Labels
+  readonly clientVersion?: string
+}
+
+export interface ServingWorker extends WorkerIdentity {
   readonly namespace: string
   readonly workerId: string
   readonly queues: readonly string[]
   readonly adoptedQueues?: readonly string[]
   /** An empty list means all handlers. */
   readonly handlers: readonly string[]
-  readonly labels: Labels
   readonly draining: boolean
 }
 
@@ -80,7 +88,8 @@ export function createVersionFinder(
       queue: task.definition.queue,
       handler: task.definition.extra?.handler ?? '',
     }
-    const { labels = {} } = workers.find(({ workerId }) => workerId === task.lease?.worker) ?? {}
+    const { labels = {}, clientVersion = '' } =
+      workers.find(({ workerId }) => workerId === task.lease?.worker) ?? {}
     const serving = workers.filter((worker) => isServing(worker, wanted))
     const others = new Set(serving.map((worker) => formatVersion(worker.labels)))
     const declarations = listDeclarations(
@@ -112,8 +121,48 @@ export function createVersionFinder(
     const wasRemoved = orders.length > 0 && Math.max(...orders) < (own?.order ?? 0)
     if (canIgnoreFields && wasRemoved) return versions
     // Even without a deploy step, a producer's workers should start soon after the producer.
-    return { ...versions, expectedUntilMs: (await findInputTime(context, task)) + rolloutMsMax }
+    const inputMs = await findInputTime(context, task)
+    if (!canIgnoreFields) return { ...versions, expectedUntilMs: inputMs + rolloutMsMax }
+    // A field that no worker ever learns must not delay every task, so all tasks of a form share
+    // one wait. It begins again when a revision with that form is declared or rolled back.
+    const declaredMs = declarations.filter(hasForm).map(({ record }) => record.updatedMs)
+    const deployMs = Math.max(findFormTime(context, task, form, clientVersion), ...declaredMs)
+    return { ...versions, expectedUntilMs: Math.min(inputMs, deployMs) + rolloutMsMax }
   }
+}
+
+type Catalog = Pick<ServiceContext, 'store' | 'clock'>
+
+/**
+ * Returns whether the task has another form than the worker, and no deploy is about to change that.
+ * The worker may then ignore fields at once. If it had to give the task back first, each task would
+ * lose its place in the line and count twice against a rate limit.
+ */
+export function isLastingDifference(
+  context: Catalog,
+  task: TaskRecord,
+  form: string,
+  { labels, clientVersion = '' }: WorkerIdentity,
+): boolean {
+  // The later events of a digest may have a newer form than its task.
+  if (task.extra?.collected !== undefined) return false
+  const { table } = context.store
+  const namespace = namespaceOf(task.key)
+  const { [applicationLabel]: application = '', [revisionLabel]: revision = '' } = labels
+  const hasForm = (one: StoredDeclaration): boolean =>
+    outlineOf(one).jobs.get(task.definition.extra?.handler ?? '')?.form === form
+  const own = table.get('declaration', buildDeclarationKey({ namespace, application, revision }))
+  if (own === undefined || hasForm(decodeDeclaration(own))) return false
+  if (decodeDeclaration(own).state !== 'current') return false
+  const untilMs = findFormTime(context, task, form, clientVersion) + rolloutMsMax
+  if (context.clock.wallMs() < untilMs) return false
+  const declarations = listDeclarations(table, namespace, application)
+  return !declarations.some((one) => isWaiting(one) || hasForm(one))
+}
+
+function findFormTime({ store }: Catalog, task: TaskRecord, form: string, client: string): number {
+  const jobKey = siblingKey(task.key, task.definition.extra?.handler ?? '')
+  return findDeployTime(listSeenForms(store.table, jobKey), form, detectLanguage(client))
 }
 
 /** Returns the form of a task's input, or '' if its producer has named none. */

@@ -160,9 +160,9 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
       release(state, task, attempt, { notBeforeMs: state.clockMs })
       return
     case 'SNOOZED': {
-      const { backoffMs: waitMs = 0, resetsAttempts, agesAnew } = result
+      const { backoffMs: waitMs = 0, resetsAttempts, agesAnew, isUnread } = result
       const notBeforeMs = state.clockMs + waitMs
-      release(state, task, attempt, { notBeforeMs, resetsAttempts, agesAnew })
+      release(state, task, attempt, { notBeforeMs, resetsAttempts, agesAnew, isUnread })
     }
   }
 }
@@ -307,7 +307,10 @@ function release(
   state: State,
   task: TaskRecord,
   attempt: AttemptRecord,
-  next: { readonly notBeforeMs: number } & Pick<AttemptResult, 'resetsAttempts' | 'agesAnew'>,
+  next: { readonly notBeforeMs: number } & Pick<
+    AttemptResult,
+    'resetsAttempts' | 'agesAnew' | 'isUnread'
+  >,
 ): void {
   if (task.extra?.isReplaced === true) {
     endAttempt(state, task, attempt, replaced)
@@ -331,6 +334,10 @@ function release(
     }
     if (outcome === 'SNOOZED') addExtra(t, { snoozeCount: (t.extra?.snoozeCount ?? 0) + 1 })
     if (outcome === 'SNOOZED') keepSnoozedLog(state, t, attempt)
+    if (next.isUnread === true) {
+      const count = (t.extra?.unread?.count ?? 0) + 1
+      addExtra(t, { unread: { count, token, error: attempt.error } })
+    }
     if (next.resetsAttempts === true) addExtra(t, { attemptsBefore: t.attemptCount })
     if (next.agesAnew === true) addExtra(t, { agesFromMs: next.notBeforeMs })
   })

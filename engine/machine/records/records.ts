@@ -366,6 +366,7 @@ export interface TaskExtra {
   readonly cancelMark?: CancelMark | undefined
   readonly snoozed?: SnoozedAttempt | undefined
   readonly revision?: Revision | undefined
+  readonly unread?: UnreadSnoozes | undefined
 }
 
 /**
@@ -391,6 +392,15 @@ export interface SnoozedAttempt {
   readonly attempt: number
   readonly token: number
   readonly output: AttemptOutput
+}
+
+/** The snoozes in which a worker gave the task back because it could not read the input (JOB-4). */
+export interface UnreadSnoozes {
+  /** They are also counted in `snoozeCount`. */
+  readonly count: number
+  /** The fencing token of the last one. */
+  readonly token: number
+  readonly error: string
 }
 
 /** What an undo needs to know about a task that a bulk operation has cancelled (UNDO-1). */

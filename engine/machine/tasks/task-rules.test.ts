@@ -30,7 +30,8 @@ test('only FAILED leaves its end (TASK-1), and only the untried expire', () => {
       // A late success takes the same steps from RETRYING (LEASE-9).
       if (to === 'COMPLETED') assert.equal(isStep, !ended.includes(from))
       if (to === 'FAILED') assert.equal(isStep, !ended.includes(from))
-      if (to === 'EXPIRED') assert.equal(isStep, from === 'PENDING')
+      // A task that workers have only given back unread is RETRYING, and still untried (JOB-4).
+      if (to === 'EXPIRED') assert.equal(isStep, waiting.includes(from))
       if (to === 'CANCELLED') assert.equal(isStep, !ended.includes(from))
       if (to === 'PENDING') assert.equal(isStep, !ended.includes(from) || from === 'FAILED')
       if (!leased.includes(to)) continue

@@ -32,8 +32,17 @@ const transitions: Readonly<Record<TaskState, readonly TaskState[]>> = {
   // A PENDING task completes directly when the children that it started have finished.
   PENDING: ['PENDING', 'CLAIMED', 'RUNNING', 'COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED'],
   // A success that is reported late completes a RETRYING task, or makes it PENDING to wait for the
-  // children that it started (LEASE-9).
-  RETRYING: ['PENDING', 'RETRYING', 'CLAIMED', 'RUNNING', 'COMPLETED', 'FAILED', 'CANCELLED'],
+  // children that it started (LEASE-9). It expires only if no worker could read it (`isUnstarted`).
+  RETRYING: [
+    'PENDING',
+    'RETRYING',
+    'CLAIMED',
+    'RUNNING',
+    'COMPLETED',
+    'FAILED',
+    'CANCELLED',
+    'EXPIRED',
+  ],
   CLAIMED: ['PENDING', 'CLAIMED', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
   RUNNING: ['PENDING', 'RUNNING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELLED'],
   COMPLETED: [],
@@ -146,10 +155,20 @@ export function contentBytes(task: TaskRecord): number {
   return task.definition.spec.length + collectedBytes(task) + (event ? contentBytes(event) : 0)
 }
 
+/**
+ * Returns whether the task waits for its first start. That includes a task which workers have only
+ * given back unread. Such a task is RETRYING, so that it keeps its turn under an ordering key.
+ */
+export function isUnstarted(task: TaskRecord): boolean {
+  const { state, extra } = task
+  if (state !== 'RETRYING' || extra?.unread === undefined) return state === 'PENDING'
+  return task.attemptCount === 0 && extra.unread.count === extra.snoozeCount
+}
+
 /** Returns whether the task's start deadline has passed without a first attempt. */
 export function hasMissedStartDeadline(task: TaskRecord, clockMs: number): boolean {
   const { startDeadlineMs } = task.definition
-  if (startDeadlineMs === 0 || task.state !== 'PENDING' || isBlocked(task)) return false
+  if (startDeadlineMs === 0 || !isUnstarted(task) || isBlocked(task)) return false
   return clockMs > dueAtMs(task.definition) + startDeadlineMs
 }
 

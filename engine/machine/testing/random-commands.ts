@@ -253,7 +253,7 @@ function randomResult(prng: Prng, task: number, token: number): AttemptResult {
     jitter: prng.range(0, 65_536),
     ...prng.pick([
       ...[{}, {}, { backoffMs: 40 }, { details }, { details, backoffMs: 900 }],
-      { backoffMs: 9_000, agesAnew: true },
+      { backoffMs: 9_000, agesAnew: true, ...(token % 2 === 0 && { isUnread: true }) },
       token % 2 === 0 ? { isLeaseLost: true } : { backoffMs: 0, isInterrupted: true },
     ]),
   }

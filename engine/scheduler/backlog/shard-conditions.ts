@@ -104,6 +104,8 @@ export interface UnreadableCount {
   readonly handler: string
   readonly count: number
   readonly sinceMs: number
+  /** Names a field that a worker would ignore, or is ''. Nodes before 0.9.0 omit this. */
+  readonly reason?: string
 }
 
 interface ConditionSource extends TaskSource {

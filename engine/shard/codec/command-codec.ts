@@ -51,6 +51,7 @@ export const result = layout<AttemptResult>({
   // This is safe to drop, because below its level the state machine ignores it (`stopsAreFree`).
   isInterrupted: optional(flag, { since: 10, isDroppable: true, bit: 4 }),
   isLeaseLost: optional(flag, { since: 12, isDroppable: true, bit: 8 }),
+  isUnread: optional(flag, { since: 13, isDroppable: true, bit: 16 }),
   key: optional(text, { since: 11, isDroppable: true }),
 })
 

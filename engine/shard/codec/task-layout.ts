@@ -128,7 +128,7 @@ const revision = recordLayout<Revision>(4, {
   hasLostAttempts: flag,
 })
 
-const extra = recordLayout<TaskExtra>(15, {
+const extra = recordLayout<TaskExtra>(16, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -149,6 +149,7 @@ const extra = recordLayout<TaskExtra>(15, {
   cancelMark: optional(cancelMark, { since: 12 }),
   snoozed: optional(snoozed, { since: 12 }),
   revision: optional(revision, { since: 13 }),
+  unread: optional(recordLayout(3, { count: number, token: number, error: text }), { since: 13 }),
 })
 
 /**

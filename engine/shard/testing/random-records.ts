@@ -134,6 +134,7 @@ const result = complete<AttemptResult>({
   agesAnew: maybe(yes),
   isInterrupted: maybe(yes),
   isLeaseLost: maybe(yes),
+  isUnread: maybe(yes),
   key: maybe(text),
 })
 
@@ -359,6 +360,7 @@ const taskExtra = complete<TaskExtra>({
   cancelMark: maybe(
     complete({ operation: text, state, nextAttemptAtMs: natural, removedCount: natural }),
   ),
+  unread: maybe(complete({ count: natural, token: natural, error: text })),
   snoozed: maybe(complete({ attempt: natural, token: natural, output })),
   revision: maybe(
     complete({

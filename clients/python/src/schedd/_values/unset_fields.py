@@ -6,6 +6,8 @@ of a declared job has the default and lists its path, and a Python worker takes 
 
     {"order": {"cents": 5, "currency": "EUR"}, "$schedd:unset": [["order", "currency"]]}
 
+The server removes that list for other workers, and relies on it being the last argument.
+
 A default of None is not sent, because a partial update in any language would take it for a value.
 """
 
