@@ -106,6 +106,10 @@ export const rulesSince = {
   messagesAreStamped: 12,
   /** New content after an attempt is not mistaken for the old content (CONTENT-1). */
   contentIsRevised: 13,
+  /** An attempt keeps its due time and its target, and the first one is kept (ATTEMPT-5). */
+  attemptsKeepFacts: 13,
+  /** A schedule records its last success and its last failure. */
+  schedulesKeepOutcomes: 13,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

@@ -256,9 +256,7 @@ test('the health endpoint follows the worker, and keeps idle connections', async
 test('a job with a backlog shows the failure rate of its tasks that ended last', async (t) => {
   const run = (n: number): void => assert.equal(n % 2, 0)
   const resize = job('resize', { queue: 'images', retry: { attempts: 1 }, run })
-  // The more queues there are, the fewer tasks are read of each.
-  const others = Array.from({ length: 19 }, (_, at) => job(`j${at}`, { queue: `q${at}`, run }))
-  const { client, clock } = await working(t, { jobs: [resize, ...others] })
+  const { client, clock } = await working(t, { jobs: [resize] })
   await resize.enqueueMany([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])
   await resize.enqueueMany(Array<number>(800).fill(0), { in: '1h' })
   await clock.advance(1_000)

@@ -184,6 +184,11 @@ describe('definitions', () => {
       lastTaskState: 'TASK_STATE_FAILED',
       stats: {
         runCount: 8,
+        lastFailure: {
+          taskId: 's@x',
+          endTime: { seconds: dueMs / 1_000 },
+          errorMessage: 'declined',
+        },
         completedCount: 5,
         failedCount: 3,
         consecutiveFailures: 3,
@@ -192,23 +197,24 @@ describe('definitions', () => {
     }
     node.answers = { GetSchedule: { schedule: schedule('s', more) } }
     assert.deepEqual(lines((await run(['schedule', 'get', 's'])).stdout), [
-      'schedule:   s',
-      'namespace:  default',
-      'state:      PAUSED',
-      'pause:      3 failures, automatically, resumes 2027-01-31T09:00:00.000Z',
-      'when:       0 9 * * 1-5',
-      'time zone:  Europe/Berlin',
-      'overlap:    buffer-all, up to 9 wait',
-      'catch-up:   once within 1d',
-      'pauses:     automatically after 3 failures in a row, again after 10m',
-      'next:       2027-01-31T09:00:00Z',
-      'last:       2027-01-31T09:00:00.000Z FAILED',
-      'last task:  s@x',
-      'runs:       8, 5 completed, 3 failed',
-      'failures:   3 in a row',
-      'skipped:    2 PAUSED',
-      'target:     http://127.0.0.1:9/hook',
-      'etag:       v1',
+      'schedule:      s',
+      'namespace:     default',
+      'state:         PAUSED',
+      'pause:         3 failures, automatically, resumes 2027-01-31T09:00:00.000Z',
+      'when:          0 9 * * 1-5',
+      'time zone:     Europe/Berlin',
+      'overlap:       buffer-all, up to 9 wait',
+      'catch-up:      once within 1d',
+      'pauses:        automatically after 3 failures in a row, again after 10m',
+      'next:          2027-01-31T09:00:00Z',
+      'last:          2027-01-31T09:00:00.000Z FAILED',
+      'last task:     s@x',
+      'last failure:  2027-01-31T09:00:00.000Z, s@x, declined',
+      'runs:          8, 5 completed, 3 failed',
+      'failures:      3 in a row',
+      'skipped:       2 PAUSED',
+      'target:        http://127.0.0.1:9/hook',
+      'etag:          v1',
     ])
   })
 })
@@ -226,8 +232,11 @@ describe('lists', () => {
       ...['--filter', 'target=127.0.0.1:9', '--order-by', 'next-run desc'],
     ])
     const [header, row] = lines(ran.stdout)
-    assert.match(header ?? '', /^SCHEDULE {2}STATE {3}WHEN {9}NEXT {22}LAST {2}RUNS {2}TARGET$/)
-    assert.match(row ?? '', /^s {9}ACTIVE {2}0 9 \* \* 1-5 {2}2027-01-31T09:00:00.000Z {8}0 /)
+    assert.match(
+      header ?? '',
+      /^SCHEDULE {2}STATE {3}WHEN {9}NEXT {22}LAST {2}SUCCEEDED {2}FAILED {2}RUNS {2}TARGET$/,
+    )
+    assert.match(row ?? '', /^s {9}ACTIVE {2}0 9 \* \* 1-5 {2}2027-01-31T09:00:00.000Z {27}0 /)
     assert.equal(sent()['orderBy'], 'next_run_time desc')
     assert.deepEqual(sent()['filter'], {
       states: ['SCHEDULE_STATE_ACTIVE', 'SCHEDULE_STATE_PAUSED'],

@@ -34,6 +34,8 @@ export const scheduleKind: MessageKind = defineKind('Schedule', {
     { header: 'WHEN', cell: (one) => describeTimes(one).join('; ') },
     { header: 'NEXT', cell: formatNextRun },
     { header: 'LAST', cell: formatLastRun },
+    { header: 'SUCCEEDED', cell: (one, show) => show.time(one.stats?.lastSuccess?.endTime) },
+    { header: 'FAILED', cell: (one, show) => show.time(one.stats?.lastFailure?.endTime) },
     { header: 'RUNS', cell: (one) => text(one.stats?.runCount ?? 0) },
     { header: 'TARGET', cell: (one) => formatTarget(one.taskTemplate ?? {}) },
     { header: 'ZONE', wide: true, cell: zoneOf },
@@ -176,6 +178,13 @@ function formatLastRun(schedule: Schedule, show: CellFormatter): string {
   return [at, ended].filter(Boolean).join(' ')
 }
 
+function formatRunOutcome(run: Message<'RunOutcome'> | undefined, show: CellFormatter): string {
+  if (run === undefined) return ''
+  return [show.time(run.endTime), text(run.taskId), text(run.errorMessage)]
+    .filter(Boolean)
+    .join(', ')
+}
+
 function formatFailures(schedule: Schedule): string {
   const stats = schedule.stats ?? {}
   const inRow = Number(stats.consecutiveFailures ?? 0)
@@ -188,6 +197,7 @@ function listRunDetails(schedule: Schedule, show: CellFormatter): Details {
   const counts: [string, unknown][] = [
     ['completed', stats.completedCount],
     ['failed', stats.failedCount],
+    ['completed after a redrive', stats.recoveredCount],
     ['cancelled', stats.cancelledCount],
     ['running', stats.runningCount],
     ['waiting', stats.bufferedCount],
@@ -205,6 +215,8 @@ function listRunDetails(schedule: Schedule, show: CellFormatter): Details {
     ['next run', formatNextRun(schedule, show)],
     ['last', formatLastRun(schedule, show)],
     ['last task', text(schedule.lastTaskId)],
+    ['last success', formatRunOutcome(stats.lastSuccess, show)],
+    ['last failure', formatRunOutcome(stats.lastFailure, show)],
     ['runs', runs.join(', ')],
     ['failures', inRow > 1 ? `${inRow} in a row` : ''],
     ['skipped', skipped.join(', ')],

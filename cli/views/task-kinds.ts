@@ -276,14 +276,24 @@ export const attemptKind: MessageKind = defineKind('Attempt', {
     { header: 'ATTEMPT', cell: (one) => text(one.attemptNumber) },
     { header: 'OUTCOME', cell: (one, show) => state('ATTEMPT_OUTCOME_', one.outcome, show) },
     { header: 'STATUS', cell: formatHttpStatus },
+    { header: 'DUE', wide: true, cell: (one, show) => show.time(one.dueTime) },
     { header: 'STARTED', cell: (one, show) => show.time(one.startTime) },
     { header: 'TOOK', cell: formatAttemptDuration },
     { header: 'EXECUTOR', cell: (one) => text(one.executor) },
     { header: 'TOKEN', wide: true, cell: (one) => text(one.leaseToken) },
+    { header: 'TARGET', cell: formatTarget },
+    { header: 'PAYLOAD', cell: formatAttemptPayload },
+    { header: 'KEY', wide: true, cell: (one) => text(one.idempotencyKey) },
     { header: 'ERROR', cell: (one) => text(one.error?.message) },
     { header: 'PROGRESS', wide: true, cell: formatAttemptProgress },
   ],
 })
+
+function formatAttemptPayload({ target, payloadReplaceTime }: Message<'Attempt'>): string {
+  // A server that names no target does not know about the payload either.
+  if (target === undefined) return ''
+  return payloadReplaceTime === undefined ? 'present' : 'earlier'
+}
 
 function formatHttpStatus(attempt: Message<'Attempt'>): string {
   const status = attempt.result?.httpStatus ?? attempt.error?.httpStatus
@@ -386,6 +396,7 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
       [
         enumName('ATTEMPT_OUTCOME_', attempt.outcome),
         attempt.lateSuccessTime && '(succeeded late)',
+        attempt.payloadReplaceTime && '(earlier payload)',
         formatAttemptError(attempt.error ?? {}),
       ]
         .filter(Boolean)

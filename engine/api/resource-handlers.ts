@@ -5,7 +5,6 @@
 import { defined } from '#base/assert'
 import type { ResourceStore } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
-import { createTimeSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import {
   type CalendarContext,
   calendarMethods,
@@ -19,7 +18,6 @@ import {
   connectionMethods,
   createConnectionUserFinder,
 } from './connections/connection-service.ts'
-import { jobMethods } from './jobs/job-service.ts'
 import { namespaceMethods } from './namespaces/namespace-service.ts'
 import { ruleMethods } from './notifications/rule-service.ts'
 import { keyMethods } from './queues/key-service.ts'
@@ -39,12 +37,10 @@ export function resourceHandlers(context: ResourceServicesContext): Handlers {
     return { ...definitionHandlers(scoped), ...scheduleService(scoped, { keepsCompleted: true }) }
   }
   const applier = new ConfigApply({ ...context, handlersOn })
-  const sources = createTimeSources(() => context.view, context.random)
   const schedules = scheduleService(context)
   const countSchedules = defined(schedules['ScheduleService/CountSchedules'], 'it is served')
   const config = { ...context, applier, countSchedules }
   return {
-    ...serve('JobService', { ...context, sources, cache: new ScheduleCache(sources) }, jobMethods),
     ...definitionHandlers(context),
     ...schedules,
     ...serve('ConfigService', config, configMethods, applicationMethods),

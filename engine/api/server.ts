@@ -44,6 +44,7 @@ import { ShardMaps } from './cluster/shard-maps.ts'
 import { upgradeMethods, createVersionReader } from './cluster/upgrade-service.ts'
 import { EventService } from './events/event-service.ts'
 import { historyMethods } from './history/history-service.ts'
+import { jobService } from './jobs/job-service.ts'
 import { ChannelSender } from './notifications/channel-sender.ts'
 import { channelMethods } from './notifications/channel-service.ts'
 import { operationMethods } from './operations/operation-service.ts'
@@ -165,6 +166,7 @@ export function buildApiHandlers(node: ApiNode): Api {
       testConnection: (name, timeoutMs) => node.connections.test(name, timeoutMs),
       awaitsFiles: true,
     }),
+    ...jobService({ ...context, workers }),
     ...accessHandlers(context, guard?.callers),
     ...serve('OperationService', context, operationMethods),
     ...serve('TargetService', context, targetMethods),

@@ -4,7 +4,7 @@
 import { assert } from '#base/assert'
 
 export const limits = {
-  /** The number of attempts kept in a task's record. Older ones are dropped, but still counted. */
+  /** A task's record keeps this many of its newest attempts, and its first. All are counted. */
   attemptsKeptMax: 10,
   /** How many attempts in a row may be broken off before further ones count (ATTEMPT-4). */
   interruptionsInRowMax: 10,

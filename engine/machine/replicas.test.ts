@@ -157,7 +157,7 @@ function checkFate(
   // An attempt is counted when it is granted, and uncounted if it turns out that nothing was sent.
   assert.ok(task.attemptCount >= before.attemptCount - (before.lease === undefined ? 0 : 1))
   assert.ok(task.attemptCount >= before.attempts.length)
-  if (task.attempts.length === limits.attemptsKeptMax) return
+  if (task.attempts.length >= limits.attemptsKeptMax) return
   const underWay = task.lease === undefined || hasEnded(task) ? 0 : 1
   assert.equal(task.attemptCount, task.attempts.length + underWay, 'what counts is on record')
 }

@@ -4,6 +4,7 @@
 
 import { assert, AssertionFailure } from '#base/assert'
 import { Slab } from '#base/slab'
+import { preserveAttemptFacts } from './attempts/attempt-facts.ts'
 import { logBytes } from './attempts/attempt-output.ts'
 import type { Outcome } from './command.ts'
 import { TaskCounts } from './records/counts.ts'
@@ -212,7 +213,9 @@ function estimateTaskBytes(task: TaskRecord): number {
   const event = task.extra?.cause?.task.definition.spec.length ?? 0
   let bytes =
     recordBytes + estimateDefinitionBytes(task.definition) + event + tasks.collectedBytes(task)
-  for (const { response, output } of task.attempts) bytes += response.length + logBytes(output)
+  for (const { response, output, earlierTarget } of task.attempts) {
+    bytes += response.length + logBytes(output) + (earlierTarget?.length ?? 0)
+  }
   return bytes + logBytes(task.lease?.output) + logBytes(task.extra?.snoozed?.output)
 }
 
@@ -232,11 +235,16 @@ export function changeTask(
   )
   const was = state.tasks.beforeChange(task)
   const { lease: wasLease, state: wasState, attempts, nextAttemptAtMs, extra } = task
-  const wasQueue = task.definition.queue
+  const wasDefinition = task.definition
+  const wasQueue = wasDefinition.queue
   const wasOrder = tasks.qualifyOrderingKey(task)
   const copy = state.transitions && { ...task }
   state.dueCounts.track(task, -1)
   change(task)
+  const isRedefined = task.definition !== wasDefinition || task.extra?.revision !== extra?.revision
+  if (isRedefined && isRuleActive(state, 'attemptsKeepFacts')) {
+    preserveAttemptFacts(task, { definition: wasDefinition, extra }, state)
+  }
   task.state = to
   if (task.extra !== undefined) holdAtBarrier(state, task)
   task.version += 1

@@ -130,6 +130,14 @@ test('a task that was moved since its grant is given back, unsent', () => {
   assert.deepEqual(outcomes(), [])
 })
 
+test('a task whose payload was replaced since its grant is given back, unsent', () => {
+  const { session, started, outcomes } = makeSession()
+  const task = grantedTask(dueMs)
+  task.lease = task.lease && { ...task.lease, payloadReplacedAtMs: dueMs }
+  session.start(task, { clockMs: dueMs })
+  assert.deepEqual([started.length, outcomes()], [0, ['NOT_SENT']])
+})
+
 // If this broke, an executor would act on a lease that the shard may have given to another
 // (LEADER-3).
 test('trust ends before the session does: at the start, and before the first byte', () => {

@@ -18,7 +18,15 @@ import { type CommandFields, commandToFields } from '#engine/shard/codec/command
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
 import type { TaskTracer } from '#engine/shard/task-tracer'
-import type { AttemptResult, FailureKind, Machine, Outcome, ShardMeta, TaskRecord } from '#machine'
+import {
+  type AttemptResult,
+  type FailureKind,
+  hasEarlierContent,
+  type Machine,
+  type Outcome,
+  type ShardMeta,
+  type TaskRecord,
+} from '#machine'
 import { buildAttempt } from './build-attempt.ts'
 import { defaultRules, buildAttemptRules, snoozeIfUnsent } from './retry-policy.ts'
 
@@ -166,6 +174,10 @@ export class ExecutorSession {
     // accepts an update that postpones the task.
     const isLater = task.definition.fireAtMs > shard.clockMs
     if (isLater) return buildNotSentReport(clock, 'it was moved to a later time')
+    // The attempt's record names the content at the grant, and only the new one could be sent now.
+    if (task.lease !== undefined && hasEarlierContent(task.lease)) {
+      return buildNotSentReport(clock, 'it was changed after its grant')
+    }
     if (!this.trust.isHeld(this.options.clock.monotonicMs())) {
       return buildNotSentReport(clock, 'its session was not renewed in time')
     }

@@ -29,6 +29,16 @@ export interface AttemptGroup {
   lastError: string
 }
 
+/** The tasks of one queue and one worker's handler that completed or failed. */
+export interface JobEnds {
+  readonly handler: string
+  completedCount: number
+  failedCount: number
+  /** How many of the tasks had an attempt, and how long their last attempts took in all. */
+  timedCount: number
+  durationSumMs: number
+}
+
 export interface QueueSummary {
   /** The queue's key, `namespace/queue`. */
   readonly name: string
@@ -48,6 +58,8 @@ export interface QueueSummary {
   /** Attempts that were granted after one with an unknown outcome. */
   readonly repeated: Counted<RepeatCause>[]
   readonly finished: Counted<TaskState>[]
+  /** Consecutive tasks with the same handler share an item. */
+  readonly jobs: JobEnds[]
   readonly skipped: Counted<SkipReason>[]
 }
 
@@ -99,6 +111,7 @@ export class EntrySummary {
       case 'repeated':
         return increase(queue.repeated, measurement.cause, 1)
       case 'finished':
+        addJobEnd(queue, measurement)
         return increase(queue.finished, measurement.state, 1)
       case 'skipped':
         increase(queue.skipped, measurement.reason, measurement.count)
@@ -161,6 +174,21 @@ function addAttempt(queue: QueueSummary, attempt: Measurement & { type: 'attempt
   if (outcome !== 'CANCELLED') queue.lastOutcome = outcome
 }
 
+function addJobEnd({ jobs }: QueueSummary, end: Measurement & { type: 'finished' }): void {
+  const { handler, state, durationMs } = end
+  if (!handler || (state !== 'COMPLETED' && state !== 'FAILED')) return
+  let ends = jobs.at(-1)
+  if (ends?.handler !== handler) {
+    ends = { handler, completedCount: 0, failedCount: 0, timedCount: 0, durationSumMs: 0 }
+    jobs.push(ends)
+  }
+  if (state === 'COMPLETED') ends.completedCount += 1
+  else ends.failedCount += 1
+  if (durationMs === undefined) return
+  ends.timedCount += 1
+  ends.durationSumMs += durationMs
+}
+
 /** This bounds the search when every task has its own host. A group may then be listed twice. */
 const groupsSearchedMax = 32
 
@@ -201,6 +229,7 @@ function emptyQueueSummary(name: string): QueueSummary {
     released: [],
     repeated: [],
     finished: [],
+    jobs: [],
     skipped: [],
   }
 }

@@ -6,9 +6,9 @@ import type { Output } from '#engine/kernel/wire-types'
 import {
   type AttemptRecord,
   type CallbackCause,
-  dueAtMs,
   type EndReason,
   type FailureKind,
+  findAttemptDueMs,
   findDecidingAttempt,
   hasEnded,
   hasFailedWaiting,
@@ -23,7 +23,7 @@ import {
   timeoutAtMs,
   type VisibleTaskState,
 } from '#machine'
-import { toJson } from '#proto'
+import { apiCodec, toJson } from '#proto'
 import { specToWire } from './codec/task-spec.ts'
 import { parentToWire, progressToWire } from './family-output.ts'
 import { lastFailureKind, triggerSourceOf } from './task-view.ts'
@@ -95,7 +95,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     attemptCount: task.attemptCount,
     inFlightAttempt: inFlightToWire(task),
     lastError: lastErrorToWire(task),
-    startTime: toTimestamp(first?.startedAtMs ?? lease?.grantedAtMs ?? 0),
+    startTime: toTimestamp(extra?.firstStartMs ?? first?.startedAtMs ?? lease?.grantedAtMs ?? 0),
     endTime: toTimestamp(task.endedAtMs),
     endReason: endReasonToWire(task.endReason),
     scheduleId: origin === undefined ? '' : idOf(origin.scheduleKey),
@@ -110,7 +110,10 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     shard: view.shard,
     snoozeCount: extra?.snoozeCount ?? 0,
     redriveCount: extra?.redriveCount ?? 0,
-    lastStartTime: last === first ? null : toTimestamp(last?.startedAtMs ?? 0),
+    lastStartTime:
+      last === first && extra?.firstStartMs === undefined
+        ? null
+        : toTimestamp(last?.startedAtMs ?? 0),
     parent: parentToWire(task),
     awaited: progressToWire(task, 'before'),
     started: progressToWire(task, 'started'),
@@ -216,6 +219,8 @@ export function leaseToWire(lease: Lease): Omit<InFlightAttempt, 'cancelRequeste
     ...attemptProgressToWire(lease),
     deadlineTime: toTimestamp(timeoutAtMs(lease)),
     leaseExpireTime: toTimestamp(lease.expiresAtMs ?? 0),
+    earlierTarget: earlierTargetToWire(lease),
+    payloadReplaceTime: toTimestamp(lease.payloadReplacedAtMs ?? 0),
   }
 }
 
@@ -272,15 +277,17 @@ export function attemptToWire(
   const { namespace, id } = splitKey(task.key)
   const succeeded = attempt.outcome === 'SUCCEEDED'
   const { details } = attempt
-  const before = task.attempts[task.attempts.indexOf(attempt) - 1]
-  const dueMs = before?.details?.nextAttemptAtMs || dueAtMs(task.definition)
   return {
     namespace,
     taskId: id,
     attemptNumber: attempt.attempt,
     executor: executorName(attempt.nodeId, attempt.worker),
     leaseToken: String(attempt.token),
-    dueTime: toTimestamp(dueMs),
+    dueTime: toTimestamp(findAttemptDueMs(task, attempt)),
+    target:
+      earlierTargetToWire(attempt) ?? targetToWire(specToWire(task.definition.spec).target, false),
+    payloadReplaceTime: toTimestamp(attempt.payloadReplacedAtMs ?? 0),
+    idempotencyKey: formatIdempotencyKey(task, attempt.earlierKeyIndex),
     grantTime: toTimestamp(details?.grantedAtMs ?? 0),
     startTime: toTimestamp(attempt.startedAtMs),
     endTime: toTimestamp(attempt.endedAtMs),
@@ -294,6 +301,10 @@ export function attemptToWire(
     lateSuccessTime: toTimestamp(attempt.lateSuccessAtMs ?? 0),
     ...attemptProgressToWire(attempt),
   }
+}
+
+function earlierTargetToWire({ earlierTarget }: Lease | AttemptRecord): Task['target'] {
+  return earlierTarget === undefined ? null : apiCodec('Target').decode(earlierTarget)
 }
 
 function attemptProgressToWire({ progress = '', output }: Lease | AttemptRecord) {
@@ -325,10 +336,13 @@ function buildEventPayload(carrier: TaskRecord, cause: CallbackCause, shard: num
     queueId: task.definition.queue,
     shard,
     taskState: `TASK_STATE_${task.state}`,
-    // Omit `lastStartTime`, which older versions did not send. A callback's payload must be the
-    // same in every attempt, even across an upgrade.
+    // Omit the fields that older versions did not send. A callback's payload must be the same in
+    // every attempt, even across an upgrade.
     task: { ...taskToWire(task, view), lastStartTime: null },
-    attempt: last === undefined ? null : attemptToWire(task, last, includesPayload),
+    attempt:
+      last === undefined
+        ? null
+        : { ...attemptToWire(task, last, includesPayload), target: null, idempotencyKey: '' },
     message: describeCallbackEvent(cause),
   }
   return Buffer.from(JSON.stringify(toJson('Event', event as object)))

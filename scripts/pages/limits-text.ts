@@ -39,7 +39,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | dedupe window | {dedupeWindowMsMin} to {dedupeWindowMsMax} | until the task ends |
 | fairness weight | 1 to {fairnessWeightMax} | 1 |
 | retention after its end | {retentionMsMin} to {retentionMsMax} | {retentionMsDefault} |
-| attempts on record | the last {machine/limits#attemptsKeptMax} | |
+| attempts on record | the first, and the last {machine/limits#attemptsKeptMax} | |
 
 ## Groups and digests
 

@@ -7,6 +7,7 @@ import type { Rule, View } from './view.ts'
 
 const required: Rule = { required: true }
 const always: Rule = { always: true }
+const optional: Rule = { optional: true }
 const flat: Rule = { flat: true, required: true }
 const sendsDefault: Rule = { sendsDefault: true }
 const text: Rule = { type: 'string' }
@@ -129,9 +130,21 @@ const tasks: Readonly<Record<string, View>> = {
       consecutiveFailures: { omit: true },
     },
   },
-  InFlightAttempt: { output: 'InFlightAttempt', fields: { leaseToken: token } },
+  InFlightAttempt: {
+    output: 'InFlightAttempt',
+    fields: { leaseToken: token, earlierTarget: optional, payloadReplaceTime: optional },
+  },
   AttemptError: { output: 'AttemptError', fields: { kind: { ...text, always: true } } },
-  Attempt: { output: 'Attempt', fields: { leaseToken: token, outcome: text } },
+  Attempt: {
+    output: 'Attempt',
+    fields: {
+      leaseToken: token,
+      outcome: text,
+      target: optional,
+      idempotencyKey: optional,
+      payloadReplaceTime: optional,
+    },
+  },
   LogLine: { output: 'LogLine', fields: { level: always } },
   DeadLetter: {
     output: 'DeadLetter',
@@ -259,6 +272,9 @@ const schedules: Readonly<Record<string, View>> = {
         type: 'Readonly<Partial<Record<SkipReason, number>>>',
         code: 'skipCountsOf(VALUE)',
       },
+      lastSuccess: optional,
+      lastFailure: optional,
+      recoveredCount: optional,
     },
   },
   ScheduleExplanation: {
@@ -457,6 +473,7 @@ const reports: Readonly<Record<string, View>> = {
     fields: { step: always, total: always },
   },
   HistoryStep: { fields: { startTime: always, counts: always } },
+  HistoryCounts: { fields: { completedCount: optional } },
   HistoryTotal: { fields: { counts: always } },
   ForecastQuery: {
     message: 'GetForecastRequest',

@@ -104,9 +104,11 @@ function generateInterface(
     .filter((member) => !member.flat)
     .map((member) => {
       const isUnset = direction === 'input' ? !member.required : values.mayBeUnset(member)
-      const isOptional = isUnset && (direction === 'input' || shape.isSparse === true)
+      const isOptional =
+        member.optional === true || (isUnset && (direction === 'input' || shape.isSparse === true))
       const type =
-        values.generateType(member, direction) + (isUnset && !isOptional ? ' | undefined' : '')
+        values.generateType(member, direction) +
+        (isUnset && (!isOptional || member.optional === true) ? ' | undefined' : '')
       const comment = doc(buildFieldComment(member, shape, direction))
       return `${comment}readonly ${member.name}${isOptional ? '?' : ''}: ${type}\n`
     })

@@ -52,6 +52,8 @@ export interface Rule {
   readonly sendsDefault?: true
   /** The field is never undefined in a result. */
   readonly always?: true
+  /** The member is optional in a result, because programs build that released type without it. */
+  readonly optional?: true
   /** An expression that replaces an empty string or 0 in a result. */
   readonly or?: string
   readonly mask?: string

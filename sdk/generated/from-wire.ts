@@ -87,6 +87,7 @@ import type {
   Retention,
   RetryPolicyOfTask,
   RetryRule,
+  RunOutcome,
   ScheduleCallbackEvent,
   ScheduleExplanation,
   ScheduleFields,
@@ -266,6 +267,8 @@ export function inFlightAttemptOf(wire: MessageOutputs['InFlightAttempt']): InFl
     progress: wire.progress,
     done: wire.done,
     total: wire.total,
+    earlierTarget: wire.earlierTarget ? targetOf(wire.earlierTarget) : undefined,
+    payloadReplaceTime: dateOf(wire.payloadReplaceTime),
   }
 }
 
@@ -398,6 +401,9 @@ export function attemptOf(wire: MessageOutputs['Attempt']): Attempt {
     done: wire.done,
     total: wire.total,
     lateSuccessTime: dateOf(wire.lateSuccessTime),
+    target: wire.target ? targetOf(wire.target) : undefined,
+    payloadReplaceTime: dateOf(wire.payloadReplaceTime),
+    idempotencyKey: wire.idempotencyKey,
   }
 }
 
@@ -558,6 +564,15 @@ export function pauseInfoOf(wire: MessageOutputs['PauseInfo']): SchedulePause {
   }
 }
 
+export function runOutcomeOf(wire: MessageOutputs['RunOutcome']): RunOutcome {
+  return {
+    taskId: wire.taskId,
+    nominalTime: dateOf(wire.nominalTime),
+    endTime: dateOf(wire.endTime),
+    errorMessage: wire.errorMessage,
+  }
+}
+
 export function scheduleStatsOf(wire: MessageOutputs['ScheduleStats']): ScheduleStats {
   return {
     runCount: Number(wire.runCount),
@@ -569,6 +584,9 @@ export function scheduleStatsOf(wire: MessageOutputs['ScheduleStats']): Schedule
     consecutiveFailures: wire.consecutiveFailures,
     bufferedCount: wire.bufferedCount,
     runningCount: wire.runningCount,
+    lastSuccess: wire.lastSuccess ? runOutcomeOf(wire.lastSuccess) : undefined,
+    lastFailure: wire.lastFailure ? runOutcomeOf(wire.lastFailure) : undefined,
+    recoveredCount: Number(wire.recoveredCount),
   }
 }
 
@@ -1123,6 +1141,7 @@ export function historyCountsOf(wire: MessageOutputs['HistoryCounts']): HistoryC
     meanDelayMs: msOf(wire.meanDelay),
     maxDelayMs: msOf(wire.maxDelay),
     meanDurationMs: msOf(wire.meanDuration),
+    completedCount: Number(wire.completedCount),
   }
 }
 

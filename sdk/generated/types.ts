@@ -1733,6 +1733,15 @@ export interface InFlightAttempt {
   readonly done: number
   /** How much work there is in total, or 0 if that is not known. */
   readonly total: number
+  /**
+   * Where it was sent, without the headers. It is set only if the task's target has changed since.
+   */
+  readonly earlierTarget?: Target | undefined
+  /**
+   * When the payload that it carried was replaced. It is unset if the attempt carried the task's
+   * present payload.
+   */
+  readonly payloadReplaceTime?: Date | undefined
 }
 
 /** Why an attempt failed. */
@@ -2061,6 +2070,15 @@ export interface Attempt {
    * is SUCCEEDED only if the late success could still complete the task.
    */
   readonly lateSuccessTime: Date | undefined
+  /** Where it was sent, without the headers. A callback's event leaves this out. */
+  readonly target?: Target | undefined
+  /**
+   * When the payload that it carried was replaced. It is unset if the attempt carried the task's
+   * present payload.
+   */
+  readonly payloadReplaceTime?: Date | undefined
+  /** The idempotency key that it carried. A callback's event leaves this out. */
+  readonly idempotencyKey?: string
 }
 
 /**
@@ -2371,6 +2389,18 @@ export interface SchedulePause {
   readonly until: Date | undefined
 }
 
+/** The end of a run, which its schedule remembers beyond the task's retention. */
+export interface RunOutcome {
+  /** The id of the run's task. */
+  readonly taskId: string
+  /** The time for which the run was scheduled. */
+  readonly nominalTime: Date | undefined
+  /** When the run ended. */
+  readonly endTime: Date | undefined
+  /** Why the run failed. It is empty for a success. */
+  readonly errorMessage: string
+}
+
 /** Counters of a schedule since its creation. */
 export interface ScheduleStats {
   /** Runs that started, whatever triggered them. */
@@ -2391,6 +2421,17 @@ export interface ScheduleStats {
   readonly bufferedCount: number
   /** Runs that have not finished. */
   readonly runningCount: number
+  /** The run that was the last to complete, even if its task is no longer stored. */
+  readonly lastSuccess?: RunOutcome | undefined
+  /**
+   * The run that was the last to fail, even if its task is no longer stored or has been redriven
+   * since.
+   */
+  readonly lastFailure?: RunOutcome | undefined
+  /**
+   * Runs that completed after a redrive. The other counts include only the first end of each run.
+   */
+  readonly recoveredCount?: number
 }
 
 /**
@@ -3348,6 +3389,8 @@ export interface HistoryCounts {
   readonly maxDelayMs: number | undefined
   /** The mean duration of the attempts that ended. It is unset if none did. */
   readonly meanDurationMs: number | undefined
+  /** Tasks that completed. */
+  readonly completedCount?: number
 }
 
 /** What happened within a step. */

@@ -41,6 +41,44 @@ test('a task shows a handler that overruns, and a success that came too late', a
   await page.getByText('succeeded too late').waitFor()
 })
 
+test('an attempt shows what it was sent, and its schedule the last outcomes', async (t) => {
+  const shown = await joinDashboard(t, {
+    receiver: { respond: ({ head }) => (head.includes('/old') ? { status: 400 } : undefined) },
+  })
+  if (shown === undefined) return
+  const { client, page, namespace, receiver } = shown
+  const task = { webhook: `${receiver.url}old`, payload: 'first draft' }
+  await client.createSchedule({ scheduleId: 's', cron: '0 0 29 2 *', task })
+  const triggered = await client.call('TriggerSchedule', { namespace, scheduleId: 's' })
+  const named = { namespace, taskId: triggered.task?.taskId ?? '' }
+  await client.call('WaitTask', named)
+  await client.call('RetryTask', {
+    ...named,
+    scheduleTime: { seconds: Math.round(Date.now() / 1_000) + 3_600 },
+  })
+  await client.updateTask(named.taskId, { webhook: `${receiver.url}new`, payload: 'corrected' })
+  await client.call('RunTask', named)
+  await client.call('WaitTask', named)
+  const listed = await runShownCommand(
+    shown,
+    `schedctl -n ${namespace} task attempts ${named.taskId}`,
+  )
+  assert.match(listed, /\/new +present[^]*\/old +earlier/)
+
+  await page.goto(`/#/${namespace}/tasks/${encodeURIComponent(named.taskId)}`)
+  const first = page.locator('details', { hasText: 'Attempt 1' })
+  await first.locator('summary').click()
+  await first.getByText('It carried an earlier payload').waitFor()
+  assert.match(await first.innerText(), /POST \S+\/old/)
+  assert.doesNotMatch(await first.innerText(), /corrected/)
+  await saveScreenshots(page, 'changed-attempts')
+  for (const path of ['schedules', 'schedules/s']) {
+    await page.goto(`/#/${namespace}/${path}`)
+    await page.getByText(path === 'schedules' ? /^last failure/ : /^Last failure/).waitFor()
+    await saveScreenshots(page, `outcomes-${path.replace('/', '-')}`)
+  }
+})
+
 test('a dead letter that succeeded too late is marked, and a retry asks first', async (t) => {
   const shown = await joinDashboard(t)
   if (shown === undefined) return

@@ -87,8 +87,8 @@ export const scheduleRunMutants: readonly Mutant[] = [
     id: 'cancelled-buffered-run-frees-slot',
     rule: 'SCHEDULE-14',
     file: 'engine/machine/schedules/schedule-runs.ts',
-    find: "if (extra?.slot === 'AWAITED') leaveBuffer",
-    replace: 'if (false) leaveBuffer',
+    find: "if (extra?.slot === 'AWAITED') {\n    leaveBuffer",
+    replace: 'if (false) {\n    leaveBuffer',
     effect: 'the cancel of a buffered run starts the next beside the current one',
   },
   {

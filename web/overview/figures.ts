@@ -12,11 +12,6 @@ type Counts = Message<'CountTasksResponse'>
 type Queue = Message<'Queue'>
 
 const hourMs = 3_600_000
-/**
- * Counting by end time scans every task. For a namespace with more tasks than this, the success
- * rate is computed from the queues' statistics instead.
- */
-const scannedMax = 20_000
 
 export function Figures(props: {
   readonly route: Route
@@ -28,11 +23,13 @@ export function Figures(props: {
     get<'CountTasksResponse'>(at, {}, signal),
   )
   useEvent(apiEvents, 'changed', counts.reload)
-  const ended = useLive(`figures of the hour ${at}`, 15_000, async (signal): Promise<Counts> => {
-    const { count = 0 } = await get<'CountTasksResponse'>(at, {}, signal)
-    if (Number(count) > scannedMax) return { lowerBound: true }
-    const from = new Date(Date.now() - hourMs).toISOString()
-    return await get<'CountTasksResponse'>(at, { 'filter.endTime.from': from }, signal)
+  const ended = useLive(`figures of the hour ${at}`, 15_000, async (signal) => {
+    const query = { startTime: new Date(Date.now() - hourMs).toISOString() }
+    return await get<'GetHistoryResponse'>(
+      path`/v1/namespaces/${route.namespace}/history`,
+      query,
+      signal,
+    )
   })
   return loaded(counts, (all) => {
     const ofState = (name: string, states: string, tone = ''): ComponentChildren => {
@@ -46,7 +43,7 @@ export function Figures(props: {
     return h(
       'div',
       { class: 'figures' },
-      successTile(route, ended.value, queues),
+      successTile(route, ended.value),
       delayTile(route, queues),
       ofState('pending', 'PENDING'),
       ofState('due', 'READY', 'busy'),
@@ -65,36 +62,21 @@ function countInStates({ byState = [] }: Counts, states: string): number {
     .reduce((sum, each) => sum + Number(each.count ?? 0), 0)
 }
 
+/** Takes the rate from the history, which also counts the tasks that have been removed since. */
 function successTile(
   route: Route,
-  ended: Counts | undefined,
-  queues: readonly Queue[],
+  history: Message<'GetHistoryResponse'> | undefined,
 ): ComponentChildren {
   const href = linkTo(route, { page: 'failures', query: { range: '1h' } })
-  const show = (good: number, all: number, note: string): ComponentChildren => {
-    // Rounded down, so that 100 % means that nothing failed.
-    const text = all === 0 ? '–' : `${Math.floor((1_000 * good) / all) / 10} %`
-    return tile(href, 'success rate', text, '', note)
-  }
-  if (ended === undefined) return show(0, 0, '')
-  if (ended.lowerBound !== true) {
-    const [good, all] = [
-      countInStates(ended, 'COMPLETED'),
-      countInStates(ended, 'COMPLETED,FAILED,EXPIRED'),
-    ]
-    if (all === 0) return show(0, 0, 'no task ended in the last hour')
-    const expired = countInStates(ended, 'EXPIRED')
-    const lost = expired === 0 ? '' : `; ${count(expired)} expired`
-    return show(good, all, `${count(good)} of ${count(all)} tasks in the last hour${lost}`)
-  }
-  const total = (field: 'dispatchRate' | 'failureRate'): number =>
-    queues.reduce((sum, { stats }) => sum + (stats?.[field] ?? 0), 0)
-  const started = total('dispatchRate')
-  return show(
-    Math.max(0, started - total('failureRate')),
-    started,
-    'of attempts in the last minute',
-  )
+  const { completedCount = 0, deadLetterCount = 0, expiredCount = 0 } = history?.total ?? {}
+  const [good, expired] = [Number(completedCount), Number(expiredCount)]
+  const all = good + Number(deadLetterCount) + expired
+  if (all === 0)
+    return tile(href, 'success rate', '–', '', history && 'no task ended in the last hour')
+  const lost = expired === 0 ? '' : `; ${count(expired)} expired`
+  const note = `${count(good)} of ${count(all)} tasks in the last hour${lost}`
+  // The rate is rounded down, so that 100 % means that nothing failed.
+  return tile(href, 'success rate', `${Math.floor((1_000 * good) / all) / 10} %`, '', note)
 }
 
 /**

@@ -125,7 +125,10 @@ function ScheduleList(props: PageProps & { readonly mayEdit: boolean }): Compone
         { title: 'State', cell: statePill },
         { title: 'Runs', isLong: true, cell: renderTimes },
         { title: 'Next run', cell: ({ nextRunTime }) => relativeTime(nextRunTime) },
-        { title: 'Last 20 runs', cell: (schedule) => h(RunDots, { schedule }) },
+        {
+          title: 'Last 20 runs',
+          cell: (schedule) => [h(RunDots, { schedule }), renderLastOutcomes(schedule)],
+        },
       ]),
     ),
   ]
@@ -194,11 +197,28 @@ const csvColumns: CsvColumns<Schedule> = {
   'failures in a row': ({ stats }) => stats?.consecutiveFailures ?? 0,
   labels: ({ labels }) => pairLines(labels).join(', '),
   description: ({ description }) => description,
+  'last success': ({ stats }) => stats?.lastSuccess?.endTime,
+  'last failure': ({ stats }) => stats?.lastFailure?.endTime,
 }
 
 /** Falls back to the raw spec, because nodes of older versions do not send a summary. */
 const renderTimes = ({ specSummary, spec }: Schedule): ComponentChildren =>
   h('span', { title: specText(spec) }, specSummary || specText(spec))
+
+function renderLastOutcomes({
+  stats: { lastSuccess, lastFailure } = {},
+}: Schedule): ComponentChildren {
+  return [
+    lastSuccess && h('div', { class: 'note' }, 'last success ', relativeTime(lastSuccess.endTime)),
+    lastFailure &&
+      h(
+        'div',
+        { class: 'note', title: lastFailure.errorMessage },
+        'last failure ',
+        relativeTime(lastFailure.endTime),
+      ),
+  ]
+}
 
 function statePill({ state, stats, lastTaskState }: Schedule): ComponentChildren {
   const isFailing = state === 'SCHEDULE_STATE_ACTIVE' && (stats?.consecutiveFailures ?? 0) > 0

@@ -27,7 +27,7 @@ export function ScheduleSummary(props: SummaryProps): ComponentChildren {
   const failures = failuresText(schedule, runs)
   const failed = runs.find(({ state }) => state === 'TASK_STATE_FAILED')
   const href = linkTo(route, { page: 'tasks', id: failed?.taskId ?? '' })
-  const why = failed?.lastError?.message
+  const why = failed?.lastError?.message ?? schedule.stats?.lastFailure?.errorMessage
   return [
     pause && callout('warn', ['Its runs are skipped while it is paused: ', pauseText(pause)]),
     h(PausedQueue, props),
@@ -85,13 +85,15 @@ function Figures({ route, schedule, runs, isCut }: SummaryProps): ComponentChild
     ),
     tile(only('FAILED'), 'Failed', count(failed), failed > 0 ? 'bad' : '', retried),
     tile(only('SKIPPED'), 'Skipped', skippedText(schedule, runs, isCut), '', mostly),
+    tile('', 'Last success', relativeTime(stats.lastSuccess?.endTime)),
+    tile('', 'Last failure', relativeTime(stats.lastFailure?.endTime)),
     tile('', 'Usual duration', median === undefined ? '–' : formatSpan(median)),
   )
 }
 
 /**
- * Counts the failed runs that succeeded after a manual retry. The server has to scan all of the
- * schedule's tasks for this, so it is polled rarely.
+ * Counts the failed runs that succeeded after a manual retry. The schedule's own count lacks those
+ * below feature level 13, so the stored tasks are counted too. That is a scan, and is done rarely.
  */
 function useRecoveredCount(
   { namespace = '', scheduleId = '', stats }: Schedule,
@@ -109,5 +111,5 @@ function useRecoveredCount(
   const { value = 0 } = useLive(key, 30_000, async (signal) =>
     hasFailed ? Number((await get<'CountTasksResponse'>(at, query, signal)).count ?? 0) : 0,
   )
-  return value
+  return Math.max(value, Number(stats?.recoveredCount ?? 0))
 }

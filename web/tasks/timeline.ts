@@ -8,6 +8,7 @@ import type { Message, Task } from '../messages.ts'
 import { maskHeaders } from '../secret-headers.ts'
 import { clockTime, dateTime, formatDay } from '../zone.ts'
 import { pairLines } from '../form-input.ts'
+import { plural } from '../wording.ts'
 import { attemptLog, type LogLine } from './attempt-log.ts'
 import { hasRun, findActiveWait } from './family.ts'
 import { chainedContentType, describeChainedInput } from './input-text.ts'
@@ -56,11 +57,7 @@ export function timeline(
       ),
     )
   })
-  const dropped = (attempts.at(-1)?.attemptNumber ?? 1) - 1
-  return [
-    dropped > 0 && h('p', { class: 'note' }, `The first ${dropped} attempts are no longer kept.`),
-    h('ol', { class: 'task-timeline' }, items),
-  ]
+  return h('ol', { class: 'task-timeline' }, items)
 }
 
 function buildSteps(task: Task, ended: readonly Attempt[], nowMs: number): Step[] {
@@ -79,11 +76,22 @@ function buildSteps(task: Task, ended: readonly Attempt[], nowMs: number): Step[
     if (untilMs > splitMs)
       steps.push({ title: 'Due, but held back', fromMs: splitMs, untilMs, isOpen })
   }
-  for (const attempt of inFlightAttempt === undefined ? ended : [...ended, inFlightAttempt]) {
-    const { attemptNumber, endTime: attemptEnd }: Attempt = attempt
+  const target = inFlightAttempt?.earlierTarget
+  const running: Attempt[] = inFlightAttempt
+    ? [{ ...inFlightAttempt, ...(target && { target }) }]
+    : []
+  for (const attempt of [...ended, ...running]) {
+    const { attemptNumber = 1, endTime: attemptEnd } = attempt
     const fromMs = startOf(attempt)
-    const dueTime = before === undefined ? task.scheduleTime : before.nextAttemptTime
-    if (before !== undefined || attemptNumber === 1) wait(fromMs, parseTimeMs(dueTime) || fromMs)
+    const dueTime = attempt.dueTime ?? (before ? before.nextAttemptTime : task.scheduleTime)
+    const dropped = attemptNumber - (before?.attemptNumber ?? 0) - 1
+    if (dropped <= 0) wait(fromMs, parseTimeMs(dueTime) || fromMs)
+    else
+      steps.push({
+        title: `${plural(dropped, 'attempt')}, no longer kept`,
+        fromMs: atMs,
+        untilMs: fromMs,
+      })
     atMs = parseTimeMs(attemptEnd) || nowMs
     steps.push({ title: `Attempt ${attemptNumber}`, fromMs, untilMs: atMs, attempt })
     before = attempt
@@ -148,22 +156,23 @@ function renderRequestAndResponse(
   const { error, result, retryAfter, executor } = attempt
   const body = payload(result?.data) + (result?.truncated === true ? '\n… (truncated)' : '')
   // The response of a worker's failure is its stack trace.
-  const isStack = body !== '' && error !== undefined && task.target?.worker !== undefined
+  const isStack =
+    body !== '' && error !== undefined && (attempt.target ?? task.target)?.worker !== undefined
   const status = error?.httpStatus ?? result?.httpStatus
   const part = (title: string, ...content: ComponentChildren[]): ComponentChildren =>
     h('div', null, h('h3', null, title), content)
-  const isChangeable = (task.redriveCount ?? 0) > 0 && attempt.attemptNumber !== task.attemptCount
   return h(
     'div',
     { class: 'exchange' },
     part(
       'Request',
       details([
+        ['Due', attempt.dueTime && absoluteTime(attempt.dueTime)],
         ['Sent', absoluteTime(attempt.startTime ?? attempt.grantTime)],
+        ['Idempotency key', attempt.idempotencyKey],
         ['By', executor?.replace('/', ' ')],
       ]),
-      renderRequest(task, showsContents),
-      isChangeable && h('p', { class: 'note' }, 'As the task is now: a retry may have changed it.'),
+      renderSentRequest(task, attempt, showsContents),
     ),
     part(
       'Response',
@@ -181,6 +190,39 @@ function renderRequestAndResponse(
       h('div', { class: 'stack-trace' }, h('h3', null, 'Stack'), codeBlock(body, 'Stack trace')),
     attemptLog(attempt, log),
   )
+}
+
+/** Shows the attempt's own target, and the task's payload only if the attempt carried it. */
+function renderSentRequest(
+  task: Task,
+  attempt: Attempt,
+  showsContents: boolean,
+): ComponentChildren {
+  const { target = task.target ?? {}, payloadReplaceTime } = attempt
+  const isRetargeted = formatWithoutHeaders(target) !== formatWithoutHeaders(task.target)
+  const note = (...text: ComponentChildren[]): ComponentChildren => h('p', { class: 'note' }, text)
+  if (payloadReplaceTime === undefined && !isRetargeted) {
+    const { headers } = task.target?.webhook ?? task.target?.queue ?? {}
+    const mayDiffer = headers !== undefined && attempt.attemptNumber !== task.attemptCount
+    return [
+      renderRequest(task, showsContents),
+      mayDiffer && note('The headers are those that the task has now.'),
+    ]
+  }
+  return [
+    renderRequest(payloadReplaceTime ? { target } : { ...task, target }, showsContents),
+    isRetargeted && note('The task has another target now.'),
+    payloadReplaceTime &&
+      note(
+        'It carried an earlier payload, which was replaced on ',
+        absoluteTime(payloadReplaceTime),
+        '.',
+      ),
+  ]
+}
+
+function formatWithoutHeaders(target: Task['target']): string {
+  return JSON.stringify(target, (name, value: unknown) => (name === 'headers' ? undefined : value))
 }
 
 export function renderRequest(

@@ -617,6 +617,12 @@ type InFlightAttempt struct {
 	Done float64
 	// How much work there is in total, or 0 if that is not known.
 	Total float64
+	// Where it was sent, without the headers. It is set only if the task's target has changed
+	// since.
+	EarlierTarget Target
+	// When the payload that it carried was replaced. It is unset if the attempt carried the task's
+	// present payload.
+	PayloadReplaceTime time.Time
 }
 
 // AttemptError says why an attempt failed.
@@ -873,6 +879,13 @@ type Attempt struct {
 	// When the attempt's success was reported, if that happened after its lease had ended. Outcome
 	// is SUCCEEDED only if the late success could still complete the task.
 	LateSuccessTime time.Time
+	// Where it was sent, without the headers. A callback's event leaves this out.
+	Target Target
+	// When the payload that it carried was replaced. It is unset if the attempt carried the task's
+	// present payload.
+	PayloadReplaceTime time.Time
+	// The idempotency key that it carried. A callback's event leaves this out.
+	IdempotencyKey string
 }
 
 // How an attempt ended. Empty: still in flight.
@@ -1276,6 +1289,13 @@ type ScheduleStats struct {
 	BufferedCount int
 	// Runs that have not finished.
 	RunningCount int
+	// The run that was the last to complete, even if its task is no longer stored.
+	LastSuccess RunOutcome
+	// The run that was the last to fail, even if its task is no longer stored or has been redriven
+	// since.
+	LastFailure RunOutcome
+	// Runs that completed after a redrive. The other counts include only the first end of each run.
+	RecoveredCount int64
 }
 
 // SkipCount says how many occurrences were skipped for a reason.
@@ -1284,6 +1304,18 @@ type SkipCount struct {
 	Reason string
 	// The number of skipped occurrences.
 	Count int64
+}
+
+// RunOutcome is the end of a run, which its schedule remembers beyond the task's retention.
+type RunOutcome struct {
+	// The id of the run's task.
+	TaskID string `api:"taskId"`
+	// The time for which the run was scheduled.
+	NominalTime time.Time
+	// When the run ended.
+	EndTime time.Time
+	// Why the run failed. It is empty for a success.
+	ErrorMessage string
 }
 
 // Queue is a queue. Its limits hold for the whole cluster.

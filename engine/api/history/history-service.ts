@@ -5,7 +5,7 @@ import { compareText } from '#base/order'
 import { defaultNamespace } from '#engine/kernel/default-names'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import type { HistoryPart } from '#engine/shard/history/history-sums'
+import type { HistoryPart, HistoryQuery } from '#engine/shard/history/history-sums'
 import {
   addCounts,
   addRow,
@@ -33,12 +33,7 @@ export const historyMethods: Methods<'ClusterService', ClusterContext> = {
     const nowMs = node.quorumBoundedClock.wallMs()
     const asked = runValidation((v) => checkHistory(v, request, nowMs))
     const { namespace, fromMs, stepMs } = asked
-    // History from before the namespace was created is hidden. That does not apply to the default
-    // namespace, which always exists but gets a record only when it is first changed.
-    const record = namespace === defaultNamespace ? undefined : view.namespace(namespace)?.record
-    const nodes = node.nodeIds().filter((id) => node.isAlive(id))
-    const sources = { calls: node.cluster, nodes, shardCount: node.topology.shards, nowMs }
-    const found = await readHistory(sources, { ...asked, createdMs: record?.createdMs ?? 0 })
+    const found = await readNamespaceHistory(context, asked, nowMs)
     // Reject an unknown queue, so that a misspelt name does not look like an idle queue. A deleted
     // queue that still has history is accepted.
     const { queue } = request
@@ -60,6 +55,20 @@ export const historyMethods: Methods<'ClusterService', ClusterContext> = {
       receivers: totalsToWire(found.receivers),
     }
   },
+}
+
+export function readNamespaceHistory(
+  { node, view }: ClusterContext,
+  query: Omit<HistoryQuery, 'createdMs'>,
+  nowMs: number,
+): Promise<HistoryPart> {
+  const { namespace } = query
+  // History from before the namespace was created is hidden. That does not apply to the default
+  // namespace, which always exists but gets a record only when it is first changed.
+  const record = namespace === defaultNamespace ? undefined : view.namespace(namespace)?.record
+  const nodes = node.nodeIds().filter((id) => node.isAlive(id))
+  const sources = { calls: node.cluster, nodes, shardCount: node.topology.shards, nowMs }
+  return readHistory(sources, { ...query, createdMs: record?.createdMs ?? 0 })
 }
 
 /**
@@ -91,6 +100,7 @@ function countsToWire(counts: Counts): Output<'HistoryCounts'> {
     startedCount: String(of('started')),
     succeededCount: String(of('succeeded')),
     failedAttemptCount: String(of('failedAttempts')),
+    completedCount: String(of('completed')),
     deadLetterCount: String(of('failed')),
     expiredCount: String(of('expired')),
     skippedCount: String(of('skipped')),

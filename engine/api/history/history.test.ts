@@ -3,15 +3,20 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import { pack } from 'msgpackr'
 import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
 import { Violations } from '#engine/kernel/violations'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
-import type { HistoryPart, HistoryQuery } from '#engine/shard/history/history-sums'
+import {
+  type HistoryPart,
+  type HistoryQuery,
+  HistorySums,
+} from '#engine/shard/history/history-sums'
 import { NodeHistory, type ShardSteps } from '#engine/shard/history/node-history'
 import { ShardHistory, tiers } from '#engine/shard/history/shard-history'
-import { columns, stepLimits } from '#engine/shard/history/step-counts'
+import { columns, stepLimits, unpackStep } from '#engine/shard/history/step-counts'
 import { EntrySummary } from '#engine/shard/entry-summary'
 import type { ApplyListener } from '#engine/shard/replica'
 import type { Measurement } from '#machine'
@@ -287,4 +292,20 @@ test('a request gets the finest steps that are kept, or is told what to ask for'
   assert.throws(() => ask(-hourMs), /start_time/)
   assert.throws(() => ask(hourMs, { receiver: 'example.com' }), /such as https:/)
   assert.equal(ask(hourMs, { receiver: 'https://A.example:443/x' }).only?.name, 'https://a.example')
+})
+
+test('the steps and answers of 0.8.0 count their successes as completed tasks', () => {
+  const counts = [5, 5, 4, 1, 1, 0, 0, 0, 0, 0]
+  const sums = new HistorySums({
+    namespace: 'n',
+    createdMs: 0,
+    tier: 0,
+    fromMs: 0,
+    untilMs: 1,
+    stepMs: 1,
+  })
+  sums.addStep(0, unpackStep(pack([['n', 0, [['q', counts]], []]])))
+  sums.addPart({ steps: [counts], incomplete: [], queues: [], receivers: [] })
+  const { steps, jobs } = sums.toPart()
+  assert.deepEqual([steps[0]?.[columns.completed], jobs], [8, []])
 })

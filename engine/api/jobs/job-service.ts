@@ -4,30 +4,35 @@ import type { JobMessage, StoredJob } from '#engine/catalog/job-record'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import { addRecentTask } from '#engine/shard/query/job-counts'
+import { createTimeSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import { taskToWire } from '#engine/shard/task-output'
-import { joinKey } from '#machine'
+import { joinKey, type ScheduleRecord } from '#machine'
+import type { ClusterContext } from '../cluster/api-node.ts'
 import type { QueueContext } from '../queues/queue-stats-reader.ts'
 import type { CallContext } from '../request/context.ts'
-import type { Methods } from '../request/methods.ts'
+import { type Handlers, type Methods, serve } from '../request/methods.ts'
 import { checkPaging, messagesThatFit } from '../request/paging.ts'
 import { notFound, paginate, refresh } from '../request/resource-calls.ts'
-import { deadlineOf, locate, onEveryShard } from '../request/shard-calls.ts'
+import { locate, onEveryShard, readShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
 import { type TimesContext, tryCompileTimes } from '../schedules/schedule-calls.ts'
 import { nextRunMs } from '../schedules/schedule-output.ts'
 import { isServing } from '../workers/worker-versions.ts'
-import { countJobTasks, findForeignQueues, type JobTotals, statsToWire } from './job-stats.ts'
+import { countRecentEnds, ratesToWire } from './job-rates.ts'
+import { countJobTasks, findForeignQueues, type JobTotals } from './job-stats.ts'
 
-type JobContext = QueueContext & TimesContext
+type JobContext = ClusterContext & QueueContext & TimesContext
 
 const recentFailuresMax = 10
 /** Each shard looks for a job's failures among this many of its newest dead letters. */
 const failureScanMax = 1_000
-/** The number of a schedule's newest runs that are summarized if they are the only recent tasks. */
-const recentRunsMax = 10
 
-export const jobMethods: Methods<'JobService', JobContext> = {
+export function jobService(context: ClusterContext & QueueContext): Handlers {
+  const sources = createTimeSources(() => context.view, context.random)
+  return serve('JobService', { ...context, sources, cache: new ScheduleCache(sources) }, jobMethods)
+}
+
+const jobMethods: Methods<'JobService', JobContext> = {
   async GetJob(context, request, call) {
     const v = new Violations()
     const namespace = checkNamespace(v, 'namespace', request.namespace)
@@ -91,18 +96,26 @@ async function describeJobs(
 ): Promise<Output<'DeclaredJob'>[]> {
   if (jobs.length === 0) return []
   const messages = jobs.map(({ message }) => message)
-  const [counted, workers] = await Promise.all([
+  const [counted, recent, workers] = await Promise.all([
     countJobTasks(context, messages, call),
+    countRecentEnds(context, messages),
     context.workers(),
   ])
   const described = jobs.map(async ({ message, record }, at) => {
     const totals = counted[at] as JobTotals
     const { namespace, queue, jobId: handler } = message
-    const nextMs = await readSchedule(context, message, totals, call)
+    const schedule = await readSchedule(context, message, call)
+    const nextMs = schedule ? nextRunMs(schedule, tryCompileTimes(context, schedule)) : 0
     return {
       ...message,
       updateTime: toTimestamp(record.updatedMs),
-      stats: statsToWire(totals),
+      stats: {
+        waitingCount: String(totals.waiting),
+        runningCount: String(totals.running),
+        failedCount: String(totals.failed),
+        lowerBound: totals.lowerBound,
+        ...ratesToWire(recent[at] ?? [], schedule),
+      },
       workerCount: workers.filter((one) => isServing(one, { namespace, queue, handler })).length,
       nextRunTime: toTimestamp(nextMs),
     }
@@ -110,31 +123,14 @@ async function describeJobs(
   return await Promise.all(described)
 }
 
-/**
- * Returns the next time of the job's schedule, or 0. A nightly job is rarely among the newest tasks
- * of a busy queue, so if `totals` has no recent tasks, this adds the schedule's last runs to it.
- */
 async function readSchedule(
   context: JobContext,
   { namespace, scheduleId }: JobMessage,
-  totals: JobTotals,
   call: CallContext,
-): Promise<number> {
-  if (scheduleId === '') return 0
-  const query = {
-    kind: 'occurrence',
-    namespace,
-    filter: { scheduleId },
-    afterId: String(context.clock.wallMs() + 1),
-    limit: totals.recent === 0 ? recentRunsMax : 1,
-    scanMax: recentRunsMax,
-    stale: false,
-  } as const
-  const { shard } = locate(context, namespace, scheduleId)
-  const page = await context.router.call(shard, 'list', query, deadlineOf(context, call))
-  if (totals.recent === 0) for (const run of page.tasks) addRecentTask(totals, run)
-  const [schedule] = page.schedules
-  return schedule === undefined ? 0 : nextRunMs(schedule, tryCompileTimes(context, schedule))
+): Promise<ScheduleRecord | undefined> {
+  if (scheduleId === '') return undefined
+  const { shard, key } = locate(context, namespace, scheduleId)
+  return (await readShard(context, shard, { schedules: [key] }, call)).schedules[0]
 }
 
 async function readRecentFailures(

@@ -1,9 +1,7 @@
 // Adds up what the shards have counted of each job's tasks.
 
 import type { JobMessage } from '#engine/catalog/job-record'
-import { toDuration } from '#engine/kernel/wire-time'
-import type { Output } from '#engine/kernel/wire-types'
-import { emptyJobCounts, type JobCounts } from '#engine/shard/query/job-counts'
+import type { JobCounts } from '#engine/shard/query/job-counts'
 import type { CallContext, ServiceContext } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 
@@ -11,19 +9,11 @@ import { onEveryShard } from '../request/shard-calls.ts'
 const scanMax = 10_000
 const scanPerShardMin = 250
 
-export interface JobTotals extends JobCounts {
+export interface JobTotals extends Omit<JobCounts, 'handler' | 'queue'> {
   readonly lowerBound: boolean
 }
 
-const summed = [
-  'waiting',
-  'running',
-  'failed',
-  'recent',
-  'recentFailed',
-  'timed',
-  'durationSumMs',
-] as const
+const summed = ['waiting', 'running', 'failed'] as const
 
 /** Counts the tasks of some jobs of one namespace. The totals are in the order of the jobs. */
 export async function countJobTasks(
@@ -48,7 +38,7 @@ export async function countJobTasks(
     ({ handler }) => handler,
   )
   return jobs.map((job) => {
-    const totals = { ...emptyJobCounts(job.jobId, job.queue), lowerBound: cutQueues.has(job.queue) }
+    const totals = { waiting: 0, running: 0, failed: 0, lowerBound: cutQueues.has(job.queue) }
     const foreign = findForeignQueues(context, job)
     for (const part of byHandler.get(job.jobId) ?? []) {
       if (foreign.includes(part.queue)) continue
@@ -62,17 +52,4 @@ export async function countJobTasks(
 export function findForeignQueues({ view }: ServiceContext, job: JobMessage): string[] {
   const queues = view.jobsNamed(job.namespace, job.jobId).map(({ queue }) => queue)
   return queues.filter((queue) => queue !== job.queue)
-}
-
-export function statsToWire(totals: JobTotals): Output<'JobStats'> {
-  const { recent, recentFailed, timed, durationSumMs } = totals
-  return {
-    waitingCount: String(totals.waiting),
-    runningCount: String(totals.running),
-    failedCount: String(totals.failed),
-    lowerBound: totals.lowerBound,
-    recentCount: recent,
-    failureRate: recent === 0 ? 0 : recentFailed / recent,
-    meanDuration: timed === 0 ? null : toDuration(Math.round(durationSumMs / timed)),
-  }
 }

@@ -26,6 +26,7 @@ import { checkNamespace, required } from '../request/validate.ts'
 import { type Warning, formatWarning } from '../request/warnings.ts'
 import { describeDuration } from '../service/time-words.ts'
 import { type Explanation, buildExplanation, iso } from '../tasks/task-explain.ts'
+import { explainLastOutcomes, explainRemovedRun } from './last-outcomes.ts'
 import { listMatchingTimes } from './matching-times.ts'
 import { findOccurrenceAt } from './occurrences.ts'
 import { policyWarnings } from './policy-warnings.ts'
@@ -147,6 +148,7 @@ async function explainSavedSchedule(
     ),
     ...explainPolicies(life, context.router.allows('owedRuns')),
     ...explainIrregularTimes(times, nowMs, aheadMs),
+    ...explainLastOutcomes(schedule),
   ]
   const isStopped = life.isExhausted || life.pause?.untilMs === 0
   // After a change of time zone, a local time that has already run may be in the future again.
@@ -184,6 +186,8 @@ async function explainRecordedOccurrence(
   }
   const task = await readRun(context, read, atMs, call)
   if (task !== undefined) return explainRun(task)
+  const removed = explainRemovedRun(read.schedule, atMs)
+  if (removed !== undefined) return removed
   const listed = await findOccurrenceAt(context, read, atMs, call)
   return listed && explainRun(listed)
 }

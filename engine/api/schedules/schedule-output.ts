@@ -19,6 +19,7 @@ import {
   type TaskRecord,
 } from '#machine'
 import { apiLimits, type MessageOutputs, wholeMessage } from '#proto'
+import { findRememberedRun, runOutcomeToWire } from './last-outcomes.ts'
 import { summarizeSpec } from './schedule-summary.ts'
 
 /** The maximum length of `running_task_ids`. */
@@ -42,6 +43,9 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): Ou
   const template = templateToWire(schedule, message)
   const { pause } = life
   const { lastTask } = view
+  const lastState = lastTask
+    ? visibleState(lastTask, view.clockMs)
+    : findRememberedRun(life, life.lastTaskMs)?.state
   const runId = (nominalMs: number): string => idOf(occurrenceKey(schedule.key, nominalMs))
   return {
     ...message,
@@ -59,10 +63,10 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): Ou
     nextRunTime: toTimestamp(nextRunMs(schedule, view.times)),
     lastNominalTime: toTimestamp(schedule.lastNominalMs),
     lastTaskId: life.lastTaskMs === 0 ? '' : runId(life.lastTaskMs),
-    lastTaskState: `TASK_STATE_${lastTask ? visibleState(lastTask, view.clockMs) : 'UNSPECIFIED'}`,
+    lastTaskState: `TASK_STATE_${lastState ?? 'UNSPECIFIED'}`,
     remainingRuns: String(remainingRuns(life)),
     runningTaskIds: view.full ? life.runs.slice(0, runningNamedMax).map(runId) : [],
-    stats: statsToWire(life),
+    stats: statsToWire(schedule.key, life),
     tzdataVersion,
     shard: view.shard,
     expireTime: toTimestamp(expiresMs(life)),
@@ -174,7 +178,7 @@ function expiresMs({ endedAtMs, policy }: ScheduleLife): number {
   return endedAtMs === 0 || deleteAfterMs === undefined ? 0 : endedAtMs + deleteAfterMs
 }
 
-function statsToWire(life: ScheduleLife): Output<'ScheduleStats'> {
+function statsToWire(key: string, life: ScheduleLife): Output<'ScheduleStats'> {
   const { counts } = life
   const skipped = skipReasons.flatMap((reason, at) => {
     const count = counts.skipped[at] ?? 0
@@ -190,5 +194,8 @@ function statsToWire(life: ScheduleLife): Output<'ScheduleStats'> {
     consecutiveFailures: life.failuresInRow,
     bufferedCount: life.buffer.length,
     runningCount: life.runningCount,
+    lastSuccess: runOutcomeToWire(key, life.lastSuccess),
+    lastFailure: runOutcomeToWire(key, life.lastFailure),
+    recoveredCount: String(life.recoveredCount ?? 0),
   }
 }

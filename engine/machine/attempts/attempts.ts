@@ -5,7 +5,9 @@
 //       end reason says so.
 
 import { assert } from '#base/assert'
-import { cutText, mergeOutput, trimOlderLog } from './attempt-output.ts'
+import { pickAttemptFacts } from './attempt-facts.ts'
+import { appendAttempt, cutResponse, replaceAttempt } from './attempt-list.ts'
+import { cutText, mergeOutput } from './attempt-output.ts'
 import { cancelIfAncestorCancelled, editBarrier, endWaitIfComplete } from '../groups/barriers.ts'
 import { notifyFailure } from '../tasks/callbacks.ts'
 import type {
@@ -124,11 +126,12 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
     outcome,
     status: result.status,
     error: cutText(result.error, limits.errorCharsMax),
-    response: cutBytes(result.response, limits.responseBytesMax),
+    response: result.response,
   }
   if (details !== undefined) attempt.details = details
   if (lease.worker !== undefined) attempt.worker = lease.worker
   if (lease.progress || lease.output) Object.assign(attempt, pickHandlerOutput(state, lease))
+  Object.assign(attempt, pickAttemptFacts(lease))
   if (outcome !== 'SUCCEEDED' && succeedByEarlierAttempt(state, task, attempt)) return
   switch (outcome) {
     case 'SUCCEEDED':
@@ -182,16 +185,17 @@ function completeLate(state: State, result: AttemptResult): void {
   }
   const { details: before, ...kept } = attempt
   const details = buildAttemptDetails(before ?? { grantedAtMs: attempt.startedAtMs }, result)
-  const success: AttemptRecord = {
+  const reported: AttemptRecord = {
     ...kept,
     ...(details && { details }),
     outcome: 'SUCCEEDED',
     endedAtMs: result.endedAtMs,
     status: result.status,
     error: '',
-    response: cutBytes(result.response, limits.responseBytesMax),
+    response: result.response,
     lateSuccessAtMs: state.atMs,
   }
+  const success = cutResponse(state, reported, limits.responseBytesMax)
   if (lease === undefined) return succeed(state, task, success)
   // Completing the task now would free its ordering key and its limits while an attempt still runs.
   recordLateSuccess(state, task, attempt)
@@ -221,8 +225,8 @@ function succeed(
 ): void {
   const hasChildren = task.extra?.family?.started !== undefined
   changeTask(state, task, hasChildren ? 'PENDING' : 'COMPLETED', (t) => {
-    if (failed !== undefined) appendAttempt(t, failed)
-    if (attempt.lateSuccessAtMs === undefined) appendAttempt(t, attempt)
+    if (failed !== undefined) appendAttempt(state, t, failed)
+    if (attempt.lateSuccessAtMs === undefined) appendAttempt(state, t, attempt)
     else replaceAttempt(t, attempt)
     t.lease = undefined
     if (hasChildren) editBarrier(t, 'started', { state: 'SEALED', sinceMs: nowMs(state) })
@@ -332,6 +336,7 @@ function release(
     if (worker !== undefined && (outcome === 'SNOOZED' || outcome === 'NOT_SENT')) {
       addExtra(t, { released: { token, outcome } })
     }
+    if (outcome === 'SNOOZED') keepFirstStart(state, t, attempt)
     if (outcome === 'SNOOZED') addExtra(t, { snoozeCount: (t.extra?.snoozeCount ?? 0) + 1 })
     if (outcome === 'SNOOZED') keepSnoozedLog(state, t, attempt)
     if (next.isUnread === true) {
@@ -341,6 +346,14 @@ function release(
     if (next.resetsAttempts === true) addExtra(t, { attemptsBefore: t.attemptCount })
     if (next.agesAnew === true) addExtra(t, { agesFromMs: next.notBeforeMs })
   })
+}
+
+/** Keeps the start time of a task that snoozes when it first runs. Call it inside `changeTask`. */
+function keepFirstStart(state: State, task: TaskRecord, snoozed: AttemptRecord): void {
+  const isFirst = task.attempts.length === 0 && (task.extra?.snoozeCount ?? 0) === 0
+  if (isFirst && isRuleActive(state, 'attemptsKeepFacts')) {
+    addExtra(task, { firstStartMs: snoozed.startedAtMs })
+  }
 }
 
 /** Keeps the log of an attempt that has snoozed, if it has one. Call it inside `changeTask`. */
@@ -447,7 +460,7 @@ function retryInterrupted(
     return
   }
   changeTask(state, task, 'RETRYING', (t) => {
-    scheduleRetry(t, attempt, decision.atMs)
+    scheduleRetry(state, t, attempt, decision.atMs)
     addExtra(t, uncounted)
   })
 }
@@ -466,15 +479,15 @@ function retryOrFail(
     endAttempt(state, task, attempt, { to: 'FAILED', reason: decision.reason })
     return
   }
-  changeTask(state, task, 'RETRYING', (t) => scheduleRetry(t, attempt, decision.atMs))
+  changeTask(state, task, 'RETRYING', (t) => scheduleRetry(state, t, attempt, decision.atMs))
   notifyFailure(state, task)
 }
 
 /** Records the attempt, drops the lease and sets the retry time. Call it inside `changeTask`. */
-function scheduleRetry(task: TaskRecord, attempt: AttemptRecord, atMs: number): void {
+function scheduleRetry(state: State, task: TaskRecord, attempt: AttemptRecord, atMs: number): void {
   const { details } = attempt
   const timed = details === undefined ? undefined : { ...details, nextAttemptAtMs: atMs }
-  appendAttempt(task, timed === undefined ? attempt : { ...attempt, details: timed })
+  appendAttempt(state, task, timed === undefined ? attempt : { ...attempt, details: timed })
   task.lease = undefined
   task.nextAttemptAtMs = atMs
 }
@@ -491,7 +504,7 @@ const replaced: AttemptEnd = { to: 'CANCELLED', reason: 'REPLACED' }
 
 function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end: AttemptEnd): void {
   changeTask(state, task, end.to, (t) => {
-    appendAttempt(t, attempt)
+    appendAttempt(state, t, attempt)
     t.lease = undefined
     markEnded(state, t, end.reason)
   })
@@ -518,6 +531,7 @@ export function buildUnreportedAttempt(
     response: new Uint8Array(0),
     ...(lease.worker === undefined ? {} : { worker: lease.worker }),
     ...pickHandlerOutput(state, lease),
+    ...pickAttemptFacts(lease),
   }
 }
 
@@ -528,41 +542,10 @@ function pickHandlerOutput(state: State, lease: Lease): Pick<AttemptRecord, 'pro
   return { ...(keepsProgress && { progress }), ...(output && { output }) }
 }
 
-/** Appends an attempt to the task's bounded history. Call it inside `changeTask`. */
-export function appendAttempt(task: TaskRecord, attempt: AttemptRecord): void {
-  const { attempts } = task
-  const last = attempts.at(-1)
-  if (last === undefined) task.attempts = [attempt]
-  else {
-    const all = [...attempts.slice(0, -1), trimOlderAttempt(last), attempt]
-    task.attempts = all.slice(-limits.attemptsKeptMax)
-  }
-}
-
-/**
- * Replaces the record that was written when the attempt was given up. If that record has just left
- * the bounded history, the attempt takes the place of the oldest one.
- */
-function replaceAttempt(task: TaskRecord, attempt: AttemptRecord): void {
-  const position = task.attempts.findIndex(({ token }) => token === attempt.token)
-  task.attempts = task.attempts.with(Math.max(position, 0), attempt)
-}
-
-/** Truncates an attempt's response and log. Only the last attempt keeps them in full. */
-function trimOlderAttempt(attempt: AttemptRecord): AttemptRecord {
-  const response = cutBytes(attempt.response, limits.olderResponseBytesMax)
-  const cut = response === attempt.response ? attempt : { ...attempt, response }
-  return attempt.output === undefined ? cut : { ...cut, output: trimOlderLog(attempt.output) }
-}
-
 type LeasedRecord = TaskRecord & { readonly lease: Lease }
 
 function readLeasedTask(state: State, key: string): LeasedRecord {
   const task = state.tasks.read(key)
   assert(task?.lease !== undefined, 'LEASE-5: an indexed lease is in its task', () => key)
   return task as LeasedRecord
-}
-
-function cutBytes(bytes: Uint8Array, max: number): Uint8Array {
-  return bytes.length <= max ? bytes : bytes.slice(0, max)
 }

@@ -4,6 +4,7 @@
 //   ATTEMPT-1. No attempt begins before its task is due by the shard clock (never early).
 
 import { assert } from '#base/assert'
+import { hasOwnDueTime } from './attempt-facts.ts'
 import { cutText } from './attempt-output.ts'
 import { cancelIfAncestorCancelled } from '../groups/barriers.ts'
 import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from '../command.ts'
@@ -58,6 +59,8 @@ function tryGrant(
   const { start, worker } = command
   const deadlineMs = state.clockMs + definition.attemptTimeoutMs + limits.leaseGraceMs
   const agesAnew = startsLate(state, task)
+  const dueMs = task.nextAttemptAtMs
+  const keepsDueTime = hasOwnDueTime(task) && isRuleActive(state, 'attemptsKeepFacts')
   changeTask(state, task, start ? 'RUNNING' : 'CLAIMED', (t) => {
     if (agesAnew) addExtra(t, { agesFromMs: state.clockMs })
     const attempt = t.attemptCount + 1
@@ -65,6 +68,7 @@ function tryGrant(
     t.nextAttemptAtMs = 0
     const lease = { sessionId: id, nodeId, token, attempt, grantedAtMs: state.atMs, deadlineMs }
     t.lease = worker === undefined ? lease : { ...lease, worker }
+    if (keepsDueTime) t.lease = { ...t.lease, dueMs }
     if (command.mayOverrun === true) t.lease = { ...t.lease, overrun: 'ALLOWED' }
   })
   return true

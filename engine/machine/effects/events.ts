@@ -72,8 +72,9 @@ export function emitChanged(
   was: { readonly state: TaskState; readonly attempts: TaskRecord['attempts'] },
 ): void {
   const { state } = task
-  // A late success can change an earlier attempt, and the last one has had its events then.
-  const last = task.attempts.at(-1) === was.attempts.at(-1) ? undefined : task.attempts.at(-1)
+  // A late success or an update can change the record of an attempt that has had its events.
+  const newest = task.attempts.at(-1)
+  const last = newest?.token === was.attempts.at(-1)?.token ? undefined : newest
   if (last?.outcome === 'LEASE_EXPIRED') emit(sink, task, 'LEASE_LOST')
   if (was.state === state) emit(sink, task, 'TASK_UPDATED')
   else if (was.state === 'FAILED' || was.state === 'CANCELLED') emit(sink, task, 'TASK_REDRIVEN')

@@ -26,7 +26,14 @@ export type Measurement = { readonly key: string; readonly queue: string } & (
       /** The task's definition, from which metrics read the target. */
       readonly definition: Pick<TaskDefinition, 'spec'>
     }
-  | { readonly type: 'finished'; readonly state: TaskState }
+  | {
+      readonly type: 'finished'
+      readonly state: TaskState
+      /** The worker's handler, which names the task's job. */
+      readonly handler: string | undefined
+      /** How long the last attempt took, if there was one. */
+      readonly durationMs: number | undefined
+    }
 )
 
 interface Sink {
@@ -61,7 +68,12 @@ export function measureChanged({ measurements }: Sink, task: TaskRecord, was: Be
   if (was.lease !== undefined && !taskStates[state].isLeased) {
     measurements.push(measureAttemptEnd(task, was, was.lease))
   }
-  if (taskStates[state].isTerminal) measurements.push({ key, queue, type: 'finished', state })
+  if (taskStates[state].isTerminal) {
+    const handler = task.definition.extra?.handler
+    const last = task.attempts.at(-1)
+    const durationMs = last && Math.max(0, last.endedAtMs - last.startedAtMs)
+    measurements.push({ key, queue, type: 'finished', state, handler, durationMs })
+  }
 }
 
 function findRepeatCause({ attempts, extra, nextAttemptAtMs }: Before): RepeatCause | undefined {

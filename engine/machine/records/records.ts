@@ -124,7 +124,18 @@ export const failureKinds = [
 ] as const
 export type FailureKind = (typeof failureKinds)[number]
 
-export interface AttemptRecord {
+/** What an attempt was given, where the task's present definition does not tell (ATTEMPT-5). */
+export interface AttemptFacts {
+  readonly dueMs?: number | undefined
+  /** The encoded target without its headers, if the task has had another one since. */
+  readonly earlierTarget?: Uint8Array | undefined
+  /** When the payload that the attempt carried was replaced. */
+  readonly payloadReplacedAtMs?: number | undefined
+  /** The `Revision.keyIndex` of its idempotency key, if the key has been renewed since. */
+  readonly earlierKeyIndex?: number | undefined
+}
+
+export interface AttemptRecord extends AttemptFacts {
   /** The attempt's number, starting at 1. */
   readonly attempt: number
   readonly token: number
@@ -195,7 +206,7 @@ export interface AttemptDetails extends ResultDetails {
 }
 
 /** The right to run one attempt (LEASE-1–LEASE-3). */
-export interface Lease {
+export interface Lease extends AttemptFacts {
   readonly sessionId: number
   readonly nodeId: number
   /** Fencing token: the log index of the grant (LEASE-2). */
@@ -319,7 +330,7 @@ export interface TaskRecord {
   /** The number of attempts that have begun. */
   attemptCount: number
   lease: Lease | undefined
-  /** The last `attemptsKeptMax` finished attempts, oldest first. */
+  /** The first and the last `attemptsKeptMax` finished attempts, oldest first. */
   attempts: readonly AttemptRecord[]
   /** When the task ended, or 0 if it has not. */
   endedAtMs: number
@@ -367,6 +378,8 @@ export interface TaskExtra {
   readonly snoozed?: SnoozedAttempt | undefined
   readonly revision?: Revision | undefined
   readonly unread?: UnreadSnoozes | undefined
+  /** When the task first ran, if it snoozed then. A snooze leaves no attempt record. */
+  readonly firstStartMs?: number | undefined
 }
 
 /**

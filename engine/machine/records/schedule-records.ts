@@ -121,6 +121,14 @@ export interface ScheduleCounts {
   readonly skipped: readonly number[]
 }
 
+/** The end of a run, which its schedule remembers beyond the task's retention. */
+export interface RunOutcome {
+  readonly nominalMs: number
+  readonly endedAtMs: number
+  /** The error is empty for a success. */
+  readonly error: string
+}
+
 /** The idempotency record of a manual run. */
 export interface TriggerRequest {
   readonly hash: number
@@ -178,6 +186,10 @@ export interface ScheduleLife {
   readonly heldUntilMs?: number | undefined
   /** This is valid only as long as its time equals the schedule's `lastNominalMs`. */
   readonly lastOccurrence?: LastOccurrence | undefined
+  readonly lastSuccess?: RunOutcome | undefined
+  readonly lastFailure?: RunOutcome | undefined
+  /** The number of runs that completed after a redrive. `counts` has only each run's first end. */
+  readonly recoveredCount?: number | undefined
 }
 
 /** A recurring definition. Its tasks are `<key>@<nominal time>` on the same shard. */

@@ -19,6 +19,7 @@ import { insertCallback } from '../tasks/callbacks.ts'
 import type { RunAnswer, StepItem } from '../command.ts'
 import { awaitsSlot } from '../records/family-records.ts'
 import { withRequest } from '../tasks/idempotency.ts'
+import { buildOutcomeChange } from './run-outcomes.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { hasFailedInDoubt, isRunInDoubt } from '../tasks/lost-period.ts'
@@ -363,12 +364,17 @@ export function handleRunEnded(state: State, task: TaskRecord): void {
   if (isRedriven && extra?.slot === undefined) return
   const schedule = scheduleOf(state, task)
   if (schedule === undefined) return
-  if (extra?.slot === 'AWAITED') leaveBuffer(state, schedule, origin.nominalMs)
-  else {
+  const outcome = isRuleActive(state, 'schedulesKeepOutcomes')
+    ? buildOutcomeChange(lifeOf(schedule), task)
+    : undefined
+  if (extra?.slot === 'AWAITED') {
+    leaveBuffer(state, schedule, origin.nominalMs)
+    if (outcome !== undefined) updateScheduleLife(state, schedule, outcome)
+  } else {
     const ended = computeLifeAfterRun(state, lifeOf(schedule), task)
     const { counts, failuresInRow, failuresForgiven } = lifeOf(schedule)
     const change = isRedriven ? { ...ended, counts, failuresInRow, failuresForgiven } : ended
-    updateScheduleLife(state, schedule, change)
+    updateScheduleLife(state, schedule, { ...change, ...outcome })
     if (task.state === 'CANCELLED') keepSlotWhileStopping(state, schedule, task)
   }
   if (!isRedriven && !hasFailedInDoubt(state, task)) {

@@ -32,7 +32,11 @@ export function cacheIfNear(
     task.definition = copyDefinitionBytes(definition, copy)
   }
   if (attempts.length > 0) {
-    task.attempts = attempts.map((one) => ({ ...one, response: copy(one.response) }))
+    task.attempts = attempts.map((one) => ({
+      ...one,
+      response: copy(one.response),
+      ...(one.earlierTarget && { earlierTarget: copy(one.earlierTarget) }),
+    }))
   }
   return true
 }

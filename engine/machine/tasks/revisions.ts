@@ -51,8 +51,10 @@ export function buildReplacingRevision(
 }
 
 /** A task's id cannot contain a plus sign, so a renewed key is never that of another task. */
-export function formatIdempotencyKey({ key, extra }: TaskRecord): string {
-  const keyIndex = extra?.revision?.keyIndex ?? 0
+export function formatIdempotencyKey(
+  { key, extra }: TaskRecord,
+  keyIndex: number = extra?.revision?.keyIndex ?? 0,
+): string {
   return keyIndex === 0 ? idOf(key) : `${idOf(key)}+${keyIndex}`
 }
 

@@ -3,7 +3,8 @@
 // happened since. The holder of a dedupe key is the task that has reserved it.
 
 import { hasCancelledAncestor, findRemovalBlocker } from '../groups/ancestors.ts'
-import { buildUnreportedAttempt, appendAttempt } from '../attempts/attempts.ts'
+import { appendAttempt } from '../attempts/attempt-list.ts'
+import { buildUnreportedAttempt } from '../attempts/attempts.ts'
 import {
   countRedrive,
   hasFailedWaiting,
@@ -418,7 +419,7 @@ export function cancelNow(
   )
   changeTask(state, task, 'CANCELLED', (t) => {
     if (lease !== undefined) {
-      appendAttempt(t, buildUnreportedAttempt(state, lease, 'CANCELLED'))
+      appendAttempt(state, t, buildUnreportedAttempt(state, lease, 'CANCELLED'))
       if (!isKept) t.lease = undefined
     }
     if (by.reason !== '') addExtra(t, { endNote: by.reason })

@@ -20,7 +20,7 @@ const packedRequest = compilePacking<IdempotencyRecord>(request, {
 })
 
 const packedAttempt = compilePacking<AttemptRecord>(attempt, {
-  flags: ['details', 'details.truncated', 'worker'],
+  flags: ['details', 'details.truncated', 'worker', 'dueMs'],
   body: {
     attempt: 'number',
     token: 'number',
@@ -39,6 +39,7 @@ const packedAttempt = compilePacking<AttemptRecord>(attempt, {
     'details.retryAfterMs': 'number',
     'details.nextAttemptAtMs': 'number',
     worker: 'text',
+    dueMs: 'number',
   },
 })
 

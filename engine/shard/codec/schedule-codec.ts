@@ -10,6 +10,7 @@ import {
   runSources,
   type ScheduleCallback,
   type ScheduleCounts,
+  type RunOutcome,
   type ScheduleLife,
   type SchedulePolicy,
   type ScheduleStep,
@@ -131,7 +132,13 @@ export const lastOccurrence = recordLayout<LastOccurrence>(2, {
   localMs: number,
 })
 
-export const life = recordLayout<ScheduleLife>(25, {
+const runOutcome = recordLayout<RunOutcome>(3, {
+  nominalMs: number,
+  endedAtMs: number,
+  error: text,
+})
+
+export const life = recordLayout<ScheduleLife>(28, {
   policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
@@ -157,6 +164,9 @@ export const life = recordLayout<ScheduleLife>(25, {
   stopping: optional(listOf(listOf(number)), { since: 11 }),
   heldUntilMs: optional(number, { since: 11 }),
   lastOccurrence: optional(lastOccurrence, { since: 11 }),
+  lastSuccess: optional(runOutcome, { since: 13 }),
+  lastFailure: optional(runOutcome, { since: 13 }),
+  recoveredCount: optional(number, { since: 13 }),
 })
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>

@@ -54,7 +54,7 @@ const details = recordLayout<AttemptDetails>(7, {
   nextAttemptAtMs: number,
 })
 
-export const attempt = recordLayout<AttemptRecord>(15, {
+export const attempt = recordLayout<AttemptRecord>(19, {
   attempt: number,
   token: number,
   sessionId: number,
@@ -70,9 +70,13 @@ export const attempt = recordLayout<AttemptRecord>(15, {
   progress: optional(text, { since: 10 }),
   output: optional(attemptOutput, { since: 10 }),
   lateSuccessAtMs: optional(number, { since: 11 }),
+  dueMs: optional(number, { since: 13 }),
+  earlierTarget: optional(bytes, { since: 13 }),
+  payloadReplacedAtMs: optional(number, { since: 13 }),
+  earlierKeyIndex: optional(number, { since: 13 }),
 })
 
-const lease = recordLayout<Lease>(14, {
+const lease = recordLayout<Lease>(18, {
   sessionId: number,
   nodeId: number,
   token: number,
@@ -87,6 +91,10 @@ const lease = recordLayout<Lease>(14, {
   overrun: optional(oneOf(overrunStages, 'overrun stage'), { since: 11 }),
   earlierSuccess: optional(attempt, { since: 12 }),
   isStopping: optional(flag, { since: 12, none: 0 }),
+  dueMs: optional(number, { since: 13 }),
+  earlierTarget: optional(bytes, { since: 13 }),
+  payloadReplacedAtMs: optional(number, { since: 13 }),
+  earlierKeyIndex: optional(number, { since: 13 }),
 })
 
 export const request = recordLayout<IdempotencyRecord>(3, {
@@ -128,7 +136,7 @@ const revision = recordLayout<Revision>(4, {
   hasLostAttempts: flag,
 })
 
-const extra = recordLayout<TaskExtra>(16, {
+const extra = recordLayout<TaskExtra>(17, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -150,6 +158,7 @@ const extra = recordLayout<TaskExtra>(16, {
   snoozed: optional(snoozed, { since: 12 }),
   revision: optional(revision, { since: 13 }),
   unread: optional(recordLayout(3, { count: number, token: number, error: text }), { since: 13 }),
+  firstStartMs: optional(number, { since: 13 }),
 })
 
 /**

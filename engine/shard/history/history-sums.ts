@@ -44,17 +44,27 @@ export interface HistoryQuery extends Span {
  * One node's response to a query. Its totals per queue and receiver cover the whole span, and
  * ignore the query's `only`.
  */
-export interface HistoryPart extends Record<Kind, readonly (readonly [string, Counts])[]> {
+export interface HistoryPart {
+  readonly queues: Totals
+  readonly receivers: Totals
+  /** Nodes of version 0.8.0 do not count jobs. */
+  readonly jobs?: Totals
   readonly steps: readonly Counts[]
   /** The positions in `steps` for which some counts may be missing. */
   readonly incomplete: readonly number[]
 }
 
+type Totals = readonly (readonly [string, Counts])[]
+
 export class HistorySums {
   readonly #query: HistoryQuery
   readonly #steps: Counts[]
   readonly #incomplete = new Set<number>()
-  readonly #totals: Record<Kind, Rows> = { queues: new Map(), receivers: new Map() }
+  readonly #totals: Record<Kind, Rows> = {
+    queues: new Map(),
+    receivers: new Map(),
+    jobs: new Map(),
+  }
 
   constructor(query: HistoryQuery) {
     const { fromMs, untilMs, stepMs } = query
@@ -85,7 +95,7 @@ export class HistorySums {
   addPart(part: HistoryPart): void {
     this.#steps.forEach((sum, at) => addCounts(sum, part.steps[at] ?? []))
     for (const at of part.incomplete) this.#incomplete.add(at)
-    for (const kind of kinds) this.#addTotals(kind, part[kind])
+    for (const kind of kinds) this.#addTotals(kind, part[kind] ?? [])
   }
 
   toPart(): HistoryPart {
@@ -94,6 +104,7 @@ export class HistorySums {
       incomplete: [...this.#incomplete],
       queues: [...this.#totals.queues],
       receivers: [...this.#totals.receivers],
+      jobs: [...this.#totals.jobs],
     }
   }
 

@@ -1,6 +1,6 @@
-// The counts for one time bucket ("step") of a shard's activity history, by queue and by receiver
-// (the host that attempts go to). Also defines the packed form in which a step is kept in memory
-// and on disk.
+// The counts for one time bucket ("step") of a shard's activity history, by queue, by receiver (the
+// host that attempts go to) and by job. Also defines the packed form in which a step is kept in
+// memory and on disk.
 //   HISTORY-3. A step lists a queue or receiver with all of its counts, or not at all. Names beyond
 //       the limits share their namespace's row `otherName`, so the totals of a namespace stay
 //       exact.
@@ -9,9 +9,9 @@ import { pack, unpack } from 'msgpackr'
 import { idOf, namespaceOf } from '#machine'
 
 export const stepLimits = {
-  /** The maximum number of queues, and of receivers, that a step lists for one namespace. */
+  /** The maximum number of queues, of receivers and of jobs that a step lists for one namespace. */
   namesMax: 100,
-  /** The maximum number of names that a step lists across all namespaces. */
+  /** The maximum number of queues and receivers, and separately of jobs, across all namespaces. */
   rowsMax: 1_000,
   /** The maximum number of namespaces in a step. Further namespaces are not counted. */
   namespacesMax: 1_000,
@@ -29,16 +29,28 @@ export const columns = {
   delaySumMs: 7,
   delayMaxMs: 8,
   durationSumMs: 9,
+  completed: 10,
 } as const
 
 export type Counts = number[]
 export type Rows = Map<string, Counts>
 
-export const kinds = ['queues', 'receivers'] as const
+export const kinds = ['queues', 'receivers', 'jobs'] as const
 export type Kind = (typeof kinds)[number]
 
 /** The name of the overflow row. No queue or receiver can have this name. */
 export const otherName = ''
+
+/** A job's row counts its completed and failed tasks, and only the last attempt of each. */
+export function formatJobRowName(queue: string, handler: string): string {
+  return `${queue} ${handler}`
+}
+
+/** A queue's name has no space, but a handler's may. */
+export function parseJobRowName(name: string): { queue: string; handler: string } {
+  const [queue = ''] = name.split(' ', 1)
+  return { queue, handler: name.slice(queue.length + 1) }
+}
 
 export interface NamespaceCounts extends Record<Kind, Rows> {
   /** The time of the first count. It distinguishes a namespace from a deleted one of that name. */
@@ -59,11 +71,18 @@ const zeros: Counts = Object.keys(columns).map(() => 0)
 export const emptyCounts = (): Counts => zeros.slice()
 
 export function addCounts(sum: Counts, more: readonly number[]): void {
+  const completed = countCompleted(sum) + countCompleted(more)
   for (let at = 0; at < zeros.length; at += 1) {
     const a = sum[at] ?? 0
     const b = more[at] ?? 0
     sum[at] = at === columns.delayMaxMs ? Math.max(a, b) : a + b
   }
+  sum[columns.completed] = completed
+}
+
+/** Counts by 0.8.0 lack this column, but nearly every successful attempt completes its task. */
+function countCompleted(counts: readonly number[]): number {
+  return counts[columns.completed] ?? counts[columns.succeeded] ?? 0
 }
 
 /** Adds counts to the row `name`, or to the overflow row if a new row would not fit. */
@@ -76,13 +95,15 @@ export function addRow(rows: Rows, name: string, counts: readonly number[], hasR
 
 export function addTally(step: StepCounts, tally: Tally): void {
   const { namesMax, rowsMax, namespacesMax } = stepLimits
-  let rowCount = 0
-  for (const { queues, receivers } of step.values()) rowCount += queues.size + receivers.size
   for (const [namespace, sinceMs] of tally.sinceMs) {
     if (step.has(namespace) || step.size >= namespacesMax) continue
-    step.set(namespace, { sinceMs, queues: new Map(), receivers: new Map() })
+    step.set(namespace, { sinceMs, queues: new Map(), receivers: new Map(), jobs: new Map() })
   }
   for (const kind of kinds) {
+    let rowCount = 0
+    for (const { queues, receivers, jobs } of step.values()) {
+      rowCount += kind === 'jobs' ? jobs.size : queues.size + receivers.size
+    }
     for (const [name, counts] of tally[kind]) {
       const rows = step.get(namespaceOf(name))?.[kind]
       if (rows === undefined) continue
@@ -94,14 +115,15 @@ export function addTally(step: StepCounts, tally: Tally): void {
 }
 
 type PackedRows = readonly (readonly [string, Counts])[]
-type PackedStep = readonly (readonly [string, number, PackedRows, PackedRows])[]
+type PackedStep = readonly (readonly [string, number, PackedRows, PackedRows, PackedRows?])[]
 
 export function packStep(step: StepCounts): Uint8Array {
-  const packed: PackedStep = [...step].map(([namespace, { sinceMs, queues, receivers }]) => [
+  const packed: PackedStep = [...step].map(([namespace, { sinceMs, queues, receivers, jobs }]) => [
     namespace,
     sinceMs,
     [...queues],
     [...receivers],
+    [...jobs],
   ])
   // Copy the bytes, because `pack` returns a slice of a larger buffer.
   return new Uint8Array(pack(packed))
@@ -112,9 +134,9 @@ export function unpackStep(bytes: Uint8Array | undefined): StepCounts {
   // in memory with the step.
   const packed = bytes === undefined ? [] : (unpack(bytes.subarray()) as PackedStep)
   return new Map(
-    packed.map(([namespace, sinceMs, queues, receivers]) => [
+    packed.map(([namespace, sinceMs, queues, receivers, jobs]) => [
       namespace,
-      { sinceMs, queues: new Map(queues), receivers: new Map(receivers) },
+      { sinceMs, queues: new Map(queues), receivers: new Map(receivers), jobs: new Map(jobs) },
     ]),
   )
 }

@@ -1,4 +1,4 @@
-// Accumulates the summaries of applied log entries by queue and by receiver, until the counts are
+// Accumulates the summaries of applied log entries by queue, receiver and job, until the counts are
 // moved into a time bucket of the shard's activity history.
 
 import {
@@ -8,16 +8,24 @@ import {
   reflectsOnHost,
 } from '../entry-summary.ts'
 import { namespaceOf } from '#machine'
-import { columns, type Counts, emptyCounts, type Rows, type Tally } from './step-counts.ts'
+import {
+  columns,
+  type Counts,
+  emptyCounts,
+  formatJobRowName,
+  type Rows,
+  type Tally,
+} from './step-counts.ts'
 
 export class OpenTally implements Tally {
   readonly queues: Rows = new Map()
   readonly receivers: Rows = new Map()
+  readonly jobs: Rows = new Map()
   readonly sinceMs: Map<string, number> = new Map()
   #atMs = 0
 
   get rowCount(): number {
-    return this.queues.size + this.receivers.size
+    return this.queues.size + this.receivers.size + this.jobs.size
   }
 
   add({ atMs, queues }: EntrySummary): void {
@@ -40,8 +48,16 @@ export class OpenTally implements Tally {
         addAttempts(this.#getOrCreateRow(this.receivers, group.host), group)
     }
     for (const { kind, count } of queue.finished) {
+      if (kind === 'COMPLETED') increase(counts, columns.completed, count)
       if (kind === 'FAILED') increase(counts, columns.failed, count)
       if (kind === 'EXPIRED') increase(counts, columns.expired, count)
+    }
+    for (const ends of queue.jobs) {
+      const ofJob = this.#getOrCreateRow(this.jobs, formatJobRowName(queue.name, ends.handler))
+      increase(ofJob, columns.completed, ends.completedCount)
+      increase(ofJob, columns.failed, ends.failedCount)
+      increase(ofJob, columns.started, ends.timedCount)
+      increase(ofJob, columns.durationSumMs, ends.durationSumMs)
     }
   }
 

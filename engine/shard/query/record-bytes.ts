@@ -12,8 +12,9 @@ export function recordBytes(task: TaskRecord): number {
   const { attempts, lease } = task
   let bytes = fixedBytes + contentBytes(task) + logBytes(lease?.output)
   bytes += logBytes(task.extra?.snoozed?.output)
-  for (const { response, error, output } of attempts) {
+  for (const { response, error, output, earlierTarget } of attempts) {
     bytes += fixedBytes + response.length + error.length + logBytes(output)
+    bytes += earlierTarget?.length ?? 0
   }
   return bytes
 }

@@ -272,6 +272,13 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
 
 export const command: fc.Arbitrary<Command> = fc.oneof(...Object.values(commands))
 
+const attemptFacts = {
+  dueMs: maybe(natural),
+  earlierTarget: maybe(bytes),
+  payloadReplacedAtMs: maybe(natural),
+  earlierKeyIndex: maybe(natural),
+}
+
 const attempt = complete<AttemptRecord>({
   attempt: natural,
   token: natural,
@@ -295,6 +302,7 @@ const attempt = complete<AttemptRecord>({
   progress: maybe(text),
   output: maybe(output),
   lateSuccessAtMs: maybe(natural),
+  ...attemptFacts,
 })
 
 const lease = complete<Lease>({
@@ -311,6 +319,7 @@ const lease = complete<Lease>({
   output: maybe(output),
   overrun: maybe(fc.constantFrom(...overrunStages)),
   earlierSuccess: maybe(attempt),
+  ...attemptFacts,
   isStopping: maybe(yes),
 })
 
@@ -370,6 +379,7 @@ const taskExtra = complete<TaskExtra>({
       hasLostAttempts: fc.boolean(),
     }),
   ),
+  firstStartMs: maybe(natural),
 })
 
 export const task: fc.Arbitrary<TaskRecord> = complete({ ...taskFields, extra: maybe(taskExtra) })

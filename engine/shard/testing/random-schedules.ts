@@ -127,6 +127,9 @@ export function arbitraryLife(
     stopping: maybe(list(list(natural))),
     heldUntilMs: maybe(natural),
     lastOccurrence: maybe(complete({ nominalMs: natural, localMs: natural })),
+    lastSuccess: maybe(complete({ nominalMs: natural, endedAtMs: natural, error: text })),
+    lastFailure: maybe(complete({ nominalMs: natural, endedAtMs: natural, error: text })),
+    recoveredCount: maybe(natural),
   })
 }
 

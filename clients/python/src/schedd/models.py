@@ -421,6 +421,12 @@ class InFlightAttempt:
     """How much of the work is done, in a unit that the worker chooses."""
     total: float = 0.0
     """How much work there is in total, or 0 if that is not known."""
+    earlier_target: Optional[Target] = None
+    """Where it was sent, without the headers. It is set only if the task's target has changed
+    since."""
+    payload_replace_time: Optional[datetime] = None
+    """When the payload that it carried was replaced. It is unset if the attempt carried the task's
+    present payload."""
 
 
 @dataclass(frozen=True)
@@ -1012,6 +1018,20 @@ class SkipCount:
 
 
 @dataclass(frozen=True)
+class RunOutcome:
+    """The end of a run, which its schedule remembers beyond the task's retention."""
+
+    task_id: str = ""
+    """The id of the run's task."""
+    nominal_time: Optional[datetime] = None
+    """The time for which the run was scheduled."""
+    end_time: Optional[datetime] = None
+    """When the run ended."""
+    error_message: str = ""
+    """Why the run failed. It is empty for a success."""
+
+
+@dataclass(frozen=True)
 class ScheduleStats:
     """Counters of a schedule since its creation."""
 
@@ -1033,6 +1053,14 @@ class ScheduleStats:
     """Occurrences that the overlap policy keeps waiting."""
     running_count: int = 0
     """Runs that have not finished."""
+    last_success: Optional[RunOutcome] = None
+    """The run that was the last to complete, even if its task is no longer stored."""
+    last_failure: Optional[RunOutcome] = None
+    """The run that was the last to fail, even if its task is no longer stored or has been redriven
+    since."""
+    recovered_count: int = 0
+    """Runs that completed after a redrive. The other counts include only the first end of each
+    run."""
 
 
 @dataclass(frozen=True)
@@ -1345,6 +1373,13 @@ class Attempt:
     late_success_time: Optional[datetime] = None
     """When the attempt's success was reported, if that happened after its lease had ended.
     `outcome` is SUCCEEDED only if the late success could still complete the task."""
+    target: Optional[Target] = None
+    """Where it was sent, without the headers. A callback's event leaves this out."""
+    payload_replace_time: Optional[datetime] = None
+    """When the payload that it carried was replaced. It is unset if the attempt carried the task's
+    present payload."""
+    idempotency_key: str = ""
+    """The idempotency key that it carried. A callback's event leaves this out."""
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,22 @@
+// A schedule remembers its last success and its last failure. The tasks of a monthly schedule are
+// usually removed long before its next run, and a failed month would then look like a good one.
+
+import type { TaskRecord } from '../records/records.ts'
+import type { ScheduleLife } from '../records/schedule-records.ts'
+
+/** Returns what the schedule remembers of a run that has just ended, or undefined if nothing. */
+export function buildOutcomeChange(
+  life: ScheduleLife,
+  run: TaskRecord,
+): Partial<ScheduleLife> | undefined {
+  const { origin, endedAtMs, extra } = run
+  const nominalMs = origin?.nominalMs ?? 0
+  if (run.state === 'FAILED') {
+    const error = extra?.endNote || run.attempts.at(-1)?.error || run.endReason
+    return { lastFailure: { nominalMs, endedAtMs, error } }
+  }
+  if (run.state !== 'COMPLETED') return undefined
+  const lastSuccess = { nominalMs, endedAtMs, error: '' }
+  if ((extra?.redriveCount ?? 0) === 0) return { lastSuccess }
+  return { lastSuccess, recoveredCount: (life.recoveredCount ?? 0) + 1 }
+}

@@ -1,0 +1,100 @@
+// Tests that history is recorded when it happens. A failure means that a later change of a task
+// rewrites its attempts, or that retention hides an outcome or distorts a rate.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { application, job } from '#sdk'
+import {
+  app,
+  dayMs,
+  hourMs,
+  startMs,
+  startRecordingCluster,
+  startShardedCluster,
+} from './testing/recorded-cluster.ts'
+
+test('a task keeps its first attempt and its start time, and a cut response says so', async (t) => {
+  const answer = (): Response => new Response('x'.repeat(3_000), { status: 500 })
+  const { client, clock, calls } = await startRecordingCluster(t, { answer })
+  const retry = { maxAttempts: 16, minBackoffMs: hourMs, maxBackoffMs: hourMs }
+  await client.createTask({ taskId: 'a', webhook: app, retry })
+  await clock.advance(dayMs)
+  const { attempts } = await client.call('ListAttempts', { taskId: 'a', view: 'VIEW_FULL' })
+  assert.deepEqual(
+    attempts.map(({ attemptNumber, result }) => [
+      attemptNumber,
+      result?.data.length,
+      result?.truncated,
+    ]),
+    [
+      [16, 3_000, false],
+      ...[15, 14, 13, 12, 11, 10, 9, 8, 7, 1].map((number) => [number, 1_024, true]),
+    ],
+  )
+  assert.deepEqual((await client.getTask('a')).startTime, calls[0]?.time)
+})
+
+test('a schedule shows its last success and failure after their tasks are gone', async (t) => {
+  const statuses = [400, 200, 400]
+  const answer = (): Response => new Response('', { status: statuses.shift() ?? 200 })
+  const { client, clock, calls } = await startRecordingCluster(t, { answer })
+  const scheduleId = 's'
+  await client.schedules.create({
+    scheduleId,
+    cron: '0 1 * * *',
+    task: { webhook: app },
+    retentionMs: 2 * hourMs,
+  })
+  await clock.advance(2 * hourMs)
+  await client.call('RetryTask', { taskId: calls[0]?.id ?? '' })
+  await clock.advance(dayMs + 6 * hourMs)
+  assert.deepEqual((await client.call('ListTasks', {})).tasks, [])
+  await client.schedules.update(scheduleId, { description: 'changed' })
+
+  const { stats, lastTaskState } = await client.schedules.get(scheduleId)
+  assert.deepEqual(
+    [stats?.lastSuccess?.taskId, stats?.lastFailure?.taskId, stats?.recoveredCount, lastTaskState],
+    [calls[0]?.id, calls[2]?.id, 1, 'FAILED'],
+  )
+  assert.match(stats?.lastFailure?.errorMessage ?? '', /400/)
+  const [listed] = (await client.call('ListSchedules', {})).schedules
+  assert.deepEqual(
+    [listed?.stats?.lastFailure?.taskId, listed?.lastTaskState],
+    [calls[2]?.id, 'TASK_STATE_FAILED'],
+  )
+  const { explanations } = await client.call('ExplainSchedule', { scheduleId })
+  assert.deepEqual(
+    explanations.slice(-2).map(({ code }) => code),
+    ['LAST_SUCCESS', 'LAST_FAILURE'],
+  )
+  const atTime = { seconds: (startMs + dayMs + hourMs) / 1_000 }
+  const ofRun = await client.call('ExplainSchedule', { scheduleId, atTime })
+  assert.match(ofRun.explanations[0]?.message ?? '', /no longer stored, and failed: .*400/)
+})
+
+test('rates count the tasks that retention has removed, and a busy job only its newest', async (t) => {
+  const { client, clock } = await startShardedCluster(t)
+  const charge = job('charge', {
+    queue: 'cards',
+    retry: { attempts: 1 },
+    run: (n: number) => assert.notEqual(n, 0),
+  })
+  const queues = { cards: { retention: { maxAgeByState: { completed: '1m' } } } } as const
+  const shop = application({ name: 'shop', jobs: [charge], queues, client })
+  const running = await shop.start({ log: () => {}, onHandlerError: () => {} })
+  t.after(() => running.stop({ deadlineMs: 0, graceMs: 0 }))
+  const readRate = async (): Promise<unknown[]> => {
+    const stats = (await client.call('GetJob', { jobId: 'charge' })).job?.stats
+    return [stats?.recentCount, stats?.failureRate]
+  }
+  await charge.enqueueMany([...Array(50).keys()])
+  await clock.advance(3 * hourMs)
+  assert.equal((await charge.tasks.count()).total, 1)
+  assert.deepEqual(await readRate(), [50, 0.02])
+  const { total } = await client.call('GetHistory', {})
+  assert.deepEqual([total?.completedCount, total?.deadLetterCount], ['49', '1'])
+
+  await charge.enqueueMany(Array<number>(100).fill(1))
+  await clock.advance(1_000)
+  assert.deepEqual(await readRate(), [100, 0])
+})
