@@ -14,26 +14,33 @@ export interface Setting {
   readonly isRequired: boolean
   /** True if the value must never be printed. */
   readonly isSecret: boolean
+  /** The first version that accepts the setting. It defaults to that of its section. */
+  readonly since: string
 }
 
+const firstVersion = '0.1.0'
+
 /** Lists all settings. Sections are listed too, each before its settings. */
-export function allSettings(): Setting[] {
-  return flattenSettings(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }), '')
+export function allSettings(schema: z.ZodType = configSchema): Setting[] {
+  const root = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })
+  return flattenSettings(root, '', firstVersion)
 }
 
 function flattenSettings(
   { properties = {}, required = [] }: SettingSchema,
   prefix: string,
+  sectionSince: string,
 ): Setting[] {
   return Object.entries(properties).flatMap(([name, schema]) => {
     if (typeof schema === 'boolean') return []
     const path = `${prefix}${name}`
+    const since = typeof schema['since'] === 'string' ? schema['since'] : sectionSince
     const { items } = schema
     const isList = typeof items === 'object' && !Array.isArray(items)
     const inner = isList
-      ? flattenSettings(items, `${path}[].`)
-      : flattenSettings(schema, `${path}.`)
+      ? flattenSettings(items, `${path}[].`, since)
+      : flattenSettings(schema, `${path}.`, since)
     const isSecret = schema['isSecret'] === true
-    return [{ path, schema, isRequired: required.includes(name), isSecret }, ...inner]
+    return [{ path, schema, isRequired: required.includes(name), isSecret, since }, ...inner]
   })
 }

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { environmentSettings } from '#engine/kernel/config'
 import { allSettings } from '#engine/kernel/config-settings'
-import { page, settingsPage } from './list-settings.ts'
+import { page, renderUpgradePage, settingsPage, upgradePage } from './list-settings.ts'
 
 test('the page is what the schema says', () => {
   assert.equal(
@@ -16,6 +16,13 @@ test('the page is what the schema says', () => {
   )
   assert.match(settingsPage(), /`timing.tickMs` \| 10 to 1000 \| `50` \|/)
   assert.match(settingsPage(), /`cluster.nodes\[\].peer` \| text \| required \|/)
+})
+
+test('the upgrade page lists what each older version refuses', () => {
+  const text = renderUpgradePage()
+  assert.equal(readFileSync(upgradePage, 'utf8'), text, 'run: node scripts/pages/list-settings.ts')
+  assert.match(text, /^\| 0\.7\.0 \|.*`timing.stopTimeoutMs`.*`aws` \|$/m)
+  assert.match(text, /^\| 0\.5\.0 \|.*`tls.names`/m)
 })
 
 test('every setting and variable is described', () => {

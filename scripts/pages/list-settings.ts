@@ -1,16 +1,42 @@
-// Generates the tables of docs/reference/configuration.md from the schema, below the page's marker.
-// Run `node scripts/pages/list-settings.ts`; a test checks the page.
+// Generates the tables of settings in docs/reference/configuration.md and docs/operate/upgrade.md,
+// below each page's marker. Run `node scripts/pages/list-settings.ts`; a test checks the pages.
 
+import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { allSettings, type Setting, type SettingSchema } from '#engine/kernel/config-settings'
+import { byVersion } from '#engine/kernel/version'
+import { code, table as formatTable } from './generated-page.ts'
 
 export const page = join(import.meta.dirname, '../../docs/reference/configuration.md')
+export const upgradePage: string = join(import.meta.dirname, '../../docs/operate/upgrade.md')
 const marker = '<!-- Generated from here on: node scripts/pages/list-settings.ts -->'
 
 export function settingsPage(): string {
   const [head = ''] = readFileSync(page, 'utf8').split(marker)
   return `${head}${marker}\n${allSettings().flatMap(formatSetting).join('\n')}\n`
+}
+
+export function renderUpgradePage(): string {
+  const [head = ''] = readFileSync(upgradePage, 'utf8').split(marker)
+  const rows = [...Map.groupBy(allSettings(), ({ since }) => since)]
+    .sort(([a], [b]) => byVersion(b, a))
+    // Nothing is older than the first version.
+    .slice(0, -1)
+    .map(([since, added]) => [findVersionBefore(since), listOutermost(added).map(code).join(', ')])
+  return `${head}${marker}\n\n${formatTable(['version', 'settings'], rows)}\n`
+}
+
+function findVersionBefore(version: string): string {
+  const [major, minor = 0, patch] = version.split('.').map(Number)
+  assert.ok(minor > 0 && patch === 0, `${version}: settings are added in minor versions`)
+  return `${major}.${minor - 1}.0`
+}
+
+/** Returns the paths of the settings, without those that lie in a section among them. */
+function listOutermost(settings: readonly Setting[]): string[] {
+  const paths = settings.map(({ path }) => path)
+  return paths.filter((path) => !paths.includes(path.replace(/(\[])?\.?\w+$/, '')))
 }
 
 function formatSetting({ path, schema, isRequired }: Setting): string[] {
@@ -49,4 +75,7 @@ function describeAllowedValues(schema: SettingSchema): string {
   }
 }
 
-if (import.meta.main) writeFileSync(page, settingsPage())
+if (import.meta.main) {
+  writeFileSync(page, settingsPage())
+  writeFileSync(upgradePage, renderUpgradePage())
+}
