@@ -10,6 +10,8 @@ import type { SchedulerClient } from '#sdk'
 import { backUp, patiently, reload, schedctl } from '../backup/operator.ts'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
 import { prepareBrokerChecks } from './broker-checks.ts'
+import { level12Namespace } from './fill/level-12.ts'
+import { useLevel12 } from './level-12-checks.ts'
 import { checkLimits, createLimitedQueues } from './limit-checks.ts'
 import { type MixedCluster, placeLeaders } from './mixed-cluster.ts'
 import { rootKey } from './node-at.ts'
@@ -17,6 +19,7 @@ import {
   firstRelease,
   lastBeforeLevel10,
   lastBeforeLevel11,
+  lastBeforeLevel12,
   type Release,
 } from './released-program.ts'
 import { ask } from './rest.ts'
@@ -47,6 +50,29 @@ export async function prepareStageChecks(
   if (release === firstRelease) return await prepareBackups(t, mixed, client)
   if (release === lastBeforeLevel10) return await prepareProblems(mixed)
   if (release === lastBeforeLevel11) return await prepareJobs(mixed, client)
+  if (release === lastBeforeLevel12) return await prepareLimitsAndBroker(t, mixed, client)
+  return await prepareLevel12(mixed)
+}
+
+/** A new node refuses nothing that came with level 12, and shares limits with the release's nodes. */
+async function prepareLevel12(mixed: MixedCluster): Promise<StageChecks> {
+  const admin = mixed.cluster.nodes[0]?.admin ?? ''
+  await ask(admin, level12Namespace.call, level12Namespace.body)
+  await createLimitedQueues(mixed.client)
+  return {
+    async mixed() {
+      await useLevel12(admin, 'mixed')
+      await checkLimits(mixed)
+    },
+    upgraded: () => useLevel12(admin, 'upgraded'),
+  }
+}
+
+async function prepareLimitsAndBroker(
+  t: TestContext,
+  mixed: MixedCluster,
+  client: SchedulerClient,
+): Promise<StageChecks> {
   const [limits, broker] = [await prepareLimits(mixed), await prepareBrokerChecks(t, client)]
   return {
     ...limits,

@@ -1,4 +1,4 @@
-// Checks limits during an upgrade from 0.7.0, which divides them among shards in another way. Nodes
+// Checks limits during an upgrade. Version 0.7.0 divides them among shards in another way. Nodes
 // 1 and 3 each serve a stream and a poller. Each of these workers has a handler of its own, so a
 // backlog drains only if all four make progress.
 

@@ -20,12 +20,14 @@ import { receiverPort, webhook } from './fill/step.ts'
 import { lastNamespace, lateTasks } from './fill/tasks.ts'
 import { extendDigest, finishGroupsAndDigest } from './level-10-checks.ts'
 import { finishDeploy, finishWaitingRuns } from './level-11-checks.ts'
+import { endRecordedLeases, rollBackDeploy, undoRecordedCancel } from './level-12-checks.ts'
 import { type NodeAt, startNodeAt } from './node-at.ts'
 import { type Answers, fetchAnswers, getList } from './questions.ts'
 import { fieldsNewSince } from './released-fields.ts'
 import {
   hasLevel10,
   hasLevel11,
+  hasLevel12,
   type Release,
   recordedVersions,
   lastRelease,
@@ -103,6 +105,9 @@ async function open(t: TestContext, release: Release): Promise<void> {
   // After finalizing, rows in the current format are mixed with the release's rows.
   await ask(now.address, 'POST /v1/cluster:finalizeUpgrade', {})
   if (hasLevel10(release)) await extendDigest(now.address)
+  if (hasLevel12(release)) {
+    await t.test('keeps what its leases knew', () => endRecordedLeases(now.address))
+  }
   await now.cluster.killAll()
 
   const later = await startAt(recording.atMs + dayMs)
@@ -117,6 +122,10 @@ async function open(t: TestContext, release: Release): Promise<void> {
   if (hasLevel11(release)) {
     await t.test('finishes its deploy', () => finishDeploy(later.address))
     await t.test('starts its waiting runs', () => finishWaitingRuns(later.address, requests))
+  }
+  if (hasLevel12(release)) {
+    await t.test('undoes its bulk cancel', () => undoRecordedCancel(later.address))
+    await t.test('rolls its deploy back', () => rollBackDeploy(later.address))
   }
   await t.test('does not run paused work', () => assertHeld(later, requests))
 }
@@ -284,6 +293,7 @@ async function restore(t: TestContext, release: Release): Promise<void> {
   if (!hasLevel11(release)) return
   await finishDeploy(later.address)
   await finishWaitingRuns(later.address, requests)
+  if (hasLevel12(release)) await undoRecordedCancel(later.address)
 }
 
 async function compareRestored(address: string, release: Release): Promise<void> {

@@ -21,6 +21,7 @@ import {
   level11Home,
   level11MondaySteps,
 } from './fill/level-11.ts'
+import { level12FridaySteps, level12MondaySteps } from './fill/level-12.ts'
 import { editorKey, resources } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import { receiverPort, type Step } from './fill/step.ts'
@@ -33,12 +34,13 @@ import {
   workerTasks,
 } from './fill/tasks.ts'
 import { type NodeAt, shardCount, startNodeAt } from './node-at.ts'
-import { type Answers, fetchAnswers, askEverything, getList } from './questions.ts'
+import { type Answers, fetchAnswers, askEverything } from './questions.ts'
+import { interruptAttempts, removeInBulk, undoDeletion } from './record-level-12.ts'
 import { recordRecovery } from './record-recovery.ts'
 import { lastRelease, unpackReleased } from './released-program.ts'
-import { ask, type JsonObject, asString } from './rest.ts'
+import { ask, asString } from './rest.ts'
 import { backupFolder, writeRecording } from './stored.ts'
-import { work } from './work.ts'
+import { lease, work } from './work.ts'
 
 const fridayMs = Date.parse('2027-03-26T08:10:00Z')
 const mondayMs = Date.parse('2027-03-29T08:10:00Z')
@@ -61,16 +63,6 @@ async function awaitStableAnswers(address: string): Promise<void> {
     return changed.length === 0 || summarizeList(changed, 300)
   }
   await eventually('nothing changes any more', isSettled, { everyMs: 1_000 })
-}
-
-/** Leases one task of the queue `default`, and returns its lease token. */
-async function lease(address: string, home: string, request: object): Promise<string> {
-  const { attempt } = await eventually('a worker has the task', async () => {
-    const body = { queues: ['default'], ...request }
-    const answer = await ask(address, `POST ${home}/tasks:lease`, body)
-    return getList(answer, 'assignments')[0] ?? 'not yet'
-  })
-  return asString((attempt as JsonObject)['leaseToken'])
 }
 
 async function fanOut(address: string): Promise<void> {
@@ -148,6 +140,7 @@ async function record(): Promise<void> {
     await runSteps(friday.address, resources)
     const { key } = await ask(friday.address, editorKey.call, editorKey.body)
     await runSteps(friday.address, [...tasks, ...schedules, ...level10Steps, ...level11FridaySteps])
+    await runSteps(friday.address, level12FridaySteps)
     await fanOut(friday.address)
     await awaitStableAnswers(friday.address)
     // The second revision waits for the first one's worker, and by Monday for its own.
@@ -158,6 +151,11 @@ async function record(): Promise<void> {
     const monday = await start(mondayMs)
     await awaitStableAnswers(monday.address)
     await awaitBundle(backup.location)
+    await runSteps(monday.address, level12MondaySteps)
+    await interruptAttempts(monday.address)
+    const deletion = await removeInBulk(monday.address)
+    await awaitArchive(monday)
+    await undoDeletion(monday, program, deletion)
     await runSteps(monday.address, [...workerTasks, ...level11MondaySteps])
     await workPastTimeout(monday.address)
     await work(monday.address)

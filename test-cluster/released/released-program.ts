@@ -28,12 +28,15 @@ export const firstRelease: Release = { version: '0.1.0', commit: 'c888b94' }
 export const lastBeforeLevel10: Release = { version: '0.5.0', commit: 'd5d725b3' }
 /** The last release without declared jobs, late successes and the recovery file. */
 export const lastBeforeLevel11: Release = { version: '0.6.0', commit: 'cc34c0ef' }
-export const lastRelease: Release = { version: '0.7.0', commit: '251eac93' }
+/** The last release without undo, permits for limits and stamped messages. */
+export const lastBeforeLevel12: Release = { version: '0.7.0', commit: '251eac93' }
+export const lastRelease: Release = { version: '0.8.0', commit: 'c1269a9b' }
 /** Rolling upgrades and rollbacks are tested from these. */
 export const releases: readonly Release[] = [
   firstRelease,
   lastBeforeLevel10,
   lastBeforeLevel11,
+  lastBeforeLevel12,
   lastRelease,
 ]
 
@@ -47,6 +50,7 @@ export const recordedVersions: readonly Release[] = [
   { version: '0.4.0', commit: '25fb9698' },
   lastBeforeLevel10,
   lastBeforeLevel11,
+  lastBeforeLevel12,
   lastRelease,
 ]
 
@@ -58,6 +62,11 @@ export function hasLevel10({ version }: Release): boolean {
 /** Returns true if the release's fixture has a recovery file and the data of `fill/level-11.ts`. */
 export function hasLevel11({ version }: Release): boolean {
   return isOlder(lastBeforeLevel11.version, version)
+}
+
+/** Returns true if the release's fixture has the data of `fill/level-12.ts`. */
+export function hasLevel12({ version }: Release): boolean {
+  return isOlder(lastBeforeLevel12.version, version)
 }
 
 /**

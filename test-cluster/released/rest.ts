@@ -1,6 +1,7 @@
 // A minimal REST client for the compatibility tests. It returns plain JSON, so that the responses
 // of different versions can be compared. Calls use the root key by default.
 
+import { eventually } from '../rig/cluster-fixture.ts'
 import { rootKey } from './node-at.ts'
 
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject
@@ -33,6 +34,16 @@ export async function ask(
   const text = await response.text()
   if (!response.ok) throw new Refused(`${call}: ${response.status} ${text}`, response.status)
   return JSON.parse(text) as JsonObject
+}
+
+/** Repeats a call while leaders change, as they do on a busy machine. It needs a request id. */
+export function write(address: string, call: string, body: object): Promise<JsonObject> {
+  return eventually(`an answer to ${call}`, () =>
+    ask(address, call, body).catch((error: unknown) => {
+      if (error instanceof Refused && [429, 503, 504].includes(error.status)) return error.message
+      throw error
+    }),
+  )
 }
 
 /** Reads all pages of a list and merges them into one response. */

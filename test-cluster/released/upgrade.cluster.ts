@@ -33,7 +33,7 @@ import {
 import { askQueries, prepareQueries } from './newer-queries.ts'
 import { getList } from './questions.ts'
 import { firstRelease, lastRelease, type Release, releases } from './released-program.ts'
-import { ask, askAll, Refused } from './rest.ts'
+import { ask, askAll, Refused, write } from './rest.ts'
 import { follow, readCommands, schedctl } from './upgrade-page.ts'
 import { work } from './work.ts'
 
@@ -44,7 +44,11 @@ const checkHealth = readCommands('Roll back', 1)
 const [finalize = ''] = readCommands('Finalize')
 const [part = 1, partCount = 1] = (process.env['PART'] ?? '1/1').split('/').map(Number)
 
-for (const release of releases.filter((_, at) => at % partCount === part - 1)) {
+/** Each release costs minutes, so those in the middle are tested only before a new release. */
+const tested =
+  process.env['RELEASED_ALL'] === '1' ? releases : [firstRelease, ...releases.slice(-3)]
+
+for (const release of tested.filter((_, at) => at % partCount === part - 1)) {
   const name = `a cluster of ${release.version} is upgraded, rolled back and finalized under load`
   test(name, (t) => walk(t, release))
 }
@@ -253,7 +257,11 @@ async function assertLateRollbackIsRefused(mixed: MixedCluster, data: string): P
 
 /** Uses what depends on the feature level. Returns the answers to the calls that may be refused. */
 async function useFeatures({ cluster }: MixedCluster, id: string, url: string) {
-  const post = (path: string, body: object) => write(cluster.nodes[0]?.admin ?? '', path, body)
+  const post = (path: string, body: object) =>
+    write(cluster.nodes[0]?.admin ?? '', `POST /v1/namespaces/default/${path}`, {
+      ...body,
+      requestId: randomUUID(),
+    })
   const target = { worker: { handler: 'none' } }
   const dedupe = { key: id, onConflict: 'debounce', window: '1h', maxWait: '1h' }
   for (const delay of ['50m', '5h']) await post('tasks', { task: { target, delay, dedupe } })
@@ -264,17 +272,6 @@ async function useFeatures({ cluster }: MixedCluster, id: string, url: string) {
     post('notificationChannels', { channel: { channelId: id, webhook: { url } } }),
   ]
   return await Promise.all(calls.map((call) => call.then(() => 'accepted', String)))
-}
-
-/** Repeats the request while leaders change, as they do on a busy machine. */
-function write(address: string, path: string, fields: object): Promise<object> {
-  const body = { ...fields, requestId: randomUUID() }
-  return eventually(`an answer to ${path}`, () =>
-    ask(address, `POST /v1/namespaces/default/${path}`, body).catch((error: unknown) => {
-      if (error instanceof Refused && [429, 503, 504].includes(error.status)) return error.message
-      throw error
-    }),
-  )
 }
 
 /** Creates one resource of each kind, rotating through the nodes. */

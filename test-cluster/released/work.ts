@@ -29,3 +29,13 @@ export async function work(address: string, namespace = 'default'): Promise<void
   await report('snoozed-by-worker', 'snooze', { snoozed: { delay: '259200s' } })
   await report('running-at-worker', 'heartbeat', { progress: { progress: 'half of it' } })
 }
+
+/** Leases one task of the queue `default`, and returns its lease token. */
+export async function lease(address: string, home: string, request: object): Promise<string> {
+  const { attempt } = await eventually('a worker has the task', async () => {
+    const body = { queues: ['default'], ...request }
+    const answer = await ask(address, `POST ${home}/tasks:lease`, body)
+    return getList(answer, 'assignments')[0] ?? 'not yet'
+  })
+  return asString((attempt as JsonObject)['leaseToken'])
+}
