@@ -21,9 +21,9 @@ export const quickStartFlags: readonly string[] = [
   '-XX:-BytecodeVerificationRemote',
 ]
 
-/** Returns the path of Java 17 or later. Rejects with a `MissingTool`. */
-export async function findJava(): Promise<string> {
-  return findInstalled('java', { versionMin: '17.0' }) ?? join(await fetchJavaAndMaven(), 'java')
+/** Returns the path of Java 17 or later, or of its compiler. Rejects with a `MissingTool`. */
+export async function findJava(program: 'java' | 'javac' = 'java'): Promise<string> {
+  return findInstalled(program, { versionMin: '17.0' }) ?? join(await fetchJavaAndMaven(), program)
 }
 
 function fetchJavaAndMaven(): Promise<string> {
