@@ -54,7 +54,7 @@ export async function prepareStageChecks(
   return await prepareLevel12(mixed)
 }
 
-/** A new node refuses nothing that came with level 12, and shares limits with the release's nodes. */
+/** A new node refuses nothing that came with level 12, and shares limits with the old nodes. */
 async function prepareLevel12(mixed: MixedCluster): Promise<StageChecks> {
   const admin = mixed.cluster.nodes[0]?.admin ?? ''
   await ask(admin, level12Namespace.call, level12Namespace.body)
