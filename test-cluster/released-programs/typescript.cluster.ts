@@ -20,11 +20,11 @@ const copied = [
 ]
 const entryFiles = ['{sdk,sdk/receiver,testkit}/index.ts', 'sdk/frameworks/{hono,nestjs,next}.ts']
 /**
- * These reach the client only through its entry files. The other files test its parts, or the exact
- * messages that it sends to a scripted node.
+ * These reach the client only through its entry files. The other files test its parts or the exact
+ * messages that it sends to a scripted node, or they import parts of the server.
  */
 const publicTests = [
-  'testkit/!(main).test.ts',
+  'testkit/!(main|deploy-model|deploy-orders|input-forms).test.ts',
   'sdk/{bulk-checks,worker-dedupe,frameworks/frameworks,jobs/job,receiver/postgres-store}.test.ts',
   billingTest,
 ]
