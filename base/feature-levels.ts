@@ -158,6 +158,12 @@ export const shardsSince = {
   newKeys: 13,
   /** The catalog records when each form of a job's input was first seen (JOB-4). */
   seenForms: 13,
+  /** Task filters search payloads. */
+  payloadSearch: 13,
+  /** A bulk operation copies finished tasks, to run them again (RERUN-1). */
+  reruns: 13,
+  /** Overrides and a bulk operation change the timeout and the retry policy of tasks. */
+  policyChanges: 13,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

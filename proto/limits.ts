@@ -235,6 +235,8 @@ export const apiLimits = {
   filterValueCountMax: 100,
   labelSelectorCharsMax: 4_096,
   errorContainsCharsMax: 256,
+  payloadFilterCharsMax: 1_024,
+  payloadFilterFieldCountMax: 16,
   waitMsDefault: 30 * secondMs,
   waitMsMax: 5 * minuteMs,
   /** How long the `request_id` of a task's deletion or replacement is remembered. */

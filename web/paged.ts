@@ -14,6 +14,7 @@ import { capitalized } from './wording.ts'
 interface Page {
   readonly nextPageToken?: string
   readonly incomplete?: boolean
+  readonly scannedCount?: string
 }
 
 export interface Paged<Item> {
@@ -23,6 +24,8 @@ export interface Paged<Item> {
   readonly reload: () => Promise<void>
   /** Whether the server stopped counting at a limit. */
   readonly isIncomplete?: boolean
+  /** How far a search of payloads has come, if it stopped before it had filled the page. */
+  readonly searchedCount?: number
   /** The position and the page links; null if there is only one page. */
   readonly pager: ComponentChildren
 }
@@ -40,6 +43,9 @@ const requestRowsMax = 1_000
  * short or empty responses that still have a next page.
  */
 const requestsPerPollMax = 11
+
+/** A search of payloads reads every task, so it is repeated less often. */
+const searchEveryMs = 60_000
 
 /** Maps a page token to the URL of the page before it. */
 const cameFrom = new Map<string, string>()
@@ -61,10 +67,13 @@ export function usePages<Name extends keyof MessageOutputs, Item>(
     typeof source === 'string' ? { at: source, totalCount: Infinity } : source
   const size = sizes.find(({ rowCount }) => String(rowCount) === query['rows']) ?? sizes[0]
   const key = JSON.stringify([at, route.namespace, route.id, query])
-  const { value, error, reload } = useLive(key, size.everyMs, async (signal) => {
+  const isSearch = Object.keys(filter).some((name) => name.startsWith('filter.payload.'))
+  const everyMs = isSearch ? searchEveryMs : size.everyMs
+  const { value, error, reload } = useLive(key, everyMs, async (signal) => {
     const items: Item[] = []
     let next = query['page'] ?? ''
     let isIncomplete = false
+    let scannedCount = 0
     for (let i = 0; i < requestsPerPollMax; i += 1) {
       const leftCount = Math.min(totalCount, size.rowCount) - items.length
       if (leftCount <= 0) break
@@ -73,9 +82,11 @@ export function usePages<Name extends keyof MessageOutputs, Item>(
       items.push(...(itemsOf(page) ?? []))
       next = (page as Page).nextPageToken ?? ''
       isIncomplete ||= (page as Page).incomplete === true
+      scannedCount += Number((page as Page).scannedCount ?? 0)
       if (next === '') break
     }
-    return { items, isIncomplete, next: items.length < totalCount ? next : '' }
+    const searchedCount = next !== '' && items.length < size.rowCount ? scannedCount : 0
+    return { items, isIncomplete, searchedCount, next: items.length < totalCount ? next : '' }
   })
   const { items, next = '' } = value ?? {}
   const isOnlyPage = (query['page'] ?? '') === '' && next === ''
@@ -84,6 +95,7 @@ export function usePages<Name extends keyof MessageOutputs, Item>(
     error,
     reload,
     isIncomplete: value?.isIncomplete === true,
+    searchedCount: value?.searchedCount ?? 0,
     pager: isOnlyPage ? null : renderPager(route, items?.length, next),
   }
 }
@@ -119,11 +131,16 @@ function renderPager(route: Route, rowCount: number | undefined, next: string): 
 }
 
 export function pagedCard<Item>(
-  { items, error, pager }: Paged<Item>,
+  { items, error, pager, searchedCount = 0 }: Paged<Item>,
   render: (items: readonly Item[]) => ComponentChildren,
 ): ComponentChildren {
   if (items === undefined) return errorAlert(error) ?? loading()
-  return [errorAlert(error), h('div', { class: 'card' }, render(items), pager)]
+  const progress = `About ${count(searchedCount)} tasks were searched. "Next page" searches on.`
+  return [
+    errorAlert(error),
+    searchedCount > 0 && h('p', { class: 'note', role: 'status' }, progress),
+    h('div', { class: 'card' }, render(items), pager),
+  ]
 }
 
 /** Merge this into the query when a filter changes, to return to the first page. */

@@ -171,3 +171,13 @@ test('queue purge refuses a --max that is not a number', async () => {
   const ran = await run(['queue', 'purge', 'mail', '--max', 'ten'])
   assert.deepEqual([ran.code, methods()], [exitCodes.usage, []])
 })
+
+test('a node that would ignore a condition on the payload, or a new policy, is not sent it', async () => {
+  node.answers = { GetShardMap: {}, BulkCancelTasks: { operation }, RedriveDeadLetter: {} }
+  for (const line of ['task cancel --payload-field user=a', 'dlq redrive a --attempt-timeout 1m']) {
+    const { code, stderr } = await run(line.split(' '))
+    assert.notEqual(code, exitCodes.ok)
+    assert.match(stderr, /needs schedd 0\.9\.0/)
+    assert.doesNotMatch(methods().join(), /Cancel|Redrive/)
+  }
+})

@@ -6,6 +6,7 @@ import { parseDueTimestamp, flags, parseOverrides } from '../options/request-opt
 import { deadLetterKind, taskKind } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
 import type { Session } from '../session/session.ts'
+import { parsePolicyChange, policyOptions } from '../options/policy-options.ts'
 import { parseDestination } from '../options/table-options.ts'
 import { failureFilterOptions, parseTaskFilter } from '../options/task-filter.ts'
 import { findLeftOut, warnIfSucceeded } from './redrive-notes.ts'
@@ -25,6 +26,7 @@ const redriveOptions = {
   '--overwrite': 'allow one --url or --host for dead letters of different endpoints',
   '--to-queue <queue>': 'override the queue',
   ...flags.newKey,
+  ...policyOptions,
   ...flags.due,
   ...flags.etag,
 }
@@ -107,11 +109,13 @@ async function parseDeadLetterFilter({ queue = '', ...others }: Options<typeof f
 async function parseRedriveOverrides(options: Options<typeof redriveOptions>) {
   const { data, contentType, url, host, message, toQueue, label, newKey } = options
   const first = data ?? contentType ?? url ?? host ?? message ?? toQueue ?? label ?? newKey
-  if (first === undefined) return null
+  const policy = parsePolicyChange(options)
+  if (first === undefined && Object.keys(policy).length === 0) return null
   const broker = message === undefined ? {} : { target: { queue: parseDestination(message) } }
   return {
     ...(await parseOverrides(options)),
     ...broker,
+    ...policy,
     host: host ?? '',
     queue: toQueue ?? '',
     newIdempotencyKey: newKey === true,

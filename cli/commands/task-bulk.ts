@@ -1,4 +1,4 @@
-// `schedctl task cancel|run|delete`, by id or by filter, and `schedctl task label`.
+// `schedctl task cancel|run|delete`, by id or by filter, and `schedctl task label|policy|rerun`.
 
 import type { TaskState } from '#sdk'
 import {
@@ -10,6 +10,7 @@ import {
   isByFilter,
 } from '../options/bulk.ts'
 import { command, type Options, repeatable } from '../session/command.ts'
+import { parsePolicyChange, policyOptions } from '../options/policy-options.ts'
 import { assertChanges } from '../options/request-options.ts'
 import { enumName, taskKind } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
@@ -135,6 +136,37 @@ export const taskBulkCommands = [
       const bulk = await prepareBulk(session, options, 'changes labels of', liveStates)
       const request = { ...bulk, setLabels, removeLabels: remove }
       await followOperation(session, await session.call('BulkUpdateTaskLabels', request), options)
+    },
+  }),
+  command({
+    usage: 'policy',
+    summary: 'give unfinished tasks a new timeout or retry policy',
+    options: { ...selectOptions, ...policyOptions },
+    examples: ['task policy --queue reports --attempt-timeout 2m --wait'],
+    async run(session, options) {
+      isByFilter([], options, selection)
+      const policy = parsePolicyChange(options)
+      assertChanges(Object.keys(policy), '--attempt-timeout 2m or --max-attempts 10')
+      const bulk = await prepareBulk(session, options, 'sets the policy of', liveStates)
+      const started = await session.call('BulkUpdateTaskPolicy', { ...bulk, ...policy })
+      await followOperation(session, started, options)
+    },
+  }),
+  command({
+    usage: 'rerun',
+    summary: 'run finished tasks again, as copies with new ids',
+    options: { ...selectOptions, ...policyOptions },
+    examples: ['task rerun --payload-field customer=acme --attempt-timeout 2m --dry-run'],
+    notes: 'By default it copies completed and failed tasks, at 10 per second.',
+    async run(session, options) {
+      const { call, out, namespace } = session
+      isByFilter([], options, selection)
+      const filter = await parseTaskFilter(options)
+      const bulk = { namespace, filter, options: parseBulkOptions(options) }
+      const started = await call('BulkRerunTasks', { ...bulk, ...parsePolicyChange(options) })
+      await followOperation(session, started, options)
+      const label = `schedd/rerun=${started.operation?.operationId}`
+      if (!options.dryRun) out.note(`"schedctl task list -l ${label}" lists the copies`)
     },
   }),
 ]

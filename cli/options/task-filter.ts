@@ -2,7 +2,7 @@
 
 import type { TaskFilter } from '#proto'
 import type { FailureKind, TargetKind, TaskState, TimeRange, TriggerSource } from '#sdk'
-import type { Options } from '../session/command.ts'
+import { type Options, repeatable } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
 import { flags } from './request-options.ts'
 import { parseOptionalDuration, parseTime } from '../input/times.ts'
@@ -23,6 +23,8 @@ export const taskFilterOptions = {
   '--source <sources>': 'filter by origin: api,schedule,backfill,…',
   '--target <host>': 'filter by webhook host with its port, connection or handler',
   '--target-kind <kinds>': 'filter by the kind of target: webhook, queue, worker',
+  '--payload-contains <text>': 'only tasks whose payload contains this text',
+  '--payload-field <path=value>': repeatable('only tasks with this value in their JSON payload'),
   '--error <text>': 'only tasks whose last error or response contains this text',
   '--cause <id>': 'only tasks with this CAUSE, as listed by "task failures"',
   '--failure <kinds>': 'filter by the kind of the last failure: timeout,connect,…',
@@ -45,6 +47,7 @@ export async function parseTaskFilter(
   options: Options<typeof taskFilterOptions>,
 ): Promise<TaskFilter> {
   const { filterOf } = await import('#sdk')
+  const { payloadContains: contains, payloadField: fields } = options
   return filterOf(
     withoutUndefined({
       states: parseOptionalNames(options.state, '--state', taskStates),
@@ -58,6 +61,8 @@ export async function parseTaskFilter(
       target: options.target,
       targetKinds: parseTargetKinds(options.targetKind),
       errorContains: options.error,
+      payload:
+        (contains ?? fields) === undefined ? undefined : withoutUndefined({ contains, fields }),
       causeId: options.cause,
       failureKinds: parseOptionalNames(options.failure, '--failure', failureKinds),
       httpStatuses: parseHttpStatuses(options.status, '--status'),

@@ -57,7 +57,11 @@ export async function followOperation(
     if (progress !== shown) out.note(`${name}: ${progress}`)
     shown = progress
     const polled = await call('WaitOperation', { operationId, timeout })
+    const wasWaiting = operation.detail !== detail
     operation = polled.operation as Operation__Output
+    // The description changes when the operation begins to wait, for example for a quota.
+    const isWaiting = operation.detail !== detail && !isOver(operation) && !operation.dryRun
+    if (isWaiting && !wasWaiting) out.note(`${name}: ${operation.detail}`)
   }
   const state = operation.state.replace('OPERATION_STATE_', '').toLowerCase()
   const isPartial = state === 'succeeded' && operation.failedCount !== '0'
@@ -105,8 +109,10 @@ function formatProgress(operation: Operation__Output): string {
   if (operation.kind === 'OPERATION_KIND_BACKUP') {
     return `${succeededCount} ${succeededCount === '1' ? 'part' : 'parts'} done`
   }
-  const verb = dryRun ? 'would be changed' : 'changed'
+  const done = operation.kind === 'OPERATION_KIND_RERUN_TASKS' ? 'copied' : 'changed'
+  const verb = dryRun ? `would be ${done}` : done
+  const searched = operation.scannedCount ? `, ${operation.scannedCount} searched` : ''
   const total = totalCount === '0' ? '' : ` of ${totalCount}`
   const failed = failedCount === '0' ? '' : `, ${failedCount} failed`
-  return `${succeededCount}${total} ${verb}${failed}`
+  return `${succeededCount}${total} ${verb}${failed}${searched}`
 }

@@ -108,6 +108,7 @@ export class Session {
     let left = limit || Number.POSITIVE_INFINITY
     let pageToken = ''
     let isIncomplete = false
+    const noteSearched = createSearchProgress(this.out)
     do {
       const pageSize = limit === undefined ? 0 : Math.min(left, pageSizeMax)
       const page = (await this.call(method, { ...request, pageToken, pageSize })) as Json
@@ -115,6 +116,7 @@ export class Session {
       left -= items.length
       pageToken = page['nextPageToken'] as string
       isIncomplete ||= page['incomplete'] === true
+      noteSearched(Number(page['scannedCount'] ?? 0))
       yield await toProtoJsonList(kind.message, items)
     } while (pageToken !== '' && left > 0)
     if (isIncomplete) this.out.note('there are too many tasks to count: the numbers may be higher')
@@ -153,6 +155,18 @@ export class Session {
 
   close(): void {
     this.client?.close()
+  }
+}
+
+/** Returns a function that adds up the tasks of a long search, and reports them once a second. */
+function createSearchProgress(out: Output): (count: number) => void {
+  let total = 0
+  let notedAtMs = performance.now()
+  return (count) => {
+    total += count
+    if (count === 0 || performance.now() - notedAtMs < 1_000) return
+    notedAtMs = performance.now()
+    out.note(`searched ${total} tasks`)
   }
 }
 

@@ -16,7 +16,8 @@ type Table = Readonly<Record<string, string>>
 
 /** These messages, and all that they refer to, become structs. */
 const roots =
-  'Task Attempt Schedule Queue DeadLetter TaskFilter ScheduleFilter QueueFilter LogLine AwaitedTask'
+  'Task Attempt Schedule Queue DeadLetter TaskFilter ScheduleFilter QueueFilter LogLine ' +
+  'AwaitedTask Operation'
 
 /** These fields are omitted: the client sets the namespace, and a URL cannot hold ranges. */
 const leftOut = /\.namespace$|^TaskFilter\.httpStatuses$/
@@ -33,6 +34,7 @@ const scalars: Table = {
   uint64: 'uint64',
   'google.protobuf.Timestamp': 'time.Time',
   'google.protobuf.Duration': 'time.Duration',
+  'google.rpc.Status': 'OperationError',
 }
 
 const initialisms = ['ID', 'IDs', 'URL', 'API', 'HTTP', 'DNS', 'TLS', 'DST', 'NATS', 'SQS']
@@ -52,6 +54,7 @@ const names: Table = {
   'Schedule.taskTemplate': 'Task',
   'CalendarUse.calendarId': 'ID',
   'Queue.queueId': 'ID',
+  'Operation.operationId': 'ID',
   'RateLimit.maxDispatchesPerSecond': 'PerSecond',
   'RateLimit.maxBurstSize': 'Burst',
   'RateLimit.maxConcurrentDispatches': 'MaxConcurrent',
@@ -61,7 +64,7 @@ const names: Table = {
   'QueueFilter.queueIdPrefix': 'IDPrefix',
 }
 
-const pointers = ['Attempt.error', 'Attempt.result', 'Queue.slowStart']
+const pointers = ['Attempt.error', 'Attempt.result', 'Queue.slowStart', 'TaskFilter.payload']
 
 /** Fields of these enums are plain strings, and their constants are untyped. */
 const plainEnums = ['HttpMethod', 'EndReason', 'SkipReason', 'AttemptOutcome', 'DeadLetterReason']

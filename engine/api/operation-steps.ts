@@ -11,6 +11,7 @@ import { deleteQueueStep } from './queues/queue-steps.ts'
 import type { ServiceContext } from './request/context.ts'
 import { bulkScheduleSteps } from './schedules/bulk-schedules.ts'
 import { backfillStep } from './schedules/schedule-backfill.ts'
+import { rerunStep } from './tasks/rerun-step.ts'
 import { taskSteps } from './tasks/task-steps.ts'
 import { uncancelStep } from './tasks/uncancel-step.ts'
 
@@ -23,6 +24,7 @@ export function operationSteps(
     ...bulkScheduleSteps({ ...context, calendars }),
     OPERATION_KIND_DELETE_QUEUE: deleteQueueStep(context),
     OPERATION_KIND_UNCANCEL_TASKS: uncancelStep(context),
+    OPERATION_KIND_RERUN_TASKS: rerunStep(context),
     OPERATION_KIND_BACKUP: createBackupStep(context),
     OPERATION_KIND_SCRUB: scrubStep(context),
     OPERATION_KIND_DRAIN_NODE: drainNodeStep(context),

@@ -184,7 +184,10 @@ export function buildApiHandlers(node: ApiNode): Api {
     ...serve('ClusterService', context, maintenanceMethods, backupMethods, recoveryMethods),
     ...serve('ClusterService', context, historyMethods),
     ...serve('ClusterService', { ...context, ...createVersionReader(node) }, upgradeMethods),
-    'ClusterService/GetShardMap': async (request) => maps.get(request),
+    'ClusterService/GetShardMap': async (request) => ({
+      ...maps.get(request),
+      featureLevel: context.router.level,
+    }),
     'EventService/ListEvents': (request, call) => events.list(request, call),
     'EventService/ListAuditEvents': (request, call) => audits.list(request, call),
   }

@@ -429,8 +429,8 @@ export class LocalShard implements ShardHandlers {
   private async listTasks(request: ListRequest): Promise<ListAnswer> {
     const { machine } = this.replica
     const query = { ...request, after: request.afterId }
-    const { tasks, next: nextAfterId } = await searchTasks(this.source, query, this.awaitWritten)
-    return { tasks, schedules: [], nextAfterId, clockMs: machine.clockMs }
+    const { next: nextAfterId, ...found } = await searchTasks(this.source, query, this.awaitWritten)
+    return { ...found, schedules: [], nextAfterId, clockMs: machine.clockMs }
   }
 
   private async listOccurrences(request: ListRequest): Promise<ListAnswer> {

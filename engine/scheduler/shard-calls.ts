@@ -150,6 +150,8 @@ export interface ListAnswer {
   readonly schedules: readonly ScheduleRecord[]
   /** Where the next page starts, or undefined if this is the last page. */
   readonly nextAfterId: string | undefined
+  /** The number of tasks read, matching or not. A 0.8.0 node leaves it out. */
+  readonly scanned?: number
   readonly clockMs: number
 }
 

@@ -76,7 +76,7 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     scheduleTime: toTimestamp(definition.fireAtMs),
     priority: definition.priority,
     metadata: view.full ? spec.metadata : {},
-    retryPolicy: retryToWire(task, spec.retryPolicy),
+    retryPolicy: retryToWire(definition, spec.retryPolicy),
     startDeadline: definition.startDeadlineMs > 0 ? toDuration(definition.startDeadlineMs) : null,
     attemptTimeout: toDuration(definition.attemptTimeoutMs),
     deliveryGuarantee: `DELIVERY_GUARANTEE_${definition.guarantee}`,
@@ -183,8 +183,10 @@ export function parseEtagVersion(etag: string): number | undefined {
   return match === null ? undefined : Number(match[1])
 }
 
-function retryToWire(task: TaskRecord, policy: Task['retryPolicy']): Task['retryPolicy'] {
-  const { retry } = task.definition
+export function retryToWire(
+  { retry }: TaskRecord['definition'],
+  policy: Task['retryPolicy'],
+): Task['retryPolicy'] {
   const grows = retry.waitsMs === undefined
   return {
     maxAttempts: retry.maxAttempts === 0 ? -1 : retry.maxAttempts,

@@ -147,6 +147,8 @@ const requests: Readonly<Record<string, object | string>> = {
   BulkCancelTasks: { ...ofTeam, ...dryRun },
   BulkDeleteTasks: { ...ofTeam, ...dryRun },
   BulkRunTasks: ofTeam,
+  BulkRerunTasks: { filter: { payload: { fields: ['customer=acme'] } }, ...dryRun },
+  BulkUpdateTaskPolicy: { ...ofTeam, attemptTimeout: '120s' },
   UncancelTasks: { cancelledBy: 'op-jxiv32pvhg', ...dryRun },
   UndeleteTasks: { records: [] },
   AcknowledgeProblem: { problemId: 'queue-paused/mail', note: 'database migration' },

@@ -348,6 +348,7 @@ const filters: Readonly<Record<string, View>> = {
   },
   ScheduleFilter: { input: 'ScheduleFilterOptions', isArgument: true },
   TimeRange: { input: 'TimeRange' },
+  PayloadFilter: { input: 'PayloadFilter' },
 }
 
 /** Omits the namespace from an input, because the SDK sends the client's namespace. */
@@ -457,7 +458,10 @@ const configuration: Readonly<Record<string, View>> = {
 const omitted: Rule = { omit: true }
 
 const reports: Readonly<Record<string, View>> = {
-  Operation: { output: 'BegunOperation', fields: { kind: always, state: always, error } },
+  Operation: {
+    output: 'BegunOperation',
+    fields: { kind: always, state: always, error, scannedCount: optional },
+  },
   OperationFailure: { fields: { error } },
   Receiver: { output: 'ReceiverHealth', fields: { state: always } },
   Problem: { output: 'Problem', fields: { kind: always } },

@@ -9,6 +9,7 @@ import type { Cluster } from './cluster.ts'
 import type { Connection } from './connection.ts'
 import { answered, SchedulerError } from '../base/errors.ts'
 import { type MethodName, methodOf, type RequestOf, type ResponseOf } from './methods.ts'
+import { assertFieldIsKnown, findNewField } from './new-fields.ts'
 import { type CallOptions, checkedDeadlineMs, type ClientSettings } from './options.ts'
 import { type Budget, leftMs, pause, Retries } from './call-retry-state.ts'
 import { extractWarnings } from '../base/warnings.ts'
@@ -50,6 +51,10 @@ export class Calls {
     request: RequestOf<M>,
     options: CallOptions = {},
   ): Promise<ResponseOf<M>> {
+    const newField = findNewField(request as object)
+    if (newField !== undefined) {
+      assertFieldIsKnown(newField, (await this.call('GetShardMap', {}, options)).featureLevel)
+    }
     const response = await this.withRetries(name, request, options)
     for (const warning of extractWarnings(response)) this.defaults.onWarning(warning)
     return response as ResponseOf<M>

@@ -6,6 +6,7 @@ import type {
   Attempt,
   InFlightAttempt,
   MessageInput,
+  RetryInput,
   Task,
   TaskFilterOptions,
   TaskState,
@@ -143,8 +144,16 @@ export interface RetryOptions extends ChangeOptions {
   readonly at?: TimeInput
 }
 
+/** A new timeout or retry policy for existing tasks. */
+export interface PolicyChange {
+  /** Replaces the timeout of an attempt. */
+  readonly attemptTimeoutMs?: number
+  /** The given fields replace those of each task's retry policy, and the others stay. */
+  readonly retry?: RetryInput
+}
+
 /** Changes to apply before a dead letter runs again. */
-export interface RedriveOptions extends RetryOptions, UpdateTaskOptions {
+export interface RedriveOptions extends RetryOptions, UpdateTaskOptions, PolicyChange {
   readonly payload?: Payload
   /**
    * The media type of the new payload. By default the task keeps its content type if that suits the

@@ -1068,6 +1068,7 @@ export function operationOf(wire: MessageOutputs['Operation']): BegunOperation {
     expireTime: dateOf(wire.expireTime),
     stopping: wire.stopping,
     selection: wire.selection,
+    scannedCount: wire.scannedCount === undefined ? undefined : Number(wire.scannedCount),
   }
 }
 

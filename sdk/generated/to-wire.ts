@@ -62,6 +62,7 @@ import type {
   PagerDutyChannelInput,
   PausedSchedulesConditionInput,
   PausePolicyInput,
+  PayloadFilter,
   QueueInput,
   QueueSettings,
   Quotas,
@@ -601,6 +602,13 @@ export function timeRangeToWire(input: TimeRange, at: string): MessageInputs['Ti
   }
 }
 
+export function payloadFilterToWire(input: PayloadFilter): MessageInputs['PayloadFilter'] {
+  return {
+    contains: input.contains ?? '',
+    fields: [...(input.fields ?? [])],
+  }
+}
+
 export function taskFilterToWire(input: TaskFilterOptions): MessageInputs['TaskFilter'] {
   return {
     states: wireEnums('TASK_STATE_', input.states),
@@ -630,6 +638,7 @@ export function taskFilterToWire(input: TaskFilterOptions): MessageInputs['TaskF
     causeId: input.causeId ?? '',
     parentId: input.parentId ?? '',
     includeDescendants: input.includeDescendants ?? false,
+    payload: input.payload ? payloadFilterToWire(input.payload) : null,
   }
 }
 

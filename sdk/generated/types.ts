@@ -810,6 +810,20 @@ export interface TimeRange {
   readonly until?: TimeInput
 }
 
+/** Conditions on a task's payload. At least one is required, and all must hold. */
+export interface PayloadFilter {
+  /**
+   * The payload contains this text, ignoring case and JSON's escapes. At most 1024 characters.
+   */
+  readonly contains?: string
+  /**
+   * Conditions on a JSON payload, each written `path=value`, as in `customer.id=42`. The value must
+   * equal a string, or a number, `true`, `false` or `null` as the payload spells it. An array on
+   * the path matches if any of its elements does. At most 16 conditions of 1024 characters.
+   */
+  readonly fields?: readonly string[]
+}
+
 /**
  * A filter that selects tasks. Fields are joined by AND, the values of a repeated field by OR. An
  * empty filter matches all.
@@ -876,6 +890,11 @@ export interface TaskFilterOptions {
   readonly parentId?: string
   /** If true, `parentId` matches descendants at every depth. It is not supported for events. */
   readonly includeDescendants?: boolean
+  /**
+   * Matches tasks by their payload, and needs the editor role. No index helps, so every task that
+   * the other fields select is read. It is not supported for events.
+   */
+  readonly payload?: PayloadFilter
 }
 
 /**
@@ -3230,6 +3249,11 @@ export interface BegunOperation {
    * there is no filter, or if the filter matches everything.
    */
   readonly selection: string
+  /**
+   * How many tasks have been searched, if the filter has `payload`. It starts again after an
+   * operation has counted.
+   */
+  readonly scannedCount?: number | undefined
 }
 
 /**
@@ -4150,6 +4174,10 @@ export type OperationKind =
   | 'REMOVE_NODE'
   /** UncancelTasks. */
   | 'UNCANCEL_TASKS'
+  /** BulkRerunTasks. */
+  | 'RERUN_TASKS'
+  /** BulkUpdateTaskPolicy. */
+  | 'UPDATE_TASK_POLICY'
 
 /** The state of an operation. */
 export type OperationState =

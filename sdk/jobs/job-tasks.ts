@@ -26,6 +26,7 @@ type FilterField =
   | 'scheduleId'
   | 'concurrencyKey'
   | 'errorContains'
+  | 'payload'
   | 'createTime'
   | 'endTime'
 
@@ -257,6 +258,7 @@ const checkFilter = shape<JobFilter>({
   scheduleId: elsewhere,
   concurrencyKey: elsewhere,
   errorContains: elsewhere,
+  payload: elsewhere,
   createTime: elsewhere,
   endTime: elsewhere,
 })

@@ -2,7 +2,12 @@
 // ignoring a filter field would make the call change more than the user intended.
 
 import { invalidArgument } from '../base/errors.ts'
-import type { ScheduleFilterOptions, TimeRange } from '../generated/types.ts'
+import type {
+  PayloadFilter,
+  ScheduleFilterOptions,
+  TaskFilterOptions,
+  TimeRange,
+} from '../generated/types.ts'
 import type { DeadLetterFilter } from './queue-types.ts'
 import type { BulkScheduleOptions } from './schedule-types.ts'
 import {
@@ -56,6 +61,13 @@ const range: Check = (value, field) => {
   refuseBlanks(value ?? {}, field)
 }
 
+const checkPayloadShape = shape<PayloadFilter>({ contains: text, fields: listOf(text) })
+
+const payload: Check = (value, field) => {
+  checkPayloadShape(value, field)
+  refuseBlanks(value ?? {}, field)
+}
+
 const shared = {
   states: listOf(text),
   queues: listOf(text),
@@ -73,9 +85,8 @@ export const checkScheduleFilter = bulkFilter<ScheduleFilterOptions>({
   nextRunUntil: elsewhere,
 })
 
-export const checkDeadLetterFilter = bulkFilter<DeadLetterFilter>({
+const taskFields: Fields<TaskFilterOptions> = {
   ...shared,
-  queue: text,
   scheduleId: text,
   parentId: text,
   includeDescendants: flag,
@@ -96,7 +107,11 @@ export const checkDeadLetterFilter = bulkFilter<DeadLetterFilter>({
   attemptCountMin: whole,
   concurrencyKey: text,
   orderingKey: text,
-})
+  payload,
+}
+
+export const checkTaskFilter: (filter: TaskFilterOptions) => void = bulkFilter(taskFields)
+export const checkDeadLetterFilter = bulkFilter<DeadLetterFilter>({ ...taskFields, queue: text })
 
 const optionFields: Fields<BulkScheduleOptions> = {
   dryRun: flag,

@@ -1,12 +1,15 @@
 // `client.operations`: long-running operations, which continue after the call that started them.
 
 import { randomUUID } from 'node:crypto'
-import { checkBulkOptions, type OwnOptions } from './bulk-checks.ts'
+import { checkBulkOptions, checkTaskFilter, type OwnOptions } from './bulk-checks.ts'
 import { type Calls, longPoll } from '../calls/calls.ts'
-import type { NamespaceOptions } from '../calls/client-types.ts'
+import type { NamespaceOptions, PolicyChange } from '../calls/client-types.ts'
 import { answered } from '../base/errors.ts'
 import { operationOf } from '../generated/from-wire.ts'
-import type { BegunOperation } from '../generated/types.ts'
+import { taskFilterToWire } from '../generated/to-wire.ts'
+import type { BegunOperation, TaskFilterOptions } from '../generated/types.ts'
+import { policyFields, toWirePolicy } from '../tasks/policy-change.ts'
+import type { RequestOf } from '../calls/methods.ts'
 import type { CallOptions } from '../calls/options.ts'
 import type { BulkScheduleOptions } from './schedule-types.ts'
 
@@ -17,6 +20,29 @@ export class OperationClient {
 
   constructor(calls: Calls) {
     this.calls = calls
+  }
+
+  /**
+   * Starts an operation that runs the matching finished tasks again, as copies with new ids. By
+   * default it copies COMPLETED and FAILED tasks, at 10 per second.
+   */
+  async rerunTasks(
+    filter: TaskFilterOptions,
+    options: BulkScheduleOptions & PolicyChange = {},
+  ): Promise<BegunOperation> {
+    const request = buildPolicyRequest(this.calls, filter, options)
+    return operationOf(await this.calls.fetch('BulkRerunTasks', 'operation', request, options))
+  }
+
+  /** Starts an operation that gives the matching unfinished tasks a new timeout or retry policy. */
+  async updateTaskPolicy(
+    filter: TaskFilterOptions,
+    options: BulkScheduleOptions & PolicyChange,
+  ): Promise<BegunOperation> {
+    const request = buildPolicyRequest(this.calls, filter, options)
+    return operationOf(
+      await this.calls.fetch('BulkUpdateTaskPolicy', 'operation', request, options),
+    )
   }
 
   /** The operation's state and progress. */
@@ -54,6 +80,20 @@ export class OperationClient {
   async cancel(operationId: string, options: CallOptions = {}): Promise<BegunOperation> {
     const request = { operationId }
     return operationOf(await this.calls.fetch('CancelOperation', 'operation', request, options))
+  }
+}
+
+function buildPolicyRequest(
+  calls: Calls,
+  filter: TaskFilterOptions,
+  options: BulkScheduleOptions & PolicyChange,
+): RequestOf<'BulkRerunTasks'> {
+  checkTaskFilter(filter)
+  return {
+    ...calls.scope(options),
+    ...toWirePolicy(options),
+    filter: taskFilterToWire(filter),
+    options: toWireBulkOptions(options, policyFields),
   }
 }
 

@@ -1,9 +1,9 @@
 // `client.queues`: queues, their concurrency keys and their dead letters.
 
 import type { MessageInputs } from '../../proto/index.ts'
-import { checkDeadLetterFilter } from './bulk-checks.ts'
+import { checkDeadLetterFilter, type OwnOptions } from './bulk-checks.ts'
 import type { Calls } from '../calls/calls.ts'
-import type { NamespaceOptions, ReadOptions } from '../calls/client-types.ts'
+import type { NamespaceOptions, PolicyChange, ReadOptions } from '../calls/client-types.ts'
 import { answered } from '../base/errors.ts'
 import { checkQueueSettings } from '../generated/checks.ts'
 import { keyOf, operationOf, queueOf, queueStatsOf } from '../generated/from-wire.ts'
@@ -28,6 +28,7 @@ import type {
   QueueChangeOptions,
 } from './queue-types.ts'
 import type { BulkScheduleOptions } from './schedule-types.ts'
+import { policyFields, toWirePolicy } from '../tasks/policy-change.ts'
 import { maskOf, pageOf, wireEnums, wireTime } from '../base/wire-values.ts'
 
 export type BulkOptions = BulkScheduleOptions
@@ -169,8 +170,12 @@ export class QueueClient {
   }
 
   /** Starts an operation that redrives all matching dead letters. */
-  async redriveAll(filter: DeadLetterFilter, options: BulkOptions = {}): Promise<BegunOperation> {
-    const request = this.buildDeadLetterRequest(filter, options)
+  async redriveAll(
+    filter: DeadLetterFilter,
+    options: BulkOptions & PolicyChange = {},
+  ): Promise<BegunOperation> {
+    const selected = this.buildDeadLetterRequest(filter, options, policyFields)
+    const request = { ...selected, overrides: toWirePolicy(options) }
     return operationOf(await this.calls.fetch('RedriveDeadLetters', 'operation', request, options))
   }
 
@@ -183,7 +188,7 @@ export class QueueClient {
     return operationOf(await this.calls.fetch('PurgeDeadLetters', 'operation', request, options))
   }
 
-  private buildDeadLetterRequest(of: DeadLetterFilter, options: BulkOptions) {
+  private buildDeadLetterRequest(of: DeadLetterFilter, options: BulkOptions, own?: OwnOptions) {
     checkDeadLetterFilter(of)
     const { queue = '', ...filter } = of
     const namespace = options.namespace ?? this.calls.namespace
@@ -191,7 +196,7 @@ export class QueueClient {
       namespace,
       queueId: queue,
       filter: taskFilterToWire(filter),
-      options: toWireBulkOptions(options),
+      options: toWireBulkOptions(options, own),
     }
   }
 

@@ -3,6 +3,8 @@
 // field, and leaves other validation to the server.
 
 import type { Task as WireTask, TaskOverrides } from '../../proto/index.ts'
+import type { PolicyChange } from '../calls/client-types.ts'
+import { toWirePolicy } from './policy-change.ts'
 import { invalidArgument } from '../base/errors.ts'
 import { payloadOf } from '../base/field-codecs.ts'
 import { checkTaskInput } from '../generated/checks.ts'
@@ -124,18 +126,20 @@ function mapBytes(map: Readonly<Record<string, string>> | undefined): number {
 
 /** Builds the overrides for a redrive or a manual run. Returns null if nothing is overridden. */
 export function toWireOverrides(
-  options: TaskChanges & { readonly newIdempotencyKey?: boolean },
+  options: TaskChanges & PolicyChange & { readonly newIdempotencyKey?: boolean },
 ): TaskOverrides | null {
   const { payload, contentType, labels, metadata, queue, priority, webhook, message } = options
   const target = webhook ?? message
   const first = payload ?? contentType ?? labels ?? metadata ?? queue ?? priority ?? target
   const { newIdempotencyKey = false } = options
-  if (first === undefined && !newIdempotencyKey) return null
+  const policy = toWirePolicy(options)
+  if (first === undefined && !newIdempotencyKey && policy === null) return null
   const given = payload === undefined ? undefined : payloadOf({ payload })
   return {
     payload: given?.payload ?? new Uint8Array(0),
     overridePayload: given !== undefined,
     newIdempotencyKey,
+    ...policy,
     contentType: contentType ?? (isTextLikeJson(payload) ? (given?.contentType ?? '') : ''),
     labels: labels ?? {},
     metadata: metadata ?? {},

@@ -79,6 +79,36 @@ test('an attempt shows what it was sent, and its schedule the last outcomes', as
   }
 })
 
+test('tasks are found by their payload, given a new policy, and run again', async (t) => {
+  const shown = await joinDashboard(t)
+  if (shown === undefined) return
+  const { client, page, namespace } = shown
+  for (const user of ['ann', 'bob'])
+    await client.createTask({ taskId: user, worker: {}, payload: { user } })
+  const filter = { payload: { contains: 'ann' } }
+  const changed = await client.operations.updateTaskPolicy(filter, { retry: { maxAttempts: 7 } })
+  await client.operations.wait(changed.operationId)
+  for (const user of ['ann', 'bob']) await client.cancelTask(user)
+  await page.goto(`/#/${namespace}/tasks?states=CANCELLED`)
+  const other = page.getByRole('link', { name: 'bob', exact: true })
+  await other.waitFor()
+  await page.getByLabel('Payload field').fill('user=ann')
+  await page.keyboard.press('Enter')
+  await other.waitFor({ state: 'detached' })
+  await page.getByText('Change all').click()
+  await page.getByText('Rerun all matching').click()
+  await page.getByLabel('Timeout of an attempt').fill('2m')
+  await saveScreenshots(page, 'rerun-form')
+  await page.getByRole('button', { name: 'Rerun 1 task' }).click()
+  await page.getByText('1 of 1 copied').waitFor()
+  await saveScreenshots(page, 'rerun-done')
+  await page.getByRole('link', { name: 'Show the copies' }).click()
+  await page.getByRole('link', { name: /^ann~rerun-/ }).click()
+  await page.getByText('Copy of').waitFor()
+  const copy = await client.getTask(decodeURIComponent(page.url().split('/').at(-1) ?? ''))
+  assert.deepEqual([copy.attemptTimeoutMs, copy.retry?.maxAttempts], [120_000, 7])
+})
+
 test('a dead letter that succeeded too late is marked, and a retry asks first', async (t) => {
   const shown = await joinDashboard(t)
   if (shown === undefined) return
@@ -355,7 +385,7 @@ async function longList({ page, namespace }: SharedDashboard): Promise<void> {
 async function lateTask({ page, client, receiver, namespace }: SharedDashboard): Promise<void> {
   await page.goto(`/#/${namespace}/tasks?queue=default`)
   await page.getByText('Change all').click()
-  await page.getByRole('button', { name: 'Run all matching' }).click()
+  await page.getByRole('button', { name: 'Run all matching', exact: true }).click()
   const run = page.getByRole('button', { name: 'Run 4,500 tasks' })
   await run.waitFor()
   await client.createTask({ webhook: receiver.url, delayMs: 86_400_000 })

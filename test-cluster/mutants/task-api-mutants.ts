@@ -146,9 +146,9 @@ export const taskApiMutants: readonly Mutant[] = [
     id: 'labels-lost-to-attempt',
     rule: 'OPERATION-2',
     file: 'engine/api/tasks/task-steps.ts',
-    find: 'if (commandFor === labelsCommand)',
-    replace: 'if (commandFor === runCommand)',
-    effect: 'a task whose attempt begins meanwhile keeps its old labels and counts as unchanged',
+    find: 'tries < triesPerPageMax',
+    replace: 'tries < 0',
+    effect: 'a task whose attempt begins meanwhile keeps its old labels and counts as failed',
   },
   {
     id: 'batch-cancel-names-nothing',

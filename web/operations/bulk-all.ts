@@ -12,14 +12,15 @@ import type { Route } from '../route.ts'
 import { type Filter, toTaskFilterOptions, toTaskQuery } from '../tasks/filter.ts'
 import { parseNumberField } from '../form-input.ts'
 import { plural } from '../wording.ts'
-import { type BulkKind, cancel, fixFields, retry } from './bulk-kinds.ts'
+import { cancel, type FilterKind, fixFields, retry } from './bulk-kinds.ts'
+import { rerun } from './policy-kinds.ts'
 import { watchOperation } from './progress.ts'
 
 const undoNote = ' Undoing it needs "schedctl op undo" and, for a delete, continuous backup.'
 
 interface BulkProps extends ButtonLook {
   readonly route: Route
-  readonly kind: BulkKind
+  readonly kind: FilterKind
   readonly filter: Filter
   /** A description of the filter, for pages that do not show the filter itself. */
   readonly subject?: string
@@ -56,7 +57,9 @@ export function BulkButton(props: BulkProps): ComponentChildren {
 async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise<Counted> {
   const filter =
     kind === retry ? await limitToExistingDeadLetters(route, props.filter) : props.filter
-  if (kind === cancel && filter.scheduleId) return await countWithBufferedRuns(route, filter)
+  if (kind === rerun || (kind === cancel && filter.scheduleId)) {
+    return await countByDryRun(route, kind, filter)
+  }
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
   const ofKind = kind.noun === 'dead letter' ? { 'filter.states': 'TASK_STATE_FAILED' } : {}
   const answer = await get<'CountTasksResponse'>(at, { ...toTaskQuery(filter), ...ofKind })
@@ -67,12 +70,15 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
 }
 
 /**
- * Counts the tasks that cancelling would affect, using a dry run. Cancelling also affects a
- * schedule's buffered runs, which the ordinary count omits, so the form would otherwise propose too
- * low a bound.
+ * Counts the affected tasks where the ordinary count would be wrong. A cancel also affects a
+ * schedule's buffered runs, and a rerun leaves out some of the tasks that match.
  */
-async function countWithBufferedRuns({ namespace }: Route, filter: Filter): Promise<Counted> {
-  const at = path`/v1/namespaces/${namespace}/` + cancel.all.path
+async function countByDryRun(
+  { namespace }: Route,
+  kind: FilterKind,
+  filter: Filter,
+): Promise<Counted> {
+  const at = path`/v1/namespaces/${namespace}/` + kind.all.path
   const request = { filter, options: { dryRun: true } }
   const { operation = {} } = await post<'BulkCancelTasksResponse'>(at, request)
   const isLowerBound = operation.state !== 'OPERATION_STATE_SUCCEEDED'

@@ -10,6 +10,7 @@ import { type CommandOptions, schedctl } from '../schedctl.ts'
 import type { Method } from '../session.ts'
 import { pairLines, parsePairLines, buildCommandWithPayload } from '../form-input.ts'
 import { findActiveWait } from '../tasks/family.ts'
+import { buildPolicyChange, policyFields, readPolicyOptions } from '../tasks/policy-fields.ts'
 import { type Changes, newKeyField, buildOverrides } from '../tasks/task-actions.ts'
 
 export interface BulkKind {
@@ -49,9 +50,12 @@ export interface BulkKind {
   }
 }
 
+/** An action that applies to a filter, and need not be offered for selected rows. */
+export type FilterKind = Omit<BulkKind, 'each'>
+
 const pathOf = ({ namespace = '', taskId = '' }: Task): string =>
   path`/v1/namespaces/${namespace}/tasks/${taskId}`
-const unfinished = /PENDING|READY|CLAIMED|RUNNING|RETRYING/
+export const unfinished: RegExp = /PENDING|READY|CLAIMED|RUNNING|RETRYING/
 
 export const cancel: BulkKind = {
   verb: 'Cancel',
@@ -180,7 +184,7 @@ export const retry: BulkKind = {
     // A receiver that has just recovered must not be overrun.
     perSecond: 10,
     request: (values) => ({
-      overrides: buildOverrides(readChanges(values)),
+      overrides: buildOverrides({ ...readChanges(values), policy: buildPolicyChange(values) }),
       // Have the server refuse to overwrite values that differ between tasks, unless the user
       // allows it. A warning would arrive only after the values were lost.
       onDifference: `ON_DIFFERENCE_${values['overwrite'] ? 'OVERWRITE' : 'REFUSE'}`,
@@ -193,6 +197,7 @@ export const retry: BulkKind = {
         host,
         url,
         toQueue,
+        ...readPolicyOptions(values),
         overwrite,
         newKey: Boolean(values['newKey']),
       })
@@ -236,6 +241,7 @@ export const fixFields: readonly Field[] = [
     section: fix.section,
   },
   { ...newKeyField, section: fix.section },
+  ...policyFields.map((field) => ({ ...field, section: fix.section })),
 ]
 
 export const purge: BulkKind = {

@@ -14,6 +14,7 @@ const queuing: Readonly<Record<string, string>> = {
   OPERATION_KIND_REDRIVE: 'queued again',
   OPERATION_KIND_UNCANCEL_TASKS: 'queued again',
   OPERATION_KIND_RUN_TASKS: 'made due',
+  OPERATION_KIND_RERUN_TASKS: 'copied',
   OPERATION_KIND_BACKFILL: 'queued',
 }
 
@@ -41,9 +42,11 @@ export function progressText(operation: Operation): string {
     `${count(succeededCount)}${total} ${queuing[kind] ?? 'done'}`,
     unchangedCount && `${count(unchangedCount)} needed no change`,
     failedCount && `${count(failedCount)} failed`,
+    operation.scannedCount && `${count(operation.scannedCount)} searched`,
   ]
   const isRedriven = kind === 'OPERATION_KIND_REDRIVE' && operation.endTime && succeededCount
-  const note = isRedriven && 'Any that fail again return to Failures.'
+  const wait = !operation.endTime && sentence(/it is waiting.*/.exec(operation.detail ?? '')?.[0])
+  const note = isRedriven ? 'Any that fail again return to Failures.' : wait
   return [parts.filter(Boolean).join(', '), sentence(error?.message) || note]
     .filter(Boolean)
     .join('. ')

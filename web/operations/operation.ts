@@ -17,6 +17,7 @@ const titles: Readonly<Record<string, string>> = {
   'uncancel tasks': 'Undo a cancel',
   'run tasks': 'Run tasks now',
   'update task labels': 'Label tasks',
+  'update task policy': 'Set the policy of tasks',
   backfill: 'Backfill a schedule',
   backup: 'Back up the cluster',
 }

@@ -8,6 +8,7 @@ import { icon } from '../controls.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { PageProps } from '../session.ts'
 import { noteLine } from '../tasks/cells.ts'
+import { operationCopiesLink } from '../tasks/rerun-links.ts'
 import { inDisplayZone } from '../tasks/verdict.ts'
 import {
   isActive,
@@ -75,6 +76,7 @@ export function OperationProgress(
         operation.selection && noteLine(inDisplayZone(operation.selection)),
       ),
       progressBar(operation),
+      operationCopiesLink(route, operation),
       stopButton(operation, session, reload),
       !isActive(operation) && h('button', look, icon('close')),
     )

@@ -32,7 +32,7 @@ import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import type { Column } from '../table.ts'
 import { idOf, nameCell, noteLine, taskColumns, timeCell } from '../tasks/cells.ts'
-import { FilterBar } from '../tasks/filter-bar.ts'
+import { FilterBar, withPayloadSearches } from '../tasks/filter-bar.ts'
 import { type Filter, parseTaskFilter, toTaskQuery, withTimeRange } from '../tasks/filter.ts'
 import { repeatWarning } from '../tasks/task-actions.ts'
 import { type Bounds, useRangedPages } from '../tasks/ranged-pages.ts'
@@ -85,7 +85,8 @@ function renderFailuresPage(
   ]
   const mayRetryAll = session.mayCall(retry.all.method, route.namespace)
   const mayRetryOne = session.mayCall(retry.each.method, route.namespace)
-  const names = ['target', 'queue', 'schedule', 'labels', 'error'] as const
+  const searches = ['target', 'queue', 'schedule', 'labels', 'error'] as const
+  const names = withPayloadSearches(searches, { route, session })
   return page(
     {
       title: 'Failures',

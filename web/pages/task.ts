@@ -28,6 +28,7 @@ import { pairLines } from '../form-input.ts'
 import { formatTaskTitle, taskTitle } from '../tasks/cells.ts'
 import { listChildGroups, findActiveWait } from '../tasks/family.ts'
 import { TaskActions } from '../tasks/task-actions.ts'
+import { originalLink, taskCopiesLink } from '../tasks/rerun-links.ts'
 import { renderRequest, timeline } from '../tasks/timeline.ts'
 import { inDisplayZone, verdict } from '../tasks/verdict.ts'
 import { NewTask } from './new-task.ts'
@@ -118,6 +119,8 @@ function renderDetails(task: Task, route: Route): ComponentChildren {
     [findActiveWait(task) ? 'Not before' : 'Due', absoluteTime(task.scheduleTime)],
     ['Ended', endTime && absoluteTime(endTime)],
     ['Deleted after', expireTime && absoluteTime(expireTime)],
+    ['Copy of', originalLink(route, task)],
+    ['Reruns', scheduleId ? undefined : taskCopiesLink(route, task)],
     ['Labels', labels.length === 0 ? undefined : labels],
     ['Metadata', labelText(task.metadata ?? {})],
     ['Priority', task.priority],

@@ -11,6 +11,7 @@ import type { Task } from '../messages.ts'
 import { BulkButton } from '../operations/bulk-all.ts'
 import { cancel, label, purge, retry, run } from '../operations/bulk-kinds.ts'
 import { SelectedActions } from '../operations/bulk-selected.ts'
+import { changePolicy, rerun } from '../operations/policy-kinds.ts'
 import { OperationProgress } from '../operations/progress.ts'
 import { firstPage, pagedCard } from '../paged.ts'
 import { readRange } from '../range.ts'
@@ -28,7 +29,7 @@ import {
   taskColumns,
   timeCell,
 } from '../tasks/cells.ts'
-import { FilterBar } from '../tasks/filter-bar.ts'
+import { FilterBar, withPayloadSearches } from '../tasks/filter-bar.ts'
 import {
   type Filter,
   parseTaskFilter,
@@ -63,15 +64,20 @@ export function Tasks(props: PageProps): ComponentChildren {
     readRange(route).bounds(),
   )
   const mayChange = session.mayCall('TaskService/CreateTask', namespace)
-  const bulk = [run, label, cancel].map((kind) => {
+  const bulk = [run, rerun, changePolicy, label, cancel].map((kind) => {
     const look = { label: `${kind.verb} all matching`, isDangerous: kind.isDangerous === true }
     return h(BulkButton, { ...look, route, kind, filter })
   })
+  const names = withPayloadSearches(searches, props)
   const seenLabels = [...new Set(rows.slice(0, 100).flatMap((row) => pairLines(row.labels)))]
   const kinds = [run, retry, label, cancel, purge]
   const isFiltered = Object.keys(filter).length > 0
   const none = isFiltered
-    ? empty('No matching tasks', null, h('a', { href: linkTo(route, {}) }, 'Clear the filters'))
+    ? empty(
+        paged.searchedCount ? 'No matching tasks so far' : 'No matching tasks',
+        null,
+        h('a', { href: linkTo(route, {}) }, 'Clear the filters'),
+      )
     : empty('No tasks yet', 'A task calls a URL, a broker or a worker at a given time.')
   return page(
     { title: 'Tasks', lead: orderNote(route, order) },
@@ -82,7 +88,7 @@ export function Tasks(props: PageProps): ComponentChildren {
     ],
     h(OperationProgress, { ...props, onProgress: () => void reload() }),
     h(StateChips, { route, filter }),
-    h(FilterBar, { route, names: searches, range: 'all', seenLabels, hasTimeChoice: true }),
+    h(FilterBar, { route, names, range: 'all', seenLabels, hasTimeChoice: true }),
     h(RangeHistogram, { route, of: readTimeField(route.query) }),
     pagedCard(paged, () =>
       table(
@@ -102,7 +108,8 @@ function StateChips(props: { readonly route: Route; readonly filter: Filter }): 
   const { states: chosen, page: __, row: ___, ...others } = route.query
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
   // The server keeps counters per queue. Any other filter makes it scan tasks, so poll less often.
-  const everyMs = Object.keys(filter).every((name) => name === 'queues') ? 3_000 : 15_000
+  const scanEveryMs = filter.payload ? 60_000 : 15_000
+  const everyMs = Object.keys(filter).every((name) => name === 'queues') ? 3_000 : scanEveryMs
   const { value, reload } = useLive(JSON.stringify([at, others]), everyMs, (signal) =>
     get<'CountTasksResponse'>(at, toTaskQuery(filter), signal),
   )

@@ -8,6 +8,7 @@ import { useLive } from '../live.ts'
 import { firstPage, searchField } from '../paged.ts'
 import { RangePicker } from '../range.ts'
 import { go, linkTo, type Route } from '../route.ts'
+import type { PageProps } from '../session.ts'
 import { capitalized } from '../wording.ts'
 import { timeFields } from './filter.ts'
 import { causeText } from './words.ts'
@@ -19,10 +20,20 @@ const labels = {
   target: 'Host or handler',
   labels: 'Labels: team=mail',
   error: 'Error contains',
+  payload: 'Payload contains',
+  field: 'Payload field: user.id=7',
 } as const
 
 export type SearchName = keyof typeof labels
 type Suggestions = Readonly<Partial<Record<SearchName, readonly string[]>>>
+
+/** Adds the fields that search payloads, if the user may read those. */
+export function withPayloadSearches(
+  names: readonly SearchName[],
+  { session, route }: PageProps,
+): readonly SearchName[] {
+  return session.may('EDITOR', route.namespace) ? [...names, 'payload', 'field'] : names
+}
 
 export function FilterBar(props: {
   readonly route: Route

@@ -38,7 +38,13 @@ export function parseTaskFilter(address: UrlParameters): Filter {
       status === '' ? [] : [{ first: Number(status), last: Number(status) || noStatusMax }],
   }
   const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value?.length))
-  return fields.parentId ? { ...given, includeDescendants: true } : given
+  const { payload: contains, field } = address
+  const payload = { ...(contains && { contains }), ...(field && { fields: [field] }) }
+  return {
+    ...given,
+    ...(fields.parentId && { includeDescendants: true }),
+    ...((contains || field) && { payload }),
+  }
 }
 
 /** The task fields to which a time range can apply, keyed by the URL's `by` parameter. */
@@ -63,10 +69,12 @@ export function withTimeRange(
  * Converts a filter to the query parameters of a GET call, which can carry only one HTTP status.
  */
 export function toTaskQuery(filter: Filter): Query {
-  const { createTime, scheduleTime, endTime, httpStatuses, ...others } = filter
+  const { createTime, scheduleTime, endTime, httpStatuses, payload, ...others } = filter
   const status = httpStatuses?.[0]
   const fields = {
     ...others,
+    'payload.contains': payload?.contains,
+    'payload.fields': payload?.fields,
     'createTime.from': createTime?.from,
     'createTime.until': createTime?.until,
     'scheduleTime.from': scheduleTime?.from,
@@ -95,6 +103,8 @@ export function toTaskFilterOptions(filter: Filter): CommandOptions {
     failure: names(filter.failureKinds, 'FAILURE_KIND'),
     status: filter.httpStatuses?.map(({ first = 0 }) => first || 'none').join(),
     error: filter.errorContains,
+    payloadContains: filter.payload?.contains,
+    payloadField: filter.payload?.fields,
     cause: filter.causeId,
     dueFrom: filter.scheduleTime?.from,
     dueUntil: filter.scheduleTime?.until,

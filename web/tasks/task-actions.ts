@@ -20,6 +20,7 @@ import {
   payloadText,
   buildCommandWithPayload,
 } from '../form-input.ts'
+import { buildPolicyChange, policyFields, readPolicyOptions } from './policy-fields.ts'
 import { detectContentType } from './work-settings.ts'
 
 interface ActionsProps extends PageProps {
@@ -158,6 +159,7 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
     { name: 'payload', label: 'Payload', isLong: true, isFor: () => text !== undefined },
     { name: 'queue', label: 'Queue', suggestions: queues, isRequired: true },
     { ...newKeyField, isFor: () => (task.attemptCount ?? 0) > 0 },
+    ...(isFailed ? policyFields.map((one) => ({ ...one, section: 'Timeout and retries' })) : []),
   ]
   const changesOf = (values: Values): Changes =>
     Object.fromEntries(
@@ -177,6 +179,7 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
           namespace,
           url,
           toQueue: to,
+          ...readPolicyOptions(values),
           newKey,
         })
       if (Object.keys(changesOf(values)).length === 0) return ''
@@ -188,7 +191,11 @@ function editForm(task: Task, queues: readonly string[]): Omit<FormProps, 'close
       })
     },
     send: (values, requestId) =>
-      (isFailed ? redrive : update)(task, changesOf(values), requestId).catch(explainConflict),
+      (isFailed ? redrive : update)(
+        task,
+        { ...changesOf(values), policy: buildPolicyChange(values) },
+        requestId,
+      ).catch(explainConflict),
   }
 }
 
@@ -205,13 +212,15 @@ export interface Changes {
   readonly host?: string | undefined
   readonly payload?: string | undefined
   readonly queue?: string | undefined
+  readonly policy?: object | undefined
 }
 
 export function buildOverrides(changes: Changes): object | undefined {
-  const { url, host, payload, queue, newKey } = changes
-  if ((url ?? host ?? payload ?? queue ?? newKey) === undefined) return undefined
+  const { url, host, payload, queue, newKey, policy } = changes
+  if ((url ?? host ?? payload ?? queue ?? newKey ?? policy) === undefined) return undefined
   return {
     ...(newKey && { newIdempotencyKey: true }),
+    ...policy,
     ...(host !== undefined && { host: host.trim() }),
     ...(url !== undefined && { target: { webhook: { url: url.trim() } } }),
     ...(payload !== undefined && { payload: toBase64(payload), overridePayload: true }),

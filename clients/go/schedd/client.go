@@ -87,6 +87,7 @@ type Client struct {
 	Schedules   Schedules
 	Queues      Queues
 	DeadLetters DeadLetters
+	Operations  Operations
 	Reports     Reports
 
 	config Config
@@ -147,6 +148,7 @@ func (c *Client) InNamespace(namespace string) *Client {
 	other.Schedules = Schedules{other}
 	other.Queues = Queues{other}
 	other.DeadLetters = DeadLetters{other}
+	other.Operations = Operations{other}
 	other.Reports = Reports{other}
 	return other
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"iter"
 	"net/http"
-	"slices"
 )
 
 // DeadLetters reads failed tasks and runs them again. [Tasks.Delete] discards one.
@@ -22,15 +21,22 @@ func (d DeadLetters) Get(ctx context.Context, taskID string) (*DeadLetter, error
 	return fetch[DeadLetter](ctx, d.client, r, "deadLetter")
 }
 
-// Redrive runs a dead letter again, under its id and with fresh retry limits. It takes [WithEtag]
-// and [NewIdempotencyKey].
+// Redrive runs a dead letter again, under its id and with fresh retry limits. It takes [WithEtag],
+// [WithPolicy] and [NewIdempotencyKey].
 func (d DeadLetters) Redrive(ctx context.Context, taskID string, options ...Option) (*Task, error) {
-	options = slices.Clone(options)
-	for i, option := range options {
-		if option.field == newKeyField {
-			options[i] = Option{"overrides", object{newKeyField: true}}
-		}
-	}
 	r := d.client.newRequest(http.MethodPost, "deadLetters", nil, options...).on(taskID, ":redrive")
+	// The request has these two options among its overrides.
+	overrides := object{}
+	if change, ok := r.fields[policyField].(PolicyChange); ok {
+		overrides = change.toRequestFields()
+	}
+	if renews, ok := r.fields[newKeyField]; ok {
+		overrides[newKeyField] = renews
+	}
+	delete(r.fields, policyField)
+	delete(r.fields, newKeyField)
+	if len(overrides) > 0 {
+		r.fields["overrides"] = overrides
+	}
 	return fetch[Task](ctx, d.client, r, "task")
 }

@@ -1552,6 +1552,9 @@ type TaskFilter struct {
 	ParentID string `api:"parentId"`
 	// If true, ParentID matches descendants at every depth. It is not supported for events.
 	IncludeDescendants bool
+	// Matches tasks by their payload, and needs the editor role. No index helps, so every task that
+	// the other fields select is read. It is not supported for events.
+	Payload *PayloadFilter
 }
 
 // TimeRange is a range of time, half open.
@@ -1560,6 +1563,17 @@ type TimeRange struct {
 	From time.Time
 	// Up to this time, excluded. Unset means no bound.
 	Until time.Time
+}
+
+// PayloadFilter: conditions on a task's payload. At least one is required, and all must hold.
+type PayloadFilter struct {
+	// The payload contains this text, ignoring case and JSON's escapes. At most 1024 characters.
+	Contains string
+	// Conditions on a JSON payload, each written `path=value`, as in `customer.id=42`. The value
+	// must equal a string, or a number, `true`, `false` or `null` as the payload spells it. An
+	// array on the path matches if any of its elements does. At most 16 conditions of 1024
+	// characters.
+	Fields []string
 }
 
 // ScheduleFilter is a filter that selects schedules. Fields are joined by AND, the values of a
@@ -1653,6 +1667,127 @@ type AwaitedTask struct {
 	Payload []byte
 	// Media type of the payload.
 	ContentType string
+}
+
+// Operation is a long-running operation. It survives failovers and continues from where it was.
+type Operation struct {
+	// The id, which the server generates.
+	ID string `api:"operationId"`
+	// What the operation does.
+	Kind OperationKind
+	// The state of the operation.
+	State OperationState
+	// How many resources the operation covers, as far as is known.
+	TotalCount int64
+	// How many resources were changed or, in a dry run, would be. A redrive counts the tasks that
+	// it queued again, whether or not they then succeed. If the node that ran a backfill died, the
+	// runs of its last half second may count as unchanged.
+	SucceededCount int64
+	// How many resources could not be changed.
+	FailedCount int64
+	// How many resources needed no change.
+	UnchangedCount int64
+	// When it was accepted.
+	CreateTime time.Time
+	// When it last made progress.
+	UpdateTime time.Time
+	// When it ended.
+	EndTime time.Time
+	// The reason why the operation is FAILED.
+	Error OperationError
+	// True if the operation only counts, and changes nothing.
+	DryRun bool
+	// The caller that started it: `key/<key id>` or `user/<subject>`.
+	CreatedBy string
+	// A human-readable description.
+	Detail string
+	// Up to 10 of the failures.
+	Failures []OperationFailure
+	// When the record will be deleted: 7 days after its end.
+	ExpireTime time.Time
+	// True if a RUNNING operation was cancelled. It ends when its current batch of resources is
+	// finished and counted.
+	Stopping bool
+	// The operation's filter in words, such as `queues mail; target example.com`. It is empty if
+	// there is no filter, or if the filter matches everything.
+	Selection string
+	// How many tasks have been searched, if the filter has `payload`. It starts again after an
+	// operation has counted.
+	ScannedCount *int64
+}
+
+// OperationKind says what an operation does. Empty: not set.
+type OperationKind string
+
+const (
+	// BulkCancelTasks.
+	OperationKindCancelTasks OperationKind = "OPERATION_KIND_CANCEL_TASKS"
+	// BulkDeleteTasks.
+	OperationKindDeleteTasks OperationKind = "OPERATION_KIND_DELETE_TASKS"
+	// BulkRunTasks.
+	OperationKindRunTasks OperationKind = "OPERATION_KIND_RUN_TASKS"
+	// BulkUpdateTaskLabels.
+	OperationKindUpdateTaskLabels OperationKind = "OPERATION_KIND_UPDATE_TASK_LABELS"
+	// BulkPauseSchedules.
+	OperationKindPauseSchedules OperationKind = "OPERATION_KIND_PAUSE_SCHEDULES"
+	// BulkResumeSchedules.
+	OperationKindResumeSchedules OperationKind = "OPERATION_KIND_RESUME_SCHEDULES"
+	// BulkDeleteSchedules.
+	OperationKindDeleteSchedules OperationKind = "OPERATION_KIND_DELETE_SCHEDULES"
+	// BackfillSchedule.
+	OperationKindBackfill OperationKind = "OPERATION_KIND_BACKFILL"
+	// RedriveDeadLetters.
+	OperationKindRedrive OperationKind = "OPERATION_KIND_REDRIVE"
+	// PurgeDeadLetters.
+	OperationKindPurgeDeadLetters OperationKind = "OPERATION_KIND_PURGE_DEAD_LETTERS"
+	// PurgeQueue.
+	OperationKindPurgeQueue OperationKind = "OPERATION_KIND_PURGE_QUEUE"
+	// DeleteQueue with its tasks.
+	OperationKindDeleteQueue OperationKind = "OPERATION_KIND_DELETE_QUEUE"
+	// DeleteNamespace.
+	OperationKindDeleteNamespace OperationKind = "OPERATION_KIND_DELETE_NAMESPACE"
+	// CreateBackup.
+	OperationKindBackup OperationKind = "OPERATION_KIND_BACKUP"
+	// RestoreBackup.
+	OperationKindRestore OperationKind = "OPERATION_KIND_RESTORE"
+	// DrainNode.
+	OperationKindDrainNode OperationKind = "OPERATION_KIND_DRAIN_NODE"
+	// AddReplica, MoveReplica, ChangeReplicationFactor or RebalanceCluster.
+	OperationKindMoveReplicas OperationKind = "OPERATION_KIND_MOVE_REPLICAS"
+	// ScrubShard.
+	OperationKindScrub OperationKind = "OPERATION_KIND_SCRUB"
+	// RemoveNode.
+	OperationKindRemoveNode OperationKind = "OPERATION_KIND_REMOVE_NODE"
+	// UncancelTasks.
+	OperationKindUncancelTasks OperationKind = "OPERATION_KIND_UNCANCEL_TASKS"
+	// BulkRerunTasks.
+	OperationKindRerunTasks OperationKind = "OPERATION_KIND_RERUN_TASKS"
+	// BulkUpdateTaskPolicy.
+	OperationKindUpdateTaskPolicy OperationKind = "OPERATION_KIND_UPDATE_TASK_POLICY"
+)
+
+// OperationState is the state of an operation. Empty: not set.
+type OperationState string
+
+const (
+	// Not begun.
+	OperationStatePending OperationState = "OPERATION_STATE_PENDING"
+	// In progress.
+	OperationStateRunning OperationState = "OPERATION_STATE_RUNNING"
+	// The operation has finished. Individual resources may have failed.
+	OperationStateSucceeded OperationState = "OPERATION_STATE_SUCCEEDED"
+	// The operation was abandoned, and `error` says why. Its changes so far are not undone.
+	OperationStateFailed OperationState = "OPERATION_STATE_FAILED"
+	// The operation was cancelled. Its changes so far are not undone.
+	OperationStateCancelled OperationState = "OPERATION_STATE_CANCELLED"
+)
+
+// OperationFailure is one resource that an operation could not change.
+type OperationFailure struct {
+	// Its id.
+	ResourceID string `api:"resourceId"`
+	// Why the resource could not be changed.
+	Error OperationError
 }
 
 // scheduleFields are all that an update can change.

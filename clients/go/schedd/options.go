@@ -20,6 +20,11 @@ func WithRequestID(id string) Option { return Option{"requestId", id} }
 // WithEtag fails the write with ErrVersionMismatch if the resource has changed since it was read.
 func WithEtag(etag string) Option { return Option{"etag", etag} }
 
+// WithPolicy gives a redriven task a new timeout or retry policy.
+func WithPolicy(change PolicyChange) Option { return Option{policyField, change} }
+
+const policyField = "policy"
+
 // WithReason records why something was cancelled or paused.
 func WithReason(reason string) Option { return Option{"reason", reason} }
 

@@ -112,6 +112,34 @@ func TestDeadLetterIsRedriven(t *testing.T) {
 	equal(t, string(waitFor(t, client, "b").Result.Data), renewed.RenewedIdempotencyKey)
 }
 
+func TestTasksAreFoundByPayloadAndRunWithANewPolicy(t *testing.T) {
+	t.Parallel()
+	ctx, client := t.Context(), newTestClient(t, nodeConfig(t))
+	operations := client.Operations
+	finish := func(started *Operation, err error) int64 {
+		return must(operations.Wait(ctx, must(started, err).ID)).SucceededCount
+	}
+	for _, id := range []string{"a", "b"} {
+		must(client.Tasks.Create(ctx, Task{ID: id, Target: ToWorker("any"), Payload: []byte(`{"user":"` + id + `"}`)}))
+	}
+	filter := TaskFilter{Payload: &PayloadFilter{Fields: []string{"user=a"}}}
+	retries := PolicyChange{RetryPolicy: RetryPolicy{MaxAttempts: 7}}
+	equal(t, finish(operations.UpdateTaskPolicy(ctx, filter, retries, BulkOptions{})), 1)
+	runWorker(t, client, WorkerConfig{Handlers: map[string]Handler{
+		"*": func(context.Context, *Job) (any, error) { return nil, Permanent(errors.New("no")) },
+	}})
+	equal(t, waitFor(t, client, "a").RetryPolicy.MaxAttempts, 7)
+	longer := PolicyChange{AttemptTimeout: time.Hour}
+	equal(t, finish(operations.RedriveDeadLetters(ctx, filter, longer, BulkOptions{})), 1)
+	equal(t, waitFor(t, client, "a").AttemptTimeout, time.Hour)
+	waitFor(t, client, "b")
+	equal(t, must(client.DeadLetters.Redrive(ctx, "b", WithPolicy(longer), NewIdempotencyKey())).AttemptTimeout, time.Hour)
+	equal(t, finish(operations.RerunTasks(ctx, filter, PolicyChange{}, BulkOptions{})), 1)
+	equal(t, len(collect(client.Tasks.List(ctx, filter, ListOptions{}))), 2)
+	_, err := operations.RerunTasks(ctx, TaskFilter{Payload: &PayloadFilter{}}, longer, BulkOptions{})
+	equal(t, errors.Is(err, ErrInvalidArgument), true)
+}
+
 func TestTaskWhoseIDIsDotsIsReported(t *testing.T) {
 	t.Parallel()
 	client := newTestClient(t, nodeConfig(t))

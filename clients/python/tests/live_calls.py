@@ -37,6 +37,7 @@ from schedd._batch import BATCH_TASKS_MAX
 from schedd.models import (
     Dedupe,
     HttpStatusRange,
+    PayloadFilter,
     RateLimit,
     RetryPolicy,
     RetryRule,
@@ -267,6 +268,20 @@ class LiveTest(unittest.TestCase):
         self.assertEqual(self.client.operations.cancel(operation.operation_id).state, "SUCCEEDED")
         self.assertEqual(self.client.operations.get(operation.operation_id).kind, "DELETE_QUEUE")
 
+    def test_rerun_by_payload(self) -> None:
+        tasks, operations = self.client.tasks, self.client.operations
+        for user in "ab":
+            tasks.create(task_id=user, worker="w", payload={"user": user})
+        of_a = PayloadFilter(fields=["user=a"])
+        retry = RetryPolicy(max_attempts=7)
+        operations.wait(operations.update_task_policy(payload=of_a, retry=retry).operation_id)
+        tasks.cancel("a")
+        rerun = operations.rerun_tasks(payload=of_a, states=["CANCELLED"], attempt_timeout=MINUTE)
+        self.assertEqual(operations.wait(rerun.operation_id).succeeded_count, 1)
+        (copy,) = tasks.list(payload=of_a, states=["PENDING", "READY"])
+        self.assertEqual(copy.attempt_timeout, MINUTE)
+        self.assertEqual(copy.retry_policy and copy.retry_policy.max_attempts, 7)
+
     def test_dead_letters(self) -> None:
         tasks, letters = self.client.tasks, self.client.dead_letters
 
@@ -287,7 +302,7 @@ class LiveTest(unittest.TestCase):
             self.assertRegex(redriven.renewed_idempotency_key, r"^a\+\d+$")
             tasks.retry("b")
             for operation in (
-                letters.redrive_all(task_id_prefix="c"),
+                letters.redrive_all(task_id_prefix="c", attempt_timeout=MINUTE),
                 letters.purge(task_id_prefix="d"),
             ):
                 self.assertEqual(

@@ -99,6 +99,7 @@ type OperationKind = MessageOutputs['Operation']['kind']
 
 const editorOperations: ReadonlySet<string> = new Set([
   ...['CANCEL_TASKS', 'DELETE_TASKS', 'RUN_TASKS', 'UPDATE_TASK_LABELS'],
+  ...['UPDATE_TASK_POLICY', 'RERUN_TASKS'],
   ...['PAUSE_SCHEDULES', 'RESUME_SCHEDULES', 'DELETE_SCHEDULES', 'BACKFILL'],
 ])
 const adminOperations: ReadonlySet<string> = new Set([

@@ -294,6 +294,9 @@ function withoutUserInfo(text: string): string {
 
 /** A replacer for `JSON.stringify` that drops hidden fields, and the secrets that URLs may hold. */
 function redact(name: string, value: JsonValue): JsonValue | undefined {
+  // A filter's conditions on the payload leave a trace. Without one, the record of a narrow bulk
+  // change would claim that it selected every task.
+  if (name === 'payload' && typeof value === 'object') return 'not recorded'
   if (hidden.has(name)) return undefined
   if (typeof value !== 'string' || !value.includes('://') || !/[@?]/.test(value)) return value
   return withoutUserInfo(value).replaceAll(/https?:\/\/\S*/gi, withoutQueryValues)

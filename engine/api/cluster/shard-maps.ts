@@ -57,7 +57,9 @@ export class ShardMaps {
   }
 
   /** The map is unset if nothing has changed since the known version. */
-  get({ knownMapVersion }: MessageOutputs['GetShardMapRequest']): Output<'GetShardMapResponse'> {
+  get({
+    knownMapVersion,
+  }: MessageOutputs['GetShardMapRequest']): Pick<Output<'GetShardMapResponse'>, 'shardMap'> {
     this.refresh()
     return { shardMap: this.getMapIfNewer(Number(knownMapVersion))?.shardMap ?? null }
   }

@@ -32,6 +32,7 @@ export class EventService {
     if (filter.includesDescendants) {
       v.add('task_filter.include_descendants', 'is not for events; filter by a label of the tasks')
     }
+    if (filter.payload) v.add('task_filter.payload', 'is not for events; list the tasks instead')
     checkTypes(v, request.types)
     const positions = readToken(v, 'resume_token', request.resumeToken)
     v.check()

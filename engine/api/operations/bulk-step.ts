@@ -18,7 +18,7 @@ export interface BulkPage extends PageOptions {
   readonly shard: RaftGroupId
   readonly afterId: string
   readonly deadlineMs: number
-  readonly tally: { succeeded: number; unchanged: number; failures: PageResult['failures'] }
+  readonly tally: { -readonly [Name in keyof Omit<PageResult, 'cursor'>]: PageResult[Name] }
 }
 
 /**
@@ -81,6 +81,19 @@ export function bulkStep<R extends Versioned>(
   context: ShardContext,
   kind: BulkKind<R>,
 ): OperationStep {
+  return stepThroughShards(context, (page) =>
+    page.begun ? finishInterruptedPage(kind, page, page.begun) : processPage(context, kind, page),
+  )
+}
+
+/**
+ * Builds a step that visits one shard after another. `process` returns the id after which the next
+ * page starts, or null at the end of a shard.
+ */
+export function stepThroughShards(
+  context: ShardContext,
+  process: (page: BulkPage) => Promise<string | null>,
+): OperationStep {
   return async (request, cursor, options) => {
     // The stored cursor is `shard afterId`, or '' at the start.
     const space = cursor.indexOf(' ')
@@ -89,10 +102,7 @@ export function bulkStep<R extends Versioned>(
     if (shard > context.shardCount()) return { ...tally, cursor: undefined }
     const deadlineMs = deadlineOf(context, options)
     const page = { ...options, request, shard, afterId: cursor.slice(space + 1), deadlineMs, tally }
-    const { begun } = options
-    const nextAfterId = await (begun
-      ? finishInterruptedPage(kind, page, begun)
-      : processPage(context, kind, page))
+    const nextAfterId = await process(page)
     if (nextAfterId !== null) return { ...tally, cursor: `${shard} ${nextAfterId}` }
     return { ...tally, cursor: shard < context.shardCount() ? `${shard + 1} ` : undefined }
   }

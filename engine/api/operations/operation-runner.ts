@@ -45,6 +45,11 @@ export const operationLimits = {
   keptMs: 7 * 86_400_000,
 } as const
 
+const creatingKinds: readonly OperationKind[] = [
+  'OPERATION_KIND_BACKFILL',
+  'OPERATION_KIND_RERUN_TASKS',
+]
+
 /** The delay before a failed page is retried. */
 const failureDelayMs = 500
 /** A rate-limited operation checks for a cancellation this often while it waits. */
@@ -57,6 +62,10 @@ export interface PageResult {
   readonly succeeded: number
   readonly unchanged: number
   readonly failures: OperationMessage['failures']
+  /** The number of tasks whose payloads were searched. */
+  readonly scanned?: number
+  /** A new description of the operation, which may say what it is waiting for. */
+  readonly detail?: string
 }
 
 export interface PageOptions {
@@ -133,11 +142,11 @@ export class OperationRunner {
   }
 
   /**
-   * A backfill creates tasks, so it waits while a disk is full. It gives up its place meanwhile,
-   * or a few backfills would keep out the purge that makes room for them.
+   * A backfill or a rerun creates tasks, so it waits while a disk is full. It gives up its place
+   * meanwhile, or a few of them would keep out the purge that makes room for them.
    */
   private waitsForDisk({ request, operation, phase }: OperationRecord): boolean {
-    if (request.kind !== 'OPERATION_KIND_BACKFILL' || phase === 'count') return false
+    if (!creatingKinds.includes(request.kind) || phase === 'count') return false
     return (
       !operation.stopping && !hasEnded(operation) && this.options.findFullNode?.() !== undefined
     )
@@ -271,7 +280,15 @@ function applyPageResult(
   const plus = (count: string | number, more: number): string => String(Number(count) + more)
   const updateTime = toTimestamp(nowMs)
   const { failures, totalCount, succeededCount, unchangedCount, failedCount } = record.operation
-  const running = { ...record.operation, state: 'OPERATION_STATE_RUNNING', updateTime } as const
+  const { scanned, detail = record.operation.detail } = page
+  const scannedBefore = record.cursor === '' ? 0 : (record.operation.scannedCount ?? 0)
+  const running: OperationMessage = {
+    ...record.operation,
+    ...(scanned !== undefined && { scannedCount: plus(scannedBefore, scanned) }),
+    state: 'OPERATION_STATE_RUNNING',
+    updateTime,
+    detail,
+  }
   if (phase === 'count') {
     const total = plus(totalCount, page.succeeded)
     const operation = { ...running, totalCount: total }

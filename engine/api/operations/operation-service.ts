@@ -258,11 +258,12 @@ function checkOperationId(id: string): string {
 }
 
 /**
- * Returns the default rate limit, where 0 means unlimited. A redrive is limited because it calls
- * targets that have failed before.
+ * Returns the default rate limit, where 0 means unlimited. Redrives and reruns are limited because
+ * they call targets that have failed before.
  */
 function defaultPace(kind: OperationKind): number {
-  return kind === 'OPERATION_KIND_REDRIVE' ? apiLimits.redrivePerSecondDefault : 0
+  const isLimited = kind === 'OPERATION_KIND_REDRIVE' || kind === 'OPERATION_KIND_RERUN_TASKS'
+  return isLimited ? apiLimits.redrivePerSecondDefault : 0
 }
 
 /**

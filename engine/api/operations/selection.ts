@@ -12,7 +12,9 @@ export function describeSelection(
 ): string {
   const codec = apiCodec(name)
   const json = toJson(name, codec.decode(codec.encode(filter ?? {})))
-  const text = formatFields(json as object).join('; ')
+  // Viewers read operations, and must not learn from them what the payloads contain.
+  const hidden = 'payload' in (json as object) && { payload: '(hidden)' }
+  const text = formatFields({ ...(json as object), ...hidden }).join('; ')
   return text.length > selectionCharsMax
     ? `${text.slice(0, selectionCharsMax).toWellFormed()}…`
     : text

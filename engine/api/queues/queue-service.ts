@@ -46,6 +46,7 @@ import { findActiveDeletion, deleteQueue, findSchedulesUsingQueue } from './queu
 import { checkQueue } from './queue-input.ts'
 import { type QueueContext, readQueueStats, withStats } from './queue-stats-reader.ts'
 import { queueWarnings } from './queue-warnings.ts'
+import { warnOfStaleDefaults } from './stale-defaults.ts'
 
 type Queue = MessageOutputs['Queue']
 const queueOrders = ['queue_id', 'queue_id desc', 'create_time', 'create_time desc']
@@ -90,9 +91,17 @@ export const queueMethods: Methods<'QueueService', QueueContext> = {
   },
 
   async UpdateQueue(context, request, call) {
-    const queue = await updateResource(queues, context, request, call)
+    // Take the old queue from the update itself. Before that, this node's view may be behind.
+    let before: Queue | undefined
+    const check: typeof queues.check = (v, next, current) => {
+      before = current
+      queues.check(v, next, current)
+    }
+    const queue = await updateResource({ ...queues, check }, context, request, call)
     // With validate_only, `queue` is the unchanged queue, so warnings about it would mislead.
-    return { queue, warnings: request.validateOnly ? [] : queueWarnings(queue) }
+    if (request.validateOnly) return { queue, warnings: [] }
+    const stale = await warnOfStaleDefaults(context, before ?? queue, queue, call)
+    return { queue, warnings: [...queueWarnings(queue), ...stale] }
   },
 
   async GetQueue(context, request, call) {

@@ -22,7 +22,7 @@ import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import { checkText } from '../request/policy-input.ts'
 import { buildCommandGuards } from '../request/shard-calls.ts'
 import { warnIfPauseKept } from '../service/repeated-pause.ts'
-import { admitOverrides, withOverrides } from '../tasks/task-overrides.ts'
+import { admitOverrides, assertOverridesFit, withOverrides } from '../tasks/task-overrides.ts'
 import {
   requireWrittenSchedule,
   locateSchedule,
@@ -94,6 +94,7 @@ export const scheduleActionMethods: ScheduleMethods = {
     await admitOverrides(context, v, { namespace, overrides }, call)
     assertDiskHasRoom(context)
     const read = await readSchedule(context, request, call)
+    assertOverridesFit(read.schedule.template, overrides)
     const command: Command = {
       type: 'TriggerSchedule',
       key,

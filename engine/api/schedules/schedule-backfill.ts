@@ -22,7 +22,12 @@ import type { RequestOf } from '../request/methods.ts'
 import { locate } from '../request/shard-calls.ts'
 import { createCallContext } from '../request/status.ts'
 import { checkRequestId } from '../request/validate.ts'
-import { admitOverrides, encodeOverrides, withStoredOverrides } from '../tasks/task-overrides.ts'
+import {
+  admitOverrides,
+  assertOverridesFit,
+  encodeOverrides,
+  withStoredOverrides,
+} from '../tasks/task-overrides.ts'
 import { type Overlap, parseOverlapPolicy } from './schedule-actions.ts'
 import {
   locateSchedule,
@@ -66,6 +71,7 @@ export const backfillMethods: ScheduleMethods = {
     }
     await admitOverrides(context, v, { namespace, overrides }, call)
     const { schedule } = await readSchedule(context, request, call)
+    assertOverridesFit(schedule.template, overrides)
     // This throws if the schedule cannot be evaluated, which is better than failing the operation
     // later.
     context.cache.timesOf(schedule)

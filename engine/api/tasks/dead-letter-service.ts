@@ -27,7 +27,7 @@ import {
 } from './task-calls.ts'
 import { parseDueTime, readRequestTime } from './task-input.ts'
 import { listContentWarnings } from './content-warnings.ts'
-import { admitOverrides, withOverrides } from './task-overrides.ts'
+import { admitOverrides, assertOverridesFit, withOverrides } from './task-overrides.ts'
 
 /** The maximum number of records that each shard scans for one page. */
 const scanPerShardMax = 5_000
@@ -91,6 +91,7 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
       let command: Command = { ...retry, expectedVersion: etag }
       if (overrides !== null) {
         const { task } = await readTask(context, request, call)
+        assertOverridesFit(task.definition, overrides)
         const definition = withOverrides(task.definition, overrides)
         const renewsKey = overrides.newIdempotencyKey || undefined
         command = { ...retry, expectedVersion: etag || task.version, definition, renewsKey }

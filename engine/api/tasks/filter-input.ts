@@ -3,6 +3,7 @@
 import { parseSelector } from '#engine/kernel/label-selector'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { causeIdPattern } from '#engine/shard/query/failure-cause'
+import type { PayloadFilter } from '#engine/shard/query/payload-filter'
 import type { TaskFilter, TimeBounds } from '#engine/shard/query/task-filter'
 import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
 import { type FieldPath, subfield } from '../request/policy-input.ts'
@@ -72,7 +73,32 @@ export function parseTaskFilter(given: FieldPath, wire: WireFilter | null | unde
   if (statuses.length > 0) set('statuses', statuses)
   if (wire.minAttemptCount > 0) set('attemptCountMin', wire.minAttemptCount)
   set('overdueByMs', timestampMs(wire.overdueBy))
+  if (wire.payload) set('payload', parsePayloadFilter(subfield(given, 'payload'), wire.payload))
   return filter
+}
+
+/** The errors do not quote the conditions, which are as confidential as the payloads. */
+function parsePayloadFilter(
+  { v, field }: FieldPath,
+  { contains, fields }: MessageOutputs['PayloadFilter'],
+): PayloadFilter {
+  const { payloadFilterCharsMax: charsMax, payloadFilterFieldCountMax: countMax } = apiLimits
+  if (contains.trim() === '' && fields.length === 0) {
+    v.add(field, 'is empty: give a text or a field, or leave it out')
+  }
+  if (fields.length > countMax) v.add(`${field}.fields`, `has more than ${countMax} conditions`)
+  if ([contains, ...fields].some(({ length }) => length > charsMax)) {
+    v.add(field, `must have at most ${charsMax} characters in each condition`)
+  }
+  const conditions = fields.map((text, position) => {
+    // Operators such as `!=` and `==`, and paths such as `$.a` or `a[0]`, are refused. Taken
+    // literally they would match nothing, and the user would conclude that no task is affected.
+    const [, path = '', value = ''] = /^(?!\$?\.)([^=!<>[\]]+)(?<!\s)=(?!=)(.+)$/s.exec(text) ?? []
+    if (path === '')
+      v.add(`${field}.fields[${position}]`, 'must be path=value, as in customer.id=42')
+    return { path, value }
+  })
+  return { contains, fields: conditions }
 }
 
 /** Rejects a URL in a target filter. Webhooks are matched by host, so a URL would match nothing. */

@@ -3,6 +3,7 @@
 // filter instead.
 
 import { isIP } from 'node:net'
+import { SchedulerError } from '#engine/kernel/errors'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import { looksLikeHost } from '#engine/shard/query/task-plan'
 import { namePatterns } from '#proto'
@@ -18,6 +19,7 @@ export async function resolveFilter(
   filter: TaskFilter,
   call: CallContext,
 ): Promise<TaskFilter> {
+  if (filter.payload !== undefined) admitPayloadSearch(context, namespace, call)
   if (filter.causeId !== undefined)
     assertFeatureEnabled(context, 'failureCauses', 'filter.cause_id')
   const parentNumber = await readParentNumber(context, namespace, filter, call)
@@ -36,6 +38,17 @@ export async function resolveFilter(
     ...(searchesResponse && { searchesResponse }),
     ...(seeksHandler && { seeksHandler }),
   }
+}
+
+/** Even a count needs the right to read payloads, since counts reveal one letter by letter. */
+function admitPayloadSearch(context: ServiceContext, namespace: string, call: CallContext): void {
+  if (!mayReadResults(call, namespace)) {
+    const where = namespace === '-' ? 'all namespaces' : `namespace ${namespace}`
+    const message = `${call.actor} may not search payloads: it needs the role editor in ${where}`
+    const metadata = { role: 'editor', namespace: namespace === '-' ? '' : namespace }
+    throw new SchedulerError('PERMISSION_DENIED', message, { metadata })
+  }
+  assertFeatureEnabled(context, 'payloadSearch', 'filter.payload')
 }
 
 async function readParentNumber(

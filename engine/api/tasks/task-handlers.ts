@@ -5,6 +5,7 @@ import { deadLetterMethods } from './dead-letter-service.ts'
 import { failureMethods } from './failure-counts.ts'
 import { groupMethods } from './group-service.ts'
 import { receiverMethods } from './receiver-list.ts'
+import { rerunMethods } from './rerun-step.ts'
 import { taskActionMethods } from './task-actions.ts'
 import { taskListMethods } from './task-list.ts'
 import { taskLogMethods } from './task-log.ts'
@@ -22,6 +23,6 @@ export function taskService(node: TaskReadContext, nodeCount?: () => number): Ha
     ...serve('TaskService', context, ...tables, taskLogMethods, failureMethods, groupMethods),
     ...serve('QueueService', context, deadLetterMethods, bulkDeadLetterMethods),
     ...serve('TargetService', context, receiverMethods),
-    ...serve('OperationService', context, bulkTaskMethods, undoMethods),
+    ...serve('OperationService', context, bulkTaskMethods, rerunMethods, undoMethods),
   }
 }

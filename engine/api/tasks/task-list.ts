@@ -78,7 +78,8 @@ export const taskListMethods: Methods<'TaskService'> = {
     const bounds = { limit, scanMax: scanPerCallMax, bytesMax: apiLimits.pageBytesMax }
     const query = { kind: 'task', namespace, filter, stale: isStale(request), ...bounds } as const
     const list = orderedLists[orderBy] ?? listByShard
-    return await list(context, { query, token, full: request.view === 'VIEW_FULL', call })
+    const page = await list(context, { query, token, full: request.view === 'VIEW_FULL', call })
+    return filter.payload === undefined ? { ...page, scannedCount: '0' } : page
   },
 }
 
@@ -98,13 +99,17 @@ async function listNewest(
   const bounds = { limit: pageSizePerShard(query.limit, count), scanMax: scanLimitPerShard(count) }
   const parts = await onEveryShard(context, call, async (shard, deadlineMs) => {
     const before = cursors[shard - 1] ?? exhaustedCursor
-    if (before === exhaustedCursor) return { tasks: [], next: null, clockMs: 0 }
+    if (before === exhaustedCursor) return { tasks: [], next: null, clockMs: 0, scanned: 0 }
     const newest = { namespace, filter, stale, before, ...bounds }
     return await context.router.call(shard, 'newest', newest, deadlineMs)
   })
   const { tasks, after } = mergeNewest(parts, query.limit)
   const nextPageToken = after === undefined ? '' : writeToken({ ...token, after })
-  return { tasks: tasks.map((found) => foundToWire(found, full)), nextPageToken }
+  return {
+    tasks: tasks.map((found) => foundToWire(found, full)),
+    nextPageToken,
+    scannedCount: sumScanned(parts),
+  }
 }
 
 async function listByDueTime(
@@ -120,7 +125,11 @@ async function listByDueTime(
   })
   const { tasks, next } = merge(parts, query.limit)
   const nextToken = next && writeToken({ ...token, shard: next.shard, after: formatPosition(next) })
-  return { tasks: tasks.map((found) => foundToWire(found, full)), nextPageToken: nextToken ?? '' }
+  return {
+    tasks: tasks.map((found) => foundToWire(found, full)),
+    nextPageToken: nextToken ?? '',
+    scannedCount: sumScanned(parts),
+  }
 }
 
 async function listByShard(
@@ -142,10 +151,12 @@ async function listByShard(
   let { shard, after } = isSame ? token : { shard: 1, after: '' }
   let scanned = 0
   let bytes = 0
+  let readCount = 0
   const count = context.shardCount()
   for (;;) {
     const namespace = names[at]
-    if (namespace === undefined) return { tasks, nextPageToken: '' }
+    if (namespace === undefined)
+      return { tasks, nextPageToken: '', scannedCount: String(readCount) }
     if (shard > count) {
       at += 1
       shard = 1
@@ -159,7 +170,11 @@ async function listByShard(
     }
     if (tasks.length >= size || scanned >= scanPerPageMax || bytes >= apiLimits.pageBytesMax) {
       const position = { namespace: isOfAll ? namespace : '', shard, after }
-      return { tasks, nextPageToken: writeToken({ ...position, filter: token.filter }) }
+      return {
+        tasks,
+        nextPageToken: writeToken({ ...position, filter: token.filter }),
+        scannedCount: String(readCount),
+      }
     }
     const room = { limit: size - tasks.length, bytesMax: apiLimits.pageBytesMax - bytes }
     const list = { ...query, ...room, namespace, afterId: after }
@@ -172,9 +187,14 @@ async function listByShard(
       bytes += full ? recordBytes(task) : labelBytes(wire)
     }
     scanned += page.nextAfterId === undefined ? page.tasks.length : scanPerCallMax
+    readCount += page.scanned ?? 0
     after = page.nextAfterId ?? ''
     if (page.nextAfterId === undefined) shard += 1
   }
+}
+
+function sumScanned(parts: readonly { readonly scanned?: number }[]): string {
+  return String(parts.reduce((sum, { scanned = 0 }) => sum + scanned, 0))
 }
 
 function labelBytes({ labels = {} }: Pick<WireTask, 'labels'>): number {

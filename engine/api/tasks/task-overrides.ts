@@ -3,7 +3,7 @@
 
 import { isUtf8 } from 'node:buffer'
 import type { OperationRequest } from '#engine/catalog/operation-record'
-import { Violations } from '#engine/kernel/violations'
+import { invalid, Violations } from '#engine/kernel/violations'
 import type { WireTarget } from '#engine/kernel/wire-types'
 import { decodeSpec, type Spec, withSpec } from '#engine/shard/codec/task-spec'
 import { plainDefinition, type TaskDefinition } from '#machine'
@@ -11,6 +11,12 @@ import { apiCodec, type MessageOutputs } from '#proto'
 import type { CallContext, ServiceContext } from '../request/context.ts'
 import { assertFeatureEnabled } from '../request/shard-calls.ts'
 import { connectionsOf } from './message-input.ts'
+import {
+  changesPolicy,
+  checkPolicyChange,
+  findTimeoutProblem,
+  withPolicy,
+} from './policy-change.ts'
 import {
   assertNotDraining,
   checkReferences,
@@ -32,6 +38,7 @@ function checkOverrides(v: Violations, overrides: Overrides | null, rules: Input
   if (overrides === null) return
   const context = { violations: v, path, nowMs: 0, ...rules }
   checkContent(overrides, context)
+  checkPolicyChange(v, path, overrides)
   checkContentType(overrides.contentType, context)
   if (overrides.payload.length > 0 && !overrides.overridePayload) {
     v.add(`${path}override_payload`, 'must be true for the payload to be used')
@@ -75,6 +82,10 @@ export async function admitOverrides(
   if (overrides?.host) assertFeatureEnabled(context, 'failureCauses', `${path}host`)
   if (overrides?.newIdempotencyKey)
     assertFeatureEnabled(context, 'newKeys', `${path}new_idempotency_key`)
+  if (overrides && changesPolicy(overrides)) {
+    const name = overrides.attemptTimeout ? 'attempt_timeout' : 'retry_policy'
+    assertFeatureEnabled(context, 'policyChanges', path + name)
+  }
   if (!overrides?.queue) return
   const destination = { namespace, queue: overrides.queue }
   await resolveReferences(context, [destination], call)
@@ -102,6 +113,20 @@ export function readStoredOverrides({ details }: OperationRequest): Overrides | 
   return stored instanceof Uint8Array ? apiCodec('TaskOverrides').decode(stored) : undefined
 }
 
+/** Says why valid overrides do not suit this task or template, if they do not. */
+export function findOverridesProblem(
+  definition: TaskDefinition,
+  overrides: Overrides | null | undefined,
+): string | undefined {
+  if (!overrides?.attemptTimeout) return undefined
+  return findTimeoutProblem(withOverrides(definition, overrides), overrides)
+}
+
+export function assertOverridesFit(definition: TaskDefinition, overrides: Overrides | null): void {
+  const problem = findOverridesProblem(definition, overrides)
+  if (problem !== undefined) throw invalid(`${path}attempt_timeout`, problem)
+}
+
 /** Applies overrides that have already been validated. */
 export function withOverrides(definition: TaskDefinition, overrides: Overrides): TaskDefinition {
   const spec = decodeSpec(definition.spec)
@@ -117,7 +142,7 @@ export function withOverrides(definition: TaskDefinition, overrides: Overrides):
     metadata: { ...spec.metadata, ...overrides.metadata },
   }
   return {
-    ...withHandler(withSpec(definition, content), changed.worker?.handler),
+    ...withHandler(withPolicy(withSpec(definition, content), overrides), changed.worker?.handler),
     queue: overrides.queue || definition.queue,
     priority: overrides.priority ?? definition.priority,
   }

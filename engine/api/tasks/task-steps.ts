@@ -1,13 +1,11 @@
-// Cancels, deletes, runs, redrives or relabels all tasks that match a filter. This file has the API
+// Cancels, deletes, runs, redrives or edits all tasks that match a filter. This file has the API
 // methods that start these long-running operations, and the steps that carry them out page by page.
 
-import { isDeepStrictEqual } from 'node:util'
-import type { OperationKind, OperationRequest } from '#engine/catalog/operation-record'
+import type { OperationKind } from '#engine/catalog/operation-record'
 import { Violations } from '#engine/kernel/violations'
-import { decodeSpec, type Spec, withSpec } from '#engine/shard/codec/task-spec'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
 import { isBlocked, isKnownDone, type TaskRecord } from '#machine'
-import { apiLimits, type MessageOutputs, snakeCase } from '#proto'
+import { type MessageOutputs, snakeCase } from '#proto'
 import {
   type BulkKind,
   type BulkPage,
@@ -32,6 +30,8 @@ import { describeSelection } from '../operations/selection.ts'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
 import { checkLabels } from '../request/label-input.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
+import { assertFeatureEnabled } from '../request/shard-calls.ts'
+import { type BulkEdit, labelEdit, policyEdit } from './bulk-edits.ts'
 import {
   type FamilyOrder,
   hasDeferredTasks,
@@ -42,20 +42,20 @@ import {
 import { withBufferedRuns } from './buffered-run-pages.ts'
 import { parseTaskFilter, timeFields } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
+import { changesPolicy, checkPolicyChange, encodePolicyChange } from './policy-change.ts'
 import { checkDifferences } from './redrive-differences.ts'
 import { buildCancelCommand } from './task-actions.ts'
 import {
   admitOverrides,
   encodeOverrides,
+  findOverridesProblem,
   readStoredOverrides,
   withOverrides,
 } from './task-overrides.ts'
 
 /** The maximum number of records that one page scans, whether or not they match. */
 const scanPerPageMax = 5_000
-/**
- * How often a label update is retried on a task that keeps changing, before it counts as failed.
- */
+/** How often an edit is retried on a task that keeps changing, before it counts as failed. */
 const triesPerPageMax = 5
 
 export const bulkTaskMethods: Methods<'OperationService'> = {
@@ -79,6 +79,20 @@ export const bulkTaskMethods: Methods<'OperationService'> = {
     )
     return await start(context, request, call)
   },
+
+  async BulkUpdateTaskPolicy(context, request, call) {
+    assertFeatureEnabled(context, 'policyChanges', 'BulkUpdateTaskPolicy')
+    const v = new Violations()
+    if (!changesPolicy(request)) v.add('attempt_timeout', 'is required without a retry_policy')
+    checkPolicyChange(v, '', request)
+    v.check()
+    const start = createBulkMethod(
+      'OPERATION_KIND_UPDATE_TASK_POLICY',
+      'changes the timeout or retry policy of tasks',
+      encodePolicyChange(request),
+    )
+    return await start(context, request, call)
+  },
 }
 
 export const bulkDeadLetterMethods: Methods<'QueueService'> = {
@@ -95,15 +109,25 @@ type DeadLetterRequest = RequestOf<'PurgeDeadLetters'> &
 function createBulkMethod(kind: OperationKind, what: string, more: NewOperation['details'] = {}) {
   return async (context: ServiceContext, request: RequestOf<'BulkRunTasks'>, call: CallContext) => {
     const v = new Violations()
-    const namespace = checkBulk(v, request)
-    if (request.filter === null) v.add('filter', 'is required; an empty one means every task')
-    const given = parseBulkFilter(v, request.filter)
-    v.check()
-    const details = { ...more, filter: await resolveFilter(context, namespace, given, call) }
-    const selection = describeSelection('TaskFilter', request.filter)
-    const started = { kind, what, selection, namespace, details }
+    const { filter, ...selected } = await resolveBulkSelection(context, v, request, call)
+    const started = { ...selected, kind, what, details: { ...more, filter } }
     return await startOperation(context, started, request.options, call)
   }
+}
+
+/** Validates a bulk request, and returns its filter for the shards and in words. */
+export async function resolveBulkSelection(
+  context: ServiceContext,
+  v: Violations,
+  request: RequestOf<'BulkRunTasks'>,
+  call: CallContext,
+): Promise<{ namespace: string; filter: TaskFilter; selection: string }> {
+  const namespace = checkBulk(v, request)
+  if (request.filter === null) v.add('filter', 'is required; an empty one means every task')
+  const given = parseBulkFilter(v, request.filter)
+  v.check()
+  const filter = await resolveFilter(context, namespace, given, call)
+  return { namespace, filter, selection: describeSelection('TaskFilter', request.filter) }
 }
 
 function createDeadLetterMethod(kind: OperationKind, what: string) {
@@ -156,7 +180,8 @@ export function taskSteps(context: ShardContext): OperationSteps {
     OPERATION_KIND_PURGE_DEAD_LETTERS: createTaskStep(context, deleteCommand, isDeleted),
     OPERATION_KIND_RUN_TASKS: createTaskStep(context, runCommand),
     OPERATION_KIND_REDRIVE: createTaskStep(context, redriveCommand, undefined, waitersLast),
-    OPERATION_KIND_UPDATE_TASK_LABELS: labelsStep(context),
+    OPERATION_KIND_UPDATE_TASK_LABELS: editStep(context, labelEdit),
+    OPERATION_KIND_UPDATE_TASK_POLICY: editStep(context, policyEdit),
   }
 }
 
@@ -165,16 +190,54 @@ export function cancelStep(context: ShardContext): OperationStep {
 }
 
 /**
- * Creates the step that updates labels. It compares the labels to see whether a task is done,
- * because an attempt also changes the task's version.
+ * Creates the step that edits unfinished tasks. It compares definitions to see whether a task is
+ * done, because an attempt also changes the task's version.
  */
-function labelsStep(context: ShardContext): OperationStep {
+function editStep(context: ShardContext, edit: BulkEdit): OperationStep {
   return (request, cursor, options) => {
-    const isDone = (task?: TaskRecord): boolean =>
-      task !== undefined &&
-      computeNewLabels(decodeSpec(task.definition.spec), request) === undefined
-    return createTaskStep(context, labelsCommand, isDone)(request, cursor, options)
+    const step = bulkStep<TaskRecord>(context, {
+      commandFor: createEditCommand(edit),
+      isDone: (task) => task !== undefined && edit.apply(task.definition, request) === undefined,
+      list: (page) => listTasks(context, page),
+      read: (page, keys) => readTasks(context, page, keys),
+      change: (page, tasks) => editTasks(context, page, tasks, edit),
+    })
+    return step(request, cursor, options)
   }
+}
+
+function createEditCommand(edit: BulkEdit): CommandFor<TaskRecord> {
+  return ({ key, version: expectedVersion, endedAtMs, definition: before }, request) => {
+    const definition = endedAtMs === 0 ? edit.apply(before, request) : undefined
+    return definition && { type: 'UpdateTask', key, expectedVersion, definition, requestHash: 0 }
+  }
+}
+
+/**
+ * Edits the tasks. It retries on those whose version changed after they were listed, for example
+ * because an attempt began or ended.
+ */
+async function editTasks(
+  context: ShardContext,
+  page: BulkPage,
+  listed: readonly TaskRecord[],
+  edit: BulkEdit,
+): Promise<void> {
+  const findProblem = ({ definition }: TaskRecord): string | undefined => {
+    const after = edit.apply(definition, page.request)
+    return after && edit.findProblem(after, page.request)
+  }
+  const change = (tasks: readonly TaskRecord[]): Promise<string[]> =>
+    changeRecords(context, page, dropRefused(page, tasks, findProblem), createEditCommand(edit))
+  let keys = await change(listed)
+  for (let tries = 0; tries < triesPerPageMax && keys.length > 0; tries += 1) {
+    const existing = (await readTasks(context, page, keys)).filter((task) => task !== undefined)
+    page.tally.unchanged += keys.length - existing.length
+    keys = await change(existing)
+  }
+  page.tally.failures.push(
+    ...keys.map((key) => buildFailure(key, 'it was refused: VERSION_MISMATCH')),
+  )
 }
 
 function createTaskStep(
@@ -201,8 +264,11 @@ function createTaskStep(
     },
     read: (page, keys) => readTasks(context, page, keys),
     async change(page, tasks) {
-      if (commandFor === labelsCommand) return await relabel(context, page, tasks)
-      const conflicts = await changeRecords(context, page, tasks, commandFor)
+      const overrides = readStoredOverrides(page.request)
+      const suited = dropRefused(page, tasks, (task) =>
+        findOverridesProblem(task.definition, overrides),
+      )
+      const conflicts = await changeRecords(context, page, suited, commandFor)
       page.tally.unchanged += conflicts.length
     },
   }
@@ -210,10 +276,10 @@ function createTaskStep(
   return bulkStep(context, { ...kind, list: withBufferedRuns(context, kind.list) })
 }
 
-async function listTasks(
+export async function listTasks(
   { router }: ShardContext,
   page: BulkPage,
-  idPrefix: string,
+  idPrefix = '',
 ): Promise<Listed<TaskRecord>> {
   const { request, shard, afterId, limit, deadlineMs } = page
   const { namespace, details } = request
@@ -221,11 +287,12 @@ async function listTasks(
   const filter = idPrefix.length > (given.idPrefix?.length ?? 0) ? { ...given, idPrefix } : given
   const query = { kind: 'task', namespace, filter } as const
   const list = { ...query, afterId, limit, scanMax: scanPerPageMax, stale: false }
-  const { tasks, nextAfterId } = await router.call(shard, 'list', list, deadlineMs)
+  const { tasks, nextAfterId, scanned = 0 } = await router.call(shard, 'list', list, deadlineMs)
+  if (filter.payload !== undefined) page.tally.scanned = (page.tally.scanned ?? 0) + scanned
   return { records: tasks, nextAfterId }
 }
 
-async function readTasks(
+export async function readTasks(
   { router }: ShardContext,
   { shard, deadlineMs }: BulkPage,
   keys: readonly string[],
@@ -234,39 +301,16 @@ async function readTasks(
   return (await router.call(shard, 'read', read, deadlineMs)).tasks
 }
 
-/**
- * Updates the labels of the tasks. It retries on those whose version changed after they were
- * listed, for example because an attempt began or ended.
- */
-async function relabel(
-  context: ShardContext,
-  page: BulkPage,
-  listed: readonly TaskRecord[],
-): Promise<void> {
-  const change = (tasks: readonly TaskRecord[]): Promise<string[]> =>
-    changeRecords(context, page, enforceLabelLimit(page, tasks), labelsCommand)
-  let keys = await change(listed)
-  for (let tries = 0; tries < triesPerPageMax && keys.length > 0; tries += 1) {
-    const existing = (await readTasks(context, page, keys)).filter((task) => task !== undefined)
-    page.tally.unchanged += keys.length - existing.length
-    keys = await change(existing)
-  }
-  page.tally.failures.push(
-    ...keys.map((key) => buildFailure(key, 'it was refused: VERSION_MISMATCH')),
-  )
-}
-
-/** Counts the tasks that would get too many labels as failed, and returns the others. */
-function enforceLabelLimit(page: BulkPage, tasks: readonly TaskRecord[]): TaskRecord[] {
-  const { labelCountMax } = apiLimits
-  return tasks.filter(({ key, definition }) => {
-    const count = Object.keys(
-      computeNewLabels(decodeSpec(definition.spec), page.request) ?? {},
-    ).length
-    if (count <= labelCountMax) return true
-    const message = `it would have ${count} labels, and at most ${labelCountMax} are allowed`
-    page.tally.failures.push(buildFailure(key, message))
-    return false
+/** Counts the tasks that have a problem as failed, and returns the others. */
+function dropRefused(
+  { tally }: BulkPage,
+  tasks: readonly TaskRecord[],
+  findProblem: (task: TaskRecord) => string | undefined,
+): TaskRecord[] {
+  return tasks.filter((task) => {
+    const problem = findProblem(task)
+    if (problem !== undefined) tally.failures.push(buildFailure(task.key, problem))
+    return problem === undefined
   })
 }
 
@@ -302,23 +346,4 @@ export const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => 
   const definition = withOverrides(task.definition, overrides)
   const renewsKey = overrides.newIdempotencyKey || undefined
   return { type: 'RetryTask', ...retry, definition, renewsKey }
-}
-
-const labelsCommand: CommandFor<TaskRecord> = (task, request) => {
-  if (task.endedAtMs !== 0) return undefined
-  const spec = decodeSpec(task.definition.spec)
-  const labels = computeNewLabels(spec, request)
-  if (labels === undefined) return undefined
-  const definition = withSpec(task.definition, { ...spec, labels })
-  const { key, version: expectedVersion } = task
-  return { type: 'UpdateTask', key, expectedVersion, definition, requestHash: 0 }
-}
-
-/** Computes the task's labels after the operation, or returns undefined if they do not change. */
-function computeNewLabels(spec: Spec, { details }: OperationRequest): Spec['labels'] | undefined {
-  const set = (details['setLabels'] ?? {}) as Spec['labels']
-  const removed = new Set((details['removeLabels'] ?? []) as readonly string[])
-  const remaining = Object.entries(spec.labels).filter(([name]) => !removed.has(name))
-  const labels = { ...Object.fromEntries(remaining), ...set }
-  return isDeepStrictEqual(labels, { ...spec.labels }) ? undefined : labels
 }

@@ -68,7 +68,7 @@ export class ScheduleFixture {
   set payloadBytesMax(bytes: number) {
     this.handlers = createHandlers({ ...this.context, payloadBytesMax: () => bytes })
   }
-  private readonly context: ResourceServicesContext
+  readonly context: ResourceServicesContext
   private readonly t: TestContext
   private readonly store: SoloTable
   private handlers: Readonly<Record<string, Handler>>

@@ -33,8 +33,9 @@ function adjustOperation(value: Uint8Array, lostMs: number): Uint8Array | undefi
       const details = { ...request.details, lostMs }
       return encodeOperation({ ...record, request: { ...request, details } })
     }
-    // Cancel a redrive or an undo. It could restart even the at-most-once tasks that may already
-    // have run, and only a person may decide that.
+    // Cancel a redrive, a rerun or an undo. It could restart even the at-most-once tasks that may
+    // already have run, and only a person may decide that.
+    case 'OPERATION_KIND_RERUN_TASKS':
     case 'OPERATION_KIND_UNCANCEL_TASKS':
     case 'OPERATION_KIND_REDRIVE': {
       const end = { state: 'OPERATION_STATE_CANCELLED', endTime: toTimestamp(lostMs) } as const

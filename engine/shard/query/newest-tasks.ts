@@ -37,6 +37,8 @@ export interface NewestTasks extends Pick<TaskPage, 'tasks'> {
   readonly next: { readonly before: number; readonly createdAtMs: number } | null
   /** The creation index is not complete yet, and the tasks are too many to sort. */
   readonly isUnordered?: boolean
+  /** The number of index entries read, matching or not. A 0.8.0 node leaves it out. */
+  readonly scanned?: number
 }
 
 /**
@@ -57,18 +59,23 @@ export async function findNewest(
   const page = new TaskPage(machine, query)
   let before = query.before || (await seek(machine, entries, untilMs))
   let createdAtMs = Number.MAX_SAFE_INTEGER
+  const finish = (next: NewestTasks['next']): NewestTasks => ({
+    tasks: page.tasks,
+    next,
+    scanned: page.scanned,
+  })
   for (;;) {
     const found = await entries(before, Math.min(query.limit + page.scanned + 1, readSizeMax))
-    if (found.length === 0) return { tasks: page.tasks, next: null }
+    if (found.length === 0) return finish(null)
     for (const { key, number } of found) {
-      if (page.isFull) return { tasks: page.tasks, next: { before, createdAtMs } }
+      if (page.isFull) return finish({ before, createdAtMs })
       page.scanned += 1
       before = number
       const task = key.startsWith(keyPrefix(query.namespace)) ? machine.readTask(key) : undefined
       // A key that was deleted and reused is another task.
       if (task?.number !== number) continue
       createdAtMs = task.createdAtMs
-      if (createdAtMs < fromMs - clockSkewMsMax) return { tasks: page.tasks, next: null }
+      if (createdAtMs < fromMs - clockSkewMsMax) return finish(null)
       page.addIfMatches(task)
     }
   }

@@ -13,6 +13,7 @@ import {
   type VisibleTaskState,
 } from '#machine'
 import { decodeSpec } from '../codec/task-spec.ts'
+import { resolvePayload } from '../task-output.ts'
 import { lastFailure, triggerSourceOf } from '../task-view.ts'
 import { usesConnection } from './connection-use.ts'
 import {
@@ -25,6 +26,7 @@ import {
   targetKindOf,
   targetOf,
 } from './failure-cause.ts'
+import { matchesPayload, type PayloadFilter } from './payload-filter.ts'
 
 /** A half-open interval in milliseconds. An absent end is unbounded. */
 export interface TimeBounds {
@@ -80,6 +82,9 @@ export interface TaskFilter {
   readonly overdueByMs?: number
   /** Tasks that have the cancel mark of the operation with this id (UNDO-1). */
   readonly markedBy?: string
+  readonly payload?: PayloadFilter
+  /** If true, the tasks of each ordering key are listed in the order of their creation. */
+  readonly keepsKeyOrder?: boolean
 }
 
 /** The visible state of a task, and the shard time at which it holds. */
@@ -162,15 +167,16 @@ function matchesError({ errorContains, searchesResponse }: TaskFilter, task: Tas
 }
 
 function matchesSpec(filter: TaskFilter, task: TaskRecord): boolean {
-  const { labels, target, targetKinds, causeId, connectionInUse: id } = filter
+  const { labels, target, targetKinds, causeId, payload, connectionInUse: id } = filter
   if (id !== undefined && (hasEnded(task) || !usesConnection(task.definition, id))) return false
-  if ((labels ?? target ?? targetKinds ?? causeId) === undefined) return true
+  if ((labels ?? target ?? targetKinds ?? causeId ?? payload) === undefined) return true
   const spec = decodeSpec(task.definition.spec)
   return (
     (labels === undefined || labelsMatch(labels, spec.labels)) &&
     (target === undefined || target === targetOf(spec)) &&
     isAmong(targetKinds, targetKindOf(spec)) &&
-    (causeId === undefined || hasCause(task, spec, causeId))
+    (causeId === undefined || hasCause(task, spec, causeId)) &&
+    (payload === undefined || matchesPayload(payload, resolvePayload(task, spec.payload, 0)))
   )
 }
 

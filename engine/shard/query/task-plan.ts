@@ -53,6 +53,7 @@ export function planTaskQuery(
   filter: TaskFilter,
   nowMs: number,
 ): readonly AccessPath[] {
+  if (filter.keepsKeyOrder === true) return planInKeyOrder(namespace, filter, nowMs)
   if (filter.includesDescendants === true) {
     return planByDeadLetters(namespace, filter) ?? [{ type: 'keys' }]
   }
@@ -72,6 +73,22 @@ export function planTaskQuery(
     planByDueTime(namespace, filter, nowMs) ??
     planByStates(namespace, filter) ?? [{ type: 'keys' }]
   )
+}
+
+/**
+ * A single index term lists its tasks in the order of their creation. Any other plan is replaced by
+ * the creation index, unless its prefix rules out the ids of tasks with an ordering key.
+ */
+function planInKeyOrder(
+  namespace: string,
+  filter: TaskFilter,
+  nowMs: number,
+): readonly AccessPath[] {
+  const plan = planTaskQuery(namespace, { ...filter, keepsKeyOrder: false }, nowMs)
+  const { scheduleId, idPrefix = '' } = filter
+  const mayBeOrdered = scheduleId === undefined && 'o-'.startsWith(idPrefix.slice(0, 2))
+  if (!mayBeOrdered || (plan.length === 1 && plan[0]?.type === 'term')) return plan
+  return [termPath(indexTermOf.created(namespace))]
 }
 
 function planByParent(namespace: string, parentId: string, { states }: TaskFilter): AccessPath {

@@ -28,6 +28,8 @@ export interface FoundTasks {
   readonly tasks: TaskRecord[]
   /** The cursor of the next page, or undefined if this is the last page. */
   readonly next: string | undefined
+  /** The number of rows read, matching or not. */
+  readonly scanned: number
 }
 
 /** The key prefix that all matches share. */
@@ -73,12 +75,12 @@ export async function scanTasks(source: TaskSource, query: TaskQuery): Promise<F
       const key = parseTaskKey(row.key)
       takeDirty(key)
       if (last !== key && !page.isFull) take(key, decodeTask(row.value))
-      if (page.isFull) return { tasks: page.tasks, next: idOf(last) }
+      if (page.isFull) return { tasks: page.tasks, next: idOf(last), scanned: page.scanned }
     }
   }
   takeDirty()
   const hasMore = position < dirty.length || page.scanned >= query.scanMax
-  return { tasks: page.tasks, next: hasMore ? idOf(last) : undefined }
+  return { tasks: page.tasks, next: hasMore ? idOf(last) : undefined, scanned: page.scanned }
 }
 
 /** Collects matching tasks until a bound of the query is reached. */
@@ -87,7 +89,7 @@ export class TaskPage {
   /** The number of rows read, matching or not. The caller increments it. */
   scanned = 0
   private bytes = 0
-  private readonly budget = new ReadBudget()
+  private readonly budget: ReadBudget
   private readonly machine: Machine
   private readonly query: Omit<TaskQuery, 'after'>
   private readonly matches: ReturnType<typeof createTaskMatcher>
@@ -95,6 +97,8 @@ export class TaskPage {
   constructor(machine: Machine, query: Omit<TaskQuery, 'after'>) {
     this.machine = machine
     this.query = query
+    // Searching a payload holds up the event loop several times longer than reading it.
+    this.budget = new ReadBudget(query.filter.payload === undefined ? 1 : 1 / 8)
     this.matches = createTaskMatcher(query.filter, machine)
   }
 

@@ -1,9 +1,11 @@
 // Task search: executes a query plan (task-plan.ts) page by page, with bounded work per page.
 // A task that changes state between two pages may be missed or repeated; any other appears once.
 
+import { SchedulerError } from '#engine/kernel/errors'
 import { keyPrefix, noSession } from '#machine'
 import { keys, type Row, scanIndex } from '#storage'
 import { decodeDueRow } from '../codec/due-codec.ts'
+import { hasCreationIndex } from '../creation-index.ts'
 import { type AccessPath, planTaskQuery } from './task-plan.ts'
 import {
   type FoundTasks,
@@ -35,14 +37,20 @@ export async function searchTasks(
   const plan = planTaskQuery(query.namespace, query.filter, source.machine.clockMs)
   if (plan[0]?.type === 'keys') return await scanTasks(source, query)
   await written(query.after === '')
+  // A backfill of the creation index may still be under way, and the list would then lack tasks.
+  if (query.filter.keepsKeyOrder === true && !hasCreationIndex(source)) {
+    if (source.machine.counts().some(({ namespace }) => namespace === query.namespace)) {
+      throw new SchedulerError('OVERLOADED', 'the index of creation times is still being built')
+    }
+  }
   const [, firstPath = '0', firstRow = ''] = /^(.*?)~(.*)$/.exec(query.after) ?? []
   const search = new IndexSearch(source, query)
   const { tasks } = search.page
   for (let at = Number(firstPath), after = firstRow; at < plan.length; at += 1, after = '') {
     const last = await search.walk(plan[at] as AccessPath, after)
-    if (last !== undefined) return { tasks, next: `${at}~${last}` }
+    if (last !== undefined) return { tasks, next: `${at}~${last}`, scanned: search.page.scanned }
   }
-  return { tasks, next: undefined }
+  return { tasks, next: undefined, scanned: search.page.scanned }
 }
 
 type DuePath = Extract<AccessPath, { type: 'due' }>
@@ -151,8 +159,14 @@ class IndexSearch {
   private async walkWorkers(after: string): Promise<string | undefined> {
     const { source, query, page } = this
     const filter = { ...query.filter, targetKinds: ['worker'] }
-    const { tasks, next } = await scanTasks(source, { ...query, ...page.room, filter, after })
+    const { tasks, next, scanned } = await scanTasks(source, {
+      ...query,
+      ...page.room,
+      filter,
+      after,
+    })
     page.tasks.push(...tasks)
+    page.scanned += scanned
     return next
   }
 

@@ -265,6 +265,10 @@ class Overrides(TypedDict, total=False):
     """If set, replaces the queue."""
     priority: Optional[int]
     """If set, replaces the priority. It can be 0 to 9."""
+    attempt_timeout: Optional[timedelta]
+    """If set, replaces the timeout of an attempt."""
+    retry: Optional[models.RetryPolicy]
+    """The fields that are set replace those of the retry policy, and the others stay."""
     webhook: Union[str, models.WebhookTarget]
     """The target is one of `webhook`, `worker` and `message`. A string is a URL."""
     worker: str

@@ -1423,6 +1423,8 @@ OperationKind = Annotated[Literal[
     "SCRUB",
     "REMOVE_NODE",
     "UNCANCEL_TASKS",
+    "RERUN_TASKS",
+    "UPDATE_TASK_POLICY",
 ], "OPERATION_KIND_"]
 
 
@@ -1492,6 +1494,9 @@ class Operation:
     selection: str = ""
     """The operation's filter in words, such as `queues mail; target example.com`. It is empty if
     there is no filter, or if the filter matches everything."""
+    scanned_count: Optional[int] = None
+    """How many tasks have been searched, if the filter has `payload`. It starts again after an
+    operation has counted."""
 
 
 @dataclass(frozen=True)
@@ -1600,6 +1605,18 @@ class TimeRange:
     """Up to this time, excluded. Unset means no bound."""
 
 
+@dataclass(frozen=True)
+class PayloadFilter:
+    """Conditions on a task's payload. At least one is required, and all must hold."""
+
+    contains: str = ""
+    """The payload contains this text, ignoring case and JSON's escapes. At most 1024 characters."""
+    fields: Sequence[str] = field(default_factory=list)
+    """Conditions on a JSON payload, each written `path=value`, as in `customer.id=42`. The value
+    must equal a string, or a number, `true`, `false` or `null` as the payload spells it. An array
+    on the path matches if any of its elements does. At most 16 conditions of 1024 characters."""
+
+
 class TaskFilter(TypedDict, total=False):
     """A filter that selects tasks. Fields are joined by AND, the values of a repeated field by OR.
     An empty filter matches all."""
@@ -1659,6 +1676,9 @@ class TaskFilter(TypedDict, total=False):
     """The children of this task."""
     include_descendants: bool
     """If true, `parent_id` matches descendants at every depth. It is not supported for events."""
+    payload: PayloadFilter
+    """Matches tasks by their payload, and needs the editor role. No index helps, so every task that
+    the other fields select is read. It is not supported for events."""
 
 
 class ScheduleFilter(TypedDict, total=False):

@@ -12,7 +12,7 @@ from schedd._fields import Overrides
 from schedd._inputs import encode_bulk_filter, encode_filter, encode_overrides
 from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode
-from schedd.models import DeadLetter, Operation, Task, TaskFilter
+from schedd.models import DeadLetter, Operation, RetryPolicy, Task, TaskFilter
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -55,15 +55,18 @@ class AsyncDeadLetters:
     async def redrive_all(
         self,
         *,
+        attempt_timeout: Optional[timedelta] = None,
+        retry: Optional[RetryPolicy] = None,
         dry_run: bool = False,
         max_affected: Optional[int] = None,
         per_second: Optional[float] = None,
         request_id: Optional[str] = None,
         **where: Unpack[TaskFilter],
     ) -> Operation:
-        """Runs all matching dead letters again."""
+        """Runs all matching dead letters again, optionally with a new timeout or retry policy."""
         options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
-        return await self._start_operation("redrive", where, options, request_id)
+        body = {"overrides": _encode_policy(attempt_timeout, retry) or None, "options": options}
+        return await _start_operation(self._calls, "deadLetters:redrive", where, body, request_id)
 
     async def purge(
         self,
@@ -74,22 +77,11 @@ class AsyncDeadLetters:
         **where: Unpack[TaskFilter],
     ) -> Operation:
         """Deletes all matching dead letters."""
-        options = {"dryRun": dry_run, "maxAffected": max_affected}
-        return await self._start_operation("purge", where, options, request_id)
+        body = {"options": {"dryRun": dry_run, "maxAffected": max_affected}}
+        return await _start_operation(self._calls, "deadLetters:purge", where, body, request_id)
 
     def _path(self, task_id: str) -> str:
         return self._calls.path(f"deadLetters/{escape_id('task_id', task_id)}")
-
-    async def _start_operation(
-        self, verb: str, where: TaskFilter, options: Json, request_id: Optional[str]
-    ) -> Operation:
-        if options["maxAffected"] == 0:
-            raise invalid_argument("max_affected", "is 0, which is no limit: give 1 or more")
-        request_id = request_id or new_request_id()
-        options = {**options, "requestId": request_id}
-        body = {"filter": encode_bulk_filter(TaskFilter, where), "options": options}
-        call = Call("POST", self._calls.path(f"deadLetters:{verb}"), body, True, request_id)
-        return decode(Operation, (await self._calls.call(call)).get("operation"))
 
 
 class AsyncOperations:
@@ -97,6 +89,38 @@ class AsyncOperations:
 
     def __init__(self, calls: AsyncCalls) -> None:
         self._calls = calls
+
+    async def rerun_tasks(
+        self,
+        *,
+        attempt_timeout: Optional[timedelta] = None,
+        retry: Optional[RetryPolicy] = None,
+        dry_run: bool = False,
+        max_affected: Optional[int] = None,
+        per_second: Optional[float] = None,
+        request_id: Optional[str] = None,
+        **where: Unpack[TaskFilter],
+    ) -> Operation:
+        """Runs the matching completed and failed tasks again, as copies with new ids."""
+        options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
+        body = {**_encode_policy(attempt_timeout, retry), "options": options}
+        return await _start_operation(self._calls, "tasks:bulkRerun", where, body, request_id)
+
+    async def update_task_policy(
+        self,
+        *,
+        attempt_timeout: Optional[timedelta] = None,
+        retry: Optional[RetryPolicy] = None,
+        dry_run: bool = False,
+        max_affected: Optional[int] = None,
+        per_second: Optional[float] = None,
+        request_id: Optional[str] = None,
+        **where: Unpack[TaskFilter],
+    ) -> Operation:
+        """Gives the matching unfinished tasks a new timeout, or the fields that `retry` sets."""
+        options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
+        body = {**_encode_policy(attempt_timeout, retry), "options": options}
+        return await _start_operation(self._calls, "tasks:bulkUpdatePolicy", where, body, request_id)
 
     async def get(self, operation_id: str) -> Operation:
         """Returns the operation with its progress."""
@@ -122,3 +146,23 @@ class AsyncOperations:
 
     def _path(self, operation_id: str) -> str:
         return f"/v1/operations/{escape_id('operation_id', operation_id)}"
+
+
+def _encode_policy(attempt_timeout: Optional[timedelta], retry: Optional[RetryPolicy]) -> Json:
+    fields = {
+        "attemptTimeout": encode(timedelta, attempt_timeout, "attempt_timeout"),
+        "retryPolicy": encode(RetryPolicy, retry, "retry"),
+    }
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+async def _start_operation(
+    calls: AsyncCalls, path: str, where: TaskFilter, body: Json, request_id: Optional[str]
+) -> Operation:
+    if body["options"]["maxAffected"] == 0:
+        raise invalid_argument("max_affected", "is 0, which is no limit: give 1 or more")
+    request_id = request_id or new_request_id()
+    options = {**body["options"], "requestId": request_id}
+    body = {**body, "filter": encode_bulk_filter(TaskFilter, where), "options": options}
+    call = Call("POST", calls.path(path), body, True, request_id)
+    return decode(Operation, (await calls.call(call)).get("operation"))

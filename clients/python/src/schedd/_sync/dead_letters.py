@@ -13,7 +13,7 @@ from schedd._fields import Overrides
 from schedd._inputs import encode_bulk_filter, encode_filter, encode_overrides
 from schedd._retries import Call, escape_id
 from schedd._wire import Json, decode, encode
-from schedd.models import DeadLetter, Operation, Task, TaskFilter
+from schedd.models import DeadLetter, Operation, RetryPolicy, Task, TaskFilter
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -56,15 +56,18 @@ class DeadLetters:
     def redrive_all(
         self,
         *,
+        attempt_timeout: Optional[timedelta] = None,
+        retry: Optional[RetryPolicy] = None,
         dry_run: bool = False,
         max_affected: Optional[int] = None,
         per_second: Optional[float] = None,
         request_id: Optional[str] = None,
         **where: Unpack[TaskFilter],
     ) -> Operation:
-        """Runs all matching dead letters again."""
+        """Runs all matching dead letters again, optionally with a new timeout or retry policy."""
         options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
-        return self._start_operation("redrive", where, options, request_id)
+        body = {"overrides": _encode_policy(attempt_timeout, retry) or None, "options": options}
+        return _start_operation(self._calls, "deadLetters:redrive", where, body, request_id)
 
     def purge(
         self,
@@ -75,22 +78,11 @@ class DeadLetters:
         **where: Unpack[TaskFilter],
     ) -> Operation:
         """Deletes all matching dead letters."""
-        options = {"dryRun": dry_run, "maxAffected": max_affected}
-        return self._start_operation("purge", where, options, request_id)
+        body = {"options": {"dryRun": dry_run, "maxAffected": max_affected}}
+        return _start_operation(self._calls, "deadLetters:purge", where, body, request_id)
 
     def _path(self, task_id: str) -> str:
         return self._calls.path(f"deadLetters/{escape_id('task_id', task_id)}")
-
-    def _start_operation(
-        self, verb: str, where: TaskFilter, options: Json, request_id: Optional[str]
-    ) -> Operation:
-        if options["maxAffected"] == 0:
-            raise invalid_argument("max_affected", "is 0, which is no limit: give 1 or more")
-        request_id = request_id or new_request_id()
-        options = {**options, "requestId": request_id}
-        body = {"filter": encode_bulk_filter(TaskFilter, where), "options": options}
-        call = Call("POST", self._calls.path(f"deadLetters:{verb}"), body, True, request_id)
-        return decode(Operation, (self._calls.call(call)).get("operation"))
 
 
 class Operations:
@@ -98,6 +90,38 @@ class Operations:
 
     def __init__(self, calls: Calls) -> None:
         self._calls = calls
+
+    def rerun_tasks(
+        self,
+        *,
+        attempt_timeout: Optional[timedelta] = None,
+        retry: Optional[RetryPolicy] = None,
+        dry_run: bool = False,
+        max_affected: Optional[int] = None,
+        per_second: Optional[float] = None,
+        request_id: Optional[str] = None,
+        **where: Unpack[TaskFilter],
+    ) -> Operation:
+        """Runs the matching completed and failed tasks again, as copies with new ids."""
+        options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
+        body = {**_encode_policy(attempt_timeout, retry), "options": options}
+        return _start_operation(self._calls, "tasks:bulkRerun", where, body, request_id)
+
+    def update_task_policy(
+        self,
+        *,
+        attempt_timeout: Optional[timedelta] = None,
+        retry: Optional[RetryPolicy] = None,
+        dry_run: bool = False,
+        max_affected: Optional[int] = None,
+        per_second: Optional[float] = None,
+        request_id: Optional[str] = None,
+        **where: Unpack[TaskFilter],
+    ) -> Operation:
+        """Gives the matching unfinished tasks a new timeout, or the fields that `retry` sets."""
+        options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
+        body = {**_encode_policy(attempt_timeout, retry), "options": options}
+        return _start_operation(self._calls, "tasks:bulkUpdatePolicy", where, body, request_id)
 
     def get(self, operation_id: str) -> Operation:
         """Returns the operation with its progress."""
@@ -123,3 +147,23 @@ class Operations:
 
     def _path(self, operation_id: str) -> str:
         return f"/v1/operations/{escape_id('operation_id', operation_id)}"
+
+
+def _encode_policy(attempt_timeout: Optional[timedelta], retry: Optional[RetryPolicy]) -> Json:
+    fields = {
+        "attemptTimeout": encode(timedelta, attempt_timeout, "attempt_timeout"),
+        "retryPolicy": encode(RetryPolicy, retry, "retry"),
+    }
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def _start_operation(
+    calls: Calls, path: str, where: TaskFilter, body: Json, request_id: Optional[str]
+) -> Operation:
+    if body["options"]["maxAffected"] == 0:
+        raise invalid_argument("max_affected", "is 0, which is no limit: give 1 or more")
+    request_id = request_id or new_request_id()
+    options = {**body["options"], "requestId": request_id}
+    body = {**body, "filter": encode_bulk_filter(TaskFilter, where), "options": options}
+    call = Call("POST", calls.path(path), body, True, request_id)
+    return decode(Operation, (calls.call(call)).get("operation"))

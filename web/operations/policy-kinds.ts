@@ -1,0 +1,39 @@
+// Defines the bulk actions that run finished tasks again, and that change the policy of unfinished
+// ones. Both apply to all tasks that match a filter.
+
+import { schedctl } from '../schedctl.ts'
+import { buildPolicyChange, policyFields, readPolicyOptions } from '../tasks/policy-fields.ts'
+import { type FilterKind, unfinished } from './bulk-kinds.ts'
+
+export const rerun: FilterKind = {
+  verb: 'Rerun',
+  done: 'run again as copies, with new ids and idempotency keys',
+  noun: 'task',
+  states: /COMPLETED|FAILED|CANCELLED|EXPIRED/,
+  groupNote: 'Runs of schedules, and tasks that waited for others, cannot be copied.',
+  fields: policyFields,
+  all: {
+    method: 'OperationService/BulkRerunTasks',
+    path: 'tasks:bulkRerun',
+    note: 'Cancelled and expired tasks are copied only if you have chosen those states.',
+    perSecond: 10,
+    request: (values) => buildPolicyChange(values) ?? {},
+    command: (options, values) =>
+      schedctl('task rerun', [], { ...options, ...readPolicyOptions(values) }),
+  },
+}
+
+export const changePolicy: FilterKind = {
+  verb: 'Set the policy of',
+  done: 'given a new timeout or retry policy',
+  noun: 'task',
+  states: unfinished,
+  fields: policyFields,
+  all: {
+    method: 'OperationService/BulkUpdateTaskPolicy',
+    path: 'tasks:bulkUpdatePolicy',
+    request: (values) => buildPolicyChange(values) ?? {},
+    command: (options, values) =>
+      schedctl('task policy', [], { ...options, ...readPolicyOptions(values) }),
+  },
+}
