@@ -110,6 +110,10 @@ export const rulesSince = {
   attemptsKeepFacts: 13,
   /** A schedule records its last success and its last failure. */
   schedulesKeepOutcomes: 13,
+  /** A retry is checked against its maximum age and its guarantee when it starts (ATTEMPT-7). */
+  retriesAreCheckedAtStart: 13,
+  /** The resume of a schedule that is not paused is remembered, so a repetition ends no pause. */
+  idleResumesAreRemembered: 13,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

@@ -49,7 +49,6 @@ export {
   holdsLeaseOrOrderingKey,
   isTooOld,
   laneOf,
-  hasMissedStartDeadline,
   plainDefinition,
   plainTask,
   retainedUntilMs,
@@ -65,3 +64,4 @@ export * from './dispatch/wait-list.ts'
 export { keepsPause, type PauseTerms } from './pause-rule.ts'
 export { listDependents } from './undo/cancel-marks.ts'
 export { type Head, Turns } from './dispatch/turns.ts'
+export { computeLatestStartMs, isTooLateToStart } from './attempts/start-limits.ts'

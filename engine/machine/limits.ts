@@ -39,6 +39,8 @@ export const limits = {
   budgetUnitBytes: 16 * 1024,
   /** How long a lease outlasts `attemptTimeoutMs` while its session is alive. */
   leaseGraceMs: 10_000,
+  /** A retry that is due just before its maximum age has this long to be dispatched. */
+  retryDispatchMs: 2_000,
   /** How long a task waits for a handler that is still running after its timeout (LEASE-10). */
   overrunMsMax: 5 * 60 * 1_000,
   /**

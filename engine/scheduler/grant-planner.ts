@@ -8,7 +8,7 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
   contentBytes,
   type Machine,
-  hasMissedStartDeadline,
+  isTooLateToStart,
   namespaceOf,
   type TaskRecord,
 } from '#machine'
@@ -166,9 +166,9 @@ export class GrantPlanner {
     const granted: TaskRecord[] = []
     const expired: string[] = []
     for (const task of this.#takeStartable(this.#localLine, slots, asOfMs)) {
-      // This check of the start deadline must match the machine's. A task that the machine refuses
+      // This check must match the machine's. A task that the machine refuses
       // to expire would come back here for ever.
-      if (hasMissedStartDeadline(task, asOfMs)) expired.push(task.key)
+      if (isTooLateToStart(task, asOfMs, machine.level)) expired.push(task.key)
       else granted.push(task)
     }
     // Older versions stored timers without marking those of worker tasks. Such tasks are only

@@ -1,30 +1,43 @@
-// Tracks the start deadlines of tasks that wait for pull workers, and proposes to expire those that
-// no worker took in time. The state machine checks each task again when the entry is applied.
+// Tracks the start deadlines and maximum ages of tasks that wait for pull workers, and proposes to
+// end those that no worker took in time. The state machine checks each task again when the entry is
+// applied.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { dueAtMs, hasMissedStartDeadline, isUnstarted, type TaskRecord } from '#machine'
+import { computeLatestStartMs, isTooLateToStart, type TaskRecord } from '#machine'
 import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 /** Minimum time between two scans for missed start deadlines. */
 export const scanIntervalMs = 250
 /** The maximum number of tasks that one log entry expires. */
 export const missedPerEntryMax = 256
+/** Tasks that no longer wait are forgotten at this count, and then whenever it has doubled. */
+const sweepFrom = 4_096
 
 export class MissedStarts {
   private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
   /** Deadlines on the shard clock, keyed by task key. Each is removed once it has passed. */
   private readonly deadlines = new Map<string, number>()
+  /** No deadline is earlier than this, so no scan is needed until then. */
+  private earliestMs = Infinity
   private scanAtMs = 0
+  private sweepAt = sweepFrom
 
   constructor(options: MissedStarts['options']) {
     this.options = options
   }
 
   note(task: TaskRecord): void {
-    const { key, definition } = task
-    const { startDeadlineMs } = definition
-    if (startDeadlineMs === 0 || !isUnstarted(task)) return
-    this.deadlines.set(key, dueAtMs(definition) + startDeadlineMs)
+    const machine = this.options.machine()
+    const deadlineMs = computeLatestStartMs(task, machine.level)
+    if (deadlineMs === Infinity) return
+    // Nearly every retry has a deadline that is days away, and finds a worker long before it.
+    if (this.deadlines.size >= this.sweepAt) {
+      for (const key of this.deadlines.keys()) {
+        if (machine.heldAt(key) === undefined) this.deadlines.delete(key)
+      }
+      this.sweepAt = Math.max(sweepFrom, 2 * this.deadlines.size)
+    }
+    this.setDeadline(task.key, deadlineMs)
   }
 
   plan(asOfMs: number): WorkPlan | undefined {
@@ -33,6 +46,7 @@ export class MissedStarts {
     if (this.deadlines.size === 0 || nowMs < this.scanAtMs) return undefined
     this.scanAtMs = nowMs + scanIntervalMs
     const { keys, nextMs } = this.scan(asOfMs)
+    this.earliestMs = nextMs ?? Infinity
     if (nextMs !== undefined) {
       wakeAt(clock.wallMs() + Math.max(scanIntervalMs, nextMs - asOfMs + 1))
     }
@@ -42,12 +56,18 @@ export class MissedStarts {
       bytes: keys.length * itemBytes,
       settle: (error) => {
         if (error === undefined) return
-        for (const key of keys) this.deadlines.set(key, asOfMs - 1)
+        for (const key of keys) this.setDeadline(key, asOfMs - 1)
       },
     }
   }
 
+  private setDeadline(key: string, deadlineMs: number): void {
+    this.deadlines.set(key, deadlineMs)
+    this.earliestMs = Math.min(this.earliestMs, deadlineMs)
+  }
+
   private scan(asOfMs: number): { readonly keys: string[]; readonly nextMs: number | undefined } {
+    if (asOfMs < this.earliestMs) return { keys: [], nextMs: this.earliestMs }
     const machine = this.options.machine()
     const keys: string[] = []
     let nextMs: number | undefined
@@ -59,7 +79,7 @@ export class MissedStarts {
       if (keys.length === missedPerEntryMax) return { keys, nextMs: asOfMs }
       this.deadlines.delete(key)
       const task = machine.readTask(key)
-      if (task !== undefined && hasMissedStartDeadline(task, asOfMs)) keys.push(key)
+      if (task !== undefined && isTooLateToStart(task, asOfMs, machine.level)) keys.push(key)
     }
     return { keys, nextMs }
   }

@@ -2,8 +2,9 @@
 // the offers of all shards, so its orders say which priority and fairness key each task comes from.
 
 import type { Holds } from '#engine/catalog/holds'
-import { hasMissedStartDeadline, joinKey, type Machine, type Turns } from '#machine'
+import { isTooLateToStart, joinKey, type Machine, type Turns } from '#machine'
 import type { ShardLimits } from './limits/shard-limits.ts'
+import type { MissedStarts } from './missed-starts.ts'
 import { unreadableLimits, type UnreadableTasks } from './unreadable-tasks.ts'
 import type { RoomHead, WaitingRoom } from './waiting/waiting-room.ts'
 import type { TaskLine, WaitingTask } from './waiting/waiting-tasks.ts'
@@ -17,6 +18,7 @@ export interface TaskPickerOptions {
   readonly machine: Machine
   readonly limits: Pick<ShardLimits, 'waiting' | 'permits'>
   readonly holds: Pick<Holds, 'pausedScopeOf'>
+  readonly starts: Pick<MissedStarts, 'note'>
   readonly unreadable: UnreadableTasks
   /** The shard's own turns, for the gateways before 0.8.0, which leave the choice to it. */
   readonly turns: Turns
@@ -62,8 +64,9 @@ export class TaskPicker {
       const task = oldest?.line.tasks.first()
       if (task === undefined) return undefined
       const record = machine.readTask(task.key)
-      if (record === undefined || hasMissedStartDeadline(record, asOfMs)) {
-        // The task stays on its wait list until MissedStarts expires it.
+      if (record === undefined || isTooLateToStart(record, asOfMs, machine.level)) {
+        // The task stays on its wait list until MissedStarts ends it.
+        if (record !== undefined) this.#options.starts.note(record)
         limits.waiting.remove(task.key)
         continue
       }

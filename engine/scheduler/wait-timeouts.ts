@@ -6,15 +6,15 @@
 //   LIMIT-16. A task that a pause or a limit holds back ends at its start deadline too. Otherwise
 //       its expiry would go unreported, and its schedule would skip later runs, until the task was
 //       released.
+// A retry ends at its maximum age, whatever it waits for (ATTEMPT-7).
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
   ageBeginsMs,
-  dueAtMs,
+  computeLatestStartMs,
   isTooOld,
   isWaitList,
-  hasMissedStartDeadline,
-  isUnstarted,
+  isTooLateToStart,
   type TaskRecord,
   TimingWheel,
 } from '#machine'
@@ -42,9 +42,10 @@ export class WaitTimeouts {
 
   /** Sets the timer for a task that begins to wait in `waitList`. */
   note(task: TaskRecord, waitList: string, asOfMs: number): void {
+    const { level } = this.options.machine()
     const endMs = isWaitList(waitList, 'host')
-      ? computeWaitDeadline(task, asOfMs)
-      : startDeadlineOf(task)
+      ? computeWaitDeadline(task, asOfMs, level)
+      : computeLatestStartMs(task, level)
     if (endMs === Infinity) return
     this.setTimer(task, endMs + 1)
     if (this.wheel.size <= this.sweepAt) return
@@ -59,6 +60,7 @@ export class WaitTimeouts {
       this.options.wakeAt(this.options.clock.wallMs() + nextMs - asOfMs)
       return undefined
     }
+    const { level } = this.options.machine()
     const ended: TaskRecord[] = []
     const notes: string[] = []
     for (let examined = 1; examined <= endsPerEntryMax; examined += 1) {
@@ -69,17 +71,18 @@ export class WaitTimeouts {
       const waitList = this.options.machine().heldAt(row.key)
       if (task === undefined || waitList === undefined) continue
       const trouble = this.hosts.describeOpenBreaker(waitList)
-      if (hasMissedStartDeadline(task, asOfMs) || (trouble && isTooOld(task, asOfMs))) {
+      if (isTooLateToStart(task, asOfMs, level) || (trouble && isTooOld(task, asOfMs))) {
         ended.push(task)
         notes.push(trouble === undefined ? '' : `it waited for ${trouble || 'its host'}`)
         continue
       }
       if (trouble === undefined) continue
-      const endMs = computeWaitDeadline(task, 0)
+      const endMs = computeWaitDeadline(task, 0, level)
       // The timer may be for the start deadline of a task that has started since. Without a maximum
       // age, its retry may wait for ever.
       if (endMs === Infinity) continue
-      this.setTimer(task, endMs >= asOfMs ? endMs + 1 : asOfMs + recheckMs)
+      const recheckAtMs = Math.min(asOfMs + recheckMs, computeLatestStartMs(task, level) + 1)
+      this.setTimer(task, endMs >= asOfMs ? endMs + 1 : recheckAtMs)
     }
     if (ended.length === 0) return undefined
     return {
@@ -96,16 +99,10 @@ export class WaitTimeouts {
   }
 }
 
-function startDeadlineOf(task: TaskRecord): number {
-  const { definition } = task
-  const isUntried = definition.startDeadlineMs > 0 && isUnstarted(task)
-  return isUntried ? dueAtMs(definition) + definition.startDeadlineMs : Infinity
-}
-
 /** Returns the last moment at which the task may still wait for its host, or Infinity. */
-function computeWaitDeadline(task: TaskRecord, asOfMs: number): number {
+function computeWaitDeadline(task: TaskRecord, asOfMs: number, level: number): number {
   const { retry } = task.definition
-  const startMs = startDeadlineOf(task)
+  const startMs = computeLatestStartMs(task, level)
   if (retry.maxAgeMs === 0) return startMs
   const ageMs = ageBeginsMs(task) + retry.maxAgeMs
   return Math.min(startMs, ageMs >= asOfMs ? ageMs : asOfMs + retry.maxAgeMs)

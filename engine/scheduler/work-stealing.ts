@@ -8,7 +8,7 @@ import {
   type Command,
   contentBytes,
   type Machine,
-  hasMissedStartDeadline,
+  isTooLateToStart,
   type TaskRecord,
 } from '#machine'
 import { CallQueue, type PendingCall } from './call-queue.ts'
@@ -111,8 +111,9 @@ export class WorkStealingSource {
     // No scheduler entry is in flight now, so every earlier grant has been applied.
     const held = isInDoubt ? this.options.machine().leasesOf(sessionId) : []
     const standing = held.map(({ number, token }) => ({ task: number, token }))
-    const late = taken.filter((task) => hasMissedStartDeadline(task, asOfMs)).map(({ key }) => key)
-    const granted = taken.filter((task) => !hasMissedStartDeadline(task, asOfMs))
+    const { level } = this.options.machine()
+    const late = taken.filter((task) => isTooLateToStart(task, asOfMs, level)).map(({ key }) => key)
+    const granted = taken.filter((task) => !isTooLateToStart(task, asOfMs, level))
     const commands: Command[] = late.length === 0 ? [] : [{ type: 'ExpireTasks', keys: late }]
     if (granted.length > 0) {
       this.longestTtlMs = Math.max(this.longestTtlMs, ttlMs)

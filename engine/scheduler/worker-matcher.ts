@@ -10,7 +10,7 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import { readTaskView } from '#engine/shard/task-view'
 import {
   type Command,
-  hasMissedStartDeadline,
+  isTooLateToStart,
   isWaitList,
   siblingKey,
   type TaskRecord,
@@ -190,7 +190,7 @@ export class WorkerMatcher {
     if (this.asOfMs === 0 || orders.some(({ picks }) => picks === undefined))
       await this.enqueue(this.steps, undefined, timeoutMs)
     const bytesMax = Math.min(request.bytesMax ?? Infinity, workLimits.answerBytesMax)
-    const parts = { machine: machine(), limits, holds, unreadable, turns }
+    const parts = { machine: machine(), limits, holds, unreadable, turns, starts: this.starts }
     const picker = new TaskPicker({ ...parts, asOfMs: this.asOfMs, bytesMax })
     announcer.isPassingOver = true
     const reservations = orders.map((order) => ({ order, tasks: picker.reserve(order) }))
@@ -314,7 +314,7 @@ export class WorkerMatcher {
     const { waiting, permits } = this.options.limits
     const machine = this.options.machine()
     const task = waiting.find(key) === reserved ? machine.takeTask(key, asOfMs) : undefined
-    if (task !== undefined && hasMissedStartDeadline(task, asOfMs)) this.hold(task)
+    if (task !== undefined && isTooLateToStart(task, asOfMs, machine.level)) this.hold(task)
     else if (task !== undefined) {
       const waitList = this.conditions.admit(task, asOfMs)
       if (waitList === undefined) return task

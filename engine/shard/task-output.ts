@@ -22,6 +22,7 @@ import {
   type TaskRecord,
   timeoutAtMs,
   type VisibleTaskState,
+  unsentKinds,
 } from '#machine'
 import { apiCodec, toJson } from '#proto'
 import { specToWire } from './codec/task-spec.ts'
@@ -259,7 +260,7 @@ export function resultToWire(attempt: AttemptRecord, full: boolean): Output<'Tas
 
 /** Whether a failure of this kind happens before anything reaches the receiver. */
 export function isUndelivered(kind: FailureKind = 'NONE'): boolean {
-  return ['CONNECT', 'DNS', 'TLS', 'BLOCKED', 'CONFIGURATION'].includes(kind)
+  return unsentKinds.includes(kind)
 }
 
 export function outcomeToWire({ outcome, details }: AttemptRecord): Output<'Attempt'>['outcome'] {

@@ -187,6 +187,7 @@ export const machineCommandMutants: readonly Mutant[] = [
     rule: 'updated means updated',
     file: 'engine/machine/tasks/task-commands.ts',
     find: `  changeTask(state, task, task.state, (t) => {
+    keepAge(state, t, definition)
     reviseTask(state, t, definition, command.renewsKey)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     // A retry keeps`,

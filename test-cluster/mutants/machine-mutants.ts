@@ -207,7 +207,7 @@ export const machineMutants: readonly Mutant[] = [
     rule: 'ATTEMPT-1',
     file: 'engine/machine/attempts/grants.ts',
     find:
-      'if (hasMissedStartDeadline(task, state.clockMs)) {\n' +
+      'if (isTooLateToStart(task, state.clockMs, state.level)) {\n' +
       '    expireTask(state, task)\n' +
       '    return false\n' +
       '  }',
@@ -292,16 +292,16 @@ export const machineMutants: readonly Mutant[] = [
     id: 'expired-in-time',
     rule: 'ATTEMPT-1',
     file: 'engine/machine/attempts/grants.ts',
-    find: 'if (task !== undefined && hasMissedStartDeadline(task, state.clockMs)) {',
+    find: 'if (task !== undefined && isTooLateToStart(task, state.clockMs, state.level)) {',
     replace: "if (task?.state === 'PENDING') {",
     effect: 'a task that was moved to a later time ends by its old start deadline',
   },
   {
     id: 'start-deadline-at-retry',
     rule: 'ATTEMPT-1',
-    file: 'engine/machine/tasks/task-rules.ts',
-    find: "startDeadlineMs === 0 || task.state !== 'PENDING'",
-    replace: 'startDeadlineMs === 0',
+    file: 'engine/machine/attempts/start-limits.ts',
+    find: 'if (isUnstarted(task)) {',
+    replace: 'if (isUnstarted(task) || startDeadlineMs > 0) {',
     effect: 'a task that began in time ends when its retry comes after the start deadline',
   },
   {

@@ -17,7 +17,7 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'dead-host-waited-for',
     rule: 'LIMIT-11',
     file: 'engine/scheduler/wait-timeouts.ts',
-    find: 'const startMs = startDeadlineOf(task)',
+    find: 'const startMs = computeLatestStartMs(task, level)',
     replace: 'const startMs = Infinity',
     effect: 'a task that is of no use any more waits on for a host that is dead',
   },

@@ -16,6 +16,7 @@ import { isOutOfTurn } from '../dispatch/ordering-waits.ts'
 import { requeue } from '../dispatch/queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from '../records/records.ts'
 import { findLiveSession } from './sessions.ts'
+import { failIfSentOnce, isTooLateToStart } from './start-limits.ts'
 import { addExtra, changeTask, markEnded, ok, type State } from '../state.ts'
 import { ageBeginsMs, isReady, isTooOld, hasMissedStartDeadline } from '../tasks/task-rules.ts'
 
@@ -43,7 +44,8 @@ function tryGrant(
   if (cancelIfAncestorCancelled(state, task)) return false
   if (cancelIfFailureIsOver(state, task)) return false
   if (failIfInDoubt(state, task)) return false
-  if (hasMissedStartDeadline(task, state.clockMs)) {
+  if (failIfSentOnce(state, task)) return false
+  if (isTooLateToStart(task, state.clockMs, state.level)) {
     expireTask(state, task)
     return false
   }
@@ -91,7 +93,7 @@ export function expireTasks(state: State, command: ExpireTasks): Outcome {
   const expired: number[] = []
   for (const [position, key] of command.keys.entries()) {
     const task = state.tasks.read(key)
-    if (task !== undefined && hasMissedStartDeadline(task, state.clockMs)) {
+    if (task !== undefined && isTooLateToStart(task, state.clockMs, state.level)) {
       expireTask(state, task)
       expired.push(position)
     }
@@ -125,7 +127,9 @@ function endWait(state: State, task: TaskRecord, endNote: string): boolean {
 
 function expireTask(state: State, task: TaskRecord): void {
   if (failIfInDoubt(state, task)) return
-  changeTask(state, task, 'EXPIRED', (t) => markEnded(state, t, 'START_DEADLINE'))
+  if (!hasMissedStartDeadline(task, state.clockMs))
+    changeTask(state, task, 'FAILED', (t) => markEnded(state, t, 'MAX_AGE'))
+  else changeTask(state, task, 'EXPIRED', (t) => markEnded(state, t, 'START_DEADLINE'))
 }
 
 /**

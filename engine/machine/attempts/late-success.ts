@@ -14,6 +14,10 @@ import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
 
 const unknownOutcomes: readonly AttemptOutcome[] = ['LEASE_EXPIRED', 'TIMED_OUT', 'BROKEN_OFF']
 
+export function hasUnknownOutcome({ outcome }: AttemptRecord): boolean {
+  return unknownOutcomes.includes(outcome)
+}
+
 /** Whether the attempt ended with an unknown result, and none has been reported since. */
 export function maySucceedLate({ outcome, details, lateSuccessAtMs }: AttemptRecord): boolean {
   if (lateSuccessAtMs !== undefined || outcome === 'SUCCEEDED') return false

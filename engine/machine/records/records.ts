@@ -124,6 +124,15 @@ export const failureKinds = [
 ] as const
 export type FailureKind = (typeof failureKinds)[number]
 
+/** These failures happen before anything reaches the receiver. */
+export const unsentKinds: readonly FailureKind[] = [
+  'CONNECT',
+  'DNS',
+  'TLS',
+  'BLOCKED',
+  'CONFIGURATION',
+]
+
 /** What an attempt was given, where the task's present definition does not tell (ATTEMPT-5). */
 export interface AttemptFacts {
   readonly dueMs?: number | undefined

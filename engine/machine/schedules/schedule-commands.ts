@@ -313,9 +313,7 @@ export function pauseSchedule(state: State, command: PauseSchedule): Outcome {
   const { reason, by, untilMs, requestHash: hash } = command
   if (isKept && isRuleActive(state, 'longerPausesStay')) {
     // Remember the request, or a retry that arrives after a resume would pause the schedule again.
-    changeSchedule(state, schedule, (s) => {
-      s.requests = withRequest(s.requests, { hash, version: s.version, attempt: 0 })
-    })
+    rememberWithoutChange(state, schedule, hash)
     return ok(schedule.version, true)
   }
   reviseSchedule(state, schedule, hash, (s) => {
@@ -333,6 +331,10 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
   if (schedule === undefined) return notFound
   const refused = checkWritePreconditions(schedule, command)
   if (refused !== undefined || !schedule.paused) {
+    // Remember the request, or a retry that arrives after a pause would end that pause.
+    if (refused === undefined && isRuleActive(state, 'idleResumesAreRemembered')) {
+      rememberWithoutChange(state, schedule, command.requestHash)
+    }
     releaseTakenSchedule(state, command.key)
     return refused ?? ok(schedule.version, true)
   }
@@ -352,6 +354,13 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
   updateScheduleEnd(state, schedule)
   releaseTakenSchedule(state, command.key)
   return ok(schedule.version)
+}
+
+/** Records a request that had nothing to do. The schedule keeps its etag. */
+function rememberWithoutChange(state: State, schedule: ScheduleRecord, hash: number): void {
+  changeSchedule(state, schedule, (s) => {
+    s.requests = withRequest(s.requests, { hash, version: s.version, attempt: 0 })
+  })
 }
 
 function appendPauseSpan(spans: readonly TimeSpan[], span: TimeSpan): TimeSpan[] {

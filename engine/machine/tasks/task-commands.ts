@@ -5,6 +5,7 @@
 import { hasCancelledAncestor, findRemovalBlocker } from '../groups/ancestors.ts'
 import { appendAttempt } from '../attempts/attempt-list.ts'
 import { buildUnreportedAttempt } from '../attempts/attempts.ts'
+import { keepAge } from '../attempts/start-limits.ts'
 import {
   countRedrive,
   hasFailedWaiting,
@@ -279,6 +280,7 @@ function redefine(
   assertDefinition(definition)
   const agesFromMs = nowMs(state)
   changeTask(state, task, task.state, (t) => {
+    keepAge(state, t, definition)
     reviseTask(state, t, definition)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     if (resetsRetries) addExtra(t, { attemptsBefore: t.attemptCount, agesFromMs })
@@ -300,6 +302,7 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
   const moved = dueAtMs(definition) !== dueAtMs(task.definition)
   if (moved && definition.guarantee === 'AT_LEAST_ONCE') markIfMayHaveRunBeforeRestore(state, task)
   changeTask(state, task, task.state, (t) => {
+    keepAge(state, t, definition)
     reviseTask(state, t, definition, command.renewsKey)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     // A retry keeps its time unless the client gives a new one. If an attempt is in flight, the new
@@ -348,7 +351,9 @@ export function runTask(state: State, command: RunTask): Outcome {
     // Move `fireAtMs` as well, so that the task does not start before its own due time. The jitter
     // is dropped with the rest of the wait.
     const fireAtMs = Math.min(t.definition.fireAtMs, atMs)
-    t.definition = withoutJitter({ ...t.definition, fireAtMs })
+    const definition = withoutJitter({ ...t.definition, fireAtMs })
+    keepAge(state, t, definition)
+    t.definition = definition
     t.nextAttemptAtMs = Math.min(t.nextAttemptAtMs, Math.max(atMs, fireAtMs))
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })

@@ -32,7 +32,7 @@ import {
   isWaitList,
   joinKey,
   type Machine,
-  hasMissedStartDeadline,
+  isTooLateToStart,
   namespaceOf,
   parseWaitList,
   siblingKey,
@@ -242,12 +242,12 @@ export class ResourceQueues {
     return {
       types: [this.of.type],
       waitListFor: (task, asOfMs) => {
-        // A task past its start deadline makes no attempt, so it need not wait.
-        const host = hasMissedStartDeadline(task, asOfMs) ? '' : this.hostOf(task)
+        // A task that is too late to start makes no attempt, so it need not wait.
+        const host = isTooLateToStart(task, asOfMs, machine().level) ? '' : this.hostOf(task)
         return host === '' ? undefined : this.findWaitList(task, host, machine())
       },
       acquire: (task, asOfMs) => {
-        if (!hasMissedStartDeadline(task, asOfMs)) this.acquire(task)
+        if (!isTooLateToStart(task, asOfMs, machine().level)) this.acquire(task)
       },
       // These wait lists are released by `release`, which knows the other shards.
       roomAt: () => 0,

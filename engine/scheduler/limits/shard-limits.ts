@@ -8,7 +8,7 @@
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import {
-  hasMissedStartDeadline,
+  isTooLateToStart,
   isWaitList,
   type Machine,
   siblingKey,
@@ -128,17 +128,19 @@ export class ShardLimits {
     return scopes.length > 0 && this.permits?.has(key, scopes) !== true
   }
 
-  /** A task past its start deadline needs no permit, because it makes no attempt. */
+  /** A task that is too late to start needs no permit, because it makes no attempt. */
   readonly condition: StartCondition = {
     types: ['limit'],
     waitListFor: (task, asOfMs) => {
       const scopes = this.view.scopesOfTask(task)
-      if (scopes.length === 0 || hasMissedStartDeadline(task, asOfMs)) return undefined
+      if (scopes.length === 0 || isTooLateToStart(task, asOfMs, this.#options.machine().level))
+        return undefined
       if (this.permits?.has(task.key, scopes) === true) return undefined
       return waitListKey({ type: 'limit', scope: siblingKey(task.key, task.definition.queue) })
     },
     acquire: (task, asOfMs) => {
-      if (hasMissedStartDeadline(task, asOfMs)) this.permits?.release(task.key)
+      if (isTooLateToStart(task, asOfMs, this.#options.machine().level))
+        this.permits?.release(task.key)
       else this.permits?.spend(task.key)
     },
     // Each permit releases its own task.

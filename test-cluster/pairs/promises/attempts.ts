@@ -117,7 +117,7 @@ export const attemptPromises: readonly ManualPromise[] = [
     cites: ['proto/sched/v1/policy.proto', 'How long the task is retried'],
     *judge(h) {
       if (h.c.maxAge === 0) return
-      for (const [run, last, , at] of consecutiveAttempts(h)) {
+      for (const [run, last, next, at] of consecutiveAttempts(h)) {
         if (expectedOutcome(h.c, last) === 'free' || mayBeUnreported(h, last)) continue
         const snoozes = run.deliveries.filter(({ ending }) => ending === 'snooze')
         const ages = [
@@ -127,6 +127,9 @@ export const attemptPromises: readonly ManualPromise[] = [
         const planned = last.until + waitAfter(h, run, at)[0]
         const isYoung = planned <= Math.max(...ages) + h.c.maxAge + slack
         yield [isYoung, `${describeRun(run)} was retried after ${planned}, beyond its age`]
+        // A retry that is due at the very end has two seconds to be dispatched.
+        const isInTime = next.from <= Math.max(...ages) + h.c.maxAge + 2 + slack
+        yield [isInTime, `${describeRun(run)} was held up, and still retried at ${next.from}`]
       }
     },
   },
