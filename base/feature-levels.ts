@@ -114,6 +114,8 @@ export const rulesSince = {
   retriesAreCheckedAtStart: 13,
   /** The resume of a schedule that is not paused is remembered, so a repetition ends no pause. */
   idleResumesAreRemembered: 13,
+  /** A run that waits for its jitter follows the changes of its schedule (SCHEDULE-19). */
+  jitteredRunsFollowSchedule: 13,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

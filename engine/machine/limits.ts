@@ -60,6 +60,11 @@ export const limits = {
    * overlap policy cannot cancel them.
    */
   runsListedMax: 1_000,
+  /** A run that is retried until the next one is due gets a maximum age within these bounds. */
+  runAgeMsMin: 600_000,
+  runAgeMsMax: 3 * 86_400_000,
+  /** A catch-up window of this length always includes the newest missed occurrence. */
+  catchupWindowMsDefault: 86_400_000,
   /**
    * How many redriven runs may wait for other runs of one schedule. Further redrives are refused.
    */

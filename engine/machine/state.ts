@@ -420,6 +420,17 @@ export function removeTask(state: State, task: TaskRecord): void {
   assert(tasks.hasEnded(task), 'only an ended task is removed', () => task.key)
   if (task.lease !== undefined) dropLease(state, task)
   state.observer?.beforeTaskRemoval(task)
+  eraseTask(state, task)
+}
+
+/** Removes a task that is not due yet, without an end, because it may be created again. */
+export function withdrawTask(state: State, task: TaskRecord): void {
+  state.dueCounts.track(task, -1)
+  state.order.remove(tasks.timerOfTask(task))
+  eraseTask(state, task)
+}
+
+function eraseTask(state: State, task: TaskRecord): void {
   // On a Raft follower, a stale timer may have enqueued the task after it ended.
   state.ready.forget(task.key)
   state.tasks.remove(task)

@@ -57,8 +57,8 @@ function parsePolicyWithWaits({
 
 /**
  * Caps the retry age at the shortest gap between a schedule's upcoming times, `timesMs`. This is
- * the default for runs that block later runs. One failing run must not stall a frequent schedule
- * for the usual three days, while a monthly run can still use all three.
+ * the default for manual and backfilled runs that block later runs. The state machine computes the
+ * age of each scheduled run (engine/machine/schedules/run-age.ts).
  */
 export function capRetryAgeAtNextRun(policy: RetryPolicy, timesMs: readonly number[]): RetryPolicy {
   let maxAgeMs = policy.maxAgeMs

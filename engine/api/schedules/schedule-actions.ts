@@ -9,6 +9,8 @@ import { taskToWire } from '#engine/shard/task-output'
 import {
   type Command,
   idOf,
+  chooseSkipReasonAtResume,
+  isOwn,
   lifeOf,
   occurrenceKey,
   previewBufferedRun,
@@ -146,7 +148,10 @@ function countReleasedRuns(
 ): number {
   if (!schedule.paused) return 0
   const life = lifeOf(schedule)
-  const waiting = life.buffer.filter(({ source }) => source === 'SCHEDULE' || source === 'CATCHUP')
+  const resume = { atMs: moment.nowMs, catchUp: times !== undefined }
+  const waiting = life.buffer.filter(
+    (run) => isOwn(run.source) && chooseSkipReasonAtResume(schedule, run, resume) === 'NONE',
+  )
   const runs = times === undefined ? [] : planCatchUpRuns(schedule, times, moment)
   const areOwed = [...waiting, ...runs].some(({ isOwed }) => isOwed === true)
   if (areOwed) return Math.min(waiting.length + runs.length, runsLeft(life))

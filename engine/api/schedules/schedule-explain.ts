@@ -12,6 +12,7 @@ import {
   idOf,
   isBlocked,
   joinKey,
+  findJitterEndMs,
   lifeOf,
   occurrenceKey,
   type ScheduleLife,
@@ -322,6 +323,7 @@ function explainState(
   const life = lifeOf(schedule)
   const { evaluator } = times
   const nextNominalMs = findNextRunnableMs(schedule, times)
+  const jitterEndMs = findJitterEndMs(life, nowMs)
   const findings: Explanation[] = []
   if (life.isExhausted) {
     const left = life.runningCount + life.buffer.length
@@ -339,6 +341,8 @@ function explainState(
     const why = reason === '' ? '' : `: ${reason}`
     const how = untilMs === 0 ? '; it has to be resumed' : `; it resumes at ${iso(untilMs)}`
     findings.push(buildExplanation('PAUSED', `it is paused${who}${why}${how}`, life.pause.atMs))
+  } else if (jitterEndMs < (nextNominalMs || Infinity)) {
+    findings.push(buildExplanation('NEXT', `it runs next at ${iso(jitterEndMs)}`, jitterEndMs))
   } else if (life.awaitsEnd && nextNominalMs === 0) {
     findings.push(
       buildExplanation(

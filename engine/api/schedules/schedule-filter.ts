@@ -26,7 +26,7 @@ export function compileScheduleFilter(context: TimesContext, v: Violations, filt
     checks.push((one) => rowMatches(ofRows, buildScheduleRow(one)))
   if (fromMs !== undefined || untilMs !== undefined) {
     checks.push((schedule) => {
-      const nextMs = nextRunMs(schedule, tryCompileTimes(context, schedule))
+      const nextMs = nextRunMs(schedule, tryCompileTimes(context, schedule), nowMs)
       return nextMs !== 0 && nextMs >= (fromMs ?? 0) && nextMs < (untilMs ?? Infinity)
     })
   }

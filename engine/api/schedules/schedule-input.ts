@@ -130,7 +130,10 @@ export async function checkSchedule(
     stored,
     template: { ...template, fireAtMs: 0, retry },
     skippedSpec: encodeSpec({ ...content, payload: noBytes, metadata: {} }),
-    policy: buildSchedulePolicy(message, callbacks, times.evaluator.followsRuns),
+    policy: {
+      ...buildSchedulePolicy(message, callbacks, times.evaluator.followsRuns),
+      ...(isOpen && { retriesUntilNextRun: true }),
+    },
     times,
     jobWarnings: disputeWarnings(templatePath, own),
   }

@@ -9,6 +9,7 @@ import { decodeSchedule, type ScheduleMessage } from '#engine/shard/codec/schedu
 import { specToWire } from '#engine/shard/codec/task-spec'
 import { formatEtag, visibleState } from '#engine/shard/task-output'
 import {
+  findJitterEndMs,
   idOf,
   lifeOf,
   occurrenceKey,
@@ -60,7 +61,7 @@ export function scheduleToWire(schedule: ScheduleRecord, view: ScheduleView): Ou
     updateTime: toTimestamp(schedule.updatedAtMs),
     pause: pause === undefined ? null : pauseToWire(pause),
     nextTimes: nextTimes(schedule, view).flatMap((ms) => toTimestamp(ms) ?? []),
-    nextRunTime: toTimestamp(nextRunMs(schedule, view.times)),
+    nextRunTime: toTimestamp(nextRunMs(schedule, view.times, view.clockMs)),
     lastNominalTime: toTimestamp(schedule.lastNominalMs),
     lastTaskId: life.lastTaskMs === 0 ? '' : runId(life.lastTaskMs),
     lastTaskState: `TASK_STATE_${lastState ?? 'UNSPECIFIED'}`,
@@ -155,9 +156,24 @@ export function findNextRunnableMs(
   return nextMs
 }
 
-export function nextRunMs(schedule: ScheduleRecord, times: ScheduleTimes | undefined): number {
+/** Returns when the next run is due, or 0. That may be a run which waits for its jitter already. */
+export function nextRunMs(
+  schedule: ScheduleRecord,
+  times: ScheduleTimes | undefined,
+  nowMs: number,
+): number {
+  if (schedule.paused) return 0
+  const plannedMs = computeNextOccurrenceDueMs(schedule, times) || Infinity
+  const firstMs = Math.min(plannedMs, findJitterEndMs(lifeOf(schedule), nowMs))
+  return firstMs === Infinity ? 0 : firstMs
+}
+
+function computeNextOccurrenceDueMs(
+  schedule: ScheduleRecord,
+  times: ScheduleTimes | undefined,
+): number {
   const nextNominalMs = findNextRunnableMs(schedule, times)
-  if (schedule.paused || nextNominalMs === 0) return 0
+  if (nextNominalMs === 0) return 0
   const jitter = times?.stored.jitter
   // Random jitter is not known in advance, so it is left out.
   if (times === undefined || jitter?.isRandom === true) return nextNominalMs

@@ -228,7 +228,9 @@ function sortKey({ context }: ScheduleQuery, { by }: Order, schedule: ScheduleRe
   if (by !== 'next_run_time')
     return formatPageToken({ rank: computeRank(by, buildScheduleRow(schedule)), key })
   // Schedules without a next run come last.
-  const rank = nextRunMs(schedule, tryCompileTimes(context, schedule)) || Number.MAX_SAFE_INTEGER
+  const rank =
+    nextRunMs(schedule, tryCompileTimes(context, schedule), context.clock.wallMs()) ||
+    Number.MAX_SAFE_INTEGER
   return formatPageToken({ rank, key })
 }
 

@@ -314,7 +314,9 @@ async function tryUpdate(
   v.check()
   const subject = { ...read, before: schedule, nowMs: context.clock.wallMs() }
   const checked = await checkSchedule(context, subject, merged, call)
-  const ofRuns = update.updatePendingTasks ? [] : warnOfOldTarget(schedule, checked.template)
+  const ofRuns = update.updatePendingTasks
+    ? []
+    : warnOfOldTarget(schedule, checked.template, subject.nowMs)
   const ofJob = warnOfReplacedJob(context.view, schedule, checked.template)
   const nowMs = context.clock.wallMs()
   const isSameSpec = hasSameTimes(schedule, checked)

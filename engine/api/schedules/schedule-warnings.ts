@@ -72,8 +72,14 @@ export function warnOfSkippedPause(
  * Warns that unfinished runs keep their old target after an update. If that target was wrong, such
  * a run may never end, and then blocks the runs that have the corrected target.
  */
-export function warnOfOldTarget(schedule: ScheduleRecord, template: TaskDefinition): Warning[] {
-  const count = schedule.life?.runningCount ?? 0
+export function warnOfOldTarget(
+  schedule: ScheduleRecord,
+  template: TaskDefinition,
+  nowMs: number,
+): Warning[] {
+  const { runningCount = 0, jittered = [] } = schedule.life ?? {}
+  // Runs that wait for their jitter take the new template anyway.
+  const count = runningCount - jittered.filter(({ fireAtMs }) => fireAtMs > nowMs).length
   const whereOf = ({ queue, spec }: TaskDefinition) => [queue, decodeSpec(spec).target]
   if (count === 0 || isDeepStrictEqual(whereOf(schedule.template), whereOf(template))) return []
   const message =

@@ -45,6 +45,8 @@ export interface SchedulePolicy {
   /** True if some of the schedule's times are counted from the end of the previous run. */
   readonly followsRuns: boolean
   readonly callbacks: readonly ScheduleCallback[]
+  /** True if each scheduled run gets its own maximum age, and not the template's (run-age.ts). */
+  readonly retriesUntilNextRun?: boolean | undefined
 }
 
 /** Fires after `failures` consecutive failed runs, or on the first success after them. */
@@ -96,6 +98,14 @@ export interface BufferedRun {
   readonly isOwed?: boolean | undefined
   /** True for a failed run that was redriven, and so already has a task record (SCHEDULE-13). */
   readonly isRedriven?: boolean | undefined
+}
+
+/** A run whose task was created before its jitter had passed (SCHEDULE-19). */
+export interface JitteredRun {
+  readonly nominalMs: number
+  readonly fireAtMs: number
+  /** If the task has another version, a client has edited this run, and it keeps that edit. */
+  readonly version: number
 }
 
 /** A schedule's newest occurrence at the moment when its times were changed (SCHEDULE-17). */
@@ -190,6 +200,8 @@ export interface ScheduleLife {
   readonly lastFailure?: RunOutcome | undefined
   /** The number of runs that completed after a redrive. `counts` has only each run's first end. */
   readonly recoveredCount?: number | undefined
+  /** The unfinished runs that began with a wait for their jitter, at most `runsListedMax`. */
+  readonly jittered?: readonly JitteredRun[] | undefined
 }
 
 /** A recurring definition. Its tasks are `<key>@<nominal time>` on the same shard. */
@@ -285,4 +297,13 @@ function deriveLegacyLife(schedule: ScheduleRecord): ScheduleLife {
     counts: { ...noCounts, runs: firedCount, ownRuns: firedCount },
     lastTaskMs: lastNominalMs,
   }
+}
+
+export function hasReachedRunsMax({ policy, counts }: ScheduleLife): boolean {
+  return policy.runsMax > 0 && counts.ownRuns >= policy.runsMax
+}
+
+/** A schedule's own runs are those that no client has triggered or backfilled. */
+export function isOwn(source: RunSource): boolean {
+  return source === 'SCHEDULE' || source === 'CATCHUP'
 }

@@ -34,11 +34,19 @@ import { isContentInDoubt, reviseTask } from '../tasks/revisions.ts'
 import { isRuleActive } from '../level.ts'
 import { keepsPause } from '../pause-rule.ts'
 import { limits } from '../limits.ts'
+import {
+  chooseSkipReasonAtResume,
+  updateJitteredRuns,
+  withdrawJitteredRuns,
+} from './jittered-runs.ts'
+import { buildRunDefinition } from './run-age.ts'
 import { occurrenceKey } from './occurrence-name.ts'
-import type { ReservationRecord, TaskDefinition, TaskRecord } from '../records/records.ts'
+import type { ReservationRecord, TaskRecord } from '../records/records.ts'
 import { updateScheduleLife, startRedrivenRun } from './run-slots.ts'
 import {
   freshLife,
+  hasReachedRunsMax,
+  isOwn,
   lifeOf,
   type ScheduleLife,
   type ScheduleRecord,
@@ -48,8 +56,8 @@ import {
   startBufferedRuns,
   markExhausted,
   followsHeldRun,
-  isOwn,
-  hasReachedRunsMax,
+  leaveBuffer,
+  restartOverlappingRuns,
   offerRun,
   reviseSchedule,
   updateScheduleEnd,
@@ -106,10 +114,11 @@ function isCurrent(schedule: ScheduleRecord, step: ScheduleStep): boolean {
 function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): void {
   let lastNominalMs = schedule.lastNominalMs
   if (step.isHeld === true) updateScheduleLife(state, schedule, { heldUntilMs: step.settledMs })
-  for (const item of step.items) {
+  for (const [at, item] of step.items.entries()) {
     if (lifeOf(schedule).isExhausted) break
     if (item.type === 'run') lastNominalMs = item.nominalMs
     else if (countsAsOccurrence(state, item)) lastNominalMs = item.lastMs
+    if (item.type === 'run') noteFollowingRun(state, schedule, step, at)
     if (item.type === 'skip') skip(state, schedule, item)
     else offerItem(state, schedule, item)
     // Process ended runs after each item, so that the result does not depend on how the leader
@@ -123,6 +132,20 @@ function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): 
     s.life = { ...life, ...computeLifeAfterStep(state, life, step) }
   })
   updateScheduleEnd(state, schedule)
+}
+
+/** Moves the next time beyond a step's item, because its run's maximum age depends on that time. */
+function noteFollowingRun(
+  state: State,
+  schedule: ScheduleRecord,
+  step: ScheduleStep,
+  at: number,
+): void {
+  if (lifeOf(schedule).policy.retriesUntilNextRun !== true) return
+  const following = step.items.slice(at + 1).find((item) => item.type === 'run')
+  changeSchedule(state, schedule, (s) => {
+    s.nextNominalMs = following?.nominalMs ?? step.nextNominalMs
+  })
 }
 
 /**
@@ -248,7 +271,10 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
   if (hasReachedRunsMax(lifeOf(schedule)) && isRuleActive(state, 'loweredMaximumEndsBuffer')) {
     markExhausted(state, schedule)
   }
-  const changed = command.updatesRuns ? updateRuns(state, schedule, template) : noRuns
+  const changed = command.updatesRuns ? updateRuns(state, schedule) : noRuns
+  updateJitteredRuns(state, schedule, command.updatesRuns)
+  // The update's step may have started an occurrence from just before the pause.
+  if (schedule.paused) withdrawJitteredRuns(state, schedule)
   startBufferedRuns(state, schedule)
   updateScheduleEnd(state, schedule)
   return { ...ok(schedule.version), ...changed }
@@ -268,7 +294,7 @@ interface Changed {
  * Gives the new template to unfinished scheduled and catch-up runs. An attempt in flight keeps the
  * old template.
  */
-function updateRuns(state: State, schedule: ScheduleRecord, template: TaskDefinition): Changed {
+function updateRuns(state: State, schedule: ScheduleRecord): Changed {
   let changed: Changed = noRuns
   for (const task of listUnfinishedRuns(state, schedule)) {
     if (!isOwn(task.origin?.run?.source ?? 'MANUAL')) continue
@@ -277,7 +303,8 @@ function updateRuns(state: State, schedule: ScheduleRecord, template: TaskDefini
     const mayBeRetried = task.definition.guarantee === 'AT_LEAST_ONCE'
     if (!isWaiting(task) && !(mayBeRetried && isRuleActive(state, 'retriesTakeTemplate'))) continue
     const { fireAtMs } = task.definition
-    changeTask(state, task, task.state, (t) => reviseTask(state, t, { ...template, fireAtMs }))
+    const definition = buildRunDefinition(schedule, task.origin?.nominalMs ?? fireAtMs, fireAtMs)
+    changeTask(state, task, task.state, (t) => reviseTask(state, t, definition))
     if (isWaiting(task) && isContentInDoubt(task)) changed = { doubtfulTask: task.key, ...changed }
     changed = { ...changed, changedCount: changed.changedCount + 1 }
   }
@@ -323,6 +350,10 @@ export function pauseSchedule(state: State, command: PauseSchedule): Outcome {
     s.paused = true
     s.life = { ...life, pause: { reason, by, atMs, untilMs } }
   })
+  if (lifeOf(schedule).jittered !== undefined) {
+    withdrawJitteredRuns(state, schedule)
+    startBufferedRuns(state, schedule)
+  }
   return ok(schedule.version)
 }
 
@@ -339,6 +370,8 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
     return refused ?? ok(schedule.version, true)
   }
   const { atMs, catchUp, isManual, requestHash: hash } = command
+  if (isRuleActive(state, 'jitteredRunsFollowSchedule'))
+    resumeJitteredRuns(state, schedule, command)
   reviseSchedule(state, schedule, hash, (s) => {
     const life = lifeOf(s)
     const span = { fromMs: life.pause?.atMs ?? atMs, untilMs: atMs }
@@ -354,6 +387,18 @@ export function resumeSchedule(state: State, command: ResumeSchedule): Outcome {
   updateScheduleEnd(state, schedule)
   releaseTakenSchedule(state, command.key)
   return ok(schedule.version)
+}
+
+/** Decides the runs that the ending pause has taken back (SCHEDULE-19). */
+function resumeJitteredRuns(state: State, schedule: ScheduleRecord, command: ResumeSchedule): void {
+  for (const run of lifeOf(schedule).buffer) {
+    const reason = chooseSkipReasonAtResume(schedule, run, command)
+    if (reason === 'NONE') continue
+    const span = { firstMs: run.nominalMs, lastMs: run.nominalMs, count: 1 }
+    leaveBuffer(state, schedule, run.nominalMs)
+    skip(state, schedule, { type: 'skip', ...span, reason, isMissed: reason !== 'PAUSED' })
+  }
+  restartOverlappingRuns(state, schedule)
 }
 
 /** Records a request that had nothing to do. The schedule keeps its etag. */
@@ -372,8 +417,8 @@ function appendPauseSpan(spans: readonly TimeSpan[], span: TimeSpan): TimeSpan[]
 }
 
 /**
- * Removes a schedule and skips its buffered runs. Existing tasks stay, unless the command cancels
- * them.
+ * Removes a schedule and skips the runs that are buffered or wait for their jitter. Other tasks
+ * stay, unless the command cancels them.
  */
 export function removeScheduleRecord(state: State, command: RemoveSchedule): Outcome {
   const { key, expectedVersion, cancelsRuns, requestHash: hash, memoryMs } = command
@@ -387,6 +432,7 @@ export function removeScheduleRecord(state: State, command: RemoveSchedule): Out
     releaseTakenSchedule(state, key)
     return refused
   }
+  if (!cancelsRuns) withdrawJitteredRuns(state, schedule)
   const { buffer } = lifeOf(schedule)
   const runs = listUnfinishedRuns(state, schedule)
   updateScheduleLife(state, schedule, { buffer: [] })

@@ -23,6 +23,8 @@ import { buildOutcomeChange } from './run-outcomes.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { hasFailedInDoubt, isRunInDoubt } from '../tasks/lost-period.ts'
+import { hasJitter, listIfJittered, unlistJittered, withdrawJitteredRuns } from './jittered-runs.ts'
+import { buildRunDefinition } from './run-age.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import {
   type RunOrigin,
@@ -41,6 +43,8 @@ import {
 } from './run-slots.ts'
 import {
   type BufferedRun,
+  hasReachedRunsMax,
+  isOwn,
   lifeOf,
   type OverlapPolicy,
   type ScheduleLife,
@@ -203,7 +207,10 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
   const fireAtMs = isInDoubt ? run.fireAtMs : chooseStartTime(state, definition, run)
   insertTask(state, {
     key,
-    definition: { ...definition, fireAtMs },
+    definition:
+      isOwn(source) && run.definition === undefined
+        ? buildRunDefinition(schedule, nominalMs, fireAtMs, fireAtMs - run.fireAtMs)
+        : { ...definition, fireAtMs },
     requests: [],
     origin: buildOrigin(schedule, nominalMs, { source, missedCount, firstMissedMs }),
   })
@@ -214,6 +221,7 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
     s.firedCount += 1
     s.life = {
       ...life,
+      ...listIfJittered(state, life, run),
       runs: [...life.runs, nominalMs].slice(-limits.runsListedMax),
       runningCount: life.runningCount + 1,
       counts: {
@@ -385,7 +393,7 @@ export function handleRunEnded(state: State, task: TaskRecord): void {
   updateScheduleEnd(state, schedule)
 }
 
-function leaveBuffer(state: State, schedule: ScheduleRecord, nominalMs: number): void {
+export function leaveBuffer(state: State, schedule: ScheduleRecord, nominalMs: number): void {
   removeFromBuffer(state, schedule, nominalMs)
   // If the schedule's interval counts from the end of a run, this may have been the only run that
   // it was waiting for. Make the leader evaluate the schedule again.
@@ -411,6 +419,7 @@ function computeLifeAfterRun(
   const done = task.state === 'COMPLETED'
   const failed = task.state === 'FAILED'
   return {
+    ...unlistJittered(life, nominalMs),
     runs: life.runs.filter((run) => run !== nominalMs),
     runningCount: life.runningCount - 1,
     lastEndMs: Math.max(state.clockMs, life.lastEndMs + 1),
@@ -441,6 +450,7 @@ function pauseAfterFailures(state: State, schedule: ScheduleRecord, task: TaskRe
     s.paused = true
     s.life = { ...lifeOf(s), pause: { reason, by: 'auto', atMs, untilMs } }
   })
+  withdrawJitteredRuns(state, schedule)
 }
 
 function notifyScheduleEvents(state: State, schedule: ScheduleRecord, task: TaskRecord): void {
@@ -476,6 +486,15 @@ export function startBufferedRuns(state: State, schedule: ScheduleRecord): void 
   }
 }
 
+/** Starts the runs that a pause has taken back, if the overlap policy lets all run at once. */
+export function restartOverlappingRuns(state: State, schedule: ScheduleRecord): void {
+  const { policy, buffer: waiting } = lifeOf(schedule)
+  for (const run of policy.overlap === 'ALLOW_ALL' ? waiting.filter(hasJitter) : []) {
+    removeFromBuffer(state, schedule, run.nominalMs)
+    if (canCreateRun(state, schedule, run)) startRun(state, schedule, run)
+  }
+}
+
 /** Sets or clears `endedAtMs`: a schedule has ended when it is exhausted and no run is left. */
 export function updateScheduleEnd(state: State, schedule: ScheduleRecord): void {
   const { isExhausted, endedAtMs, runningCount, buffer: waiting } = lifeOf(schedule)
@@ -484,12 +503,4 @@ export function updateScheduleEnd(state: State, schedule: ScheduleRecord): void 
   updateScheduleLife(state, schedule, {
     endedAtMs: isOver ? Math.max(state.clockMs, state.atMs, 1) : 0,
   })
-}
-
-export function hasReachedRunsMax({ policy, counts }: ScheduleLife): boolean {
-  return policy.runsMax > 0 && counts.ownRuns >= policy.runsMax
-}
-
-export function isOwn(source: RunSource): boolean {
-  return source === 'SCHEDULE' || source === 'CATCHUP'
 }

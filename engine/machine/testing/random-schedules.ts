@@ -111,6 +111,7 @@ function randomPolicy(prng: Prng): SchedulePolicy {
     pauseAfterFailures: prng.pick([0, 1, 2]),
     resumeAfterMs: prng.pick([0, 300]),
     deleteAfterMs: prng.pick([undefined, 0, 500]),
+    retriesUntilNextRun: true,
     followsRuns: prng.range(0, 2) === 0,
     callbacks: [],
   }
@@ -124,7 +125,8 @@ export function randomStep(prng: Prng, leader: Machine, schedule: ScheduleRecord
     if (prng.range(0, 3) > 0) {
       const source = prng.pick(['SCHEDULE', 'CATCHUP'] as const)
       const owed = source === 'CATCHUP' && left % 2 === 0 ? { isOwed: true } : {}
-      items.push({ type: 'run', nominalMs: timeMs, fireAtMs: timeMs + 3, source, ...owed })
+      const fireAtMs = timeMs + (timeMs % 3 === 0 ? 20_000 : 3)
+      items.push({ type: 'run', nominalMs: timeMs, fireAtMs, source, ...owed })
     } else {
       const count = prng.pick([1, 1, 20])
       const reason = prng.pick(['PAUSED', 'CATCHUP_POLICY', 'DST_GAP'] as const)

@@ -4,6 +4,7 @@ import {
   type Backlog,
   type BufferedRun,
   catchupModes,
+  type JitteredRun,
   type LastOccurrence,
   overlapPolicies,
   type RunOrigin,
@@ -68,7 +69,7 @@ const scheduleCallback: Codec<ScheduleCallback> = {
   },
 }
 
-export const policy = recordLayout<SchedulePolicy>(13, {
+export const policy = recordLayout<SchedulePolicy>(14, {
   overlap,
   concurrentRunsMax: number,
   bufferMax: number,
@@ -82,6 +83,7 @@ export const policy = recordLayout<SchedulePolicy>(13, {
   deleteAfterMs: orNone(number, -1),
   followsRuns: flag,
   callbacks: listOf(scheduleCallback),
+  retriesUntilNextRun: optional(flag, { since: 13, isDroppable: true }),
 })
 
 /**
@@ -117,6 +119,12 @@ const bufferedRun = recordLayout<BufferedRun>(8, {
   isRedriven: optional(flag, { since: 11 }),
 })
 
+const jitteredRun = recordLayout<JitteredRun>(3, {
+  nominalMs: number,
+  fireAtMs: number,
+  version: number,
+})
+
 const counts = recordLayout<ScheduleCounts>(7, {
   runs: number,
   ownRuns: number,
@@ -138,7 +146,7 @@ const runOutcome = recordLayout<RunOutcome>(3, {
   error: text,
 })
 
-export const life = recordLayout<ScheduleLife>(28, {
+export const life = recordLayout<ScheduleLife>(29, {
   policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
@@ -167,6 +175,7 @@ export const life = recordLayout<ScheduleLife>(28, {
   lastSuccess: optional(runOutcome, { since: 13 }),
   lastFailure: optional(runOutcome, { since: 13 }),
   recoveredCount: optional(number, { since: 13 }),
+  jittered: optional(listOf(jitteredRun), { since: 13 }),
 })
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>

@@ -69,6 +69,7 @@ function arbitraryPolicy(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary
     resumeAfterMs: natural,
     deleteAfterMs: orUndefined(natural),
     followsRuns: flag,
+    retriesUntilNextRun: maybe(yes),
     callbacks: list(
       complete({
         events: list(fc.constantFrom('CONSECUTIVE_FAILURES' as const, 'RECOVERY' as const)),
@@ -124,6 +125,7 @@ export function arbitraryLife(
     toldFailures: flag,
     lastTaskMs: natural,
     triggers: list(complete({ hash: natural, nominalMs: natural })),
+    jittered: maybe(list(complete({ nominalMs: natural, fireAtMs: natural, version: natural }))),
     stopping: maybe(list(list(natural))),
     heldUntilMs: maybe(natural),
     lastOccurrence: maybe(complete({ nominalMs: natural, localMs: natural })),

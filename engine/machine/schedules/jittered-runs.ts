@@ -1,0 +1,145 @@
+// A run becomes a task at its nominal time, but its jitter can delay it by up to a day. For users
+// it has not happened until then: a customer who pauses a subscription must not be charged.
+//   SCHEDULE-19. A run that waits for its jitter follows its schedule. An update gives it the new
+//       template. A pause or a deletion takes its task back and puts the run into the buffer, where
+//       it waits for the resume or is skipped.
+
+import { isRuleActive } from '../level.ts'
+import { limits } from '../limits.ts'
+import type { SkipReason, TaskRecord } from '../records/records.ts'
+import {
+  type BufferedRun,
+  hasReachedRunsMax,
+  isOwn,
+  type JitteredRun,
+  lifeOf,
+  type ScheduleLife,
+  type ScheduleRecord,
+} from '../records/schedule-records.ts'
+import { changeSchedule, changeTask, type State, withdrawTask } from '../state.ts'
+import { occurrenceKey } from './occurrence-name.ts'
+import { buildRunDefinition } from './run-age.ts'
+import { updateScheduleLife } from './run-slots.ts'
+
+export function hasJitter({ source, nominalMs, fireAtMs }: BufferedRun): boolean {
+  return isOwn(source) && fireAtMs > nominalMs
+}
+
+/** Returns the change that lists a starting run, if it has to wait for its jitter. */
+export function listIfJittered(
+  state: State,
+  life: ScheduleLife,
+  run: BufferedRun,
+): Partial<ScheduleLife> {
+  const { nominalMs, fireAtMs, definition } = run
+  if (!hasJitter(run) || fireAtMs <= state.clockMs) return {}
+  if (!isRuleActive(state, 'jitteredRunsFollowSchedule')) return {}
+  const entry = { nominalMs, fireAtMs, version: definition === undefined ? 1 : 0 }
+  return { jittered: [...(life.jittered ?? []), entry].slice(-limits.runsListedMax) }
+}
+
+/** Returns the change that takes a run off that list. */
+export function unlistJittered(
+  { jittered }: ScheduleLife,
+  nominalMs?: number,
+): Partial<ScheduleLife> {
+  if (jittered === undefined) return {}
+  return { jittered: jittered.filter((run) => run.nominalMs !== nominalMs) }
+}
+
+/** Reads the run's task, unless it is due or a client has given it a time of its own. */
+function readIfWaiting(
+  state: State,
+  { key }: ScheduleRecord,
+  run: JitteredRun,
+): TaskRecord | undefined {
+  if (run.fireAtMs <= state.clockMs) return undefined
+  const task = state.tasks.read(occurrenceKey(key, run.nominalMs))
+  const isUntried = task?.state === 'PENDING' && task.attemptCount === 0
+  return isUntried && !task.extra?.family && task.nextAttemptAtMs === run.fireAtMs
+    ? task
+    : undefined
+}
+
+/**
+ * Gives the schedule's new template to the waiting runs. If `areAllUpdated`, the caller has just
+ * given it to every run, including the edited ones.
+ */
+export function updateJitteredRuns(
+  state: State,
+  schedule: ScheduleRecord,
+  areAllUpdated: boolean,
+): void {
+  const jittered = lifeOf(schedule).jittered?.map((run) => {
+    const task = readIfWaiting(state, schedule, run)
+    if (task === undefined || (task.version !== run.version && !areAllUpdated)) return run
+    if (!areAllUpdated) {
+      changeTask(state, task, 'PENDING', (t) => {
+        t.definition = buildRunDefinition(schedule, run.nominalMs, run.fireAtMs)
+      })
+    }
+    return { ...run, version: task.version }
+  })
+  if (jittered !== undefined) updateScheduleLife(state, schedule, { jittered })
+}
+
+/** Moves the waiting runs to the front of the buffer, as if they had never started. */
+export function withdrawJitteredRuns(state: State, schedule: ScheduleRecord): void {
+  for (const entry of lifeOf(schedule).jittered?.toReversed() ?? []) {
+    const task = readIfWaiting(state, schedule, entry)
+    if (task?.origin?.run === undefined) continue
+    const { nominalMs, fireAtMs, version } = entry
+    const { source, missedCount, firstMissedMs } = task.origin.run
+    const edit = task.version !== version && { definition: task.definition }
+    withdrawTask(state, task)
+    changeSchedule(state, schedule, (s) => {
+      const life = lifeOf(s)
+      const { counts } = life
+      s.firedCount -= 1
+      s.life = {
+        ...life,
+        ...unlistJittered(life, nominalMs),
+        buffer: [
+          { nominalMs, fireAtMs, source, missedCount, firstMissedMs, ...edit },
+          ...life.buffer,
+        ],
+        runs: life.runs.filter((ms) => ms !== nominalMs),
+        runningCount: life.runningCount - 1,
+        counts: { ...counts, runs: counts.runs - 1, ownRuns: counts.ownRuns - 1 },
+      }
+      // This was the last run that `runsMax` allows. If it is skipped, another must take its place.
+      if (hasReachedRunsMax(life) && !hasReachedRunsMax(s.life)) {
+        s.life = { ...s.life, isExhausted: false, lookAtMs: Math.max(state.clockMs, 1) }
+      }
+    })
+  }
+}
+
+/**
+ * Returns why a resume skips a buffered run of this paused schedule, or NONE. A run whose jitter
+ * ended during the pause is treated like the other occurrences of the pause.
+ */
+export function chooseSkipReasonAtResume(
+  schedule: ScheduleRecord,
+  run: BufferedRun,
+  { atMs, catchUp }: { readonly atMs: number; readonly catchUp: boolean },
+): SkipReason {
+  const { pause, policy } = lifeOf(schedule)
+  const lateMs = atMs - run.fireAtMs
+  if (!hasJitter(run) || lateMs <= 0 || run.fireAtMs < (pause?.atMs ?? atMs)) return 'NONE'
+  if (!catchUp) return 'PAUSED'
+  if (lateMs <= policy.graceMs) return 'NONE'
+  const isNewest = schedule.nextNominalMs === 0 || schedule.nextNominalMs > atMs
+  const hasWindow = !isNewest || policy.catchupWindowMs !== limits.catchupWindowMsDefault
+  if (hasWindow && lateMs > policy.catchupWindowMs) return 'CATCHUP_WINDOW'
+  const isWanted = policy.catchup === 'ALL' || (policy.catchup === 'ONCE' && isNewest)
+  return isWanted ? 'NONE' : 'CATCHUP_POLICY'
+}
+
+/** Finds the earliest time after `nowMs` at which the jitter of a run ends, or Infinity. */
+export function findJitterEndMs({ jittered = [], buffer }: ScheduleLife, nowMs: number): number {
+  return [...jittered, ...buffer.filter(hasJitter)].reduce(
+    (firstMs, { fireAtMs }) => (fireAtMs > nowMs ? Math.min(firstMs, fireAtMs) : firstMs),
+    Infinity,
+  )
+}
