@@ -170,6 +170,8 @@ export const shardsSince = {
   reruns: 13,
   /** Overrides and a bulk operation change the timeout and the retry policy of tasks. */
   policyChanges: 13,
+  /** A coordinator stores the buckets of slow rates in its shard (LIMIT-22). */
+  storedBuckets: 13,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

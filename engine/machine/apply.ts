@@ -11,6 +11,7 @@ import { mix } from './state-hash.ts'
 import { processEndedTasks } from './tasks/task-ends.ts'
 import { endWaits, expireTasks, grantLeases } from './attempts/grants.ts'
 import { addChildren, createGroup } from './groups/group-commands.ts'
+import { storeBuckets } from './dispatch/stored-buckets.ts'
 import { raiseLevel } from './level.ts'
 import type { EntryPosition } from './machine.ts'
 import {
@@ -137,6 +138,8 @@ function applyCommand(state: State, command: Command): Outcome {
       return expireTasks(state, command)
     case 'EndWaits':
       return endWaits(state, command)
+    case 'StoreBuckets':
+      return storeBuckets(state, command)
     case 'RaiseLevel':
       return raiseLevel(state, command)
     case 'CompleteAttempts':

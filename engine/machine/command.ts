@@ -492,6 +492,12 @@ export interface RemoveSchedule extends Removal {
   readonly cancelsRuns: boolean
 }
 
+/** The coordinator of a namespace's limits stores its slow token buckets (LIMIT-22). */
+export interface StoreBuckets {
+  readonly type: 'StoreBuckets'
+  readonly buckets: readonly { readonly scope: string; readonly fullAtMs: number }[]
+}
+
 export type Command =
   | AdvanceClock
   | CreateTask
@@ -515,6 +521,7 @@ export type Command =
   | ExpireTasks
   | EndWaits
   | RaiseLevel
+  | StoreBuckets
   | CompleteAttempts
   | StepSchedule
   | DefineSchedule

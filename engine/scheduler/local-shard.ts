@@ -294,7 +294,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   async permits(report: RequestOf<'permits'>): Promise<AnswerOf<'permits'>> {
-    return this.limiter().answerReport(report)
+    return await this.limiter().answerReport(report)
   }
 
   async requestReport({ home }: RequestOf<'requestReport'>): Promise<object> {

@@ -8,11 +8,13 @@ import type { Clock } from '#base/clock'
 import { createPrng, type Prng } from '#base/prng'
 import { ResourceTable } from '#engine/catalog/resource-table'
 import { anyDefinition } from '#engine/machine/testing/plain-definition'
+import { commandFromFields } from '#engine/shard/codec/command-codec'
+import { BucketStore, type BucketStoreOptions } from '#engine/scheduler/limits/bucket-store'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
 import { ShardLimits, type ShardLimitsOptions } from '#engine/scheduler/limits/shard-limits'
 import { StartConditions } from '#engine/scheduler/limits/start-conditions'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
-import { type Command, createMachine, emptyShardMeta, type Machine } from '#machine'
+import { type Command, createMachine, emptyShardMeta, latestLevel, type Machine } from '#machine'
 import { apiCodec, type MessageInputs } from '#proto'
 import { EventQueue } from '../sim/event-queue.ts'
 import { epochMs } from '../sim/machine-clock.ts'
@@ -34,6 +36,7 @@ export class LimitRig {
   /** This percentage of the messages is lost, as many are late, and as many come twice. */
   faultPercent = 0
   runMs = 100
+  refusesWrites = false
   #taskCount = 0
 
   constructor(mode: string = 'permits', seed = 1) {
@@ -140,7 +143,13 @@ class RigShard {
       machine: () => this.machine,
       pump: () => this.pump(),
       call: this.#call,
+      buckets: new BucketStore({
+        clock: { ...this.clock, wallMs: () => epochMs + now() },
+        machine: () => this.machine,
+        proposer: { propose: this.#propose },
+      }),
     })
+    this.apply({ type: 'RaiseLevel', level: latestLevel })
     this.apply({ type: 'AdvanceClock', clockMs: epochMs, sparesSessions: false })
     this.apply({ type: 'OpenSession', sessionId, nodeId: 1, ttlMs: 60_000 })
   }
@@ -197,6 +206,12 @@ class RigShard {
     const removal = { key, force: true, expectedVersion: 0, requestHash: 0, memoryMs: 0 }
     const end = (): void => this.apply({ type: 'DeleteTask', ...removal })
     this.clock.after(prng.range(0.5 * runMs, 1.5 * runMs), end)
+  }
+
+  readonly #propose: BucketStoreOptions['proposer']['propose'] = (commands, _, settle) => {
+    if (this.#rig.refusesWrites) return settle(new Error('the shard is overloaded'))
+    for (const fields of commands) this.apply(commandFromFields(fields))
+    this.clock.after(commitMs, () => settle())
   }
 
   readonly #call: ShardLimitsOptions['call'] = (shard, name, request, timeoutMs) =>

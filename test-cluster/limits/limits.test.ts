@@ -130,7 +130,7 @@ test('a report that arrives after a later one frees no slot (LIMIT-2)', async ()
   const { shard } = (await rig.pass(1_000))[0] ?? assert.fail()
   const idle = { uses: [], refunds: [], lines: [], unclaimed: [], ramps: [], unspentCount: 0 }
   const first = { ...idle, shard, term: 1, sequence: 1, isFull: true, clockMs: 0 }
-  rig.shards[findHome('default', 8) - 1]?.limits.answerReport(first)
+  await rig.shards[findHome('default', 8) - 1]?.limits.answerReport(first)
   assertCount(await rig.pass(1_000), 0, 0)
 })
 
@@ -198,4 +198,16 @@ test('the narrowest of several limits is reached, and a change counts at once (L
   rig.setLimits({})
   await rig.pass(500)
   assert.equal(rig.starts.length, 1_200)
+})
+
+test('a slow rate neither gains nor loses tokens by failed writes or new leaders (LIMIT-22)', async () => {
+  const rig = new LimitRig()
+  rig.setLimits({ queue: rate(0.1, 5) })
+  rig.refusesWrites = true
+  rig.createTasks(20)
+  assertCount(await rig.pass(1_000), 0, 0)
+  rig.refusesWrites = false
+  assertCount(await rig.pass(1_000), 5, 5)
+  rig.moveLeaders(370)
+  assertCount(await rig.pass(33_000), 3, 3)
 })

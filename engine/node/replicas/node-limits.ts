@@ -4,6 +4,8 @@
 import type { RaftGroupId } from '#base/brand'
 import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import { HostConnections } from '#engine/delivery/host-connections'
+import type { Proposer } from '#engine/scheduler/proposer'
+import { BucketStore } from '#engine/scheduler/limits/bucket-store'
 import type { LaneTurns } from '#engine/scheduler/limits/lane-turns'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
 import { ShardLimits } from '#engine/scheduler/limits/shard-limits'
@@ -53,7 +55,12 @@ export class NodeLimits {
     })
   }
 
-  createShardLimits(raftGroup: RaftGroupId, replica: ShardReplica, pump: () => void): ShardLimits {
+  createShardLimits(
+    raftGroup: RaftGroupId,
+    replica: ShardReplica,
+    proposer: Proposer,
+    pump: () => void,
+  ): ShardLimits {
     const options = this.#options
     const { clock } = options
     return new ShardLimits({
@@ -65,6 +72,11 @@ export class NodeLimits {
       agingMsOf: this.#shards.agingMsOf,
       clock,
       machine: () => replica.machine,
+      buckets: new BucketStore({
+        clock: options.quorumBoundedClock,
+        machine: () => replica.machine,
+        proposer,
+      }),
       pump,
       onGiveUp: (shard) =>
         options.warn('a shard is silent, so its attempts no longer count towards limits', {

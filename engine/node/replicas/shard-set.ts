@@ -198,7 +198,7 @@ export class ShardSet {
     })
     const proposer = this.createProposer(handle, replica)
     const session = this.executing.sessionWith(raftGroup)
-    const limits = this.limits.createShardLimits(raftGroup, replica, pump)
+    const limits = this.limits.createShardLimits(raftGroup, replica, proposer, pump)
     const { hosts, keys } = this.limits.createResourceQueues()
     const sources = this.createWorkSources(handle, replica, { pump, wakeAt, limits, keys })
     const scheduler = new LeaderScheduler({

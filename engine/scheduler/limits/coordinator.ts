@@ -1,12 +1,13 @@
 // The coordinator of rate and concurrency limits. Each namespace has a "home" shard, whose leader
-// hands out the permits of all limits in that namespace (permit-calls.ts). Its state is not
-// replicated: a new leader asks the shards what they have running and waiting.
+// hands out the permits of all limits in that namespace (permit-calls.ts). Only the buckets of slow
+// rates are replicated. A new leader asks the shards what they have running and waiting.
 //   LIMIT-3. A new coordinator gives out no slot until every shard has reported its attempts, or
 //       has missed `missedHeartbeatsMax` heartbeats.
 
 import type { RaftGroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import { AllowanceClient, type AllowanceRoutes } from './allowance-client.ts'
+import type { BucketStore } from './bucket-store.ts'
 import { Ledger } from './ledger.ts'
 import type { LimitView } from './limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from './permit-calls.ts'
@@ -17,6 +18,7 @@ export interface CoordinatorOptions {
   readonly view: Pick<LimitView, 'limitOf' | 'version'>
   readonly clock: Clock
   readonly term: number
+  readonly buckets?: BucketStore | undefined
   /** The monotonic time at which this leadership began. */
   readonly sinceMs: number
   /** The shards that report to this coordinator. */
@@ -46,6 +48,7 @@ export class Coordinator {
   #isComplete = false
   #isStopped = false
   #viewVersion = 0
+  #storesBuckets = false
   /** The latest of the shards' clocks. */
   #clockMs = 0
   #heartbeat: Timer | undefined
@@ -78,14 +81,22 @@ export class Coordinator {
     this.#refill?.timer.cancel()
   }
 
-  answer(report: PermitReport): PermitAnswer {
+  async answer(report: PermitReport): Promise<PermitAnswer> {
     const account = this.#accounts.get(report.shard as RaftGroupId)
     if (account?.accept(report) !== true) return refusal
     this.#clockMs = Math.max(this.#clockMs, report.clockMs)
     this.#grant()
     const answer = { ...account.buildAnswer(report), term: this.#options.term }
     this.#followUp()
-    return answer
+    const stored = this.#ledger.storeBuckets(answer.grants.flatMap(({ scopes }) => scopes))
+    if (stored === undefined || (await stored)) return answer
+    // The permits never leave (LIMIT-22). Without a refund, an overloaded shard would burn tokens.
+    if (this.#isStopped) return refusal
+    account.dropLines()
+    for (const { scopes, count } of answer.grants) {
+      for (const scope of scopes) this.#ledger.refund(scope, count)
+    }
+    return refusal
   }
 
   /** Hands out what has become free, and calls the shards that have to report. */
@@ -108,6 +119,10 @@ export class Coordinator {
     this.#isComplete ||= ![...this.#accounts.values()].some(({ isUnknown }) => isUnknown)
     if (version !== this.#viewVersion || wasComplete !== this.#isComplete) this.#ledger.wakeAll()
     this.#viewVersion = version
+    if (!this.#storesBuckets && this.#options.buckets?.isEnabled === true) {
+      this.#storesBuckets = true
+      this.#ledger.wakeAll()
+    }
     this.#ledger.wakeRefilled()
     this.#queue.grantAll(this.#clockMs)
   }

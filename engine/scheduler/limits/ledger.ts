@@ -6,7 +6,8 @@
 import type { Clock } from '#base/clock'
 import { Heap, type HeapItem } from '#base/heap'
 import type { AllowanceClient } from './allowance-client.ts'
-import type { LimitKind, LimitScope, LimitView } from './limit-view.ts'
+import { type BucketStore, isSlow } from './bucket-store.ts'
+import type { LimitKind, LimitScope, LimitView, ScopeLimit } from './limit-view.ts'
 import type { ScopeUse } from './permit-calls.ts'
 import { idleMs, TokenBucket } from './token-bucket.ts'
 
@@ -14,6 +15,8 @@ import { idleMs, TokenBucket } from './token-bucket.ts'
 const refillMsMin = 10
 /** Scopes at rest are forgotten above this count, and then whenever the count has doubled. */
 const sweepFrom = 1_000
+/** At most this many changed buckets are stored with one answer, beside those of its permits. */
+const changesPerWriteMax = 1_000
 
 export interface Waiter {
   /** The number of tasks that wait. */
@@ -27,6 +30,8 @@ interface Balance extends ScopeUse, HeapItem {
   /** This is set while something waits. Nothing else may pass it until it has been woken. */
   wait: { kind: LimitKind; readonly waiters: Set<Waiter> } | undefined
   refillAtMs: number
+  /** The scope's limit as it was last seen, if its rate is slow. */
+  slowLimit: ScopeLimit | undefined
 }
 
 export interface LedgerOptions {
@@ -38,6 +43,8 @@ export interface LedgerOptions {
   readonly term: number
   /** Returns whether the attempts of all shards are known (LIMIT-3). */
   readonly isComplete: () => boolean
+  /** Without a store, slow rates begin anew with each ledger. */
+  readonly buckets?: BucketStore | undefined
 }
 
 export class Ledger {
@@ -46,6 +53,8 @@ export class Ledger {
   readonly #options: LedgerOptions
   readonly #balances = new Map<LimitScope, Balance>()
   readonly #refills = new Heap<Balance>((a, b) => a.refillAtMs - b.refillAtMs)
+  /** The stored buckets that have got tokens back, or another limit, since they were written. */
+  readonly #changed = new Set<LimitScope>()
   #sweepAt = sweepFrom
 
   constructor(options: LedgerOptions) {
@@ -99,6 +108,7 @@ export class Ledger {
   refund(scope: LimitScope, count: number): void {
     const balance = this.#balanceOf(scope)
     this.#addTokens(balance, count)
+    if (balance.bucket.isStored) this.#changed.add(scope)
     this.#wake(balance)
   }
 
@@ -120,7 +130,29 @@ export class Ledger {
 
   /** Checks these scopes again, or all of them. */
   wakeAll(scopes: Iterable<LimitScope> = this.#balances.keys()): void {
-    for (const scope of scopes) this.#wake(this.#balanceOf(scope))
+    for (const scope of scopes) {
+      const balance = this.#balanceOf(scope)
+      this.#followLimit(balance)
+      this.#wake(balance)
+    }
+  }
+
+  /**
+   * Stores the slow buckets among the scopes of some permits, and others that have changed. If the
+   * permits have to wait for that, it returns a promise of whether the write has committed.
+   */
+  storeBuckets(granted: readonly LimitScope[]): Promise<boolean> | undefined {
+    const { buckets, clock } = this.#options
+    const fillsMs = new Map<LimitScope, number>()
+    for (const scope of [...granted, ...[...this.#changed].slice(0, changesPerWriteMax)]) {
+      const { bucket, slowLimit, unspent } = this.#balanceOf(scope)
+      this.#changed.delete(scope)
+      if (!bucket.isStored || slowLimit === undefined) continue
+      bucket.refill(slowLimit, clock.monotonicMs(), unspent)
+      fillsMs.set(scope, bucket.measureFillMs(slowLimit))
+    }
+    const written = fillsMs.size === 0 ? undefined : buckets?.write(fillsMs)
+    return granted.some((scope) => fillsMs.has(scope)) ? written : undefined
   }
 
   countUsed(scope: LimitScope): number {
@@ -160,7 +192,7 @@ export class Ledger {
     if (limit.ratePerSecond === Infinity) return undefined
     bucket.refill(limit, clock.monotonicMs(), unspent)
     bucket.noteDemand(limit, clock.monotonicMs())
-    return bucket.tokens < 1 ? 'rate' : undefined
+    return bucket.countAvailable(limit, clock.monotonicMs()) < 1 ? 'rate' : undefined
   }
 
   #wake(balance: Balance): void {
@@ -195,8 +227,8 @@ export class Ledger {
     if (this.#balances.size >= this.#sweepAt) this.#sweep()
     const { view, sinceMs, term } = this.#options
     const bucket = new TokenBucket(sinceMs)
-    // An earlier leader may just have spent the first token. A slow rate gets it all the same, or
-    // else each change of leader would delay every key by a whole period, which may be a day.
+    // An earlier leader may just have spent the first token. A slow rate that cannot be stored yet
+    // gets it all the same, or each change of leader would delay every key by a whole period.
     if (term > 1 && (view.limitOf(scope)?.ratePerSecond ?? 0) >= 1) bucket.tokens = 0
     const balance = {
       scope,
@@ -205,10 +237,30 @@ export class Ledger {
       unspent: 0,
       wait: undefined,
       refillAtMs: 0,
+      slowLimit: undefined,
       heapIndex: -1,
     }
     this.#balances.set(scope, balance)
+    this.#followLimit(balance)
     return balance
+  }
+
+  /** Reads the bucket of a rate that is new or has become slow, and notes other changes. */
+  #followLimit(balance: Balance): void {
+    const { view, clock, buckets } = this.#options
+    const { scope, bucket, slowLimit: before } = balance
+    const wasStored = bucket.isStored
+    const limit = view.limitOf(scope)
+    balance.slowLimit = limit !== undefined && isSlow(limit) ? limit : undefined
+    bucket.isStored = balance.slowLimit !== undefined && buckets?.isEnabled === true
+    if (!bucket.isStored || limit === undefined || buckets === undefined) return
+    if (before === undefined) bucket.restore(limit, clock.monotonicMs(), buckets.readFillMs(scope))
+    else if (
+      !wasStored ||
+      before.ratePerSecond !== limit.ratePerSecond ||
+      before.burst !== limit.burst
+    )
+      this.#changed.add(scope)
   }
 
   #sweep(): void {

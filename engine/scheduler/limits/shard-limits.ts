@@ -23,6 +23,7 @@ import {
   AllowanceServer,
   allowanceLimits,
 } from './allowance-server.ts'
+import type { BucketStore } from './bucket-store.ts'
 import { Coordinator, type CoordinatorOptions, refusal } from './coordinator.ts'
 import type { LimitView } from './limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from './permit-calls.ts'
@@ -54,6 +55,7 @@ export interface ShardLimitsOptions {
   readonly machine: () => Machine
   /** Runs the leader scheduler soon. */
   readonly pump: () => void
+  readonly buckets?: BucketStore
   readonly onGiveUp?: CoordinatorOptions['onGiveUp']
   readonly call: <N extends keyof LimitCalls>(
     shard: RaftGroupId,
@@ -162,8 +164,8 @@ export class ShardLimits {
     for (let i = 0; i < followersMax; i += 1) this.waiting.releaseFirst(line)
   }
 
-  answerReport(report: PermitReport): PermitAnswer {
-    return this.#startCoordinator()?.answer(report) ?? refusal
+  answerReport(report: PermitReport): Promise<PermitAnswer> {
+    return this.#startCoordinator()?.answer(report) ?? Promise.resolve(refusal)
   }
 
   /** A shard that still spends allowances must not tell the new coordinator that it has none. */
@@ -220,7 +222,9 @@ export class ShardLimits {
       sinceMs,
       onGiveUp: this.#options.onGiveUp,
       callShard: (other) => call(other, 'requestReport', { home: shard }, callShardTimeoutMs),
-      ...(allowsPermits ? { shards: all } : { shards: [shard], allowances }),
+      ...(allowsPermits
+        ? { shards: all, buckets: this.#options.buckets }
+        : { shards: [shard], allowances }),
     })
     return leadership.coordinator
   }

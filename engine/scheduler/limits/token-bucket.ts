@@ -19,6 +19,10 @@ const never = Number.NEGATIVE_INFINITY
 
 export class TokenBucket {
   tokens = 1
+  /** True if the tokens are kept across changes of leader (LIMIT-22). */
+  isStored = false
+  /** The part of a stored burst that the slow start releases gradually. */
+  #withheld = 0
   #filledMs: number
   #rampFromMs: number
   #wantedMs = never
@@ -37,11 +41,33 @@ export class TokenBucket {
     this.#filledMs = nowMs
   }
 
+  /** Takes over a stored bucket, which is full after `fillMs`. */
+  restore(limit: ScopeLimit, nowMs: number, fillMs: number): void {
+    this.tokens = Math.max(0, capacityOf(limit) - (fillMs * limit.ratePerSecond) / 1_000)
+    this.#filledMs = nowMs
+  }
+
+  /** Returns how long after the last refill the bucket is full. */
+  measureFillMs(limit: ScopeLimit): number {
+    return (Math.max(0, capacityOf(limit) - this.tokens) * 1_000) / limit.ratePerSecond
+  }
+
+  /** Counts the tokens that may be taken now. */
+  countAvailable({ slowStartMs }: ScopeLimit, nowMs: number): number {
+    const leftMs = this.#rampFromMs + slowStartMs - nowMs
+    if (leftMs <= 0) return this.tokens
+    // A rounding error must not hold back the first token.
+    return this.tokens - this.#withheld * (leftMs / slowStartMs) * (1 - 1e-9)
+  }
+
   /** Records that a task wants a token. After an idle period, this begins a slow start. */
   noteDemand({ burst, slowStartMs }: ScopeLimit, nowMs: number): void {
     if (slowStartMs > 0 && nowMs - this.#wantedMs >= idleMs) {
       this.#rampFromMs = nowMs
-      this.tokens = Math.min(this.tokens, Math.max(1, burst / 10))
+      const first = Math.min(this.tokens, Math.max(1, burst / 10))
+      // A slow rate may need a day to earn the rest of its burst again, so that is only put off.
+      this.#withheld = this.isStored ? this.tokens - first : 0
+      if (!this.isStored) this.tokens = first
     }
     this.#wantedMs = nowMs
   }
@@ -53,13 +79,17 @@ export class TokenBucket {
 
   /** Continues the slow start of an earlier leader's bucket, which was in use (LIMIT-14). */
   resumeRamp(rampMs: number, nowMs: number): void {
-    if (this.#wantedMs === never) this.tokens = 0
+    if (this.#wantedMs === never && !this.isStored) this.tokens = 0
     this.#rampFromMs = Math.min(this.#rampFromMs, nowMs - rampMs)
     this.#wantedMs = nowMs
   }
 
   /** Returns how long a task should wait before it asks for a token again. */
   estimateWaitMs(limit: ScopeLimit, nowMs: number): number {
+    if (this.tokens >= 1 && this.#withheld > 0) {
+      const share = (1 - this.countAvailable(limit, nowMs)) / this.#withheld
+      return Math.min(share * limit.slowStartMs, idleMs / 2)
+    }
     // The rate may rise meanwhile, so this assumes the rate at the end of the longest wait.
     const lacking = 1 - this.tokens
     const longestMs = lacking / this.#findTokensPerMs(limit, nowMs)

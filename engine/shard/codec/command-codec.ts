@@ -226,6 +226,7 @@ const declared: Declarations = {
   UncancelTask: { code: 36, since: 12, key: text, operation: text },
   FinishUncancel: { code: 37, since: 12, key: text, operation: text },
   UndeleteTask: { code: 38, since: 12, task, requestHash: number, memoryMs: number },
+  StoreBuckets: { code: 39, since: 13, buckets: listOf(layout({ scope: text, fullAtMs: number })) },
 }
 
 /** The codes of schedule commands from builds before 0.1.0. No release proposes them. */

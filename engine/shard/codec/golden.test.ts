@@ -236,6 +236,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
   ],
   TouchLeases: [workers.touched, workers.timedOut, workers.stopping],
   ExpireTasks: [{ type: 'ExpireTasks', keys: ['default/a'] }],
+  StoreBuckets: [{ type: 'StoreBuckets', buckets: [{ scope: 'n/q', fullAtMs: 5 }] }],
   RaiseLevel: [{ type: 'RaiseLevel', level: 10 }],
   EndWaits: [{ type: 'EndWaits', keys: ['default/a', 'default/b'], notes: ['x', ''] }],
   CompleteAttempts: [

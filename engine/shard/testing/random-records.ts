@@ -260,6 +260,10 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     ),
   }),
   ExpireTasks: complete({ type: typed('ExpireTasks'), keys: list(text) }),
+  StoreBuckets: complete({
+    type: typed('StoreBuckets'),
+    buckets: list(complete({ scope: text, fullAtMs: natural })),
+  }),
   RaiseLevel: complete({ type: typed('RaiseLevel'), level: natural }),
   EndWaits: complete({ type: typed('EndWaits'), keys: list(text), notes: list(text) }),
   CompleteAttempts: complete({

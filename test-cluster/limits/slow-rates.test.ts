@@ -1,0 +1,33 @@
+// Runs daily and hourly limits on three nodes with sixteen shards. A failure means that a burst
+// cannot be used, or that a failover or a restart hands it out again (LIMIT-22).
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { playScene } from '../sim/scene.ts'
+
+test('slow rates start with their burst, and survive failovers and a restart', () =>
+  playScene({}, async (scene) => {
+    const rateLimit = { maxDispatchesPerSecond: 100 / 86_400, maxBurstSize: 100 }
+    const defaultKeyLimit = { maxDispatchesPerSecond: 1 / 3_600 }
+    await scene.call('CreateQueue', { queue: { queueId: 'daily', rateLimit } })
+    await scene.call('CreateQueue', { queue: { queueId: 'sms', defaultKeyLimit } })
+    await scene.createTasks('daily', 30, { queue: 'daily' })
+    await scene.createTasks('sms', 40, (at) => ({ queue: 'sms', concurrencyKey: `${at % 20}` }))
+    const count = (): number[] => ['daily', 'sms'].map((name) => scene.requests(name).length)
+    await scene.pass(1)
+    assert.ok(scene.requests('daily').length < 30, 'the slow start spreads the burst')
+    await scene.pass(3)
+    assert.deepEqual(count(), [30, 20])
+
+    await scene.killEachNode()
+    await scene.pass(5)
+    await scene.createTasks('daily-more', 100, { queue: 'daily' })
+    await scene.pass(12)
+    assert.deepEqual(count(), [100, 20])
+
+    scene.kill(1, 2, 3)
+    await scene.pass(1)
+    await scene.start()
+    await scene.pass(5)
+    assert.deepEqual(count(), [100, 20])
+  }))
