@@ -11,6 +11,7 @@ import type { AttemptResult } from './command.ts'
 import { noSession } from './attempts/leases.ts'
 import { limits } from './limits.ts'
 import type { TaskRecord } from './records/records.ts'
+import { readTaskOrBufferedRun } from './schedules/buffered-runs.ts'
 import { hasEnded, isWaiting } from './tasks/task-rules.ts'
 import { taskKeys } from './testing/random-commands.ts'
 import {
@@ -136,7 +137,11 @@ function checkFate(
       last.state === 'SKIPPED' ||
       ((last.state === 'EXPIRED' || last.endReason === 'REPLACED') && last.attemptCount === 0)
     const isBackfill = neverRan && task?.origin?.run?.source === 'BACKFILL'
-    if (deleted || isBackfill) return
+    // A run that waited for its jitter may be taken back. Its id must then name a buffered run, a
+    // skip or the same run again (SCHEDULE-19).
+    const wasJittered = last.state === 'PENDING' && last.attemptCount === 0 && last.nextAttemptAtMs > (last.origin?.nominalMs ?? Infinity)
+    const isTakenBack = wasJittered && readTaskOrBufferedRun(machine, last.key) !== undefined
+    if (deleted || isBackfill || isTakenBack) return
     assert.ok(hasEnded(last), `TASK-1: ${last.key} has vanished while it was ${last.state}`)
     const { retentionMs, extra } = last.definition
     const byState = extra?.retentions?.find(({ state }) => state === last.state)
