@@ -43,7 +43,6 @@ export {
   dueAtMs,
   buildDueExtra,
   isSnoozed,
-  isUnstarted,
   hasEnded,
   isWaiting,
   holdsLeaseOrOrderingKey,

@@ -139,7 +139,10 @@ function checkFate(
     const isBackfill = neverRan && task?.origin?.run?.source === 'BACKFILL'
     // A run that waited for its jitter may be taken back. Its id must then name a buffered run, a
     // skip or the same run again (SCHEDULE-19).
-    const wasJittered = last.state === 'PENDING' && last.attemptCount === 0 && last.nextAttemptAtMs > (last.origin?.nominalMs ?? Infinity)
+    const wasJittered =
+      last.state === 'PENDING' &&
+      last.attemptCount === 0 &&
+      last.nextAttemptAtMs > (last.origin?.nominalMs ?? Infinity)
     const isTakenBack = wasJittered && readTaskOrBufferedRun(machine, last.key) !== undefined
     if (deleted || isBackfill || isTakenBack) return
     assert.ok(hasEnded(last), `TASK-1: ${last.key} has vanished while it was ${last.state}`)

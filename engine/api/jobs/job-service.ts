@@ -105,7 +105,9 @@ async function describeJobs(
     const totals = counted[at] as JobTotals
     const { namespace, queue, jobId: handler } = message
     const schedule = await readSchedule(context, message, call)
-    const nextMs = schedule ? nextRunMs(schedule, tryCompileTimes(context, schedule), context.clock.wallMs()) : 0
+    const nextMs = schedule
+      ? nextRunMs(schedule, tryCompileTimes(context, schedule), context.clock.wallMs())
+      : 0
     return {
       ...message,
       updateTime: toTimestamp(record.updatedMs),

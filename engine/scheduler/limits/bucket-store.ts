@@ -27,8 +27,12 @@ export interface BucketStoreOptions {
   readonly clock: Clock
   readonly machine: () => Machine
   readonly proposer: {
-propose(commands: readonly CommandFields[], options: { readonly bytes: number; readonly deadlineMs: number }, settle: (error?: Error) => void): void
-}
+    propose(
+      commands: readonly CommandFields[],
+      options: { readonly bytes: number; readonly deadlineMs: number },
+      settle: (error?: Error) => void,
+    ): void
+  }
 }
 
 export class BucketStore {
