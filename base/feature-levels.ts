@@ -172,6 +172,8 @@ export const shardsSince = {
   policyChanges: 13,
   /** A coordinator stores the buckets of slow rates in its shard (LIMIT-22). */
   storedBuckets: 13,
+  /** A webhook sets its own `User-Agent`, which older nodes would leave out. */
+  ownUserAgent: 13,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -314,6 +314,7 @@ export const fieldRows: FieldTable = {
   },
   Callback: {
     events: inCallback, target: inCallback, consecutiveFailures: inCallback, includePayload: rare,
+    queue: { byHand: '--callback-queue', since: 13 },
   },
   TraceContext: { traceparent: rare, tracestate: rare },
   RateLimit: {

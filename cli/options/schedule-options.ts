@@ -19,7 +19,7 @@ import {
   withoutEvents,
 } from './kept-settings.ts'
 import { tableOptions } from './table-options.ts'
-import { buildCallback, parseTaskDefinition } from './task-options.ts'
+import { buildCallback, parseTaskDefinition, withQueue } from './task-options.ts'
 import { parseOptionalInteger, withoutUndefined } from '../input/values.ts'
 
 const fields = offeredFields('Schedule')
@@ -34,6 +34,7 @@ export const scheduleOptions = {
   '--on-failures <url>': 'webhook, or worker:HANDLER, to notify of consecutive failures',
   '--on-failures-count <count>': 'failures that trigger --on-failures (default: 2)',
   '--on-recovery <url>': 'webhook to notify when a run succeeds again',
+  '--callback-queue <queue>': "queue of the callbacks given here (default: the task's)",
 }
 
 type ScheduleOptions = Options<typeof scheduleOptions>
@@ -61,15 +62,21 @@ export async function parseScheduleOptions(
   return { schedule, paths: [...paths, ...template.paths.map((path) => `task_template.${path}`)] }
 }
 
-function parseCallbacks({ onFailures, onFailuresCount, onRecovery }: ScheduleOptions) {
+function parseCallbacks({
+  onFailures,
+  onFailuresCount,
+  onRecovery,
+  callbackQueue,
+}: ScheduleOptions) {
   if (onFailures === undefined && onFailuresCount !== undefined) {
     throw missingOptionError('--on-failures-count', '--on-failures', 'https://example.com/alarm')
   }
   const consecutiveFailures = parseOptionalInteger(onFailuresCount, '--on-failures-count')
-  return [
+  const callbacks = [
     ...buildCallback(onFailures, ['CALLBACK_EVENT_CONSECUTIVE_FAILURES']),
     ...buildCallback(onRecovery, ['CALLBACK_EVENT_RECOVERY']),
   ].map((callback) => ({ ...callback, ...withoutUndefined({ consecutiveFailures }) }))
+  return withQueue(callbacks, callbackQueue, '--on-failures')
 }
 
 const withDefaultCount = (callbacks: readonly Callback[]): Callback[] =>

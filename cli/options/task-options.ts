@@ -7,7 +7,12 @@ import { fieldAt, offeredFields } from '#proto/fields'
 import { readText } from '#proto/read'
 import type { Options } from '../session/command.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
-import { type FieldOptions, parseFieldOptions, type Purpose } from './field-options.ts'
+import {
+  type FieldOptions,
+  missingOptionError,
+  parseFieldOptions,
+  type Purpose,
+} from './field-options.ts'
 import { parseDue, flags } from './request-options.ts'
 import { tableOptions } from './table-options.ts'
 import { msToSpan } from '../input/times.ts'
@@ -19,6 +24,7 @@ const fieldOptions = tableOptions(fields)
 const otherOptions = {
   '--on-success <url>': 'webhook, or worker:HANDLER, to notify when the task is COMPLETED',
   '--on-failure <url>': 'like --on-success, for a task that is FAILED, EXPIRED or SKIPPED',
+  '--callback-queue <queue>': "queue of the callbacks given here (default: the task's)",
   ...flags.due,
 }
 
@@ -48,10 +54,11 @@ export async function parseTaskOptions(
   const { task, paths } = await parseTaskDefinition(fieldOptions, options, purpose)
   task.jitter &&= { mode: 'JITTER_MODE_STABLE', ...task.jitter }
   task.dedupe &&= { onConflict: 'DEDUPE_CONFLICT_REJECT', ...task.dedupe }
-  task.callbacks = [
+  const callbacks = [
     ...buildCallback(options.onSuccess, ['CALLBACK_EVENT_SUCCESS']),
     ...buildCallback(options.onFailure, ['CALLBACK_EVENT_DEAD_LETTER', 'CALLBACK_EVENT_MISSED']),
   ]
+  task.callbacks = withQueue(callbacks, options.callbackQueue, '--on-failure')
   if (task.callbacks.length > 0) paths.push('callbacks')
   const due = parseDue(options)
   if (due === undefined) return { task, paths }
@@ -67,6 +74,18 @@ export function buildCallback(to: string | undefined, events: Callback['events']
   return [
     { events, target: handler === undefined ? { webhook: { url: to } } : { worker: { handler } } },
   ]
+}
+
+/** Applies `--callback-queue`. If there is no callback, the error asks for the option `needed`. */
+export function withQueue(
+  callbacks: Callback[],
+  queue: string | undefined,
+  needed: string,
+): Callback[] {
+  if (queue === undefined) return callbacks
+  if (callbacks.length === 0)
+    throw missingOptionError('--callback-queue', needed, 'https://example.com/alarm')
+  return callbacks.map((callback) => ({ ...callback, queue }))
 }
 
 interface HandledOptions {

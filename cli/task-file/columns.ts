@@ -69,6 +69,7 @@ export const optionColumns: readonly OptionColumn[] = [
   defineOptionColumn('--in <duration>', 'delay'),
   defineOptionColumn('--on-success <url>', 'onSuccess'),
   defineOptionColumn('--on-failure <url>', 'onFailure'),
+  defineOptionColumn('--callback-queue <queue>', 'callbackQueue'),
   ...offeredFields('Task').map(({ flag, path, type, isList }) => ({
     ...defineOptionColumn(flag, path, type === 'map' ? 'map' : isList && 'list'),
     isNumber: /^(double|u?int)/.test(type),

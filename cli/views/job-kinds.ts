@@ -2,7 +2,7 @@
 
 import type { Message } from '#proto/fields'
 import { type CellFormatter, defineKind, type Details, type MessageKind } from '../output/output.ts'
-import { duration, enumName, formatTarget, map, text } from './task-kinds.ts'
+import { duration, enumName, formatCallback, map, text } from './task-kinds.ts'
 
 type Job = Message<'DeclaredJob'>
 type Counted = 'waitingCount' | 'runningCount' | 'failedCount'
@@ -83,7 +83,7 @@ function jobDetails(job: Job, show: CellFormatter): Details {
     ['priority', text(policy.priority)],
     ['concurrency key', text(policy.concurrencyKey)],
     ['labels', map(policy.labels)],
-    ['callbacks', (policy.callbacks ?? []).map(formatTarget).join(', ')],
+    ['callbacks', (policy.callbacks ?? []).map(formatCallback).join(', ')],
     ['failure handler', hasFailureHandler === true ? `${text(job.jobId)}:failure` : ''],
     ['input schema', text(inputSchema)],
     ['changed', show.time(job.updateTime)],

@@ -8,6 +8,7 @@ import {
   map,
   listNewerFieldDetails,
   state,
+  formatCallback,
   formatTarget,
   text,
   describeWait,
@@ -256,7 +257,7 @@ function describeCallback(callback: Message<'Callback'>): string {
   const events = (callback.events ?? []).map((event) => formatEnumOption('CALLBACK_EVENT_', event))
   const count = Number(callback.consecutiveFailures ?? 0)
   const of = count > 0 ? ` (${count})` : ''
-  return `${events.join(', ')}${of} to ${formatTarget(callback)}`
+  return `${events.join(', ')}${of} to ${formatCallback(callback)}`
 }
 
 export const scheduleCountKind: Kind = {

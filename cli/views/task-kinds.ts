@@ -205,7 +205,7 @@ function taskDetails(task: Task, show: CellFormatter): Details {
     ['ordering key', text(task.orderingKey)],
     ['dedupe key', text(task.dedupe?.key)],
     ['jitter', duration(task.jitter?.max)],
-    ['callbacks', (task.callbacks ?? []).map(formatTarget).join(', ')],
+    ['callbacks', (task.callbacks ?? []).map(formatCallback).join(', ')],
     ['events', text(task.eventCount)],
     ['payload', formatPayload(task)],
     ['in doubt', task['contentInDoubt'] ? 'the receiver may have kept an earlier payload' : ''],
@@ -454,3 +454,7 @@ export const resultKind: MessageKind = defineKind('TaskResult', {
     ['data', Buffer.from(text(one.data), 'base64').toString()],
   ],
 })
+
+export function formatCallback(callback: Message<'Callback'>): string {
+  return formatTarget(callback) + (callback.queue ? ` in queue ${callback.queue}` : '')
+}

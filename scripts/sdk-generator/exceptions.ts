@@ -128,6 +128,7 @@ const tasks: Readonly<Record<string, View>> = {
       events: { required: true, as: 'CallbackEvent' },
       target: flat,
       consecutiveFailures: { omit: true },
+      queue: { output: { optional: true } },
     },
   },
   InFlightAttempt: {
@@ -263,6 +264,7 @@ const schedules: Readonly<Record<string, View>> = {
       events: { required: true, as: 'ScheduleCallbackEvent' },
       target: flat,
       consecutiveFailures: required,
+      queue: { output: { optional: true } },
     },
   },
   PauseInfo: { output: 'SchedulePause', fields: { pausedBy: 'by', pauseTime: 'since' } },

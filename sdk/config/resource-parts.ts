@@ -93,6 +93,7 @@ function listDependencies({ schedule, rule }: Resource): string[] {
   for (const { calendarId } of spec?.calendars ?? []) found.add(`calendar/${calendarId ?? ''}`)
   const calls = [taskTemplate, ...(taskTemplate?.callbacks ?? []), ...(schedule.callbacks ?? [])]
   for (const call of calls) {
+    if (call?.queue) found.add(`queue/${call.queue}`)
     const name = call?.target?.queue?.connection
     if (name) found.add(`connection/${name}`)
   }

@@ -136,6 +136,7 @@ export const checkCallbackInput: Check = shape<CallbackInput>({
   message: checkMessageInput,
   worker: checkWorkerInput,
   includePayload: flag,
+  queue: text,
 })
 
 export const checkFairnessInput: Check = shape<FairnessInput>({
@@ -218,6 +219,7 @@ export const checkScheduleCallbackInput: Check = shape<ScheduleCallbackInput>({
   includePayload: flag,
   message: checkMessageInput,
   worker: checkWorkerInput,
+  queue: text,
 })
 
 export const checkScheduleInput: Check = shape<ScheduleInput>({

@@ -236,6 +236,7 @@ export function callbackOf(wire: MessageOutputs['Callback']): Callback {
     message: target.message,
     worker: target.worker,
     includePayload: wire.includePayload,
+    queue: wire.queue,
   }
 }
 
@@ -552,6 +553,7 @@ export function scheduleCallbackOf(wire: MessageOutputs['Callback']): CallbackOf
     worker: target.worker,
     consecutiveFailures: wire.consecutiveFailures,
     includePayload: wire.includePayload,
+    queue: wire.queue,
   }
 }
 

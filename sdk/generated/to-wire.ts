@@ -265,6 +265,7 @@ export function callbackToWire(input: CallbackInput): MessageInputs['Callback'] 
     events: wireEnums('CALLBACK_EVENT_', input.events),
     target: targetToWire(input),
     includePayload: input.includePayload ?? false,
+    queue: input.queue ?? '',
   }
 }
 
@@ -461,6 +462,7 @@ export function scheduleCallbackToWire(input: ScheduleCallbackInput): MessageInp
     target: targetToWire(input),
     consecutiveFailures: input.consecutiveFailures ?? 0,
     includePayload: input.includePayload ?? false,
+    queue: input.queue ?? '',
   }
 }
 

@@ -23,8 +23,8 @@ export interface Webhook {
    * Request headers, which are sent unchanged. At most 64; names at most 128 characters, values at
    * most 4096. Names are not case sensitive. Refused: hop-by-hop headers, `host`, `content-length`,
    * and those schedd sets itself (`webhook-*`, `schedule-id`, `scheduled-time`, `task-*`,
-   * `trigger-source`, `idempotency-key`, `user-agent`, and `content-type`, which is the task's
-   * `contentType`).
+   * `trigger-source`, `idempotency-key`, and `content-type`, which is the task's `contentType`). A
+   * `user-agent` replaces that of schedd.
    */
   readonly headers?: Readonly<Record<string, string>>
   /**
@@ -270,6 +270,12 @@ export interface CallbackInput extends TargetInput {
   readonly events: readonly CallbackEvent[]
   /** If true, the event contains the task's payload and result. */
   readonly includePayload?: boolean
+  /**
+   * The queue in which the callback waits, and whose limits and pauses apply to it. The default is
+   * the task's queue. Name another so that an alarm does not wait behind the backlog that it
+   * reports.
+   */
+  readonly queue?: string
 }
 
 /** Fair queuing: how keys share the capacity of a queue. */
@@ -628,6 +634,12 @@ export interface ScheduleCallbackInput extends TargetInput {
   readonly consecutiveFailures: number
   /** If true, the event contains the task's payload and result. */
   readonly includePayload?: boolean
+  /**
+   * The queue in which the callback waits, and whose limits and pauses apply to it. The default is
+   * the task's queue. Name another so that an alarm does not wait behind the backlog that it
+   * reports.
+   */
+  readonly queue?: string
 }
 
 /** The fields of {@link ScheduleInput} that an update can change. */
@@ -1470,8 +1482,8 @@ export interface WebhookOfTask {
    * Request headers, which are sent unchanged. At most 64; names at most 128 characters, values at
    * most 4096. Names are not case sensitive. Refused: hop-by-hop headers, `host`, `content-length`,
    * and those schedd sets itself (`webhook-*`, `schedule-id`, `scheduled-time`, `task-*`,
-   * `trigger-source`, `idempotency-key`, `user-agent`, and `content-type`, which is the task's
-   * `contentType`).
+   * `trigger-source`, `idempotency-key`, and `content-type`, which is the task's `contentType`). A
+   * `user-agent` replaces that of schedd.
    */
   readonly headers: Readonly<Record<string, string>>
   /**
@@ -1689,6 +1701,12 @@ export interface Callback extends Target {
   readonly events: readonly CallbackEvent[]
   /** If true, the event contains the task's payload and result. */
   readonly includePayload: boolean
+  /**
+   * The queue in which the callback waits, and whose limits and pauses apply to it. The default is
+   * the task's queue. Name another so that an alarm does not wait behind the backlog that it
+   * reports.
+   */
+  readonly queue?: string
 }
 
 /** Fair queuing: how keys share the capacity of a queue. */
@@ -2394,6 +2412,12 @@ export interface CallbackOfSchedule extends Target {
   readonly consecutiveFailures: number
   /** If true, the event contains the task's payload and result. */
   readonly includePayload: boolean
+  /**
+   * The queue in which the callback waits, and whose limits and pauses apply to it. The default is
+   * the task's queue. Name another so that an alarm does not wait behind the backlog that it
+   * reports.
+   */
+  readonly queue?: string
 }
 
 /** Why and how something is paused. */

@@ -244,6 +244,7 @@ test('dedupe, jitter, callbacks and retry rules are converted to the units of th
       events: ['CALLBACK_EVENT_SUCCESS'],
       target: { webhook: { url: 'https://b/', method: 0, headers: {}, ...plainWebhook } },
       includePayload: true,
+      queue: '',
     },
   ])
   assert.equal(wire.target?.webhook?.responseBytesMax, -1)

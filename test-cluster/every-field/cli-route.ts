@@ -36,6 +36,7 @@ function selectSupportedFields(kind: Kind, sample: JsonObject, url: string): Jso
   const callback = {
     events: [kind === 'Task' ? 'CALLBACK_EVENT_SUCCESS' : 'CALLBACK_EVENT_CONSECUTIVE_FAILURES'],
     target: { webhook: { url } },
+    queue: 'default',
     ...(kind === 'Schedule' && { consecutiveFailures: 7 }),
   }
   const keepSupportedFields = (json: JsonObject, prefix: string): JsonObject => {
@@ -131,9 +132,14 @@ const ownSyntax: Readonly<Record<string, (value: never) => string[]>> = {
     ]
     return ['--retry-rule', `${when.join()}=${formatEnumValue(action, 'RETRY_ACTION_')}:${backoff}`]
   },
-  Callback: (callback: { target: { webhook: { url: string } }; consecutiveFailures?: number }) => {
+  Callback: (callback: {
+    target: { webhook: { url: string } }
+    queue: string
+    consecutiveFailures?: number
+  }) => {
     const { target, consecutiveFailures: count } = callback
-    if (count === undefined) return ['--on-success', target.webhook.url]
-    return ['--on-failures', target.webhook.url, '--on-failures-count', `${count}`]
+    const queue = ['--callback-queue', callback.queue]
+    if (count === undefined) return ['--on-success', target.webhook.url, ...queue]
+    return ['--on-failures', target.webhook.url, '--on-failures-count', `${count}`, ...queue]
   },
 }

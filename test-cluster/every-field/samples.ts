@@ -45,6 +45,7 @@ const valid: Readonly<Record<string, Json | null>> = {
   'HttpStatusRange.last': 507,
   'TraceContext.traceparent': `00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01`,
   'Callback.events': 'CALLBACK_EVENT_DEAD_LETTER',
+  'Callback.queue': queueId,
   'Callback.consecutiveFailures': null,
   'Schedule.callbacks.events': 'CALLBACK_EVENT_RECOVERY',
   'Schedule.callbacks.consecutiveFailures': 7,

@@ -26,6 +26,7 @@ export const excuses: readonly (readonly [reason: string, names: readonly string
   [inDays, ['ScheduleSpec.rrules', 'ScheduleSpec.calendars', 'ScheduleSpec.timeZone']],
   [inDays, ['ScheduleSpec.dstGapPolicy', 'ScheduleSpec.dstOverlapPolicy']],
   ['It acts in months: engine/schedule/short-months.test.ts has it.', ['ScheduleSpec.shortMonths']],
+  ['It needs a second queue: testkit/callback-queues.test.ts has it.', ['Callback.queue']],
   ['It decides one request: testkit/if-exists.test.ts has it in each state.', ['Task.ifExists']],
   [
     'It orders the tasks of a queue, and a case has one schedule: the cases of tasks have it.',

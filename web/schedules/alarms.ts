@@ -12,10 +12,12 @@ export function alarmSettings(section: string): Setting[] {
   const shared = { section, isVirtual: true, paths: ['callbacks'], isHalf: true }
   const url = { ...shared, api: 'callbacks', hint: 'https://example.com/alarm' }
   const count = { ...shared, api: 'callbacks.consecutiveFailures', hint: '2' }
+  const queue = { ...shared, api: 'callbacks.queue', hint: "the runs' queue" }
   return [
     { name: 'on-failures', label: 'Call after failures in a row', ...url },
     { name: 'on-failures-count', label: 'After how many', ...count },
-    { name: 'on-recovery', label: 'Call once a run succeeds again', ...url, isHalf: false },
+    { name: 'on-recovery', label: 'Call once a run succeeds again', ...url },
+    { name: 'callback-queue', label: 'These calls wait in', ...queue },
   ]
 }
 
@@ -54,7 +56,8 @@ export function hasRichCallbacks(schedule: Schedule): boolean {
     const options = [includePayload, credential, signingSecret, unsigned, ...Object.keys(headers)]
     return !isPost || options.some(Boolean)
   })
-  return hasOptions === true || unshownCallbacks(schedule).length > 0
+  const queues = new Set(schedule.callbacks?.map(({ queue = '' }) => queue))
+  return hasOptions === true || queues.size > 1 || unshownCallbacks(schedule).length > 0
 }
 
 export function alarmValues(schedule: Schedule): Values {
@@ -63,17 +66,22 @@ export function alarmValues(schedule: Schedule): Values {
     'on-failures': failing?.target?.webhook?.url ?? '',
     'on-failures-count': String((failing ?? recovered)?.consecutiveFailures ?? ''),
     'on-recovery': recovered?.target?.webhook?.url ?? '',
+    'callback-queue': (failing ?? recovered)?.queue ?? '',
   }
 }
 
 export function buildCallbacks(values: Values, before: Schedule): object[] {
   const consecutiveFailures = values['on-failures-count'] || 2
+  const typedQueue = values['callback-queue']?.trim() ?? ''
+  // The alarms may have different queues, which they keep unless the field is changed.
+  const isMoved = typedQueue !== alarmValues(before)['callback-queue']
   const own = Object.entries(alarmEvents).flatMap(([name, event]) => {
     const url = values[name]?.trim() ?? ''
     const old = findCallback(before, event)
     const target = { webhook: { ...old?.target?.webhook, url } }
     const events = [`CALLBACK_EVENT_${event}`]
-    return url === '' ? [] : { ...old, events, consecutiveFailures, target }
+    const queue = (isMoved || (old === undefined && typedQueue !== '')) && { queue: typedQueue }
+    return url === '' ? [] : { ...old, events, consecutiveFailures, target, ...queue }
   })
   return [...own, ...unshownCallbacks(before)]
 }
@@ -81,5 +89,10 @@ export function buildCallbacks(values: Values, before: Schedule): object[] {
 export function alarmOptions(values: Values): CommandOptions {
   const { 'on-failures': url, 'on-failures-count': count, 'on-recovery': recovery } = values
   if (!url && !recovery) return { clear: 'on-failures' }
-  return { 'on-failures': url, 'on-failures-count': url && count, 'on-recovery': recovery }
+  return {
+    'on-failures': url,
+    'on-failures-count': url && count,
+    'on-recovery': recovery,
+    'callback-queue': values['callback-queue'],
+  }
 }

@@ -167,7 +167,9 @@ export function updateCommand(before: Schedule, values: Values): string {
   const losesRetention =
     String(options['clear']).split(',').includes('retention') &&
     (values['retention.maxCount'] || before.retention?.byState?.length)
-  if (losesCallbacks || losesRetention) return applyCommand(before, values)
+  // An empty option is left out of the command, which would then keep the callbacks' queue.
+  const clearsQueue = alarmValues(before)['callback-queue'] && !values['callback-queue']
+  if (losesCallbacks || clearsQueue || losesRetention) return applyCommand(before, values)
   const { namespace, scheduleId = '' } = before
   const { data } = options
   const all = { namespace, ...options }

@@ -36,6 +36,14 @@ export function taskFields(queues: readonly string[]): Field[] {
     { name: 'id', label: 'Id', hint: 'generated if empty', api: 'taskId' },
     { name: 'onSuccess', label: 'On success, call', api: 'callbacks', ...callback },
     { name: 'onFailure', label: 'On failure, call', ...callback },
+    {
+      name: 'callbackQueue',
+      label: 'Callbacks wait in',
+      hint: "the task's queue",
+      api: 'callbacks.queue',
+      section: titles.retention,
+      suggestions: queues,
+    },
   ]
 }
 
@@ -46,9 +54,10 @@ const callbackEvents = {
 
 export function buildTask(typed: Values): object {
   const values = withContentType(typed)
+  const queue = values['callbackQueue']?.trim()
   const callbacks = Object.entries(callbackEvents).flatMap(([name, events]) => {
     const url = values[name]?.trim() ?? ''
-    return url === '' ? [] : [{ events, target: { webhook: { url } } }]
+    return url === '' ? [] : [{ events, target: { webhook: { url } }, ...(queue && { queue }) }]
   })
   const task = table.buildMessage(table.findChangedSettings(settings, {}, values), values)
   return { ...task, ...parseDueTime(values['at']), taskId: values['id']?.trim(), callbacks }
@@ -57,7 +66,16 @@ export function buildTask(typed: Values): object {
 export function createCommand(namespace: string, values: Values): string {
   const { id, payload, onSuccess, onFailure } = values
   const options = table.buildSettingOptions(table.findChangedSettings(settings, {}, values), values)
-  const all = { namespace, id, ...dueOptions(values['at']), ...options, onSuccess, onFailure }
+  const callbackQueue = (onSuccess || onFailure) && values['callbackQueue']
+  const all = {
+    namespace,
+    id,
+    ...dueOptions(values['at']),
+    ...options,
+    onSuccess,
+    onFailure,
+    callbackQueue,
+  }
   return buildCommandWithPayload(payload || undefined, 'task create', [], all)
 }
 
@@ -75,14 +93,23 @@ export function taskToFormValues(task: Task): Values {
     const found = task.callbacks?.find((callback) => callback.events?.join() === events.join())
     return [name, found?.target?.webhook?.url ?? '']
   })
-  return { ...values, ...Object.fromEntries([...unset, ...callbacks]), 'dedupe.key': '' }
+  const callbackQueue = task.callbacks?.[0]?.queue ?? ''
+  return {
+    ...values,
+    ...Object.fromEntries([...unset, ...callbacks]),
+    callbackQueue,
+    'dedupe.key': '',
+  }
 }
 
 export function listUncopiedTaskParts(task: Task): string[] {
-  const { onSuccess, onFailure } = taskToFormValues(task)
+  const { onSuccess, onFailure, callbackQueue } = taskToFormValues(task)
   const copiedCount = [onSuccess, onFailure].filter(Boolean).length
   return uncopiedParts(task, {
     'its other callbacks': (task.callbacks?.length ?? 0) > copiedCount,
+    'the different queues of its callbacks': task.callbacks?.some(
+      ({ queue = '' }) => queue !== callbackQueue,
+    ),
     'its wait for other tasks': task.awaited !== undefined,
     'its place in a group': task.parent !== undefined,
   })

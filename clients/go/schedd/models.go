@@ -184,8 +184,8 @@ type WebhookTarget struct {
 	// Request headers, which are sent unchanged. At most 64; names at most 128 characters, values
 	// at most 4096. Names are not case sensitive. Refused: hop-by-hop headers, `host`,
 	// `content-length`, and those schedd sets itself (`webhook-*`, `schedule-id`, `scheduled-time`,
-	// `task-*`, `trigger-source`, `idempotency-key`, `user-agent`, and `content-type`, which is the
-	// task's `content_type`).
+	// `task-*`, `trigger-source`, `idempotency-key`, and `content-type`, which is the task's
+	// `content_type`). A `user-agent` replaces that of schedd.
 	Headers map[string]string
 	// The name of the webhook secret of the namespace that signs the request. Empty means the
 	// namespace's secret `default`, if there is one; otherwise the request is not signed.
@@ -493,14 +493,18 @@ const (
 type Callback struct {
 	// The events that trigger it. At least one.
 	Events []CallbackEvent
-	// Where it goes: a webhook, a broker, or a worker's handler in the queue of the task. Its
-	// payload is the JSON of an Event.
+	// Where it goes: a webhook, a broker, or a worker's handler. Its payload is the JSON of an
+	// Event.
 	Target Target
 	// For CONSECUTIVE_FAILURES, the number of failed runs in a row that triggers the callback, from
 	// 2 to 1000.
 	ConsecutiveFailures int
 	// If true, the event contains the task's payload and result.
 	IncludePayload bool
+	// The queue in which the callback waits, and whose limits and pauses apply to it. The default
+	// is the task's queue. Name another so that an alarm does not wait behind the backlog that it
+	// reports.
+	Queue string
 }
 
 // CallbackEvent says what a callback is for. Empty: not set.

@@ -79,6 +79,10 @@ export function parseJobs(
     if (!hasQueue(queue)) {
       v.add(`${path}task_template.queue`, `there is no queue ${queue}: add it to resources`)
     }
+    for (const [position, { queue: named }] of taskTemplate.callbacks.entries()) {
+      const field = `${path}task_template.callbacks[${position}].queue`
+      if (named && !hasQueue(named)) v.add(field, `there is no queue ${named}: add it to resources`)
+    }
     const problem = findSchemaProblem(given.inputSchema, schemaBytesLeft)
     if (problem !== undefined) {
       const message = `of the job ${jobId} is left out, because ${problem}`

@@ -9,7 +9,7 @@ import type { ResourceChange } from '#engine/catalog/resource-table'
 import { defaultQueue } from '#engine/kernel/default-names'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
-import type { QualifiedName } from '#machine'
+import { lifeOf, type QualifiedName, type ScheduleRecord } from '#machine'
 import { findActiveOperation, findOperationByRequestId } from '../operations/operation-service.ts'
 import type {
   CallContext,
@@ -101,15 +101,16 @@ export function findActiveDeletion(
   })
 }
 
-/** Returns the ids of a few schedules that send their tasks to the queue. */
+/** Returns the ids of a few schedules that send their tasks or callbacks to the queue. */
 export function findSchedulesUsingQueue(
   context: ShardContext,
   { namespace, id }: QualifiedName,
   call: CallContext,
 ): Promise<readonly string[]> {
-  return findMatchingSchedules(
-    context,
-    { namespace, isUser: (one) => one.template.queue === id },
-    call,
-  )
+  const isUser = (schedule: ScheduleRecord): boolean => {
+    const { queue, extra } = schedule.template
+    const callbacks = [...lifeOf(schedule).policy.callbacks, ...(extra?.callbacks ?? [])]
+    return queue === id || callbacks.some(({ definition }) => definition.queue === id)
+  }
+  return findMatchingSchedules(context, { namespace, isUser }, call)
 }

@@ -17,6 +17,7 @@ const since = new Map([
   ['Task.retryPolicy.jitter', 10],
   ['Schedule.taskTemplate.concurrencyKey', 10],
   ['Queue.maxTasks', 10],
+  ['WebhookTarget.headers.user-agent', 10],
   ['Connection.tls', 10],
   ['CreateWebhookSecretRequest.secret', 10],
 ])
@@ -59,6 +60,11 @@ test('TOPOLOGY-13: a new field is refused by its path, wherever a request holds 
       'TaskService/UpdateTask',
       { task: { retryPolicy: { jitter: 0 } } },
       'task.retry_policy.jitter',
+    ],
+    [
+      'TaskService/CreateTask',
+      { task: { target: { webhook: { headers: { 'User-Agent': 'a' } } } } },
+      'task.target.webhook.headers["User-Agent"]',
     ],
     ['QueueService/CreateQueue', { queue: { maxTasks: '5' } }, 'queue.max_tasks'],
     ['ConnectionService/UpdateConnection', { connection: { tls: true } }, 'connection.tls'],

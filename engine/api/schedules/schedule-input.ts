@@ -46,6 +46,8 @@ import {
   inputRules,
   resolveReferences,
   resolveSecrets,
+  listCallbackQueues,
+  resolveCallbackQueues,
 } from '../tasks/task-defaults.ts'
 import { jitterRange } from '../tasks/task-extras.ts'
 import { parseCallbacks, parseTaskDefinition, scheduleEvents } from '../tasks/task-input.ts'
@@ -84,6 +86,7 @@ export async function checkSchedule(
   const references = {
     namespace,
     queue: message.taskTemplate?.queue || defaultQueue,
+    callbackQueues: listCallbackQueues(own, known?.taskTemplate),
     connections: [own, { callbacks: message.callbacks }].flatMap(connectionsOf),
     secrets: call.isApplied === true ? [] : addedSecrets(own, known?.taskTemplate),
   }
@@ -99,6 +102,8 @@ export async function checkSchedule(
   const secrets =
     call.isApplied === true ? [] : addedSecrets({ callbacks: message.callbacks }, known)
   await resolveSecrets(context, { namespace, secrets }, input, call)
+  const callbackQueues = listCallbackQueues(message, known)
+  await resolveCallbackQueues(context, { namespace, callbackQueues }, input, call)
   checkFields(message, input)
   checkPolicies(message, v)
   checkCalendars(context, v, namespace, message)

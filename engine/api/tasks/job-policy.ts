@@ -113,6 +113,7 @@ function buildFailureCallback(handler: string): Callbacks[number] {
     target: { worker: { handler } },
     consecutiveFailures: 0,
     includePayload: true,
+    queue: '',
   }
 }
 

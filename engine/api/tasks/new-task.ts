@@ -13,7 +13,13 @@ import type { Warning } from '../request/warnings.ts'
 import { connectionsOf } from './message-input.ts'
 import { readJobForm } from './record-forms.ts'
 import type { TaskContext } from './task-calls.ts'
-import { checkReferences, inherit, inputRules, type TaskReferences } from './task-defaults.ts'
+import {
+  checkReferences,
+  inherit,
+  inputRules,
+  type TaskReferences,
+  listCallbackQueues,
+} from './task-defaults.ts'
 import { sha256Hex, parseDedupe } from './task-extras.ts'
 import { parseTaskDefinition, isJson } from './task-input.ts'
 import { newTaskWarnings } from './task-warnings.ts'
@@ -141,6 +147,7 @@ export function collectReferences(task: WireTask, namespace: string): Required<T
     payloadBytes: task.payload?.length ?? 0,
     secrets: listSecretReferences(task),
     connections: connectionsOf(task),
+    callbackQueues: listCallbackQueues(task),
     input: readJobForm(task),
   }
 }

@@ -8,7 +8,7 @@ import { defaultQueue } from '#engine/kernel/default-names'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { WireRetryPolicy, WireTask } from '#engine/kernel/wire-types'
 import { joinKey } from '#machine'
-import { apiCodec, apiLimits } from '#proto'
+import { apiCodec, apiLimits, namePatterns } from '#proto'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { hasBackoff } from '../request/policy-input.ts'
 import { commitChanges, refresh } from '../request/resource-calls.ts'
@@ -21,6 +21,8 @@ export interface TaskReferences {
   readonly namespace: string
   /** The queue's id, where '' means the queue `default`. */
   readonly queue: string
+  /** The queue that each callback names, or '' where there is nothing to check. */
+  readonly callbackQueues?: readonly string[]
   /** The broker connections that the task and its callbacks publish through. */
   readonly connections?: readonly string[]
   /** The secrets and credentials that the webhooks of the task and its callbacks use. */
@@ -43,7 +45,7 @@ export async function resolveReferences(
   const unknown = tasks.filter((task) => !isKnown(context, task))
   if (unknown.length === 0) return
   await refresh(context, call)
-  for (const task of unknown) {
+  for (const task of unknown.flatMap((one) => [one, ...toCallbackReferences(one)])) {
     const createsOnUse = context.view.namespace(task.namespace)?.message.createQueuesOnUse === true
     if (!createsOnUse || hasQueue(context, task)) continue
     const { namespace, queue: queueId } = task
@@ -61,7 +63,59 @@ function isKnown(context: ResourceContext, task: TaskReferences): boolean {
   const { namespace, connections, secrets } = task
   if (secrets?.some((secret) => !hasSecret(context, namespace, secret))) return false
   if (connections?.some((id) => context.view.connection(namespace, id) === undefined)) return false
-  return hasQueue(context, task)
+  return (
+    hasQueue(context, task) && toCallbackReferences(task).every((one) => hasQueue(context, one))
+  )
+}
+
+/** Leaves out invalid names, for which no queue may be created. */
+function toCallbackReferences({
+  namespace,
+  callbackQueues = [],
+}: TaskReferences): TaskReferences[] {
+  return callbackQueues.flatMap((queue) =>
+    namePatterns.queueId.test(queue) ? { namespace, queue } : [],
+  )
+}
+
+type CallbackOwner = Pick<WireTask, 'callbacks'>
+
+/**
+ * Lists the queues of callbacks. Those that were named `before` an update are not checked again, so
+ * that a queue which was deleted since does not block an unrelated change.
+ */
+export function listCallbackQueues(
+  { callbacks = [] }: CallbackOwner,
+  before?: CallbackOwner | null,
+): string[] {
+  return callbacks.map(({ queue = '' }) =>
+    before?.callbacks?.some((one) => one.queue === queue) ? '' : queue,
+  )
+}
+
+type CallbackQueues = Pick<TaskReferences, 'namespace' | 'callbackQueues'>
+
+/** Checks that the queues of callbacks exist, after creating them if the namespace allows that. */
+export async function resolveCallbackQueues(
+  context: ResourceContext,
+  named: CallbackQueues,
+  at: At,
+  call: CallContext,
+): Promise<void> {
+  await resolveReferences(context, [{ ...named, queue: '' }], call)
+  checkCallbackQueues(context, named, at)
+}
+
+function checkCallbackQueues(
+  context: ResourceContext,
+  { namespace, callbackQueues = [] }: CallbackQueues,
+  { violations, path }: At,
+): void {
+  for (const [position, queue] of callbackQueues.entries()) {
+    if (queue === '' || context.view.namespace(namespace) === undefined) continue
+    const at = { violations, path: `${path}callbacks[${position}].` }
+    checkReferences(context, { namespace, queue }, at)
+  }
 }
 
 function hasSecret(
@@ -92,6 +146,7 @@ export function checkReferences(context: ResourceContext, task: TaskReferences, 
     v.add(`${path}queue`, `queue ${queue} is being deleted and takes no tasks`)
   }
   checkSecrets(context, task, at)
+  checkCallbackQueues(context, task, at)
 }
 
 type TaskSecrets = Pick<TaskReferences, 'namespace' | 'secrets'>

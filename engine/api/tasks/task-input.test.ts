@@ -267,14 +267,14 @@ test('a webhook is held to its limits', () => {
 
 test('a header that would not arrive is refused, and where to say it instead', () => {
   const given = (name: string): WireTask => asReceived(webhook({ headers: { [name]: 'x' } }))
-  for (const name of ['Host', 'Idempotency-Key', 'task-attempt', 'User-Agent']) {
+  for (const name of ['Host', 'Idempotency-Key', 'task-attempt']) {
     refused(given(name), `target.webhook.headers["${name}"]`)
   }
   const [violation] = check(given('Content-Type')).violations
   assert.match(violation?.description ?? '', /content_type/)
   const message = { connection: 'c', nats: { subject: 's' }, headers: { 'Content-Type': 'x' } }
   refused(asReceived({ target: { queue: message } }), 'target.queue.headers["Content-Type"]')
-  accepted(webhook({ headers: { Authorization: 'x', 'x-task-attempt': 'x' } }))
+  accepted(webhook({ headers: { Authorization: 'x', 'User-Agent': 'x', 'x-task-attempt': 'x' } }))
 })
 
 test('a URL that was refused once is refused again, a good one stays good', () => {

@@ -191,13 +191,15 @@ export function parseCallbacks<Event extends string>(
   allowed: readonly Event[],
 ): (Omit<Callback, 'events'> & { readonly events: Event[] })[] {
   const { violations: v, path } = context
-  const { callbacks = [], queue, priority, labels, retention } = owner
+  const { callbacks = [], priority, labels, retention } = owner
   if (callbacks.length === 0) return []
   if (callbacks.length > apiLimits.callbackCountMax) {
     v.add(`${path}callbacks`, tooMany(callbacks, apiLimits.callbackCountMax))
     return []
   }
-  return callbacks.map(({ events: names = [], target = null, includePayload }, position) => {
+  return callbacks.map((callback, position) => {
+    const { events: names = [], target = null, includePayload } = callback
+    const queue = callback.queue || owner.queue
     const at = `${path}callbacks[${position}].`
     if (names.length === 0) v.add(`${at}events`, 'is required: say what it is for')
     const events = [...new Set(names)].flatMap((name) => {

@@ -49,6 +49,8 @@ import {
   resolveReferences,
   resolveSecrets,
   type TaskReferences,
+  listCallbackQueues,
+  resolveCallbackQueues,
 } from './task-defaults.ts'
 import { recordForms } from './record-forms.ts'
 import { readRequestTime } from './task-input.ts'
@@ -190,11 +192,14 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
         ...readRequestTime(context),
         ...inputRules(context, namespace, payloadBytes),
       })
-      if (to.secrets.length > 0) {
+      if (to.secrets.length > 0 || to.callbackQueues.some(Boolean)) {
         // Look at the merged task, because the mask may leave out a secret that the request names.
         const after = foundToWire({ ...read, task: { ...read.task, definition } }, true)
         const added = { namespace, secrets: addedSecrets(after, before) }
-        await resolveSecrets(context, added, { violations: v, path: 'task.' }, call)
+        const at = { violations: v, path: 'task.' }
+        await resolveSecrets(context, added, at, call)
+        const callbackQueues = listCallbackQueues(after, before)
+        await resolveCallbackQueues(context, { namespace, callbackQueues }, at, call)
         v.check()
       }
       const { queue, spec } = definition

@@ -2,7 +2,7 @@
 // (delivery/address-guard.ts).
 
 import { isUtf8 } from 'node:buffer'
-import { isReservedHeader } from '#engine/delivery/webhook/request-headers'
+import { isReservedHeader, isReservedInWebhook } from '#engine/delivery/webhook/request-headers'
 import type { Violations } from '#engine/kernel/violations'
 import type { WireTask, WireWebhook } from '#engine/kernel/wire-types'
 import { httpMethods, type SpecWebhook } from '#engine/shard/codec/task-spec'
@@ -25,7 +25,7 @@ export function checkWebhook(task: WireTask, { violations: v, path }: InputConte
   if (fault !== undefined) v.add(`${field}.url`, fault)
   checkOptions(v, field, webhook)
   const headers = webhook.headers ?? noHeaders
-  checkHeaders(v, `${field}.headers`, headers)
+  checkHeaders(v, `${field}.headers`, headers, isReservedInWebhook)
   const method = parseHttpMethod(webhook.method)
   if (httpMethods[method] === undefined) {
     v.add(`${field}.method`, `${webhook.method} is unknown: use one of ${methodNames}`)
@@ -84,7 +84,12 @@ function findUrlError(url: string): string | undefined {
   return undefined
 }
 
-export function checkHeaders(v: Violations, field: string, headers: SpecWebhook['headers']): void {
+export function checkHeaders(
+  v: Violations,
+  field: string,
+  headers: SpecWebhook['headers'],
+  isReserved: (name: string) => boolean = isReservedHeader,
+): void {
   const names = Object.keys(headers)
   const { headerCountMax } = apiLimits
   if (names.length > headerCountMax) v.add(field, tooMany(names, headerCountMax))
@@ -93,7 +98,7 @@ export function checkHeaders(v: Violations, field: string, headers: SpecWebhook[
       v.add(`${field}[${JSON.stringify(name)}]`, 'is not the name of an HTTP header')
     }
     // Reject a reserved header, since silently dropping it would surprise the receiver.
-    if (isReservedHeader(name.toLowerCase())) {
+    if (isReserved(name.toLowerCase())) {
       v.add(`${field}[${JSON.stringify(name)}]`, explainReservedHeader(name.toLowerCase()))
     }
     const value = headers[name] ?? ''

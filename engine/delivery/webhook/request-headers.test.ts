@@ -67,8 +67,7 @@ test('reserved headers of users are left out, others are sent as they are', () =
     'Host HOST Content-Length Transfer-Encoding Connection Keep-Alive TE Trailer Upgrade Expect ' +
     'Proxy-Connection Proxy-Authorization Webhook-Id webhook-timestamp webhook-signature ' +
     'WEBHOOK-anything Idempotency-Key Task-Attempt task-fencing-token task-x Scheduled-Time ' +
-    'Schedule-Id User-Agent ' +
-    'Content-Type Trigger-Source'
+    'Schedule-Id Content-Type Trigger-Source'
   const user = Object.fromEntries(reserved.split(' ').map((name) => [name, 'evil']))
   const attempt = buildAttempt('http://x/', {
     webhook: { headers: { ...user, 'X-Tenant': 'acme', a: '' } },
@@ -108,4 +107,10 @@ test('a credential replaces every spelling of its header', () => {
   const headers = ['Authorization', 'a', 'authorization', 'b', 'accept', 'c']
   setHeader(headers, ['authorization', 'Bearer t'])
   assert.deepEqual(headers, ['accept', 'c', 'authorization', 'Bearer t'])
+})
+
+test("a user's User-Agent replaces that of schedd", () => {
+  const attempt = buildAttempt('http://x/', { webhook: { headers: { 'User-Agent': 'shop/2' } } })
+  const headers = asObject(buildWebhookHeaders(attempt, 0))
+  assert.deepEqual([headers['user-agent'], headers['User-Agent']], ['shop/2', undefined])
 })

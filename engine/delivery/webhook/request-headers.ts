@@ -1,5 +1,5 @@
-// The headers of a webhook request. A user's header can never replace one of schedd's, set a
-// hop-by-hop header, or inject a line break.
+// The headers of a webhook request. A user's header can never replace one of schedd's other than
+// `User-Agent`, set a hop-by-hop header, or inject a line break.
 
 import type { SigningKey } from '#engine/catalog/secrets/signing-key'
 import { version } from '#engine/kernel/version'
@@ -27,6 +27,11 @@ export function isReservedHeader(name: string): boolean {
     name.startsWith('webhook-') ||
     name.startsWith('task-')
   )
+}
+
+/** Works like `isReservedHeader`, for the headers of a webhook's own definition. */
+export function isReservedInWebhook(name: string): boolean {
+  return name !== 'user-agent' && isReservedHeader(name)
 }
 
 const validName = /^[A-Za-z0-9!#$%&'*+.^_`|~-]+$/
@@ -103,10 +108,12 @@ function addUserHeaders(
   for (const name in userHeaders) {
     const value = userHeaders[name] ?? ''
     if (!validName.test(name)) return `${JSON.stringify(name)} can not be the name of a header`
-    if (isReservedHeader(name.toLowerCase())) continue
+    const lowerName = name.toLowerCase()
+    if (isReservedInWebhook(lowerName)) continue
     if (!validValue.test(value))
       return `the value of header ${name} has a character not allowed there`
-    headers.push(name, value)
+    if (lowerName === 'user-agent') headers[headers.indexOf(lowerName) + 1] = value
+    else headers.push(name, value)
   }
   return headers
 }
