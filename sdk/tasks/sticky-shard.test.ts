@@ -42,8 +42,11 @@ test('generated ids are unique for any number of shards', () => {
   }
 })
 
-test('a task with its own id goes to the shard of that id', () => {
+test("tasks with their own ids do not use up the places of the turn's shard", () => {
   const places = new StickyShard({ shardCount: 16 }, namespace)
-  const named = Array.from({ length: 64 }, (_, i) => places.newRequestId({ taskId: `task-${i}` }))
-  assert.ok(new Set(named.map((id) => shardOf(namespace, idFromRequestId(id), 16))).size > 1)
+  const shards = Array.from({ length: 32 }, (_, i) => {
+    places.newRequestId({ taskId: `task-${i}` })
+    return shardsOf(places, { count: 1, of: 16 })
+  })
+  assert.equal(new Set(shards.flat()).size, 1)
 })
