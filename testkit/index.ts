@@ -2,3 +2,4 @@
 
 export { testCluster } from './test-cluster.ts'
 export type * from './types.ts'
+export { testWorkerContext } from './worker-context.ts'
