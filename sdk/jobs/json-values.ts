@@ -8,7 +8,7 @@
 import { isDeepStrictEqual, types } from 'node:util'
 import type { FieldViolation } from '../base/errors.ts'
 import { depthMax, type Holder, isHolder, keysOf, validateWithDates } from './json-dates.ts'
-import type { Issue, StandardSchema } from './standard-schema.ts'
+import { isUnchecked, type Issue, type StandardSchema } from './standard-schema.ts'
 
 export type Checked =
   | {
@@ -42,7 +42,11 @@ export function serializeInput(
   const sent = serialize(given, survey)
   if (!sent.ok) return sent
   if (!survey.isAltered) return schema === undefined ? sent : parseAndValidate(sent.json, schema)
-  if (schema !== undefined) return validateAltered(given, sent.json, schema, survey)
+  if (schema !== undefined) {
+    // `unchecked` promises no Date, so losing one is only a change, as it is without a schema.
+    const hasDate = survey.hasDate && !isUnchecked(schema)
+    return validateAltered(given, sent.json, schema, { ...survey, hasDate })
+  }
   const path = findChange([given, given, JSON.parse(sent.json || 'null')])
   return path === undefined ? sent : { ...sent, change: describeChange(path) }
 }
@@ -58,7 +62,8 @@ export function serializeResult(
   const survey = { isAltered: false, hasDate: false }
   const sent = serialize(returned, survey)
   if (!sent.ok || schema === undefined) return sent
-  if (survey.hasDate) return validateAltered(returned, sent.json, schema, survey)
+  if (survey.hasDate && !isUnchecked(schema))
+    return validateAltered(returned, sent.json, schema, survey)
   return parseAndValidate(sent.json, schema)
 }
 

@@ -61,6 +61,9 @@ export function unchecked<T>(): StandardSchema<KeptByJson<T>, T> {
   return { '~standard': { version: 1, vendor: 'schedd', validate } }
 }
 
+export const isUnchecked = (schema: StandardSchema): boolean =>
+  schema['~standard'].vendor === 'schedd'
+
 /**
  * Returns the JSON Schema of what a schema accepts, as text, or '' if its library has none. The
  * same code gives the same text in every process.

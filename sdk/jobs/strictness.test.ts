@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { z } from 'zod'
-import { application, job } from '../index.ts'
+import { application, job, unchecked } from '../index.ts'
 
 function recordWarnings(t: TestContext): unknown[] {
   const messages: unknown[] = []
@@ -19,6 +19,7 @@ test('an input that JSON changes is sent with one warning, unless the job is str
   const warnings = recordWarnings(t)
   const cases = [
     [job('a', { run }), at],
+    [job('a', { input: unchecked<unknown>() }), at],
     [job('a', { run }), [undefined]],
     [job('a', { input: z.unknown() }), Buffer.from('x')],
     [job('a', { input: z.unknown() }), new URL('https://example.com')],
