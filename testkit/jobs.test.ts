@@ -337,3 +337,27 @@ test('a job that has moved still runs in the queue that the application lists', 
   await clock.advance('1s')
   assert.equal((await client.getTask('a')).state, 'COMPLETED')
 })
+
+test("another job's schedule and an option that is not inherited warn, or are refused if strict", async (t) => {
+  const codes: string[] = []
+  t.mock.method(process, 'emitWarning', (_: string, { code }: { code: string }) => codes.push(code))
+  const when = { cron: '@daily', timeZone: 'Asia/Tokyo', overlap: 'buffer-one' } as const
+  const lax = job('lax', { ...when, run() {} })
+  const strict = job('strict', { ...when, strict: true, run() {} })
+  const { client } = await working(t, [lax, strict])
+  await strict.schedule('b', when)
+  await lax.unschedule('missing')
+  assert.equal(codes.length, 0)
+  await lax.schedule('a', { cron: '@daily' })
+  assert.equal((await client.schedules.get('a')).overlap, 'SKIP')
+  await assert.rejects(strict.schedule('c', { cron: '@daily' }), /overlap: is set in the job/)
+  await assert.rejects(strict.schedule('a', when), /belongs to the job lax/)
+  await assert.rejects(strict.unschedule('a'), /belongs to the job lax/)
+  await lax.unschedule('b')
+  assert.deepEqual(codes, ['OVERLAP_NOT_INHERITED', 'ZONE_NOT_INHERITED', 'FOREIGN_SCHEDULE'])
+  assert.deepEqual(
+    (await collect(lax.schedules())).map((one) => one.scheduleId),
+    ['a'],
+  )
+  assert.deepEqual(await collect(strict.schedules()), [])
+})

@@ -26,7 +26,7 @@ const optionAdvice = new Map([
   ['tz', 'write timeZone'],
   ['startDate', 'write startTime'],
   ['endDate', 'write endTime'],
-  ['immediately', 'enqueue the job once, in addition to its schedule'],
+  ['immediately', 'call job.schedule(id, { cron, immediately: true }, input)'],
   ['lifo', 'give urgent jobs a higher priority, up to 9'],
   ['parent', 'build a group with all(children).next(parent)'],
   ['defaultJobOptions', 'give the application defaults'],

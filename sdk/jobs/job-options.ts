@@ -99,7 +99,7 @@ const checkDeclarationFields = shape<Declaration>({
 export const checkDeclaration: Check = explainBullmqOptions(checkDeclarationFields)
 
 export const checkScheduleOptions: Check = explainBullmqOptions(
-  shape<JobScheduleOptions>({ ...whenFields, labels: texts }),
+  shape<JobScheduleOptions>({ ...whenFields, labels: texts, immediately: flag }),
 )
 
 const enqueueOptions: codecs.OptionTable<EnqueueOptions, TaskInput> = {
@@ -131,10 +131,13 @@ export const hasSchedule = (declaration: Declaration): boolean =>
     (field) => declaration[field as keyof When] !== undefined,
   )
 
-export function toScheduleSettings(when: When): ScheduleSettings {
+export function toScheduleSettings(when: When, advice = ''): ScheduleSettings {
   const { cron, every, monthly, rrule } = when
   if ([cron, every, monthly, rrule].filter((one) => one !== undefined).length !== 1) {
-    throw invalidArgument('cron', 'a schedule needs exactly one of cron, every, monthly and rrule')
+    throw invalidArgument(
+      'cron',
+      `a schedule needs exactly one of cron, every, monthly and rrule${advice}`,
+    )
   }
   const settings = codecs.convertOptions(scheduleOptions, when)
   if (monthly === undefined) return settings

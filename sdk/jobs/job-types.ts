@@ -33,6 +33,11 @@ export interface When extends ScheduleOptions {
 }
 
 export interface JobScheduleOptions extends When {
+  /**
+   * Starts an extra run at once if the schedule is new. Replacing a schedule starts none, so every
+   * process may make the same call when it starts. Defaults to false.
+   */
+  readonly immediately?: boolean | undefined
   /** Labels for the schedule and for each of its runs. */
   readonly labels?: Readonly<Record<string, string>> | undefined
 }
@@ -82,8 +87,8 @@ export interface JobDefaults extends Omit<TaskOptions, 'concurrencyKey'> {
    */
   readonly retryOn?: RetryOn | undefined
   /**
-   * Refuses what the job otherwise warns of once: an input that would arrive changed, and
-   * `attempts: 0`. The default is false, unless the environment variable SCHEDD_STRICT is 1.
+   * Refuses what the job otherwise warns of once, such as an input that would arrive changed.
+   * The default is false, unless the environment variable SCHEDD_STRICT is 1.
    */
   readonly strict?: boolean | undefined
 }

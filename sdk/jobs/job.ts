@@ -8,6 +8,7 @@ import { type FieldViolation, invalidArgument, SchedulerError } from '../base/er
 import { taskTemplateToWire } from '../generated/to-wire.ts'
 import type { CallbackInput, ScheduleInput, TaskInput } from '../generated/types.ts'
 import { withoutUnset } from '../base/wire-values.ts'
+import type { Schedule } from '../resources/schedule-types.ts'
 import type { BatchOutcomes } from '../worker/worker-batch.ts'
 import { takesNoInput } from './chain-input.ts'
 import { Step } from './chain.ts'
@@ -23,6 +24,13 @@ import {
   toScheduleSettings,
   convertEnqueueOptions,
 } from './job-options.ts'
+import {
+  applySchedule,
+  checkUninherited,
+  deleteSchedule,
+  listSchedules,
+  type ScheduledJob,
+} from './job-schedules.ts'
 import { zeroAttemptsAdvice } from './job-style.ts'
 import { createJobTasks, type JobTasks } from './job-tasks.ts'
 import type {
@@ -218,13 +226,31 @@ export class Job<
   async schedule(id: string, when: JobScheduleOptions, input: Given): Promise<void> {
     checkScheduleOptions(when, '')
     const schedule = await this.buildSchedule(id, when, input, 'input')
-    await this.getOwnQueues().send(() => this.client().schedules.apply(schedule))
+    const scheduled = this.toScheduledJob()
+    checkUninherited(scheduled, when)
+    const immediately = when.immediately === true
+    await this.getOwnQueues().send(() => applySchedule(scheduled, schedule, immediately))
   }
 
-  /** Deletes a schedule if it exists. With `cancelRuns`, its unfinished runs are cancelled too. */
+  /**
+   * Deletes a schedule if it exists. With `cancelRuns`, its unfinished runs are cancelled too. If
+   * the schedule is not this job's, a strict job refuses, and any other deletes it with a warning.
+   */
   async unschedule(id: string, options: { readonly cancelRuns?: boolean } = {}): Promise<void> {
-    const cancelTasks = options.cancelRuns ?? false
-    await this.client().schedules.delete(id, { allowMissing: true, cancelTasks })
+    await deleteSchedule(this.toScheduledJob(), id, options.cancelRuns ?? false)
+  }
+
+  /**
+   * Iterates over this job's schedules in the queues of its application, without their inputs. It
+   * leaves out the schedule in the job's declaration, which deploys create and remove.
+   */
+  schedules(): AsyncGenerator<Schedule, void, undefined> {
+    return listSchedules(this.toScheduledJob())
+  }
+
+  private toScheduledJob(): ScheduledJob {
+    const { name, declaration, strictness } = this
+    return { name, declaration, strictness, owner: this.getOwner() }
   }
 
   /** Makes the job part of an application, whose defaults apply from now on. */
@@ -352,6 +378,9 @@ function buildTemplate(name: string, declaration: Declaration): TaskInput {
   return withoutUnset<TaskInput>({ ...buildTaskTemplate(declaration), worker: { handler: name } })
 }
 
+const ownScheduleAdvice =
+  '; for a schedule that you create at run time, pass options such as overlap to job.schedule'
+
 function checkJob(name: string, declaration: Declaration): void {
   const isName = (text: string): boolean => namePatterns.handler.test(text)
   if (typeof name !== 'string' || !isName(name) || !isName(toFailureHandlerName(name))) {
@@ -364,7 +393,7 @@ function checkJob(name: string, declaration: Declaration): void {
     )
   }
   checkDeclaration(declaration, name)
-  if (hasSchedule(declaration)) toScheduleSettings(declaration)
+  if (hasSchedule(declaration)) toScheduleSettings(declaration, ownScheduleAdvice)
   const { batch, digest, once, timeout } = declaration
   if (digest !== undefined) checkDigest(`${name}.digest`, digest)
   if (digest && (batch || hasSchedule(declaration))) {

@@ -4,6 +4,9 @@
 
 import { type FieldViolation, SchedulerError } from '../base/errors.ts'
 
+export const isStrict = (option: boolean | undefined): boolean =>
+  option ?? process.env['SCHEDD_STRICT'] === '1'
+
 export class Strictness {
   private readonly job: string
   /** Warnings are counted by code and not by field, because a path may hold the keys of a map. */
@@ -15,13 +18,18 @@ export class Strictness {
 
   /** `strict` is the job's option, which its application may set after the job was defined. */
   warnOrRefuse(code: string, violation: FieldViolation, strict: boolean | undefined): void {
-    const message = `the job ${this.job}: ${violation.field}: ${violation.description}`
-    if (strict ?? process.env['SCHEDD_STRICT'] === '1') {
-      const violations = [violation]
-      throw new SchedulerError('INVALID_ARGUMENT', message, { tryAgain: 'no', violations })
-    }
+    if (!isStrict(strict)) return this.warn(code, violation)
+    const details = { tryAgain: 'no', violations: [violation] } as const
+    throw new SchedulerError('INVALID_ARGUMENT', this.describe(violation), details)
+  }
+
+  warn(code: string, violation: FieldViolation): void {
     if (this.warnedCodes.has(code)) return
     this.warnedCodes.add(code)
-    process.emitWarning(message, { type: 'SchedulerWarning', code })
+    process.emitWarning(this.describe(violation), { type: 'SchedulerWarning', code })
+  }
+
+  private describe({ field, description }: FieldViolation): string {
+    return `the job ${this.job}: ${field}: ${description}`
   }
 }

@@ -6,6 +6,7 @@ import type { Task } from '#sdk'
 import type { Cases, CaseContext } from './job-program.ts'
 
 const inMs = 3_600_000
+const distant = { cron: `0 0 0 1 1 * ${new Date().getFullYear() + 2}`, timeZone: 'UTC' }
 
 export const parseJson = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString())
 
@@ -78,6 +79,51 @@ export const producerCases: Cases<CaseContext> = {
     assert.deepEqual(answers, [true, false, false])
     const { code, state, endReason } = await producer.expectFailure('result', 'add', { taskId })
     assert.deepEqual([code, state, endReason], ['JOB_FAILED', 'CANCELLED', 'CANCELLED_BY_REQUEST'])
+  },
+
+  async 'a job lists only its own run-time schedules'({ producer, admin, unique }) {
+    const worker = { handler: 'ping' }
+    await admin.queues.create({ queueId: unique })
+    const others = {
+      job: { task: { worker: { handler: 'list' } } },
+      application: { task: { worker, queue: unique } },
+      declared: { task: { worker }, labels: { 'schedd/declared': 'x' } },
+    }
+    for (const [name, fields] of Object.entries(others)) {
+      await admin.schedules.create({ ...fields, ...distant, scheduleId: `${unique}-${name}` })
+    }
+    await producer.ask('schedule', 'ping', { ...distant, scheduleId: unique })
+    const listed = (await producer.ask('schedules', 'ping', {}))['scheduleIds'] as string[]
+    assert.deepEqual(
+      listed.filter((id) => id.startsWith(unique)),
+      [unique],
+    )
+    for (const name of Object.keys(others)) await admin.schedules.delete(`${unique}-${name}`)
+    await admin.schedules.delete(unique)
+  },
+
+  async 'only a new schedule starts immediately, and only once'({ producer, admin, unique }) {
+    const fields = { ...distant, scheduleId: unique }
+    const schedule = () => producer.ask('schedule', 'ping', { ...fields, immediately: true })
+    const countAndDelete = async (): Promise<number> => {
+      const { stats } = await admin.schedules.get(unique)
+      assert.equal(Object.keys(stats.skipped).length, 0)
+      await admin.schedules.delete(unique, { cancelTasks: true })
+      return stats.runCount
+    }
+    await Promise.all([schedule(), schedule(), schedule()])
+    await schedule()
+    assert.equal(await countAndDelete(), 1)
+    const existing = { ...fields, task: { worker: { handler: 'ping' } } }
+    await admin.schedules.create(existing)
+    await schedule()
+    assert.equal(await countAndDelete(), 0, 'it has never run, but is not new')
+    await admin.schedules.create({ ...existing, metadata: { 'schedd-first-run': 'immediately' } })
+    await admin.schedules.pause(unique)
+    await schedule()
+    assert.equal((await admin.schedules.resume(unique)).schedule.runCount, 0)
+    await schedule()
+    assert.equal(await countAndDelete(), 1, 'its creator died before it started the run')
   },
 
   async 'a schedule for a customer is replaced and deleted'({ producer, admin, unique }) {

@@ -113,6 +113,7 @@ export interface JobCommand {
   readonly scheduleId: string
   readonly cron: string
   readonly timeZone: string
+  readonly immediately?: boolean
 }
 
 type Named = Job<string, unknown>
@@ -151,9 +152,14 @@ const operations = {
     const said = lines.map(({ level, message }) => ({ level, message }))
     return { state: last?.state, progress: last?.progress, lines: said }
   },
-  async schedule(named: Named, { scheduleId, cron, timeZone, input }: JobCommand) {
-    await named.schedule(scheduleId, { cron, timeZone }, input)
+  async schedule(named: Named, { scheduleId, cron, timeZone, immediately, input }: JobCommand) {
+    await named.schedule(scheduleId, { cron, timeZone, immediately }, input)
     return {}
+  },
+  async schedules(named: Named) {
+    const scheduleIds: string[] = []
+    for await (const one of named.schedules()) scheduleIds.push(one.scheduleId)
+    return { scheduleIds }
   },
   async unschedule(named: Named, { scheduleId }: JobCommand) {
     await named.unschedule(scheduleId)

@@ -40,7 +40,7 @@ type JobOptions struct {
 	// dead letter at once. It is not asked about [RetryAfter], [Snooze], or an attempt that was told
 	// to stop. By default all errors are retried.
 	RetryOn func(error) bool
-	// Strict refuses an input that would arrive changed. By default such an input is sent, and the job
+	// Strict refuses likely mistakes, such as an input that would arrive changed. By default the job
 	// warns once through log/slog. The environment variable SCHEDD_STRICT=1 makes all jobs strict.
 	Strict bool
 }
@@ -137,6 +137,9 @@ type When struct {
 	Catchup CatchupPolicy
 	// Monthly runs the job on one day of each month.
 	Monthly Monthly
+	// Immediately starts an extra run at once if the schedule is new. Replacing a schedule starts
+	// none. Only [Definition.Schedule] takes it.
+	Immediately bool
 }
 
 func (o JobOptions) applyTo(target *TaskTemplate) {

@@ -4,10 +4,18 @@
 package schedd
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"iter"
 	"time"
 )
+
+// Creating a schedule and starting its first run are two calls. This key in the schedule's metadata
+// lets the next caller start the run if the creator died between them. It is also the run's request
+// id, which each schedule remembers, so callers that race start only one run.
+const firstRun = "schedd-first-run"
 
 // Monthly is one time in each month.
 type Monthly struct {
@@ -22,6 +30,9 @@ type Monthly struct {
 // Scheduled gives the job its own schedule, and returns d. Chain it to Define. An [Application]
 // declares the schedule as "APPLICATION:JOB", and deletes it when it is removed from the code.
 func (d *Definition[In, Out]) Scheduled(when When, input In) *Definition[In, Out] {
+	if when.Immediately {
+		panic(invalid("When.Immediately", "is for Schedule, not for Scheduled"))
+	}
 	d.when, d.input = &when, input
 	return d
 }
@@ -33,12 +44,94 @@ func (d *Definition[In, Out]) Schedule(ctx context.Context, client *Client, id s
 	if err != nil {
 		return nil, err
 	}
-	return client.Schedules.Apply(ctx, *schedule)
+	if err := d.checkUninherited(when); err != nil {
+		return nil, err
+	}
+	// Other calls need no read, since the server warns when a schedule changes its job.
+	if when.Immediately || d.isStrict() {
+		before, err := d.readAndCheckOwner(ctx, client, id)
+		if err != nil {
+			return nil, err
+		}
+		if when.Immediately && (before == nil || awaitsFirstRun(before)) {
+			schedule.Metadata = map[string]string{firstRun: "immediately"}
+		}
+	}
+	stored, err := client.Schedules.Apply(ctx, *schedule)
+	if err == nil && awaitsFirstRun(stored) && stored.State == ScheduleActive {
+		_, err = client.Schedules.Trigger(ctx, id, WithRequestID(firstRun))
+	}
+	return stored, err
 }
 
-// Unschedule deletes a schedule if it exists.
+func awaitsFirstRun(schedule *Schedule) bool {
+	return schedule.Metadata[firstRun] != "" && schedule.Stats.RunCount == 0
+}
+
+// Unschedule deletes a schedule if it exists. If the schedule is not this job's, a strict job
+// refuses, and any other deletes it with a warning.
 func (d *Definition[In, Out]) Unschedule(ctx context.Context, client *Client, id string) error {
+	if _, err := d.readAndCheckOwner(ctx, client, id); err != nil {
+		return err
+	}
 	return client.Schedules.Delete(ctx, id, AllowMissing())
+}
+
+// Schedules yields this job's schedules in its queue and in formerQueues, without their inputs. It
+// leaves out the schedule of [Definition.Scheduled], which deploys create and remove.
+func (d *Definition[In, Out]) Schedules(ctx context.Context, client *Client, formerQueues ...string) iter.Seq2[*Schedule, error] {
+	queues := append([]string{cmp.Or(d.options.Queue, "default")}, formerQueues...)
+	return func(yield func(*Schedule, error) bool) {
+		for one, err := range client.Schedules.List(ctx, ScheduleFilter{Target: d.name, Queues: queues}, ListOptions{}) {
+			// The filter also matches a webhook's host or a broker connection with the job's name.
+			if err == nil && (findScheduledHandler(one) != d.name || one.Labels["schedd/declared"] != "") {
+				continue
+			}
+			if !yield(one, err) {
+				return
+			}
+		}
+	}
+}
+
+// readAndCheckOwner returns nil if no schedule has the id.
+func (d *Definition[In, Out]) readAndCheckOwner(ctx context.Context, client *Client, id string) (*Schedule, error) {
+	schedule, err := client.Schedules.Get(ctx, id)
+	if errors.Is(err, ErrScheduleNotFound) {
+		return nil, nil
+	}
+	if err != nil || findScheduledHandler(schedule) == d.name {
+		return schedule, err
+	}
+	owner := "no job"
+	if handler := findScheduledHandler(schedule); handler != "" {
+		owner = "the job " + handler
+	}
+	why := fmt.Sprintf("the schedule %s belongs to %s; Schedules lists this job's own", id, owner)
+	return schedule, d.warnOrRefuse("FOREIGN_SCHEDULE", "id", why)
+}
+
+func findScheduledHandler(schedule *Schedule) string {
+	if worker := schedule.Task.Target.Worker; worker != nil {
+		return worker.Handler
+	}
+	return ""
+}
+
+// checkUninherited reports the options of the job's declared schedule that a caller may expect when
+// to inherit.
+func (d *Definition[In, Out]) checkUninherited(when When) error {
+	if d.when == nil {
+		return nil
+	}
+	const why = "is set in Scheduled, which covers only the declared schedule: pass it to Schedule too"
+	if d.when.TimeZone != "" && when.TimeZone == "" && when.Every == 0 {
+		d.warn("ZONE_NOT_INHERITED", "When.TimeZone", why)
+	}
+	if cmp.Or(d.when.Overlap, OverlapSkip) != OverlapSkip && when.Overlap == "" {
+		return d.warnOrRefuse("OVERLAP_NOT_INHERITED", "When.Overlap", why)
+	}
+	return nil
 }
 
 func (d *Definition[In, Out]) buildSchedule(id string, when When, input In) (*Schedule, error) {

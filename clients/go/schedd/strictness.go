@@ -11,7 +11,7 @@ import (
 	"schedd.invalid/schedd.git/clients/go/internal/strictjson"
 )
 
-// warnedJobs holds the names of the jobs that have warned of a changed input. Warnings are not counted
+// warnedJobs holds each pair of a job's name and a code that has been logged. Warnings are not counted
 // by field, because a path may hold the keys of a map.
 var warnedJobs sync.Map
 
@@ -23,13 +23,29 @@ func (d *Definition[In, Out]) encodeInput(input In, field string) ([]byte, error
 	}
 	path := strings.Replace(strings.TrimSuffix(field+"."+mismatch.Field, "."), ".[", "[", 1)
 	payload, unfit := strictjson.Marshal(input)
-	if unfit != nil || d.options.Strict || os.Getenv("SCHEDD_STRICT") == "1" {
+	if unfit != nil || d.isStrict() {
 		refusal := invalid(path, mismatch.Err.Error())
 		refusal.cause = mismatch.Err
 		return nil, refusal
 	}
-	if _, hasWarned := warnedJobs.LoadOrStore(d.name, true); !hasWarned {
-		slog.Warn("schedd: the job "+d.name+": "+path+": "+mismatch.Err.Error(), "code", "INPUT_CHANGES")
-	}
+	d.warn("INPUT_CHANGES", path, mismatch.Err.Error())
 	return payload, nil
+}
+
+func (d *Definition[In, Out]) isStrict() bool {
+	return d.options.Strict || os.Getenv("SCHEDD_STRICT") == "1"
+}
+
+func (d *Definition[In, Out]) warnOrRefuse(code, field, why string) error {
+	if d.isStrict() {
+		return invalid(field, why)
+	}
+	d.warn(code, field, why)
+	return nil
+}
+
+func (d *Definition[In, Out]) warn(code, field, why string) {
+	if _, hasWarned := warnedJobs.LoadOrStore([2]string{d.name, code}, true); !hasWarned {
+		slog.Warn("schedd: the job "+d.name+": "+field+": "+why, "code", code)
+	}
 }

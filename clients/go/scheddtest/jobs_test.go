@@ -44,7 +44,7 @@ func TestJobs(t *testing.T) {
 		{"pools", pools}, {"middleware", middleware}, {"retries", namedErrors}, {"health", health},
 		{"chain", chain}, {"broken", brokenChain}, {"results", anyResult}, {"arguments", anyArgument},
 		{"fields", unknownFields}, {"later", laterChain}, {"last", laterLastStep}, {"fragile", panickingInput},
-		{"steps", newerSteps},
+		{"steps", newerSteps}, {"foreign", foreignSchedules},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
 	}
@@ -302,5 +302,28 @@ func expect(t *testing.T, got any, want string) {
 	t.Helper()
 	if text := fmt.Sprint(got); text != want {
 		t.Fatalf("got %s, want %s", text, want)
+	}
+}
+
+func foreignSchedules(t *testing.T, cluster *scheddtest.Cluster, _ *schedd.Application) {
+	ctx, client := t.Context(), cluster.Client
+	when := schedd.When{Cron: "@yearly", Overlap: schedd.OverlapBufferOne}
+	lax := schedd.Define[none, none]("lax")
+	strict := schedd.Define[none, none]("strict", schedd.JobOptions{Strict: true}).Scheduled(when, none{})
+	if _, err := lax.Schedule(ctx, client, "of-lax", when, none{}); err != nil {
+		t.Fatal(err)
+	}
+	_, replaced := strict.Schedule(ctx, client, "of-lax", when, none{})
+	_, withoutOverlap := strict.Schedule(ctx, client, "of-strict", schedd.When{Cron: "@yearly"}, none{})
+	for at, err := range []error{replaced, withoutOverlap, strict.Unschedule(ctx, client, "of-lax")} {
+		if !errors.Is(err, schedd.ErrInvalidArgument) {
+			t.Errorf("call %d was not refused: %v", at, err)
+		}
+	}
+	if err := schedd.Define[none, none]("other").Unschedule(ctx, client, "of-lax"); err != nil {
+		t.Fatal(err)
+	}
+	for one, err := range lax.Schedules(ctx, client) {
+		t.Errorf("a schedule is left: %v, %v", one, err)
 	}
 }

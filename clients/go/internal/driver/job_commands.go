@@ -46,8 +46,17 @@ func newProducer[In, Out any](job *schedd.Definition[In, Out]) producer {
 		case "group":
 			return enqueueGroup(ctx, client, job, inputs, c)
 		case "schedule":
-			_, err := job.Schedule(ctx, client, c.ScheduleID, schedd.When{Cron: c.Cron, TimeZone: c.TimeZone}, input)
+			_, err := job.Schedule(ctx, client, c.ScheduleID, schedd.When{Cron: c.Cron, TimeZone: c.TimeZone, Immediately: c.Immediately}, input)
 			return message{}, err
+		case "schedules":
+			ids := []string{}
+			for one, err := range job.Schedules(ctx, client) {
+				if err != nil {
+					return nil, err
+				}
+				ids = append(ids, one.ID)
+			}
+			return message{"scheduleIds": ids}, nil
 		case "unschedule":
 			return message{}, job.Unschedule(ctx, client, c.ScheduleID)
 		case "cancel":

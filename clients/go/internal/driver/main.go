@@ -24,6 +24,7 @@ type command struct {
 	Namespace, APIKey, RequestID, Etag      string
 	TaskID, Payload, LabelSelector          string
 	ScheduleID, Cron, TimeZone              string
+	Immediately                             bool
 	Labels, Headers                         map[string]string
 	Priority, PageSize, Concurrency         int
 	DueMs, NowMs                            int64

@@ -164,9 +164,12 @@ def run(command: Json) -> Json:
         handles = app.enqueue_many(job.prepare(Number(**one)) for one in command["inputs"])
         return {"taskIds": [handle.id for handle in handles]}
     if op == "schedule":
-        cron, zone = command["cron"], command["timeZone"]
-        job.schedule(command["scheduleId"], {"cron": cron, "time_zone": zone}, **arguments)
+        cron, zone, now = command["cron"], command["timeZone"], command.get("immediately", False)
+        name = command["scheduleId"]
+        job.schedule(name, {"cron": cron, "time_zone": zone, "immediately": now}, **arguments)
         return {}
+    if op == "schedules":
+        return {"scheduleIds": [one.schedule_id for one in job.schedules()]}
     if op == "unschedule":
         job.unschedule(command["scheduleId"])
         return {}

@@ -10,13 +10,14 @@ import json
 import re
 import sys
 import uuid
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Generic, Optional, TypeVar, Union, cast
 
 from schedd import _celery_names
 from schedd._async.handles import AsyncHandle
+from schedd._async.job_schedules import AsyncJobSchedules
 from schedd._errors import invalid_argument
 from schedd._fields import ScheduleFields, TaskFields, TemplateFields
 from schedd._inputs import encode_schedule, encode_task
@@ -37,10 +38,11 @@ from schedd._jobs.producer import JobCall, NewJob, Producer, R_co
 from schedd._jobs.retry import ZERO_ATTEMPTS_ADVICE, has_zero_attempts
 from schedd._jobs.signature import JSON, Signature
 from schedd._sync.handles import Handle
-from schedd._wire import Json, check_names, resolve_hints
+from schedd._sync.job_schedules import JobSchedules
+from schedd._wire import Json, check_names, encode, resolve_hints
 from schedd._worker.batches import Batch
 from schedd._worker.options import FAILURE_SUFFIX
-from schedd.models import Callback, Target, WorkerTarget
+from schedd.models import Callback, Schedule, Target, WorkerTarget
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec, Self, Unpack
@@ -132,6 +134,8 @@ class Job(Generic[P, R]):
         if batch is not None and batch.wait >= self._fields.get("attempt_timeout", timedelta.max):
             raise invalid_argument("wait", "counts towards the timeout, so it has to be shorter")
         when = _pick_options(options, When)
+        if "immediately" in when:
+            raise invalid_argument("immediately", "is for job.schedule, not for a job's definition")
         if (when or "arguments" in options) and not is_schedule_off(when):
             self._refuse_digest("have a schedule")
             encode_schedule(to_schedule_fields(when))
@@ -186,8 +190,8 @@ class Job(Generic[P, R]):
 
     def schedule(self, schedule_id: str, when: When, /, *args: P.args, **kwargs: P.kwargs) -> None:
         """Creates or replaces a schedule that calls the job, such as one for each customer."""
-        fields = self._build_schedule(when, self._definition.signature.name_arguments(args, kwargs))
-        apply = functools.partial(self._app.client.schedules.apply, schedule_id, **fields)
+        plan = self._plan_schedule(when, self._definition.signature.name_arguments(args, kwargs))
+        apply = functools.partial(self._open_schedules().apply, schedule_id, *plan)
         if not self._app._join_transaction(apply):
             apply()
 
@@ -195,26 +199,36 @@ class Job(Generic[P, R]):
         self, schedule_id: str, when: When, /, *args: P.args, **kwargs: P.kwargs
     ) -> None:
         """The asyncio version of `schedule`."""
-        fields = self._build_schedule(when, self._definition.signature.name_arguments(args, kwargs))
-        apply = functools.partial(self._app.client.schedules.apply, schedule_id, **fields)
+        plan = self._plan_schedule(when, self._definition.signature.name_arguments(args, kwargs))
+        apply = functools.partial(self._open_schedules().apply, schedule_id, *plan)
         if not await self._app._ajoin_transaction(apply):
-            await self._app.async_client.schedules.apply(schedule_id, **fields)
+            await self._open_async_schedules().apply(schedule_id, *plan)
 
     def unschedule(self, schedule_id: str) -> None:
-        """Deletes the schedule if it exists."""
-        delete = functools.partial(
-            self._app.client.schedules.delete, schedule_id, allow_missing=True
-        )
+        """Deletes the schedule if it exists.
+
+        If it is not this job's, a strict job refuses, and any other deletes it with a warning.
+        """
+        delete = functools.partial(self._open_schedules().delete, schedule_id)
         if not self._app._join_transaction(delete):
             delete()
 
     async def aunschedule(self, schedule_id: str) -> None:
         """The asyncio version of `unschedule`."""
-        delete = functools.partial(
-            self._app.client.schedules.delete, schedule_id, allow_missing=True
-        )
+        delete = functools.partial(self._open_schedules().delete, schedule_id)
         if not await self._app._ajoin_transaction(delete):
-            await self._app.async_client.schedules.delete(schedule_id, allow_missing=True)
+            await self._open_async_schedules().delete(schedule_id)
+
+    def schedules(self) -> Iterator[Schedule]:
+        """Yields this job's schedules in the queues of its application, without their arguments.
+
+        It leaves out the schedule in the job's definition, which deploys create and remove.
+        """
+        return self._open_schedules().list(self._list_queue_names())
+
+    def aschedules(self) -> AsyncIterator[Schedule]:
+        """The asyncio version of `schedules`."""
+        return self._open_async_schedules().list(self._list_queue_names())
 
     def implement(
         self, function: Callable[P, Union[R, Coroutine[Any, Any, R]]], /
@@ -344,6 +358,33 @@ class Job(Generic[P, R]):
             callback = Callback(["DEAD_LETTER", "MISSED"], target, include_payload=True)
             fields["callbacks"] = [*fields.get("callbacks", ()), callback]
         return fields
+
+    def _open_schedules(self) -> JobSchedules:
+        strictness = self._definition.signature.strictness
+        return JobSchedules(self._app.client.schedules, self.name, strictness)
+
+    def _open_async_schedules(self) -> AsyncJobSchedules:
+        strictness = self._definition.signature.strictness
+        return AsyncJobSchedules(self._app.async_client.schedules, self.name, strictness)
+
+    def _list_queue_names(self) -> list[str]:
+        return sorted({self._options.get("queue") or "default", *self._app._list_queues()})
+
+    def _plan_schedule(
+        self, when: Mapping[str, Any], named: Mapping[str, object]
+    ) -> tuple[ScheduleFields, bool]:
+        """Returns the fields of a run-time schedule, and whether a new one starts at once."""
+        fields = self._build_schedule(when, named)
+        own, strictness = self._definition.options, self._definition.signature.strictness
+        why = (
+            "is set in the job's definition, which covers only its declared schedule: "
+            "pass it to schedule() too"
+        )
+        if (own.get("overlap") or "skip").lower() != "skip" and not when.get("overlap"):
+            strictness.warn_or_refuse("OVERLAP_NOT_INHERITED", "overlap", why)
+        if own.get("time_zone") and not when.get("time_zone") and when.get("every") is None:
+            strictness.warn("ZONE_NOT_INHERITED", "time_zone", why)
+        return fields, bool(encode(bool, when.get("immediately"), "immediately"))
 
     def _build_schedule(
         self, when: Mapping[str, Any], named: Mapping[str, object]

@@ -57,6 +57,8 @@ class When(ScheduleOptions, total=False):
     """When a schedule runs. It needs exactly one of `cron`, `every`, `monthly` and `rrule`."""
 
     monthly: Optional[Monthly]
+    immediately: bool
+    """Starts an extra run at once if the schedule is new. Only `job.schedule` takes it."""
 
 
 class JobDefaults(TaskOptions, total=False):
@@ -152,6 +154,7 @@ def to_schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
         name = ways[1] if ways else next(iter(when), "when")
         raise invalid_argument(name, "a schedule needs one of cron, every, monthly and rrule")
     fields = _parse_durations(when)
+    fields.pop("immediately", None)
     if "monthly" in fields:
         fields.update(_convert_monthly(fields.pop("monthly")))
     return convert_fields(ScheduleFields, fields)

@@ -15,7 +15,7 @@ from schedd._async.client import AsyncClient
 from schedd._async.handles import AsyncHandle
 from schedd._durations import Duration
 from schedd._errors import SchedulerError, invalid_argument
-from schedd._fields import TaskFields
+from schedd._fields import QueueFields, TaskFields
 from schedd._jobs.calls import TRACKING_KEY, Submission
 from schedd._jobs.signature import Signature
 from schedd._jobs.status import NO_SUCH_TASK, JobStatus
@@ -181,6 +181,9 @@ class Producer:
 
     def _client_options(self) -> dict[str, Any]:
         return add_environment(self._connection)
+
+    def _list_queues(self) -> dict[str, QueueFields]:
+        raise NotImplementedError
 
     def _find_own_queue(self, queue_id: str) -> Optional[Json]:
         raise NotImplementedError

@@ -23,6 +23,9 @@ class Strictness:
     def warn_or_refuse(self, code: str, field: str, why: str) -> None:
         if self.is_strict:
             raise invalid_argument(field, why)
+        self.warn(code, field, why)
+
+    def warn(self, code: str, field: str, why: str) -> None:
         if code not in self._warned_codes:
             self._warned_codes.add(code)
             logger.warning("the job %s: %s: %s (%s)", self._job, field, why, code)

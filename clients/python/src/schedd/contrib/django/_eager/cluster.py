@@ -50,6 +50,10 @@ class EagerCluster:
             return self._add_children(record, {**fields, "seal": not fields["leaveOpen"]})
         if route == ("GET", "tasks") and fields["filter"].keys() - {"states"} == {"parentId"}:
             return self._list_children(fields["filter"])
+        if route == ("GET", "schedules"):
+            return {"schedules": []}
+        if path.startswith("schedules/") and call.verb == "GET":
+            raise SchedulerError("SCHEDULE_NOT_FOUND", "eager mode keeps no schedules")
         if path.startswith("schedules/") and call.verb in ("PATCH", "DELETE"):
             if call.verb == "PATCH":
                 logger.warning("%s will not run, because eager mode has no clock", unquote(path))
