@@ -174,6 +174,8 @@ export const shardsSince = {
   storedBuckets: 13,
   /** A webhook sets its own `User-Agent`, which older nodes would leave out. */
   ownUserAgent: 13,
+  /** A schedule's cron expressions may have `W` and `LW`. */
+  nearestWeekdays: 13,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

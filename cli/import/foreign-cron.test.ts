@@ -80,6 +80,8 @@ test('the forms in which dialects differ', () => {
     ['quartz', '0 0 22-2 ? NOV-FEB 6-2', '0 0-2,22-23 * 1-2,11-12 SUN-MON,FRI-SAT'],
     ['quartz', '0 0 0 ? * 1/2', '0 0 * * SUN,TUE,THU,SAT'],
     ['quartz', '5 /20 0 ? * 2#1 2031', '5 0,20,40 0 * * MON#1 2031'],
+    ['quartz', '0 0 0 15W * ?', '0 0 15W * *'],
+    ['eventbridge', '0 9 LW * ?', '0 9 LW * *'],
     ['quartz', '0 0 0 L * ?', '0 0 L * *'],
     ['quartz', '0 0 0 ? * L', '0 0 * * SAT'],
   ] as const
@@ -92,7 +94,8 @@ test('the forms in which dialects differ', () => {
     ['bullmq', '0 0 */1 * 1', /BullMQ 5/],
     ['bullmq', '0 0 1 * */1', /BullMQ 5/],
     ['posix', '0 0 */2 * 1', /AND or OR/],
-    ['quartz', '0 0 0 15W * ?', /15W/],
+    ['quartz', '0 0 0 L-2W * ?', /L-2W/],
+    ['bullmq', '0 0 15W * *', /15W/],
     ['quartz', '0 0 0 ? * 0', /not a valid/],
     ['quartz', '0 0 0 1 * 2', /both/],
   ] as const

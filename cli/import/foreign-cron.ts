@@ -10,6 +10,8 @@ export interface Dialect {
   readonly wraps: boolean
   /** Whether the dialect supports `L` (last) and `#` (nth weekday). */
   readonly hasLast: boolean
+  /** Whether the day of month may be a single item with `W` (nearest weekday). */
+  readonly hasNearestWeekday?: true
   /**
    * Whether a date must match both day fields (day of month and day of week) or either of them,
    * when one is written as a star with a step.
@@ -28,7 +30,13 @@ export interface Dialect {
 }
 
 const unix = { sunday: 0, wraps: false, hasLast: false, needsQuestionMark: false } as const
-const quartz = { sunday: 1, wraps: true, hasLast: true, needsQuestionMark: true } as const
+const quartz = {
+  sunday: 1,
+  wraps: true,
+  hasLast: true,
+  hasNearestWeekday: true,
+  needsQuestionMark: true,
+} as const
 
 export const dialects = {
   vixie: { ...unix, steppedStar: 'both' },
@@ -182,17 +190,17 @@ function isStar(text: string, dialect: Dialect): boolean {
 }
 
 /**
- * Translates the day of month. The result is either `*` or an explicit list. A star with a step
+ * Translates the day of month. The result is `*` or names each day. A star with a step
  * would change how the two day fields combine, from OR to AND.
  */
 function translateDayOfMonth(text: string, context: Context): string {
+  if (context.dialect.hasNearestWeekday && /^(L|0?[1-9]|[12]\d|3[01])W$/.test(text)) return text
   if (context.dialect.hasLast && /W|L-/.test(text)) {
     const nearest = /^L-\d+$/.test(text)
       ? `--rrule "FREQ=MONTHLY;BYMONTHDAY=-${Number(text.slice(2)) + 1}" with BYHOUR and BYMINUTE`
-      : '--rrule "FREQ=MONTHLY;BYDAY=MO,TU,WE,TH,FR;BYSETPOS=-1" (the last weekday; 1 is the ' +
-        'first), or a calendar that moves weekends to the next day'
+      : '--cron, in which "W" follows a single day, as in "15W" or "LW"'
     refuse(
-      `schedd's cron has no day of month ${quoteInput(text)}`,
+      `the day of month ${quoteInput(text)} cannot be translated`,
       `create a schedule with ${nearest}`,
     )
   }

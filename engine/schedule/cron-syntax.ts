@@ -20,6 +20,10 @@ export interface CronSyntax {
   readonly fields: readonly string[]
   /** The matching years in ascending order, or undefined for every year. */
   readonly years: readonly number[] | undefined
+  /** The days that are marked with `W`. cron-parser cannot read them, so `fields` lacks them. */
+  readonly nearestWeekdays: readonly (number | 'L')[]
+  /** If false, all days of the month have a `W`, and that field holds only a placeholder. */
+  readonly hasPlainDays: boolean
   readonly hourIsWild: boolean
   readonly dayOfMonthIsStar: boolean
   readonly dayOfWeekIsStar: boolean
@@ -83,13 +87,22 @@ export function checkCron(text: string): CronSyntax {
   }
   const atoms = splitFields(text)
   if (atoms.length === 5) atoms.unshift('0')
-  const checked = atoms.slice(0, 6).map((atom, at) => checkField(allFields[at] as Field, atom))
+  const { plain, nearestWeekdays } = splitNearestWeekdays(atoms[3] ?? '')
+  const checked = atoms
+    .slice(0, 6)
+    .with(3, plain ?? '*')
+    .map((atom, at) => checkField(allFields[at] as Field, atom))
   const years = atoms[6] === undefined ? undefined : checkField(year, atoms[6]).values
   const fields = checked.map((field) => field.text)
-  checkDaysExist(checked[3]?.values, checked[4]?.values)
+  const plainDays = plain === undefined ? [] : checked[3]?.values
+  if (plainDays !== undefined && nearestWeekdays.every((day) => day !== 'L')) {
+    checkDaysExist([...plainDays, ...nearestWeekdays], checked[4]?.values)
+  }
   return {
     fields,
     years,
+    nearestWeekdays,
+    hasPlainDays: plain !== undefined,
     hourIsWild: /[*?/]/.test(atoms[2] ?? '') || checked[2]?.values?.length === 24,
     dayOfMonthIsStar: /^[*?]/.test(atoms[3] ?? ''),
     dayOfWeekIsStar: /^[*?]/.test(atoms[5] ?? ''),
@@ -113,6 +126,25 @@ function splitFields(text: string): string[] {
   }
   return atoms
 }
+
+/** Separates items such as `15W` and `LW` from the other days of the month, if there are any. */
+function splitNearestWeekdays(atom: string): {
+  readonly plain: string | undefined
+  readonly nearestWeekdays: readonly (number | 'L')[]
+} {
+  const plain: string[] = []
+  const days = new Set<number | 'L'>()
+  for (const item of atom.split(',')) {
+    if (item === 'LW') days.add('L')
+    else if (/^\d+W$/.test(item)) days.add(parseValue(dayOfMonth, item, item.slice(0, -1)))
+    else if (!item.includes('W')) plain.push(item)
+    else refuse(dayOfMonth, item, '"W" must follow a single day', 'write "15W" or "LW"')
+  }
+  return { plain: plain.length === 0 ? undefined : plain.join(), nearestWeekdays: [...days] }
+}
+
+/** Whether a valid expression has a `W`. The names `WED` and `@weekly` do not count. */
+export const hasNearestWeekday = (text: string): boolean => /[\dL]W/i.test(text)
 
 function expandAlias(alias: string): string {
   if (alias.startsWith('@EVERY')) {
@@ -196,9 +228,6 @@ function parseValue(field: Field, item: string, text: string): number {
   if (named !== -1) return named + field.min
   const range = `${field.min} to ${field.max}`
   const allowed = field.names.length === 0 ? range : `${range}, or ${field.names.join(' ')}`
-  if (/W/.test(text) && field === dayOfMonth) {
-    refuse(field, item, '"W" is not supported', 'list the days, or use a calendar')
-  }
   if (!/^\d{1,4}$/.test(text)) refuse(field, item, `"${text}" is not a value`, `write ${allowed}`)
   const value = Number(text)
   if (value >= field.min && value <= field.max) return value
@@ -262,12 +291,9 @@ function checkHash(field: Field, atom: string): CheckedField {
 }
 
 /** Rejects days that none of the months has. "30 2" would wait for 30 February forever. */
-function checkDaysExist(
-  days: readonly number[] | undefined,
-  months: readonly number[] | undefined,
-): void {
-  if (days === undefined || months === undefined) return
-  const first = days[0] ?? 1
+function checkDaysExist(days: readonly number[], months: readonly number[] | undefined): void {
+  if (months === undefined) return
+  const first = Math.min(...days)
   const longest = Math.max(
     ...months.map((value) => new Date(Date.UTC(2024, value, 0)).getUTCDate()),
   )

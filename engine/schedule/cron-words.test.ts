@@ -5,6 +5,7 @@ import test from 'node:test'
 import * as fc from '#fast-check'
 import { describeCronExpression } from './cron-words.ts'
 import { compileSpec, SpecError } from './index.ts'
+import { searchNearestWeekday } from './testing/oracle.ts'
 
 const examples = {
   '0 2 * * *': 'every day at 02:00',
@@ -21,6 +22,7 @@ const examples = {
   '0 0 */10 * FRI': 'on days 1, 11, 21 and 31 of every month if that is Friday at 00:00',
   '0 0 1-31 * FRI': 'every day at 00:00',
   '0 18 15,L 3-5 *': 'on day 15 and the last day of March to May at 18:00',
+  '0 9 15W,LW * *': 'on the weekday nearest day 15 and the last weekday of every month at 09:00',
   '0 8 * * MON#2': 'on the second Monday of every month at 08:00',
   '30 0 8 ? JAN FRIL 2030-2040': 'on the last Friday of January at 08:00:30, in 2030 to 2040',
 }
@@ -61,6 +63,11 @@ function isDayOf(words: string, date: Date): boolean {
     const monthOf = (name: string): number => months.indexOf(name.slice(0, 3))
     if (when !== 'every month' && !has(when, date.getUTCMonth(), monthOf)) return false
     if (condition !== undefined && !isWeekday(condition)) return false
+    for (const [, near] of what.matchAll(/weekday nearest day (\d+)|last weekday/g)) {
+      const named = near === undefined ? 'L' : Number(near)
+      if (day === searchNearestWeekday(date.getUTCFullYear(), date.getUTCMonth() + 1, named))
+        return true
+    }
     if (what === 'day' || (what.endsWith('the last day') && isMonthOver(1))) return true
     return /^days? /.test(what) ? has(what.replace(/^days? /, ''), day) : isWeekday(what)
   })
@@ -129,7 +136,7 @@ const expression = fc
     fc.oneof(fc.constant('0'), field(0, 59)),
     field(0, 59),
     field(0, 23),
-    field(1, 31, '?', 'L', '10,L', '*/2,L', '1-31'),
+    field(1, 31, '?', 'L', '10,L', '*/2,L', '1-31', '1W', 'LW', '5,31W,L', '*/9,15W,LW'),
     fc.oneof(fc.constant('*'), field(1, 12)),
     field(0, 7, '?', '5L', '1L,3L', '2,6L', '*/2,1L', 'MON#2', '0#5', '0-6', 'FRI-SUN'),
     fc.constantFrom('', '', '', '2031', '2030-2033,2036'),

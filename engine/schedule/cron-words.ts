@@ -91,6 +91,9 @@ function describeDays(fields: CronFields): string {
   if (isAny) return `${everyDay}${inMonths}`
   const dates = [
     ...(daysOfMonth.length > 0 ? [formatWithUnit('day', daysOfMonth)] : []),
+    ...fields.nearestWeekdays.map((day) =>
+      day === 'L' ? 'the last weekday' : `the weekday nearest day ${day}`,
+    ),
     ...(lastDayOfMonth ? ['the last day'] : []),
   ]
   const onDates = `on ${dates.join(' and ')}${ofMonths}`

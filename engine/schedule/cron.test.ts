@@ -4,6 +4,10 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { CronError } from './cron-syntax.ts'
 import { parseCron } from './cron.ts'
+import { createDayTable } from './day-table.ts'
+import { monthOf, yearOf } from './months.ts'
+import { findShortMonthGaps } from './short-months.ts'
+import { searchNearestWeekday } from './testing/oracle.ts'
 
 const range = (from: number, until: number): number[] =>
   Array.from({ length: until - from + 1 }, (_, at) => from + at)
@@ -170,8 +174,10 @@ describe('what is refused, and how (CRON-1)', () => {
     ['*5 * * * *', /"\*5" is not a value/],
     ['? * * * *', /"\?" must be the whole field, and is only for days/],
     ['* * ?/2 * *', /"\?" must be the whole field/],
-    ['* * 15W * *', /"W" is not supported/],
-    ['* * LW * *', /"W" is not supported/],
+    ['* * 1-15W * *', /"W" must follow a single day/],
+    ['* * 32W * *', /out of range/],
+    ['* * 30W 2 *', /never comes/],
+    ['* * 1W, * *', /empty item/],
     ['* * L-3 * *', /day of month "L-3": "L" is not a value/],
     ['* * 5L * *', /is not a last day; write "L"/],
     ['L * * * *', /minute "L": "L" is for days/],
@@ -246,4 +252,25 @@ describe('what is refused, and how (CRON-1)', () => {
       }
     }
   })
+})
+
+test('W is the nearest weekday in every kind of month, and follows the rule for short months', () => {
+  for (const named of [...range(1, 31), 'L'] as const) {
+    const fields = parseCron(`0 9 ${named}w * *`)
+    const [skipping, clamping] = [fields, { ...fields, usesLastDay: true }].map(createDayTable)
+    // The calendar repeats after 28 years.
+    for (const month of range(0, 28 * 12)) {
+      const [own, last] = [named, 'L' as const].map((one) => {
+        const day = searchNearestWeekday(yearOf(month), monthOf(month), one)
+        return day === undefined ? 0 : 1 << (day - 1)
+      })
+      assert.deepEqual([skipping?.maskOf(month), clamping?.maskOf(month)], [own, own || last])
+    }
+  }
+  const cron = ['0 9 31W * *', '30 9 15W * *', '30 9 LW * *', '0 9 31,LW * *']
+  const gaps = findShortMonthGaps({ cron, rrules: [] }, new Date(0), '')
+  assert.deepEqual(
+    gaps.map(({ field }) => field),
+    ['cron[0]'],
+  )
 })

@@ -14,7 +14,9 @@ export interface CronFields {
   readonly daysOfMonth: readonly number[]
   /** The last day of the month matches, too. */
   readonly lastDayOfMonth: boolean
-  /** If true, a day in `daysOfMonth` that a month lacks matches the last day of that month. */
+  /** The days whose nearest weekday in the same month matches, as in `15W` and `LW`. */
+  readonly nearestWeekdays: readonly (number | 'L')[]
+  /** If true, a day that a month lacks stands for the last day of that month. */
   readonly usesLastDay?: boolean
   readonly months: readonly number[]
   /** 0 is Sunday. */
@@ -55,7 +57,7 @@ function parseUncached(text: string, seed: string): CronFields {
     throw new CronError('has "H", whose value comes from the schedule\'s id, but no id was given')
   }
   const parsed = parseFields(syntax, seed)
-  const days = parsed.dayOfMonth.values
+  const days = syntax.hasPlainDays ? parsed.dayOfMonth.values : []
   const weekdays = parsed.dayOfWeek.values.map(String)
   const oneIsStar = syntax.dayOfMonthIsStar || syntax.dayOfWeekIsStar
   return {
@@ -64,6 +66,7 @@ function parseUncached(text: string, seed: string): CronFields {
     hours: parsed.hour.values.map(Number),
     daysOfMonth: days.filter((day) => typeof day === 'number'),
     lastDayOfMonth: days.some((day) => day === 'L'),
+    nearestWeekdays: syntax.nearestWeekdays,
     months: parsed.month.values.map(Number),
     daysOfWeek: weekdays.filter((day) => !day.endsWith('L')).map((day) => Number(day) % 7),
     lastDaysOfWeek: weekdays.filter((day) => day.endsWith('L')).map((day) => parseInt(day, 10) % 7),

@@ -56,19 +56,35 @@ interface DaySets {
   readonly lastDaysOfWeek: number
 }
 
-function computeMonthMask(
-  fields: CronFields,
-  sets: DaySets,
-  kind: { readonly firstWeekday: number; readonly length: number },
-): number {
+interface MonthKind {
+  readonly firstWeekday: number
+  readonly length: number
+}
+
+/** Returns the day from Monday to Friday that is nearest to `day`, without leaving the month. */
+function findNearestWeekday(day: number, { firstWeekday, length }: MonthKind): number {
+  const [sunday, saturday] = [0, 6]
+  const weekday = (firstWeekday + day - 1) % 7
+  if (weekday === saturday) return day === 1 ? day + 2 : day - 1
+  if (weekday === sunday) return day === length ? day - 2 : day + 1
+  return day
+}
+
+function computeMonthMask(fields: CronFields, sets: DaySets, kind: MonthKind): number {
   const isShort = fields.usesLastDay === true && fields.daysOfMonth.some((day) => day > kind.length)
+  let daysOfMonth = sets.daysOfMonth
+  for (const named of fields.nearestWeekdays) {
+    const day = named === 'L' ? kind.length : named
+    if (day > kind.length && fields.usesLastDay !== true) continue
+    daysOfMonth |= 1 << findNearestWeekday(Math.min(day, kind.length), kind)
+  }
   let mask = 0
   for (let day = 1; day <= kind.length; day += 1) {
     const weekdayBit = 1 << ((kind.firstWeekday + day - 1) % 7)
     const isLastDay = (fields.lastDayOfMonth || isShort) && day === kind.length
     const isNth = fields.nthDayOfWeek === 0 || Math.ceil(day / 7) === fields.nthDayOfWeek
     const isLastWeek = day > kind.length - 7
-    const byMonth = isLastDay || (sets.daysOfMonth & (1 << day)) !== 0
+    const byMonth = isLastDay || (daysOfMonth & (1 << day)) !== 0
     const byWeek =
       (isNth && (sets.daysOfWeek & weekdayBit) !== 0) ||
       (isLastWeek && (sets.lastDaysOfWeek & weekdayBit) !== 0)

@@ -33,10 +33,11 @@ const shortMonths = [
 
 function checkCronDays(text: string, seed: string): string | undefined {
   // Parsing is slow, and few expressions have such a number.
-  if (!/\b(?:29|30|31)\b/.test(text)) return undefined
-  const { daysOfMonth, lastDayOfMonth, dayRule, months } = parseCron(text, seed)
+  if (!/\b(?:29|30|31)W?\b/i.test(text)) return undefined
+  const { daysOfMonth, lastDayOfMonth, nearestWeekdays, dayRule, months } = parseCron(text, seed)
   if (lastDayOfMonth || dayRule === 'EITHER') return undefined
-  return describeSkippedMonths(Math.min(...daysOfMonth), months)
+  if (!nearestWeekdays.every((day) => day !== 'L')) return undefined
+  return describeSkippedMonths(Math.min(...daysOfMonth, ...nearestWeekdays), months)
 }
 
 function checkRuleDays(text: string, anchor: Date): string | undefined {

@@ -65,3 +65,16 @@ test('days that are defined when all nodes know it keep their hour, as they show
   fixture.allowsNewFields = false
   assert.equal(await change(fixture, 'description', { description: 'mornings' }), keepsHour)
 })
+
+test('W is refused while an older node may lead', async (t) => {
+  const { fixture } = await start(t)
+  fixture.allowsNewFields = false
+  const plain = { cron: ['@weekly', '0 9 * JUL WED'] }
+  await createTestSchedule(fixture, { spec: plain })
+  const last = { cron: ['0 9 lw * *'] }
+  for (const spec of [last, { ...plain, excludeCron: ['* * 1W * *'] }]) {
+    await assert.rejects(change(fixture, 'spec', { spec }), { code: 'UPGRADE_NOT_FINALIZED' })
+  }
+  fixture.allowsNewFields = true
+  assert.equal(await change(fixture, 'spec', { spec: last }), '09 09 09 09')
+})

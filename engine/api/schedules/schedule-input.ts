@@ -7,7 +7,7 @@ import type { FieldViolation } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
-import { validateNewDefinition, SpecError } from '#engine/schedule/index'
+import { hasNearestWeekday, validateNewDefinition, SpecError } from '#engine/schedule/index'
 import {
   compileScheduleTimes,
   type ScheduleTimes,
@@ -33,7 +33,7 @@ import {
 } from '../request/policy-input.ts'
 import { refresh } from '../request/resource-calls.ts'
 import { capRetryAgeAtNextRun } from '../request/retry-input.ts'
-import type { Located } from '../request/shard-calls.ts'
+import { assertFeatureEnabled, type Located } from '../request/shard-calls.ts'
 import { type InputContext, tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
 import { withJobPolicy } from '../tasks/job-policy.ts'
@@ -126,6 +126,11 @@ export async function checkSchedule(
     localDays: unchangedDays ?? context.router.allows('localDays'),
   }
   const times = compile(context, { v, field: `${path}spec` }, { key, stored }, known?.spec)
+  const { cron = [], excludeCron = [] } = message.spec ?? {}
+  if ([...cron, ...excludeCron].some(hasNearestWeekday)) {
+    // The schedule would stop whenever an older node led its shard.
+    assertFeatureEnabled(context, 'nearestWeekdays', '"W" in a cron expression')
+  }
   const content = decodeSpec(template.spec)
   const holdsUp = message.overlapPolicy !== 'OVERLAP_POLICY_ALLOW_ALL'
   const nextMs = (): number[] => times.evaluator.preview(nowMs, apiLimits.nextTimesCount)

@@ -114,6 +114,20 @@ function toWall(fakeMs: number): Wall {
   }
 }
 
+/** Finds the meaning of `W` by ranking all weekdays of a month by their distance from the day. */
+export function searchNearestWeekday(
+  year: number,
+  month: number,
+  named: number | 'L',
+): number | undefined {
+  const walls = Array.from({ length: 31 }, (_, at) => toWall(Date.UTC(year, month - 1, at + 1)))
+  const inMonth = walls.filter((wall) => wall.month === month)
+  const days = inMonth.filter(({ weekday }) => weekday >= 1 && weekday <= 5).map(({ day }) => day)
+  if (named === 'L') return days.at(-1)
+  if (named > inMonth.length) return undefined
+  return days.sort((a, b) => Math.abs(a - named) - Math.abs(b - named))[0]
+}
+
 /** Builds a pattern that matches every `days` days at the local time of day of `firstMs`. */
 export function everyDays(zone: string, firstMs: number, days: number): OraclePattern {
   const format = new Intl.DateTimeFormat('en-GB', {

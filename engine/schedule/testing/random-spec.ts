@@ -4,7 +4,13 @@
 
 import type { Prng } from '#base/prng'
 import type { PlainSpec } from '../spec.ts'
-import { everyDays, type OraclePattern, type OracleSpec, type Wall } from './oracle.ts'
+import {
+  everyDays,
+  type OraclePattern,
+  type OracleSpec,
+  type Wall,
+  searchNearestWeekday,
+} from './oracle.ts'
 
 interface RandomField {
   readonly text: string
@@ -230,7 +236,7 @@ function randomDays(prng: Prng): RandomDays {
 
 function randomDayOfMonth(prng: Prng): DayTest {
   const lastDay = (wall: Wall): boolean => isInLast(wall, 1)
-  switch (prng.range(0, 6)) {
+  switch (prng.range(0, 7)) {
     case 0: {
       const field = randomField(prng, { min: 1, max: 28, favourites: [1, 7, 8, 14, 25, 28] })
       // The field's values end at 28, but to the evaluator a star extends to the 31st. So use
@@ -245,6 +251,14 @@ function randomDayOfMonth(prng: Prng): DayTest {
     case 3: {
       const step = prng.range(2, 11)
       return { text: `*/${step}`, isStar: true, matches: (wall) => (wall.day - 1) % step === 0 }
+    }
+    case 4: {
+      const day = prng.pick([1, 'L', prng.range(2, 29)] as const)
+      const matches = (wall: Wall): boolean =>
+        // The search is slow, so it is skipped for days that are too far away.
+        Math.abs(wall.day - (day === 'L' ? 29 : day)) <= 3 &&
+        wall.day === searchNearestWeekday(wall.year, wall.month, day)
+      return { text: `${day}W`, isStar: false, matches }
     }
     default:
       return prng.chance({ numerator: 1, denominator: 3 }) ? { ...anyDay, text: '?' } : anyDay
