@@ -75,6 +75,18 @@ test('of headers, payloads and metadata only the paths are recorded', async (t) 
   assert.doesNotMatch(JSON.stringify(records), /hush|aHVzaC/)
 })
 
+test('headers in another order are no change, also inside a list', async (t) => {
+  const fixture = await ScheduleFixture.start(t)
+  const build = (headers: object): object => {
+    const target = { webhook: { url: 'http://127.0.0.1:9/', headers } }
+    const callbacks = [{ target, events: ['CALLBACK_EVENT_ATTEMPT_FAILURE'] }]
+    return { schedule: { ...scheduleOf('1'), taskTemplate: { target, callbacks } } }
+  }
+  await fixture.schedules('CreateSchedule', build({ a: '1', b: '2' }))
+  const { fields = [] } = await recordOf(handlersOf(fixture), update, build({ b: '2', a: '1' }))
+  assert.deepEqual(fields, [])
+})
+
 test('TOPOLOGY-18: until the upgrade is finalized, a record has no earlier values', async (t) => {
   const fixture = await ScheduleFixture.start(t)
   await fixture.schedules('CreateSchedule', { schedule: scheduleOf('1') })

@@ -4,6 +4,7 @@
 //
 // Secrets are not hidden here. audit-trail.ts hides them before anything is stored.
 
+import { isDeepStrictEqual } from 'node:util'
 import { apiCodec, apiLimits, type JsonValue, type MessageName, snakeCase, toJson } from '#proto'
 import type { MessageOutputs } from '#proto'
 import { isMessage } from '../access/request-scope.ts'
@@ -182,7 +183,7 @@ function listAppliedDifferences(change: MessageOutputs['ResourceChange']): Diffe
 
 /** Compares two JSON values recursively. Scalars and lists are compared as a whole. */
 function compare(path: readonly string[], before: unknown, after: unknown): Difference[] {
-  if (JSON.stringify(before) === JSON.stringify(after)) return []
+  if (isDeepStrictEqual(before, after)) return []
   const whole = [{ path, before, after } as Difference]
   const isObject = (one: unknown): boolean =>
     one === undefined || (isMessage(one) && !Array.isArray(one))

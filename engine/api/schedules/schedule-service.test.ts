@@ -50,6 +50,19 @@ test('create: defaults are shown, a repetition and the same definition are known
   await assert.rejects(get(fixture, 'dry'), { code: 'SCHEDULE_NOT_FOUND' })
 })
 
+test("the order of a map's entries does not make another definition", async (t) => {
+  const { fixture } = await start(t)
+  const create = (map: Record<string, string>) => {
+    const target = { webhook: { url: 'https://example.com/', headers: map } }
+    const maps = { labels: map, metadata: map }
+    const fields = { ...maps, taskTemplate: { ...maps, target } }
+    return createTestSchedule(fixture, fields, { allowExisting: true })
+  }
+  await create({ a: '1', b: '2' })
+  assert.equal((await create({ b: '2', a: '1' })).existing, true)
+  await assert.rejects(create({ b: '1', a: '2' }), /with another definition/)
+})
+
 test('what is wrong with a schedule is named by its field, all of it at once', async (t) => {
   const { fixture, startMs } = await start(t)
   const wrong = {

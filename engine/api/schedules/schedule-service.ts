@@ -4,6 +4,7 @@
 // a "step" is a batch of such decisions. An update first settles the occurrences that are due under
 // the old definition, so that it loses none of them (SCHEDULE-5).
 
+import { isDeepStrictEqual } from 'node:util'
 import { pause } from '#base/clock'
 import { drawHex } from '#base/prng'
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
@@ -535,16 +536,19 @@ function hasSameDefinition(
   schedule: ScheduleRecord,
   { stored, template }: CheckedSchedule,
 ): boolean {
-  // The form of a job's input does not count, since a schedule is read back without it.
-  const encode = (message: ScheduleMessage, of: Pick<ScheduleRecord, 'template'>): Buffer => {
+  // A round trip through the codec fills in the defaults. The bytes themselves cannot be compared,
+  // because they depend on the order of each map's entries.
+  const [schedules, tasks] = [apiCodec('Schedule'), apiCodec('Task')]
+  const normalize = (message: ScheduleMessage, of: Pick<ScheduleRecord, 'template'>): object[] => {
     const task = specToWire(of.template.spec)
-    return Buffer.concat([
-      apiCodec('Schedule').encode({ ...message, taskTemplate: templateToWire(of, message) }),
-      apiCodec('Task').encode({ ...task, contentType: withoutInputForm(task.contentType) }),
-    ])
+    return [
+      schedules.decode(schedules.encode({ ...message, taskTemplate: templateToWire(of, message) })),
+      // The form of a job's input does not count, since a schedule is read back without it.
+      tasks.decode(tasks.encode({ ...task, contentType: withoutInputForm(task.contentType) })),
+    ]
   }
-  const old = decodeSchedule(schedule.spec)
-  return encode(old.message, schedule).equals(encode(stored.message, { template }))
+  const old = normalize(decodeSchedule(schedule.spec).message, schedule)
+  return isDeepStrictEqual(old, normalize(stored.message, { template }))
 }
 
 /** Restores the form of a job's input, which clients do not see, unless the input has changed. */
