@@ -286,7 +286,7 @@ export class SchedulerClient {
     return toChangedTask(await this.calls.call('UpdateTask', request, options), 'UpdateTask')
   }
 
-  /** Changes when a task is due; also works between attempts. */
+  /** Changes when a task or its retry is due. If an attempt in flight succeeds, there is none. */
   async rescheduleTask(
     taskId: string,
     when: { readonly at: TimeInput } | { readonly delayMs: number },

@@ -274,7 +274,7 @@ describe('writes', () => {
     const ran = await run(['task', 'run', 'a', '--etag', 'v2', '--request-id', 'r'])
     assert.equal(ran.stdout, 'task/a is due now\n')
     const moved = await run(['task', 'reschedule', 'a', '--in', '10s'])
-    assert.match(moved.stderr, /attempt 3 is in flight/)
+    assert.match(moved.stderr, /attempt 3 is in flight.*its success cancels the move/)
     await run(['task', 'retry', 'a', '--at', '2027-01-31T09:00:00Z'])
     await run(['task', 'delete', 'a', '--force', '--allow-missing'])
     const sent = node.calls.map(({ request }) => omitDefaults(request) as Record<string, unknown>)

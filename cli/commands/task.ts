@@ -26,10 +26,13 @@ export const fileOptions = {
   '-f, --file <file>':
     'create a task for each row of CSV or JSON Lines (- is stdin); options are defaults',
   '--payload-columns <names>': 'columns for the JSON payload: id,total:number,paid:boolean',
+  '--at-columns <names>': 'two columns that together give the due time: date,time',
   '--other-columns <use>': 'what to do with unknown columns: payload or ignore',
   '--date-order <order>': 'how to read a date such as 01/02/2035: dmy, mdy or ymd',
   '--decimal <mark>': 'how to read a number such as 1.250: point or comma',
 }
+
+const moveCaveat = '; its success cancels the move, since the new time applies only to a retry'
 
 const reportOptions = {
   '--result <text>': mayBeEmpty('report success with this result: text or @file'),
@@ -106,7 +109,8 @@ export const taskCommands = [
       const response = await write('UpdateTask', request)
       if (validateOnly) return out.note(`task ${taskId} would be changed (dry run)`)
       await done(taskKind, response.task, `task/${taskId} changed: ${changed.join(', ')}`)
-      noteInFlight(out, response, 'continues with the old definition')
+      const caveat = (options.at ?? options.in) === undefined ? '' : moveCaveat
+      noteInFlight(out, response, `continues with the old definition${caveat}`)
     },
   }),
   command({
@@ -129,7 +133,7 @@ export const taskCommands = [
           : { delay: msToSpan(due.delayMs) }
       const response = await write('RescheduleTask', { namespace, taskId, etag, ...when })
       await reportDue(out, response.task, `task/${taskId} moved`)
-      noteInFlight(out, response, 'continues')
+      noteInFlight(out, response, `continues${moveCaveat}`)
     },
   }),
   command({
@@ -156,6 +160,7 @@ export const taskCommands = [
 
 export function assertNoColumns(options: Options<typeof fileOptions>): void {
   if (options.payloadColumns) throw missingOptionError('--payload-columns', '--file', 'tasks.csv')
+  if (options.atColumns) throw missingOptionError('--at-columns', '--file', 'tasks.csv')
   if (options.otherColumns) throw missingOptionError('--other-columns', '--file', 'tasks.csv')
   if (options.dateOrder) throw missingOptionError('--date-order', '--file', 'tasks.csv')
   if (options.decimal) throw missingOptionError('--decimal', '--file', 'tasks.csv')

@@ -38,6 +38,7 @@ export type Column =
   | { readonly type: 'ignored' }
 
 export interface ColumnOptions {
+  readonly atColumns?: string
   readonly payloadColumns?: string
   readonly otherColumns?: string
 }
@@ -45,6 +46,9 @@ export interface ColumnOptions {
 /** Normalizes a name, so that `Max Attempts`, `max_attempts` and `--max-attempts` are equal. */
 export const normalizeColumnName = (name: string): string =>
   name.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '')
+
+const isSameName = (a: string, b: string): boolean =>
+  normalizeColumnName(a) === normalizeColumnName(b)
 
 /**
  * Lists the accepted names for a field path. `target.webhook.url` may be written as `webhook.url`.
@@ -123,7 +127,18 @@ const comparisons: readonly ((name: string) => string)[] = [
   normalizeColumnName,
 ]
 
+/** Whether a column's name, such as `Due Date` or `sendAt`, suggests that it holds the due time. */
+export const suggestsDueTime = (name: string): boolean =>
+  name.split(/[^\p{L}]+|(?<=\p{Ll})(?=\p{Lu})/u).some((word) => dueWord.test(word))
+
+const dueWord = /^(at|date|datetime|day|due|hour|time|timestamp|when)$/i
+
+export const dueTimeAdvice =
+  'name the column of the due time "at", or join two with --at-columns DATE,TIME'
+
 export class Columns {
+  /** The columns of the date and of the time of day, or none. */
+  private readonly dueNames: readonly string[]
   private readonly named: readonly PayloadColumn[]
   /** The columns of the current row that --payload-columns names, by their names in the file. */
   private matched = new Map<string, PayloadColumn>()
@@ -136,7 +151,7 @@ export class Columns {
 
   /** `onNew` is called with a description of each column when it is first seen. */
   constructor(
-    { payloadColumns, otherColumns }: ColumnOptions,
+    { atColumns, payloadColumns, otherColumns }: ColumnOptions,
     ownNames: readonly string[],
     onNew: (text: string) => void,
   ) {
@@ -149,6 +164,11 @@ export class Columns {
     })
     this.named = [...new Map(listed).values()]
     this.others = parseOptionalName(otherColumns, '--other-columns', ['payload', 'ignore'])
+    this.dueNames = atColumns === undefined ? [] : parseCommaList(atColumns, '--at-columns')
+    if (atColumns !== undefined && this.dueNames.length !== 2) {
+      const why = 'it joins a date and a time of day'
+      throw new UsageError('--at-columns: needs two names', why, dueTimeAdvice)
+    }
     this.ownNames = ownNames
     this.onNew = onNew
   }
@@ -196,7 +216,20 @@ export class Columns {
     this.matchedNames = JSON.stringify(names)
   }
 
+  /** Returns the names that a row or a header has for --at-columns. Throws if one is missing. */
+  findDueColumns(names: readonly string[]): string[] {
+    return this.dueNames.map((wanted) => {
+      const [name, other] = names.filter((one) => isSameName(one, wanted))
+      if (name !== undefined && other === undefined) return name
+      const what = `there is ${name === undefined ? 'no' : 'more than one'} column "${wanted}"`
+      throw new UsageError(what, `there are ${names.join(', ')}`, 'correct it, or --at-columns')
+    })
+  }
+
   private find(name: string): Column {
+    if (this.dueNames.some((one) => isSameName(one, name))) {
+      return { type: 'own', option: '--at-columns' }
+    }
     const found = byName.get(normalizeColumnName(name))
     if (found !== undefined) return found
     const own = this.ownNames.find((one) => normalizeColumnName(one) === normalizeColumnName(name))
@@ -218,7 +251,9 @@ export class Columns {
     throw new UsageError(
       `"${name}" is not an option or field of a task`,
       'the first line of CSV names the columns, and unknown columns are not ignored by default',
-      'rename it as in "task create --help", or add --other-columns payload, or ignore',
+      suggestsDueTime(name) && this.dueNames.length === 0
+        ? `${dueTimeAdvice}; --other-columns payload or ignore would not delay the tasks`
+        : 'rename it as in "task create --help", or add --other-columns payload, or ignore',
     )
   }
 }

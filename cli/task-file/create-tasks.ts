@@ -127,6 +127,7 @@ async function* streamBytes(
 /** Validates a CSV header up front, so that one mistake in it is not reported for every row. */
 function checkHeader(names: readonly string[], columns: Columns, defaults: Defaults): void {
   columns.matchPayloadColumns(names)
+  columns.findDueColumns(names)
   const keys = names.flatMap((name) => {
     const column = columns.resolveColumn(name, false)
     return column.type === 'option' ? [[column.key, name] as const] : []

@@ -72,7 +72,7 @@ export class Notation {
     return this.warnings.splice(0)
   }
 
-  private warnOnce(key: string, text: string): void {
+  warnOnce(key: string, text: string): void {
     if (this.warned.has(key) || this.warned.size >= warningsMax) return
     this.warned.add(key)
     this.warnings.push(text)

@@ -5,7 +5,14 @@ import { randomUUID } from 'node:crypto'
 import type { Task } from '#proto'
 import { errorMessage, UsageError } from '../process/failure.ts'
 import { assertTarget, parseTaskOptions } from '../options/task-options.ts'
-import { type Columns, type OptionColumn, optionColumns, type ValueType } from './columns.ts'
+import {
+  type Columns,
+  dueTimeAdvice,
+  type OptionColumn,
+  optionColumns,
+  suggestsDueTime,
+  type ValueType,
+} from './columns.ts'
 import { Notation } from './notation.ts'
 import { hashAsWritten, hashByMeaning, sha256, type Values } from './request-ids.ts'
 import { type Cells, parseExactJson, isObject, isRawJSON, rawJSON } from './rows.ts'
@@ -70,8 +77,10 @@ export async function buildRowTask(
   const read: ParsedRow = { values: {}, columnOf: new Map(), payload: new Map(), notation }
   columns.matchPayloadColumns(cells.map(([name]) => name))
   readCells(cells, columns, read)
+  joinDueColumns(cells, columns, read)
   const { data, ...written } = mergeOptions(base.values, read.values)
   const values = { ...written }
+  if ((values['at'] ?? values['in']) === undefined) warnOfUnreadTime(cells, columns, notation)
   if (data !== undefined && read.payload.size > 0) {
     const what = `it has "${read.columnOf.get('--data')}" and columns for the payload`
     throw new UsageError(what, 'a task has one payload', 'drop one of them')
@@ -178,6 +187,34 @@ function readCells(cells: Cells, columns: Columns, read: ParsedRow): void {
     } else if (column.type === 'option' && !isBlank(value)) {
       readOption({ name, column }, value, read)
     }
+  }
+}
+
+/** Reads the two cells of --at-columns as one cell of the column `at`. */
+function joinDueColumns(cells: Cells, columns: Columns, { values, columnOf }: ParsedRow): void {
+  const names = columns.findDueColumns(cells.map(([name]) => name))
+  const texts = names.map((name) =>
+    parseTextCell(name, cells.find(([one]) => one === name)?.[1] ?? ''),
+  )
+  if (texts.every(isBlank)) return
+  const empty = names[texts.indexOf('')]
+  if (empty !== undefined) {
+    throw new UsageError(`${empty}: is empty`, 'a due time has a date and a time', 'fill it in')
+  }
+  const [before, joined] = [columnOf.get('--at'), names.join(' + ')]
+  if (before !== undefined) throw duplicateColumnError(before, joined)
+  columnOf.set('--at', joined)
+  values['at'] = texts.join(' ')
+}
+
+/** Warns if a row without a due time has a cell that was probably meant to be one. */
+function warnOfUnreadTime(cells: Cells, columns: Columns, notation: Notation): void {
+  for (const [name, value] of cells) {
+    if (typeof value !== 'string' || !/\d[-/.:]\w/.test(value) || !suggestsDueTime(name)) continue
+    const { type } = columns.resolveColumn(name, false)
+    if (type !== 'payload' && type !== 'ignored') continue
+    const what = `${name}: is not read as the due time, so the task is due at once`
+    notation.warnOnce('due time', `${what}; ${dueTimeAdvice}`)
   }
 }
 

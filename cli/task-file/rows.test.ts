@@ -173,3 +173,23 @@ test('an id that a spreadsheet has shortened gets a warning', async () => {
   assert.match((await convert({ customer: '1.23457E+17' })).warnings.join(), /^customer: .*short/)
   assert.deepEqual((await convert({ customer: '123456789012345678' })).warnings, [])
 })
+
+test('a date and a time in two columns are one due time, and are never dropped in silence', async () => {
+  const row = { Time: '9:30 PM', 'Due Date': '31.01.2035' }
+  const options = { atColumns: 'due_date,time' }
+  const zoned = { ...row, Time: '21:30Z' }
+  const joined = await convert(zoned, options)
+  const whole = await convert({ at: '2035-01-31T21:30Z' })
+  assert.deepEqual([joined.task, joined.warnings], [whole.task, []])
+  const kept = await convert(zoned, { ...options, payloadColumns: 'Time' })
+  assert.deepEqual(
+    [kept.task.scheduleTime, kept.payload],
+    [whole.task.scheduleTime, '{"Time":"21:30Z"}'],
+  )
+  await assert.rejects(convert({ ...row, Time: ' ' }, options), /Time: is empty/)
+  await assert.rejects(convert({ Time: '9:30' }, options), /no column "due_date"/)
+  await assert.rejects(convert({ ...row, at: 'now' }, options), /the same field/)
+  await assert.rejects(convert(row, { otherColumns: undefined }), { remedy: /--at-columns/ })
+  assert.match((await convert(row)).warnings.join(), /due at once/)
+  assert.deepEqual((await convert(row, { in: '1h' })).warnings, [])
+})

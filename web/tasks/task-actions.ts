@@ -133,8 +133,11 @@ function rescheduleForm(task: Task): Omit<FormProps, 'close'> {
     ],
     command: ({ at }) => schedctl('task reschedule', [taskId], { namespace, ...dueOptions(at) }),
     send: async ({ at }, requestId) => {
-      await post(`${pathOf(task)}:reschedule`, { ...parseDueTime(at), requestId })
-      return 'Task rescheduled.'
+      const request = { ...parseDueTime(at), requestId }
+      const answer = await post<'RescheduleTaskResponse'>(`${pathOf(task)}:reschedule`, request)
+      const attempt = answer.inFlightAttempt?.attemptNumber
+      if (attempt === undefined) return 'Task rescheduled.'
+      return `Task rescheduled, but attempt ${attempt} is in flight. Its success cancels the move.`
     },
   }
 }
