@@ -150,7 +150,7 @@ test('keys of a queue: listed with what holds them; limits are replaced as a who
   const nothing = await run(['queue', 'key', 'limit', 'mail', 'tenant 7'])
   assert.equal(nothing.code, exitCodes.usage)
   await run(['queue', 'key', 'limit', 'mail', 'tenant 7', '--clear'])
-  assert.equal(node.calls[2]?.request['limit'], null)
+  assert.equal(node.calls.at(-1)?.request['limit'], null)
 })
 
 test('a calendar follows a file: what is wrong with that is said, and refresh fails', async () => {

@@ -326,6 +326,7 @@ describe('driving', () => {
     }
     node.answers = {
       BulkPauseSchedules: { operation },
+      ListSchedules: {},
       BulkResumeSchedules: { operation: { ...done, totalCount: 4 } },
       BulkDeleteSchedules: { operation },
     }

@@ -5,6 +5,7 @@ import { UsageError } from '../process/failure.ts'
 import { flags, parsePauseEnd, parseRateLimit } from '../options/request-options.ts'
 import { keyKind } from '../views/resource-kinds.ts'
 import { parseOptionalInteger } from '../input/values.ts'
+import { shortenKeyPause } from './second-pause.ts'
 
 export const queueKeyCommands = [
   command({
@@ -19,9 +20,12 @@ export const queueKeyCommands = [
       usage: 'pause <queue> <key>',
       summary: 'stop starting tasks with this key; new tasks are accepted and wait',
       options: { ...flags.reason, ...flags.pauseEnd, ...flags.requestId },
-      async run({ write, done, namespace }, { reason = '', ...options }, queueId, key) {
+      async run(session, { reason = '', ...options }, queueId, key) {
+        const { write, done, namespace } = session
         const { until, suffix } = parsePauseEnd(options)
-        const response = await write('PauseKey', { namespace, queueId, key, reason, until })
+        const request = { namespace, queueId, key, reason, until }
+        await shortenKeyPause(session, request)
+        const response = await write('PauseKey', request)
         await done(
           keyKind,
           response.key,

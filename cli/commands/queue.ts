@@ -11,6 +11,7 @@ import { followOperation } from '../session/operation-wait.ts'
 import type { Session } from '../session/session.ts'
 import { queueKind, queueStatsKind } from '../views/resource-kinds.ts'
 import { StandardCommands } from './standard-commands.ts'
+import { shortenQueuePause } from './second-pause.ts'
 
 const drainPollMs = 1_000
 
@@ -69,9 +70,12 @@ export const queueCommands = [
     summary: "stop starting the queue's tasks; new tasks are accepted and wait",
     options: { ...flags.reason, ...flags.pauseEnd, ...flags.requestId },
     examples: ['queue pause mail --reason "down" --for 10m'],
-    async run({ write, done, namespace }, { reason = '', ...options }, queueId) {
+    async run(session, { reason = '', ...options }, queueId) {
+      const { write, done, namespace } = session
       const { until, suffix } = parsePauseEnd(options)
-      const { queue, warnings } = await write('PauseQueue', { namespace, queueId, reason, until })
+      const request = { namespace, queueId, reason, until }
+      await shortenQueuePause(session, request)
+      const { queue, warnings } = await write('PauseQueue', request)
       await done(
         queueKind,
         queue,

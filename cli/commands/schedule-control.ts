@@ -24,6 +24,7 @@ import {
 } from '../input/values.ts'
 import { describeNextRun } from './schedule.ts'
 import { noteInFlight } from './task.ts'
+import { shortenMatchingPauses, shortenSchedulePause } from './second-pause.ts'
 
 const selectOptions = {
   '--filter <field=value>': repeatable('select by a field, in a bulk operation'),
@@ -61,14 +62,19 @@ export const scheduleControlCommands = [
       const { call, write, done, namespace } = session
       const filter = parseSelection(ids, options)
       const { until, suffix } = parsePauseEnd(options)
+      const { reason = '', etag = '' } = options
       if (filter !== undefined) {
         const request = { ...(await prepareBulk(session, filter, options, 'pauses')), until }
-        return await followOperation(session, await call('BulkPauseSchedules', request), options)
+        // This call comes first, because it refuses a filter that matches more than --max.
+        const begun = await call('BulkPauseSchedules', request)
+        if (!options.dryRun)
+          await shortenMatchingPauses(session, { namespace, reason, until }, filter)
+        return await followOperation(session, begun, options)
       }
       if (options.dryRun) return await preview(session, ids, 'paused')
-      const { reason = '', etag = '' } = options
       for (const scheduleId of ids) {
         const request = { namespace, scheduleId, reason, until, etag }
+        if (etag === '') await shortenSchedulePause(session, request)
         const { schedule, warnings } = await write('PauseSchedule', request)
         const end = suffix(warnings)
         const summary = `schedule/${scheduleId} paused${end}; runs in progress continue`

@@ -26,7 +26,7 @@ function fileOf(...lines: string[]): string {
   return join(home, 'rows')
 }
 
-test('groups are created, filled and shown', async (t) => {
+test('groups are created, filled and shown, and pauses are shortened', async (t) => {
   const { cluster, client } = await joinCluster(t, { client: { namespace: 'default' } })
   const at = ['-e', cluster.endpoints.join(), '--timeout', '1m']
   const ctl = (line: string): Promise<Ran> => runSchedctl([...at, ...line.split(' ')])
@@ -55,6 +55,25 @@ test('groups are created, filled and shown', async (t) => {
     await says('group add g --name late --worker w', /is sealed[^]*try: put them into a new/, false)
     await says('task list --parent g --state pending', /\ny +g@\S+ +PENDING +waits for 2 of 2/)
     await says('task list --state pending', /\ng +PENDING +waits for 602 of 602/)
+  })
+
+  await t.test('a second pause shortens the first only if neither has a reason', async () => {
+    const queueId = 'paused-twice'
+    await client.queues.create({ queueId })
+    await client.queues.pause(queueId)
+    await client.call('PauseKey', { queueId, key: 'k' })
+    const task = { queue: queueId, worker: { handler: 'w' } }
+    for (const [scheduleId, reason] of Object.entries({ plain: '', explained: 'incident' })) {
+      await client.schedules.create({ scheduleId, cron: '@yearly', task })
+      await client.schedules.pause(scheduleId, { reason })
+    }
+    await says(`queue pause ${queueId} --for 1h`, /^queue\S+ paused until/)
+    await says(`queue key pause ${queueId} k --for 1h`, /^key k .* paused until/)
+    await says(`schedule pause --filter queue=${queueId} --for 2h --wait`, /succeeded/)
+    assert.ok((await client.schedules.get('plain')).pause?.until)
+    await says('schedule pause plain explained --for 1h', /plain paused until.*\n.*as before/)
+    for (const id of ['plain', 'explained']) await client.schedules.delete(id)
+    await client.queues.delete(queueId, { force: true })
   })
 
   await t.test('flags, JSON Lines and --parent, through a failure and its redrive', async () => {

@@ -47,6 +47,19 @@ async function createAndPause(all: Setting): Promise<void> {
   await submit(page, 'Created queue reports.')
   assert.equal((await queueOf(all))?.retryPolicy?.minBackoff?.seconds, '90')
   await page.getByRole('link', { name: 'reports' }).click()
+  // The page does not know yet of a pause without an end.
+  await openForm(page, 'Pause queue reports', { Ends: '15m' })
+  await page.route(
+    /:pause$/,
+    async (route) => {
+      await client.call('PauseQueue', { queueId: 'reports' })
+      await route.continue()
+    },
+    { times: 1 },
+  )
+  await submit(page, 'Paused queue reports.')
+  assert.ok((await queueOf(all))?.pause?.until)
+  await button(page, 'Resume queue reports').click()
   await openForm(page, 'Pause queue reports', { Reason: 'new template', Ends: '1h' })
   await submit(page, 'Paused queue reports.')
   await page.getByText(/No task starts.*new template.*until in \d+ min/).waitFor()

@@ -8,6 +8,7 @@ import { type Field, FormButton, type FormProps, type Values } from '../form.ts'
 import { buildResourceCommand, pathOf } from '../resources/kind.ts'
 import { go, type Route } from '../route.ts'
 import type { CommandOptions } from '../schedctl.ts'
+import { sendPause } from '../second-pause.ts'
 import { plural } from '../wording.ts'
 import { type Queue, queueKind } from './queue-kind.ts'
 
@@ -58,8 +59,8 @@ export function pauseButton(of: Pausable): ComponentChildren {
     async send(values, requestId) {
       const minutes = pausesMinutes[values['for'] ?? '']
       const until = minutes && new Date(Date.now() + minutes * 60_000).toISOString()
-      await post(`${at}:pause`, { ...request, reason: values['reason'], until, requestId })
-      return `Paused ${name}.`
+      const pause = { ...request, reason: values['reason'], until, requestId }
+      return await sendPause(at, pause, `Paused ${name}.`)
     },
   }
   return h(FormButton, { label: 'Pause', name: `Pause ${name}`, isQuiet, form })

@@ -11,6 +11,7 @@ import { useDebounced, useLive } from '../live.ts'
 import type { Schedule } from '../messages.ts'
 import { enumName, listEnumLabels, parseTimeField } from '../resources/field-codecs.ts'
 import { schedctl } from '../schedctl.ts'
+import { sendPause } from '../second-pause.ts'
 import { plural } from '../wording.ts'
 import { editableTime, zoneName } from '../zone.ts'
 
@@ -60,9 +61,10 @@ export function pauseUntil({ schedule, after }: Subject): ComponentChildren {
     until: until.trim() === '' ? undefined : parseTimeField(until, end),
   })
   const send = async (values: Values, requestId: string): Promise<string> => {
-    await post(`${schedulePath(schedule)}:pause`, { ...requestOf(values), requestId })
+    const pause = { ...requestOf(values), requestId }
+    const notice = await sendPause(schedulePath(schedule), pause, 'Schedule paused.')
     await after()
-    return 'Schedule paused.'
+    return notice
   }
   const form = {
     title: `Pause schedule ${schedule.scheduleId}`,

@@ -102,3 +102,11 @@ test("a timed pause does not end somebody else's longer one", async () => {
   clock.pass(5_000)
   assert.equal(inForce()?.reason, 'incident')
 })
+
+test('a second pause gives the first an end if neither has a reason', async () => {
+  const { clock, pause, inForce } = start()
+  await pause({})
+  await pause({ until: { seconds: String(clock.wallMs() / 1_000 + 5), nanos: 0 } })
+  clock.pass(5_000)
+  assert.equal(inForce(), null)
+})

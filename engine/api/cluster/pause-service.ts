@@ -33,7 +33,8 @@ export const pauseMethods: Methods<'ClusterService', ResourceContext & { node: P
     v.check()
     const readPause = () => clusterPauseInForce(context.store.table, context.clock.wallMs())
     await writePause(context, { call, requestId, method: 'PauseCluster' }, () => ({
-      pause: choosePause(readPause(), pause),
+      // Only operators pause the cluster, so two pauses without a reason count as the same one.
+      pause: readPause()?.reason === pause.reason ? pause : choosePause(readPause(), pause),
       resumedMs: 0,
     }))
     const warnings = warnIfPauseKept(readPause(), pause)

@@ -23,7 +23,7 @@ export function warnIfPauseKept(inForce: Pause | null | undefined, requested: Pa
   const end = untilMs === 0 ? 'somebody resumes' : new Date(untilMs).toISOString()
   const advice =
     reason === ''
-      ? 'give that pause a reason, and pause again with the same reason'
+      ? 'pause without a reason in schedctl or the dashboard'
       : `pause with its reason, ${JSON.stringify(reason)}`
   const message = `has no effect: an earlier pause lasts until ${end}; to shorten it, ${advice}`
   return [{ code: 'PAUSE_KEPT', field: 'until', message }]
