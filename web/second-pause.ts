@@ -1,4 +1,4 @@
-// Sends an operator's pause. The server keeps the longer of two pauses, so that a handler cannot end
+// Sends an operator's pause. The server keeps the longer of two pauses, so that no handler can end
 // an operator's. As in schedctl, the new pause replaces the earlier one if neither has a reason.
 
 import { newRequestId, post } from './api.ts'

@@ -1,5 +1,5 @@
 // Reads and writes the schedules that a program gives a job at run time. All jobs of a namespace
-// share the ids of schedules, so a schedule belongs to the job that its tasks name as their handler.
+// share the ids of schedules, so a schedule belongs to the job that is its tasks' handler.
 
 import { SchedulerError } from '../base/errors.ts'
 import type { ScheduleInput } from '../generated/types.ts'
@@ -60,7 +60,7 @@ export async function* listSchedules(job: ScheduledJob): AsyncGenerator<Schedule
   }
 }
 
-/** Reports the options of the job's declared schedule that a caller may expect `when` to inherit. */
+/** Reports the options of the declared schedule that a caller may expect `when` to inherit. */
 export function checkUninherited({ declaration, strictness }: ScheduledJob, when: When): void {
   const description =
     "is set in the job's definition, which covers only its declared schedule: pass it to " +

@@ -56,7 +56,7 @@ class JobsTest(unittest.TestCase):
         self.folder = Path(folder.name)
 
     def test_foreign_schedules_and_lost_options_warn_or_are_refused(self) -> None:
-        when: Any = {"cron": "@yearly", "time_zone": "Asia/Tokyo", "overlap": "buffer-one"}
+        when: Any = {"cron": "@yearly", "time_zone": "Asia/Tokyo", "overlap_policy": "buffer-one"}
         lax = self.app.declaration(name="lax", **when)(lambda: None)
         strict = self.app.declaration(name="strict", strict=True, **when)(lambda: None)
         self.cluster.run(self.app)
@@ -65,15 +65,16 @@ class JobsTest(unittest.TestCase):
             lax.schedule("of-lax", {"cron": "@yearly"})
             lax.unschedule("of-strict")
         self.assertRegex(str(logs.output), "OVERLAP_NOT_INH.*ZONE_NOT_INH.*FOREIGN_SCHEDULE")
-        with self.assertRaisesRegex(SchedulerError, "overlap"):
+        with self.assertRaisesRegex(SchedulerError, "overlap_policy"):
             strict.schedule("of-strict", {"cron": "@yearly"})
         with self.assertRaisesRegex(SchedulerError, "belongs to the job lax"):
             strict.schedule("of-lax", when)
 
         async def list_after_refusal() -> list[str]:
-            with self.assertRaisesRegex(SchedulerError, "belongs to the job lax"):
-                await strict.aunschedule("of-lax")
-            return [one.schedule_id async for one in lax.aschedules()]
+            async with self.app.async_client:
+                with self.assertRaisesRegex(SchedulerError, "belongs to the job lax"):
+                    await strict.aunschedule("of-lax")
+                return [one.schedule_id async for one in lax.aschedules()]
 
         self.assertEqual(asyncio.run(list_after_refusal()), ["of-lax"])
         self.assertEqual(list(strict.schedules()), [])

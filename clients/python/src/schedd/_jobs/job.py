@@ -380,8 +380,9 @@ class Job(Generic[P, R]):
             "is set in the job's definition, which covers only its declared schedule: "
             "pass it to schedule() too"
         )
-        if (own.get("overlap") or "skip").lower() != "skip" and not when.get("overlap"):
-            strictness.warn_or_refuse("OVERLAP_NOT_INHERITED", "overlap", why)
+        overlap = own.get("overlap_policy") or "skip"
+        if overlap.lower() != "skip" and not when.get("overlap_policy"):
+            strictness.warn_or_refuse("OVERLAP_NOT_INHERITED", "overlap_policy", why)
         if own.get("time_zone") and not when.get("time_zone") and when.get("every") is None:
             strictness.warn("ZONE_NOT_INHERITED", "time_zone", why)
         return fields, bool(encode(bool, when.get("immediately"), "immediately"))
