@@ -8,7 +8,7 @@ import { KafkaCluster } from './kafka-cluster.ts'
 import type { KafkaConnection, KafkaLibrary } from './kafka-connection.ts'
 import { lookUpErrorCode, toOpenError } from './kafka-errors.ts'
 import type { ProducerIdentity } from './kafka-partition.ts'
-import { KafkaPublisher } from './kafka-publisher.ts'
+import { KafkaProducer } from './kafka-producer.ts'
 import { type Driver, OpenError, type Publisher, type PublisherOptions } from './publisher.ts'
 
 const windowMax = 2_000
@@ -27,7 +27,7 @@ async function open(library: KafkaLibrary, options: PublisherOptions): Promise<P
       .fetchMetadata([])
       .then(() => cluster.askAnyBroker((broker) => fetchProducerId(library, broker)))
     const producer = await limitOpening(registering, options.openTimeoutMs)
-    return new KafkaPublisher(library, cluster, producer, options.onLeaving)
+    return new KafkaProducer(library, cluster, producer, options.onLeaving)
   } catch (error) {
     cluster.close()
     const { places } = cluster

@@ -53,7 +53,7 @@ const tooLargeCodes: readonly string[] = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_
 /** Kafka has forgotten our earlier batches, for example because their records have expired. */
 const forgottenCodes: readonly string[] = ['UNKNOWN_PRODUCER_ID', 'OUT_OF_ORDER_SEQUENCE_NUMBER']
 
-export class KafkaPublisher implements Publisher {
+export class KafkaProducer implements Publisher {
   readonly serverVersion = ''
   readonly #library: KafkaLibrary
   readonly #cluster: KafkaCluster
