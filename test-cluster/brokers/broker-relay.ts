@@ -16,6 +16,8 @@ export interface Step {
   readonly isAnswer: boolean
   /** Passes the chunk on. */
   readonly forward: () => void
+  /** Resolves when the broker next writes to this connection, even if it has been cut. */
+  readonly waitForAnswer: () => Promise<unknown>
   /** Breaks this chunk's connection, which then passes nothing more. */
   readonly cut: (fault: RelayFault) => void
 }
@@ -45,6 +47,7 @@ export async function startRelay(
       if (fault === 'CLOSE') client.end()
       if (fault === 'RESET') client.resetAndDestroy()
     }
+    const waitForAnswer = (): Promise<unknown> => once(behind, 'data')
     const pass = (from: Socket, to: Socket): void => {
       const isAnswer = from === behind
       sockets.push(from)
@@ -53,7 +56,7 @@ export async function startRelay(
         if (isCut) return
         if (isAnswer) broker.rewriteAnswer?.(chunk, port)
         if (relay.onStep === undefined) to.write(chunk)
-        else relay.onStep({ chunk, isAnswer, cut, forward: () => to.write(chunk) })
+        else relay.onStep({ chunk, isAnswer, cut, waitForAnswer, forward: () => to.write(chunk) })
       })
     }
     pass(client, behind)

@@ -66,8 +66,12 @@ export function patientDeliveryTo(
 ): Delivery & { readonly advance: (ms: number) => void } {
   let nowMs = 0
   const clock = { ...systemClock, monotonicMs: () => nowMs }
-  const delivery = createDelivery(t, connection, clock, () =>
-    load(connection).then(withPatientOpening),
+  let driver: Promise<Driver> | undefined
+  const delivery = createDelivery(
+    t,
+    connection,
+    clock,
+    () => (driver ??= load(connection).then(withPatientOpening)),
   )
   return { ...delivery, advance: (ms) => (nowMs += ms) }
 }

@@ -6,6 +6,7 @@
 
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
+import { systemClock } from '#base/clock'
 import { publishQueueLimits } from '#engine/delivery/brokers/publish-queue'
 import { OpenError } from '#engine/delivery/brokers/publisher'
 import { eventually, within } from '../rig/cluster-fixture.ts'
@@ -88,6 +89,13 @@ async function connect({ t, broker, ledger }: Scene, more: Partial<PatientConnec
     return verdict
   }
   return { relay, ports, send, advance: delivery.advance }
+}
+
+/** Lets the seconds pass quickly for which the Kafka driver repeats an unconfirmed message. */
+function shortenRepeats({ t, broker }: Scene): Partial<PatientConnection> {
+  if (broker.kind !== 'KAFKA') return {}
+  t.mock.method(systemClock, 'monotonicMs', () => 20 * performance.now())
+  return { isInProcess: true }
 }
 
 /**
@@ -283,7 +291,7 @@ async function breakPublishing(
   fault: RelayFault,
   lost: 'message' | 'confirmation',
 ): Promise<void> {
-  const { relay, send, advance } = await connect(scene)
+  const { relay, send, advance } = await connect(scene, shortenRepeats(scene))
   await send('confirmed')
   const breaking = interceptFrom(relay, lost, (step) => step.cut(fault))
   if (fault === 'SILENCE') void breaking.then(() => advance(attemptTimeoutMs))
@@ -328,7 +336,7 @@ async function stallProcess(scene: Scene): Promise<void> {
 
 async function killAmidBurst(scene: Scene): Promise<void> {
   const { port, process = assert.fail() } = scene.broker
-  const { send } = await connect(scene, { ports: [port] })
+  const { send } = await connect(scene, { ports: [port], ...shortenRepeats(scene) })
   let confirmedCount = 0
   let killing: Promise<void> | undefined
   // Each sender publishes until it fails, so that some messages are always unconfirmed.

@@ -7,6 +7,7 @@ import { alterUserScramCredentialsV0, Connection, protocolErrors } from '@platfo
 import type { MessageDestination } from '#engine/delivery/attempt'
 import { loadDriver } from '#engine/delivery/brokers/drivers'
 import { freePorts } from '#engine/kernel/free-ports'
+import { eventually } from '../rig/cluster-fixture.ts'
 import {
   createKafkaToken,
   type Kafka,
@@ -36,6 +37,10 @@ const cases: Readonly<Record<string, (t: TestContext, kafka: Kafka) => Promise<v
   'one request serves all partitions, and each has its own answer': shareRequest,
   'batches are as long as a topic takes them': splitBatches,
   'a repeated batch is stored once (BROKER-9)': repeatBatch,
+  'so is one that waits out an outage, and goes on with the next publisher': outlastOutage,
+  'a duplicate is a success only if the batch was sent before': acceptDuplicate,
+  'a late request does not follow newer messages (BROKER-14)': fenceLateRequest,
+  'a quota delays or postpones messages, and costs no attempt': obeyQuota,
   'a silent connection is replaced within the attempt': replaceSilentConnection,
   'the batch after an unconfirmed one is not taken for its duplicate (BROKER-9)': abandonBatch,
   'a refusal does not disprove an earlier unknown outcome (BROKER-2)': keepDoubt,
@@ -83,15 +88,16 @@ let topicCount = 0
 const payload = 'a payload that the relay recognizes'
 
 /** Creates a topic, and an executor that reaches it through a relay. */
-async function connect(t: TestContext, kafka: Kafka, options?: TopicOptions) {
+async function connect(t: TestContext, kafka: Kafka, options?: TopicOptions, isInProcess = true) {
   const topic = `topic-${++topicCount}`
   await kafka.createTopic(topic, options)
   const relay = await startRelay(t, describeBroker(kafka))
   // On the test's own thread, the messages of one turn are sure to reach the driver together.
-  const connection = { kind: 'KAFKA', credential, ports: [relay.port], isInProcess: true } as const
+  const connection = { kind: 'KAFKA', credential, ports: [relay.port], isInProcess } as const
   const delivery = patientDeliveryTo(t, connection)
   return {
     relay,
+    delivery,
     advance: delivery.advance,
     read: () => kafka.read(topic),
     readKeys: async () => (await kafka.read(topic)).map(({ key }) => key),
@@ -168,6 +174,73 @@ async function repeatBatch(t: TestContext, kafka: Kafka): Promise<void> {
   assert.deepEqual(await readKeys(), ['a', 'b', 'c'])
 }
 
+async function outlastOutage(t: TestContext, kafka: Kafka): Promise<void> {
+  const { relay, readKeys, send } = await connect(t, kafka)
+  await send('a')
+  let cutCount = 0
+  relay.onStep = ({ chunk, forward }) => {
+    forward()
+    if (chunk.includes(payload)) relay.onStep = (step) => ++cutCount && step.cut('RESET')
+  }
+  const outage = eventually('many tries have failed', async () => cutCount > 11 || `${cutCount}`)
+  const unconfirmed = send('b')
+  await Promise.race([outage, unconfirmed])
+  relay.onStep = undefined
+  await Promise.all([send('c'), unconfirmed])
+  assert.deepEqual(await readKeys(), ['a', 'b', 'c'])
+}
+
+async function acceptDuplicate(t: TestContext, kafka: Kafka): Promise<void> {
+  const { readKeys, send, spoilConfirmations } = await connect(t, kafka)
+  spoilConfirmations(['RESET', 'DUPLICATE_SEQUENCE_NUMBER', 'DUPLICATE_SEQUENCE_NUMBER'])
+  assert.equal((await send('a'))?.offset, undefined)
+  await send('b', ['brokerError'])
+  assert.deepEqual(await readKeys(), ['a', 'b'])
+}
+
+async function fenceLateRequest(t: TestContext, kafka: Kafka): Promise<void> {
+  const { relay, advance, readKeys, send } = await connect(t, kafka, {}, false)
+  const held = Promise.withResolvers<Step>()
+  relay.onStep = (step) => (step.chunk.includes(payload) ? held.resolve(step) : step.forward())
+  const first = send('opened', ['unanswered'])
+  const late = await held.promise
+  late.cut('SILENCE')
+  relay.onStep = undefined
+  advance(attemptTimeoutMs)
+  await first
+  await send('opened')
+  await send('closed')
+  late.forward()
+  await late.waitForAnswer()
+  assert.deepEqual(await readKeys(), ['opened', 'closed'])
+}
+
+async function obeyQuota(t: TestContext, kafka: Kafka): Promise<void> {
+  const { relay, delivery, readKeys, send } = await connect(t, kafka)
+  /** Sends one message whose answer asks for a pause, and another while that is unanswered. */
+  const throttle = async (throttleMs: number, verdict: Verdict): Promise<number> => {
+    const held = Promise.withResolvers<Step>()
+    relay.onStep = (step) =>
+      step.isAnswer && !step.chunk.includes('127.0.0.1') ? held.resolve(step) : step.forward()
+    const first = send('first')
+    const { chunk, forward } = await held.promise
+    relay.onStep = undefined
+    const second = send('second', [verdict])
+    // The time is the last field of the answer, before an empty list of tags.
+    chunk.writeInt32BE(throttleMs, chunk.length - 5)
+    const answeredAtMs = performance.now()
+    forward()
+    await Promise.all([first, second])
+    return performance.now() - answeredAtMs
+  }
+  await send('warm')
+  assert.ok((await throttle(300, 'confirmed')) > 250)
+  await throttle(10 * attemptTimeoutMs, 'postponed')
+  await send('third', ['postponed'])
+  assertVerdict(await delivery.send({ taskId: 'a', destination: to('nowhere') }), 'refused')
+  assert.deepEqual(await readKeys(), ['warm', 'first', 'second', 'first'])
+}
+
 async function replaceSilentConnection(t: TestContext, kafka: Kafka): Promise<void> {
   const { relay, send } = await connect(t, kafka)
   // Timers run at their usual pace, but can jump.
@@ -175,13 +248,16 @@ async function replaceSilentConnection(t: TestContext, kafka: Kafka): Promise<vo
   timers.enable({ apis: ['setTimeout'] })
   const ticker = setInterval(() => timers.tick(10), 10)
   t.after(() => clearInterval(ticker))
+  let requestCount = 0
   relay.onStep = ({ chunk, cut, forward }) => {
     if (!chunk.includes(payload)) return forward()
-    relay.onStep = undefined
-    cut('SILENCE')
+    // The first request is lost, and the second is only slow.
+    if (++requestCount === 1) cut('SILENCE')
+    else forward()
     timers.tick(11_000)
   }
   assert.equal((await send('a'))?.offset, '0')
+  assert.equal(requestCount, 2)
 }
 
 async function abandonBatch(t: TestContext, kafka: Kafka): Promise<void> {

@@ -111,9 +111,9 @@ class DriverThread {
     const publisher = ++this.lastPublisher
     const proxy = new PublisherProxy(publisher, given, this.post)
     this.publishers.set(publisher, proxy)
-    const { endpoint, tls, credential, openTimeoutMs, isTest } = given
-    const options = { endpoint, tls, credential, openTimeoutMs, isTest, options: given.options }
-    this.post({ type: 'open', publisher, options, allowNetworks })
+    const { queueId, endpoint, tls, credential, openTimeoutMs, isTest, options } = given
+    const posted = { queueId, endpoint, tls, credential, openTimeoutMs, isTest, options }
+    this.post({ type: 'open', publisher, options: posted, allowNetworks })
     // With two timers in a row, a stall of the whole process does not look like a hang.
     const { clock } = this.options
     let timer = clock.after(openTimeoutMs, () => {

@@ -1,4 +1,4 @@
-// What a publisher knows of a Kafka cluster: its brokers, a connection to each one in use, and the
+// What a publisher knows of a Kafka cluster: its brokers, the connections to them, and the
 // leaders of the partitions. A broker is named by its place, which is `host:port`.
 
 import { systemClock } from '#base/clock'
@@ -39,14 +39,18 @@ export class KafkaCluster {
     return this.#places
   }
 
-  /** Returns an open connection to the broker. Rejects with an OpenError. */
-  async connect(place: string): Promise<KafkaConnection> {
+  /**
+   * Returns an open connection to the broker, or rejects with an OpenError. Questions have their
+   * own, because a broker stops reading from a connection whose messages exceed a quota.
+   */
+  async connect(place: string, use: 'MESSAGES' | 'QUESTIONS'): Promise<KafkaConnection> {
     if (this.#isClosed) throw new OpenError('CONNECT', 'the connection was closed')
-    let connection = this.#connections.get(place)
+    const key = `${use} ${place}`
+    let connection = this.#connections.get(key)
     if (!connection?.isUsable) {
       connection?.closeWhenAnswered()
       connection = new KafkaConnection(this.#library, this.#options, place)
-      this.#connections.set(place, connection)
+      this.#connections.set(key, connection)
     }
     await connection.opened
     return connection
@@ -80,7 +84,7 @@ export class KafkaCluster {
 
   /** Asks about these topics, and learns the brokers. Rejects with an OpenError. */
   async fetchMetadata(topics: string[]): Promise<Answer<'metadata'>> {
-    const answer = await this.askAnyBroker((broker) => broker.call('metadata', topics, false))
+    const answer = await this.askAnyBroker((broker) => broker.call('metadata', [topics, false]))
     if (answer.brokers.length > 0) this.#places = answer.brokers.map(formatPlace)
     return answer
   }
@@ -112,7 +116,7 @@ export class KafkaCluster {
 
   async #askBroker<T>(place: string, ask: (connection: KafkaConnection) => Promise<T>): Promise<T> {
     try {
-      const answer = await ask(await this.connect(place))
+      const answer = await ask(await this.connect(place, 'QUESTIONS'))
       this.#lastAnswered = place
       return answer
     } catch (error) {

@@ -74,11 +74,12 @@ export class KafkaConnection {
   /** Sends a request in this turn. An answer with error codes is returned like any other. */
   async call<Name extends keyof Requests>(
     name: Name,
-    ...args: Parameters<Requests[Name]['createRequest']>
+    args: Parameters<Requests[Name]['createRequest']>,
+    timeoutMs: number = silenceMsMax,
   ): Promise<Answer<Name>> {
     try {
       const request = this.#requests.get(name) as AnyRequest
-      this.#lastCall = limitOpening(request.async(this.#connection, ...args), silenceMsMax)
+      this.#lastCall = limitOpening(request.async(this.#connection, ...args), timeoutMs)
       return (await this.#lastCall) as Answer<Name>
     } catch (error) {
       if (error instanceof this.#library.ResponseError) return error['response'] as Answer<Name>

@@ -5,7 +5,6 @@
 
 import type { MessageRecord } from '@platformatic/kafka'
 import { defined } from '#base/assert'
-import { systemClock } from '#base/clock'
 import { type BufferedMessage, markSentOrReject, takeBatch } from './driver-support.ts'
 import { PublishError } from './publisher.ts'
 
@@ -15,7 +14,7 @@ const batchMax = 500
 /** Sequence numbers start again at 0 when they reach this. */
 const sequenceUntil = 2 ** 31
 
-/** Like the Java client, a publisher raises its epoch without asking Kafka (KIP-360). */
+/** Like the Java client, a producer raises its epoch without asking Kafka (KIP-360). */
 export interface ProducerIdentity {
   readonly id: bigint
   epoch: number
@@ -23,6 +22,8 @@ export interface ProducerIdentity {
 
 export interface Entry extends BufferedMessage {
   readonly record: MessageRecord
+  /** The message waits for a quota until then, which leaves its attempt time for the answer. */
+  readonly sendByMs: number
 }
 
 export interface Batch {
@@ -30,10 +31,9 @@ export interface Batch {
   readonly bytes: number
   readonly epoch: number
   readonly sequence: number
-  readonly firstSentAtMs: number
   failureCount: number
   /** The first failure after which Kafka may have the batch. No later refusal disproves that. */
-  doubt: PublishError | undefined
+  doubt: { readonly failure: PublishError; readonly sinceMs: number } | undefined
 }
 
 export class KafkaPartition {
@@ -85,32 +85,33 @@ export class KafkaPartition {
       bytes: entries.reduce((sum, { bytes }) => sum + bytes, 0),
       epoch,
       sequence: epoch === this.#next.epoch ? this.#next.sequence : 0,
-      firstSentAtMs: systemClock.monotonicMs(),
       failureCount: 0,
       doubt: undefined,
     }
     return this.#batch
   }
 
-  confirmBatch(firstOffset: bigint): void {
+  /** Kafka may no longer know the offset of a batch that it recognizes as a duplicate. */
+  confirmBatch(firstOffset?: bigint): void {
     const { entries, epoch, sequence } = defined(this.#batch, 'a batch was sent')
     this.#batch = undefined
     this.#next = { epoch, sequence: (sequence + entries.length) % sequenceUntil }
     for (const [i, { resolve }] of entries.entries()) {
-      resolve({ topic: this.topic, partition: this.index, offset: `${firstOffset + BigInt(i)}` })
+      const offset = firstOffset === undefined ? {} : { offset: `${firstOffset + BigInt(i)}` }
+      resolve({ topic: this.topic, partition: this.index, ...offset })
     }
   }
 
   failBatch(failure: PublishError): void {
     const { entries, doubt } = this.#abandonBatch()
-    for (const { reject } of entries) reject(doubt ?? failure)
+    for (const { reject } of entries) reject(doubt?.failure ?? failure)
   }
 
   /** Lets the batch's messages wait for a new batch. If Kafka may have them, they fail instead. */
   requeueBatch(): void {
     const doubt = this.#batch?.doubt
     if (doubt === undefined) this.waiting.unshift(...this.#abandonBatch().entries)
-    else this.failBatch(doubt)
+    else this.failBatch(doubt.failure)
   }
 
   /** Handles a batch that is too large for its topic. Only a single message fails for that. */
@@ -127,6 +128,13 @@ export class KafkaPartition {
 
   failWaiting(failure: PublishError, keptCount = 0): void {
     for (const { reject } of this.waiting.splice(keptCount)) reject(failure)
+  }
+
+  failUnableToWait(failure: PublishError, untilMs: number): void {
+    for (const entry of this.waiting.splice(0)) {
+      if (entry.sendByMs < untilMs) entry.reject(failure)
+      else this.waiting.push(entry)
+    }
   }
 
   #abandonBatch(): Batch {

@@ -5,8 +5,12 @@
 //
 // The library's own producer cannot do this job. After one failure it restarts the sequence numbers
 // of all partitions, and its errors do not say whether a message was written to a socket.
+//   BROKER-14. The publishers of one queue share a producer, which sends through the newest of
+//       them. A request that we gave up may still arrive, after later messages of its ordering key.
+//       Kafka refuses it only if those had the same producer id, and a higher epoch (BROKER-9).
 
 import { setTimeout as delay } from 'node:timers/promises'
+import { defined } from '#base/assert'
 import { systemClock } from '#base/clock'
 import { asBuffer } from './driver-support.ts'
 import type { KafkaCluster } from './kafka-cluster.ts'
@@ -32,6 +36,13 @@ const headerBytes = 10
 const allReplicas = -1
 /** A leader waits this long for its replicas. */
 const replicationMsMax = 5_000
+/**
+ * A repeated batch waits this long for its answer. Its broker was alive a moment ago, so it
+ * may be slow rather than dead, and would then never meet the usual limit.
+ */
+const repeatSilenceMsMax = 30_000
+/** A broker that throttles us is left alone for as long as it asks, up to this limit. */
+const throttleMsMax = 600_000
 const retryDelayMs = 250
 /** A batch is tried this often within its attempts, unless Kafka says that this is futile. */
 const triesMin = 4
@@ -40,7 +51,7 @@ const triesMin = 4
  * By default, Kafka replaces a dead leader after nine seconds.
  */
 const doubtMsMax = 15_000
-/** Epochs end at 32,767. The rest is left for the messages that the publisher still holds. */
+/** Epochs end at 32,767. The rest is left for the messages that the producer still holds. */
 const epochMax = 16_000
 
 /**
@@ -53,37 +64,65 @@ const tooLargeCodes: readonly string[] = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_
 /** Kafka has forgotten our earlier batches, for example because their records have expired. */
 const forgottenCodes: readonly string[] = ['UNKNOWN_PRODUCER_ID', 'OUT_OF_ORDER_SEQUENCE_NUMBER']
 
-export class KafkaProducer implements Publisher {
-  readonly serverVersion = ''
+/** The connections of one publisher, and its way to ask for a successor. */
+interface Route {
+  readonly cluster: KafkaCluster
+  readonly onLeaving: () => void
+}
+
+export class KafkaProducer {
   readonly #library: KafkaLibrary
-  readonly #cluster: KafkaCluster
-  readonly #producer: ProducerIdentity
-  readonly #onLeaving: () => void
+  readonly #identity: ProducerIdentity
+  readonly #clusterId: string | null
+  /** The routes of the open publishers, with the newest last. */
+  #openRoutes: readonly Route[] = []
+  /** The newest open route, or else the last one that was closed. */
+  #route: Route | undefined
   readonly #partitions = new Map<string, KafkaPartition>()
   /** The partitions that have something to send and are not busy, in the order of their turns. */
   readonly #ready = new Set<KafkaPartition>()
   readonly #busyBrokers = new Set<string>()
   /** The number of further messages that may wait for each slow broker. */
   readonly #roomAtSlowBrokers = new Map<string | undefined, number>()
+  /** When each throttling broker takes requests again, on the monotonic clock. */
+  readonly #throttledUntilMs = new Map<string | undefined, number>()
   #isFlushPlanned = false
 
-  constructor(
-    library: KafkaLibrary,
-    cluster: KafkaCluster,
-    producer: ProducerIdentity,
-    onLeaving: () => void,
-  ) {
+  constructor(library: KafkaLibrary, identity: ProducerIdentity, clusterId: string | null) {
     this.#library = library
-    this.#cluster = cluster
-    this.#producer = producer
-    this.#onLeaving = onLeaving
+    this.#identity = identity
+    this.#clusterId = clusterId
   }
 
-  async publish(message: OutgoingMessage): Promise<Receipt> {
+  /** In another cluster, our id could belong to somebody else. */
+  canContinueIn(clusterId: string | null): boolean {
+    return clusterId === this.#clusterId && this.#identity.epoch <= epochMax
+  }
+
+  addPublisher(route: Route): Publisher {
+    this.#openRoutes = [...this.#openRoutes, route]
+    this.#route = route
+    return {
+      serverVersion: '',
+      publish: (message) => this.#publish(message, route.cluster),
+      close: () => {
+        this.#openRoutes = this.#openRoutes.filter((each) => each !== route)
+        this.#route = this.#openRoutes.at(-1) ?? route
+        route.cluster.close()
+      },
+    }
+  }
+
+  get #cluster(): KafkaCluster {
+    return defined(this.#route, 'a message comes from a publisher').cluster
+  }
+
+  async #publish(message: OutgoingMessage, cluster: KafkaCluster): Promise<Receipt> {
     const { destination, body, contentType, taskId } = message
     if (destination.type !== 'KAFKA') throw new PublishError('IMPOSSIBLE', 'not for Kafka')
     const { topic } = destination
-    const leaders = this.#cluster.leadersOf(topic) ?? (await this.#cluster.fetchLeaders(topic))
+    const sendByMs = systemClock.monotonicMs() + message.timeoutMs / 2
+    const leaders = cluster.leadersOf(topic) ?? (await cluster.fetchLeaders(topic))
     const key = Buffer.from(destination.key || taskId)
     const headers = new Map<Buffer, Buffer>()
     let bytes = recordBytes + key.length + body.length
@@ -96,19 +135,16 @@ export class KafkaProducer implements Publisher {
     // Partition as the Java client does, so that equal keys from Java producers land in the same
     // partition and can be joined.
     const index = (this.#library.murmur2(key) & 0x7fff_ffff) % leaders.length
+    if (sendByMs < (this.#throttledUntilMs.get(leaders[index]) ?? 0)) throw createThrottledError()
     if (this.#admit(leaders[index], 1) === 0) throw createCrowdedError()
     const name = formatPartition({ topic, index })
-    const partition = this.#partitions.get(name) ?? new KafkaPartition(topic, index, this.#producer)
+    const partition = this.#partitions.get(name) ?? new KafkaPartition(topic, index, this.#identity)
     this.#partitions.set(name, partition)
     const record = { topic, partition: index, key, value: asBuffer(body), headers }
     return await new Promise((resolve, reject) => {
-      partition.waiting.push({ message, record, bytes, resolve, reject })
+      partition.waiting.push({ message, record, bytes, sendByMs, resolve, reject })
       if (!partition.isBusy) this.#release(partition)
     })
-  }
-
-  close(): void {
-    this.#cluster.close()
   }
 
   #leaderOf({ topic, index }: KafkaPartition): string | undefined {
@@ -131,7 +167,7 @@ export class KafkaProducer implements Publisher {
 
   #flush(): void {
     this.#isFlushPlanned = false
-    if (this.#producer.epoch > epochMax) this.#onLeaving()
+    if (this.#identity.epoch > epochMax) this.#route?.onLeaving()
     for (const [leader, partitions] of Map.groupBy(this.#ready, (each) => this.#leaderOf(each))) {
       if (leader !== undefined && this.#busyBrokers.has(leader)) continue
       for (const partition of partitions) {
@@ -149,18 +185,37 @@ export class KafkaProducer implements Publisher {
     this.#busyBrokers.add(leader)
     const timer = setTimeout(() => this.#markSlow(leader), slowBroker.afterMs)
     // No message is marked as sent until its broker has accepted the connection and the login.
-    await this.#cluster.connect(leader).then(
+    const cluster = this.#cluster
+    const throttleMs = await cluster.connect(leader, 'MESSAGES').then(
       (connection) => this.#sendRequest(connection, this.#startBatches(partitions)),
       (cause: unknown) => {
         const { message, kind } = toOpenError(cause, leader)
         const failure = new PublishError('UNSENT', message, { cause, kind })
-        for (const partition of partitions) void this.#recover(partition, failure, leader)
+        for (const partition of partitions) void this.#recover(partition, failure, cluster, leader)
+        return 0
       },
     )
+    if (throttleMs > 0) await this.#obeyThrottle(leader, Math.min(throttleMs, throttleMsMax))
     clearTimeout(timer)
     this.#roomAtSlowBrokers.delete(leader)
     this.#busyBrokers.delete(leader)
     this.#planFlush()
+  }
+
+  /**
+   * Waits while a broker enforces a quota. It reads no request meanwhile, so one that we sent would
+   * look lost. The messages that could time out behind this wait are postponed instead.
+   */
+  async #obeyThrottle(leader: string, throttleMs: number): Promise<void> {
+    const untilMs = systemClock.monotonicMs() + throttleMs
+    this.#throttledUntilMs.set(leader, untilMs)
+    const failure = createThrottledError()
+    for (const partition of this.#partitions.values()) {
+      if (partition.waiting.length === 0 || this.#leaderOf(partition) !== leader) continue
+      partition.failUnableToWait(failure, untilMs)
+    }
+    await delay(throttleMs, undefined, { ref: false })
+    this.#throttledUntilMs.delete(leader)
   }
 
   #markSlow(leader: string): void {
@@ -201,20 +256,27 @@ export class KafkaProducer implements Publisher {
     return batches
   }
 
+  /** Returns the milliseconds for which the broker wants no further request. */
   async #sendRequest(
     connection: KafkaConnection,
     batches: ReadonlyMap<KafkaPartition, Batch>,
-  ): Promise<void> {
+  ): Promise<number> {
     const [first] = batches.values()
-    if (first === undefined) return
+    if (first === undefined) return 0
     const sequences = new this.#library.NumericMap()
     for (const [partition, batch] of batches) {
       sequences.set(formatPartition(partition), batch.sequence)
     }
     const records = [...batches.values()].flatMap(({ entries }) => entries.map((e) => e.record))
-    const numbers = { producerId: this.#producer.id, producerEpoch: first.epoch, sequences }
-    await connection.call('produce', allReplicas, replicationMsMax, records, numbers).then(
-      ({ responses }) => {
+    const numbers = { producerId: this.#identity.id, producerEpoch: first.epoch, sequences }
+    const isRepeat = [...batches.values()].some(({ doubt }) => doubt !== undefined)
+    const answering = connection.call(
+      'produce',
+      [allReplicas, replicationMsMax, records, numbers],
+      isRepeat ? repeatSilenceMsMax : undefined,
+    )
+    return await answering.then(
+      ({ responses, throttleTimeMs }) => {
         const topics = new Map(responses.map((each) => [each.name, each.partitionResponses]))
         for (const [partition, batch] of batches) {
           const answer = topics.get(partition.topic)?.find(({ index }) => index === partition.index)
@@ -223,11 +285,13 @@ export class KafkaProducer implements Publisher {
             this.#release(partition)
           } else this.#handleErrorCode(partition, batch, answer?.errorCode)
         }
+        return throttleTimeMs
       },
       (cause: unknown) => {
         const why = `the connection to ${connection.place} broke off: ${messageOf(cause)}`
         const failure = new PublishError('UNKNOWN', why, { cause, kind: 'CONNECT' })
         for (const partition of batches.keys()) void this.#recover(partition, failure)
+        return 0
       },
     )
   }
@@ -235,7 +299,9 @@ export class KafkaProducer implements Publisher {
   #handleErrorCode(partition: KafkaPartition, batch: Batch, code: number | undefined): void {
     const { id, canRetry } = lookUpErrorCode(this.#library, code)
     const failure = toBatchError(partition.topic, id)
-    if (tooLargeCodes.includes(id)) partition.splitBatch()
+    // Kafka has a batch with these numbers. That can be ours only if it may have arrived before.
+    if (id === 'DUPLICATE_SEQUENCE_NUMBER' && batch.doubt !== undefined) partition.confirmBatch()
+    else if (tooLargeCodes.includes(id)) partition.splitBatch()
     else if (forgottenCodes.includes(id) && batch.sequence > 0) partition.requeueBatch()
     else if (canRetry) return void this.#recover(partition, failure)
     else partition.failBatch(failure)
@@ -249,25 +315,29 @@ export class KafkaProducer implements Publisher {
   async #recover(
     partition: KafkaPartition,
     failure: PublishError,
+    cluster: KafkaCluster = this.#cluster,
     unreachable?: string,
   ): Promise<void> {
     await delay(retryDelayMs)
-    const obstacle = await this.#cluster.fetchLeaders(partition.topic).then(
+    const found = await this.#cluster.fetchLeaders(partition.topic).then(
       (leaders) => {
         const isStuck = failure.outcome === 'UNSENT' && leaders[partition.index] === unreachable
         return isStuck ? failure : undefined
       },
       (error: PublishError) => error,
     )
-    if (obstacle?.isLost) this.#onLeaving()
+    // The failure of a replaced publisher says nothing about its successor.
+    const obstacle = cluster === this.#cluster ? found : undefined
+    if (obstacle?.isLost) this.#route?.onLeaving()
     // These messages are safe to retry, and would take the room of those for healthy partitions.
     if (obstacle !== undefined) partition.failWaiting(obstacle)
     const { batch } = partition
     if (batch !== undefined) {
       batch.failureCount += 1
-      if (failure.outcome === 'UNKNOWN') batch.doubt ??= failure
-      const isRecent = systemClock.monotonicMs() < batch.firstSentAtMs + doubtMsMax
-      const awaitsLeader = batch.doubt !== undefined && isRecent && !obstacle?.isLost
+      const nowMs = systemClock.monotonicMs()
+      if (failure.outcome === 'UNKNOWN') batch.doubt ??= { failure, sinceMs: nowMs }
+      const isRecent = batch.doubt !== undefined && nowMs < batch.doubt.sinceMs + doubtMsMax
+      const awaitsLeader = isRecent && batch.entries.every(({ message }) => message.isWanted())
       if (batch.failureCount >= triesMin && !awaitsLeader) partition.failBatch(obstacle ?? failure)
     }
     this.#release(partition)
@@ -281,4 +351,8 @@ function formatPartition({ topic, index }: Pick<KafkaPartition, 'topic' | 'index
 
 function createCrowdedError(): PublishError {
   return new PublishError('POSTPONED', 'too many messages wait for the leader of its partition')
+}
+
+function createThrottledError(): PublishError {
+  return new PublishError('POSTPONED', 'the leader of its partition enforces a quota')
 }

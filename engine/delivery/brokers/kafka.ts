@@ -14,20 +14,40 @@ import { type Driver, OpenError, type Publisher, type PublisherOptions } from '.
 const windowMax = 2_000
 /** A broker that has just started must first get producer ids from its controller. */
 const producerIdRetryMs = 100
+/** The producers of this many queues are kept. The one that was opened longest ago goes first. */
+const producersMax = 1_024
+
+/** The producer of each publish queue (BROKER-14). */
+type Producers = Map<number | undefined, KafkaProducer>
 
 export function createKafkaDriver(library: KafkaLibrary): Driver {
-  return { windowMax, open: (options) => open(library, options) }
+  const producers: Producers = new Map()
+  return { windowMax, open: (options) => open(library, producers, options) }
 }
 
-async function open(library: KafkaLibrary, options: PublisherOptions): Promise<Publisher> {
+async function open(
+  library: KafkaLibrary,
+  producers: Producers,
+  options: PublisherOptions,
+): Promise<Publisher> {
   const cluster = new KafkaCluster(library, options)
   const configured = cluster.places.join()
   try {
-    const registering = cluster
-      .fetchMetadata([])
-      .then(() => cluster.askAnyBroker((broker) => fetchProducerId(library, broker)))
-    const producer = await limitOpening(registering, options.openTimeoutMs)
-    return new KafkaProducer(library, cluster, producer, options.onLeaving)
+    // Asking for an id also checks the permission to write, so we ask even if we keep the old one.
+    const registering = cluster.fetchMetadata([]).then(async ({ clusterId }) => ({
+      clusterId,
+      identity: await cluster.askAnyBroker((broker) => fetchProducerId(library, broker)),
+    }))
+    const { clusterId, identity } = await limitOpening(registering, options.openTimeoutMs)
+    const { queueId, onLeaving } = options
+    const known = producers.get(queueId)
+    const producer = known?.canContinueIn(clusterId)
+      ? known
+      : new KafkaProducer(library, identity, clusterId)
+    producers.delete(queueId)
+    if (queueId !== undefined) producers.set(queueId, producer)
+    if (producers.size > producersMax) producers.delete(producers.keys().next().value)
+    return producer.addPublisher({ cluster, onLeaving })
   } catch (error) {
     cluster.close()
     const { places } = cluster
@@ -51,7 +71,7 @@ async function fetchProducerId(
 ): Promise<ProducerIdentity> {
   for (;;) {
     // The id -1 asks for a new id. Without a transaction, the timeout has no effect.
-    const answer = await broker.call('initProducerId', null, 60_000, -1n, -1)
+    const answer = await broker.call('initProducerId', [null, 60_000, -1n, -1])
     if (answer.errorCode === 0) return { id: answer.producerId, epoch: answer.producerEpoch }
     const { id, canRetry } = lookUpErrorCode(library, answer.errorCode)
     // Kafka denies this to a user who may write to no topic. Before Kafka 2.8, a user needs the

@@ -64,8 +64,11 @@ interface Window {
   blocked: string | undefined
 }
 
+let lastQueueId = 0
+
 export class PublishQueue implements Holder {
   readonly settings: PublishQueueSettings
+  private readonly id = ++lastQueueId
   private readonly clock: Clock
   private readonly waiting = new Set<PendingPublish>()
   private window: Window | undefined
@@ -212,6 +215,7 @@ export class PublishQueue implements Holder {
     const opened: { window?: Window; lost?: Error; blocked?: string | undefined } = {}
     const publisher = await driver.open({
       ...settings,
+      queueId: this.id,
       endpoint,
       openTimeoutMs: publishQueueLimits.openTimeoutMs,
       isRefused: settings.endpoints.isRefused,

@@ -26,6 +26,8 @@ export interface Endpoint {
 }
 
 export interface PublisherOptions {
+  /** The successive publishers of a queue have the same number. A connection test has none. */
+  readonly queueId?: number | undefined
   readonly endpoint: Endpoint
   readonly tls: boolean
   readonly credential: BrokerCredential | undefined
