@@ -19,6 +19,7 @@
 import * as fs from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { toVolume } from '#base/volume'
 import { getErrorCode, isDiskFull, writeSynced } from './files.ts'
 import { DiskFailure } from './state-errors.ts'
 import { discardUnfinished } from './state-quarantine.ts'
@@ -130,9 +131,9 @@ function translateError(error: unknown, path: string): unknown {
 }
 
 function assertFreeSpace(path: string): void {
-  const { bavail, bsize } = fs.statfsSync(path)
-  if (bavail * bsize >= roomBytesMin) return
-  const free = `${Math.floor((bavail * bsize) / 1024)} KiB free for ${path}, ${setting}`
+  const { freeBytes } = toVolume(fs.statfsSync(path))
+  if (freeBytes >= roomBytesMin) return
+  const free = `${Math.floor(freeBytes / 1024)} KiB free for ${path}, ${setting}`
   throw new DiskFailure('DISK_FULL', free)
 }
 

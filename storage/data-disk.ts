@@ -6,6 +6,7 @@
 import { appendFile, readdir, rm, stat, statfs, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createPrng } from '#base/prng'
+import { toVolume, type Volume } from '#base/volume'
 import { holdsData } from './data-directory.ts'
 import {
   ampleBytes,
@@ -22,16 +23,11 @@ const reserveStepBytes: number = 4 << 20
 /** A folder with more files is not measured. Every budget has reached its bound by then. */
 const measuredFilesMax = 256
 
-export interface Volume {
-  readonly freeBytes: number
-  readonly totalBytes: number
-}
-
 async function statVolume(path: string): Promise<Volume> {
-  const { bavail, blocks, bsize } = await statfs(path)
+  const volume = toVolume(await statfs(path))
   // Some virtual file systems report no size at all.
-  if (blocks === 0) return { freeBytes: Infinity, totalBytes: Infinity }
-  return { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
+  if (volume.totalBytes === 0) return { freeBytes: Infinity, totalBytes: Infinity }
+  return volume
 }
 
 export class DataDisk {

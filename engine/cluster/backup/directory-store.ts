@@ -16,6 +16,7 @@ import {
 } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Clock, systemClock } from '#base/clock'
+import { toVolume } from '#base/volume'
 import { type BackupStore, type Chunks, MissingFileError, type StoredFile } from './backup-store.ts'
 
 /** The reserve is a twentieth of the disk, and at most this. */
@@ -137,10 +138,10 @@ export class DirectoryStore implements BackupStore {
 
   /** Throws if writing `bytes` would leave less than the reserve free (BACKUP-9). */
   private async assertRoom(bytes: number): Promise<void> {
-    const { blocks, bavail, bsize } = await statfs(this.location)
-    const reserveBytes = Math.min((blocks * bsize) / 20, reserveBytesMax)
+    const { freeBytes, totalBytes } = toVolume(await statfs(this.location))
+    const reserveBytes = Math.min(totalBytes / 20, reserveBytesMax)
     // Some network file systems report no sizes at all.
-    if (blocks === 0 || bavail * bsize - bytes >= reserveBytes) return
+    if (totalBytes === 0 || freeBytes - bytes >= reserveBytes) return
     throw new Error(
       `the disk of ${this.location} is full but for a reserve of ` +
         `${Math.ceil(reserveBytes / 2 ** 20)} MiB; make room or keep fewer backups`,

@@ -4,6 +4,7 @@
 import { readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type NodeId, nodeOf, memberNumberOf } from '#base/brand'
+import { toVolume } from '#base/volume'
 import type { Exposure } from '#engine/kernel/exposures'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
@@ -177,7 +178,7 @@ export function clockLagMs({ clockMs, dueMs }: ShardReport, wallMs: number): num
 
 /** Measures the file system's free space, and the size of all files below `path`. */
 export async function measureDisk(path: string): Promise<DiskReport> {
-  const { bsize, bavail } = await statfs(path)
+  const { freeBytes } = toVolume(await statfs(path))
   const entries = await readdir(path, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile())
   // A compaction or the reclaiming of a log segment may delete a file meanwhile.
@@ -186,5 +187,5 @@ export async function measureDisk(path: string): Promise<DiskReport> {
   )
   const diskUsedBytes = (await Promise.all(stats)).reduce((sum, { size }) => sum + size, 0)
   const quarantinedCount = entries.filter(({ name }) => isQuarantined(name)).length
-  return { diskFreeBytes: bavail * bsize, diskUsedBytes, quarantinedCount }
+  return { diskFreeBytes: freeBytes, diskUsedBytes, quarantinedCount }
 }
