@@ -34,6 +34,7 @@ function providerWith(t: TestContext, settings: object, metadata: object = {}) {
     claims: {} as Record<string, unknown>,
     alg: 'ES256',
     refreshToken: 'r',
+    keysStatus: 200,
     login: [] as unknown[],
   }
   const idToken = (): Promise<string> =>
@@ -44,7 +45,7 @@ function providerWith(t: TestContext, settings: object, metadata: object = {}) {
       .setExpirationTime('1h')
       .sign(state.alg === 'HS256' ? Buffer.alloc(32) : privateKey)
   t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
-    if (url.endsWith('/keys')) return Response.json({ keys })
+    if (url.endsWith('/keys')) return Response.json({ keys }, { status: state.keysStatus })
     if (url.endsWith('/userinfo')) return Response.json({ sub: 'a1', ...alice })
     if (!url.endsWith('/token')) return Response.json(document)
     const request = new Request(url, init)
@@ -151,4 +152,14 @@ test("a refresh token that would overflow a proxy's headers is left out, with a 
   const { value } = await sessions.returnFromProvider(browser, ticket, query)
   assert.ok(value.length < 1_000)
   assert.match(warnings.join(), /will not be renewed/)
+})
+
+test("an outage of the provider's keys stops a sign-in, but loses no refresh token", async (t) => {
+  const session = await providerWith(t, {}).signIn()
+  // This node has not fetched the keys yet.
+  const { provider, state, signIn } = providerWith(t, {})
+  state.keysStatus = 503
+  state.refreshToken = 'successor'
+  assert.equal((await provider.renew(session)).refreshToken, 'successor')
+  await assert.rejects(signIn(), { code: 'CONNECTION_FAILED' })
 })

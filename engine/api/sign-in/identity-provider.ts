@@ -16,6 +16,7 @@ export type ProviderRules = NonNullable<NonNullable<NodeConfig['access']>['oidc'
 export type UserSession = Extract<Session, { type: 'user' }>
 
 type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers
+type Purpose = 'SIGN_IN' | 'RENEWAL'
 
 /** The timeout of each request to the provider. A person is waiting for the result. */
 const timeoutSeconds = 10
@@ -33,7 +34,7 @@ export class IdentityProvider {
   readonly #rules: ProviderRules
   readonly #clock: Clock
   readonly #clientSecret: string | undefined
-  #discovered: Promise<oidc.Configuration> | undefined
+  readonly #discovered: { [P in Purpose]?: Promise<oidc.Configuration> | undefined } = {}
 
   /** Throws a ConfigError for a secret that cannot be read. Does not contact the provider. */
   constructor(rules: ProviderRules, { clock, readFile }: ProviderContext) {
@@ -90,7 +91,7 @@ export class IdentityProvider {
    */
   async renew(session: UserSession): Promise<UserSession> {
     if (session.refreshToken === undefined) throw refused('its token has expired')
-    const configuration = await this.#configuration()
+    const configuration = await this.#configuration('RENEWAL')
     const tokens = await oidc
       .refreshTokenGrant(configuration, session.refreshToken)
       .catch(rethrowProviderError)
@@ -155,15 +156,15 @@ export class IdentityProvider {
    * Returns the provider's configuration. It is discovered at first use, so that a node can start
    * while the provider is down.
    */
-  #configuration(): Promise<oidc.Configuration> {
-    this.#discovered ??= this.#discover().catch((error: unknown) => {
-      this.#discovered = undefined
+  #configuration(purpose: Purpose = 'SIGN_IN'): Promise<oidc.Configuration> {
+    this.#discovered[purpose] ??= this.#discover(purpose).catch((error: unknown) => {
+      this.#discovered[purpose] = undefined
       throw error
     })
-    return this.#discovered
+    return this.#discovered[purpose]
   }
 
-  async #discover(): Promise<oidc.Configuration> {
+  async #discover(purpose: Purpose): Promise<oidc.Configuration> {
     const problem = tenantProblem(this.#rules)
     if (problem !== undefined) throw misconfigured(problem)
     const { clientId, clientAuthentication } = this.#rules
@@ -173,10 +174,12 @@ export class IdentityProvider {
       secret === undefined ? oidc.None() : createClientAuth(secret, clientAuthentication)
     // This is safe because the node's configuration accepts a plain HTTP issuer only on loopback.
     const plain = issuer.protocol === 'http:' ? [oidc.allowInsecureRequests] : []
-    const options = {
-      timeout: timeoutSeconds,
-      execute: [...plain, oidc.enableNonRepudiationChecks],
-    }
+    // A renewal must not depend on the provider's keys. They are fetched after the refresh token
+    // has been spent, so their outage would lose its successor, and with it the session. A
+    // signature would add nothing here: TLS authenticates the answer, which cannot change who is
+    // signed in and is valid without any ID token.
+    const signed = purpose === 'SIGN_IN' ? [oidc.enableNonRepudiationChecks] : []
+    const options = { timeout: timeoutSeconds, execute: [...plain, ...signed] }
     return await oidc.discovery(issuer, clientId, undefined, login, options).catch((error) => {
       const own = otherIssuer.safeParse(error).data?.cause.body.issuer
       if (own === undefined) throw unreachable(error)
