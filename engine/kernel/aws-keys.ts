@@ -2,6 +2,7 @@
 //   LOGIN-1. The SDK looks for the machine's own credentials only if the source is 'NODE'.
 
 import type { Clock } from '#base/clock'
+import { retryWithServerTime } from './aws-clock.ts'
 import type { Expiring } from './renewing-secret.ts'
 
 export interface AwsKeys {
@@ -59,7 +60,7 @@ async function fetchNodeKeys(library: Library, login: AwsLogin): Promise<DatedKe
 
 async function assumeRole(library: Library, login: AwsLogin, keys: AwsKeys): Promise<DatedKeys> {
   try {
-    return await library.fromTemporaryCredentials({
+    const assume = library.fromTemporaryCredentials({
       // The SDK writes to the object that it is given.
       masterCredentials: { ...keys },
       params: {
@@ -68,7 +69,8 @@ async function assumeRole(library: Library, login: AwsLogin, keys: AwsKeys): Pro
         RoleSessionName: login.sessionName.slice(0, sessionNameCharsMax),
       },
       clientConfig: buildStsOptions(login),
-    })()
+    })
+    return await retryWithServerTime(assume)
   } catch (error) {
     throw explainFailure(`the role ${login.roleArn} can not be assumed`, error)
   }

@@ -65,3 +65,10 @@ test('requests share connections, even through different stores', async (t) => {
   for (let i = 0; i < 10; i += 1) await openBackupStore('s3://bkt', s3).write(id, 'f', [])
   assert.ok(ports.size <= 2, `${ports.size} connections`)
 })
+
+test("a node with a wrong clock signs with the server's time", async (t) => {
+  for (const aheadMs of [1_200_000, -172_800_000]) {
+    const { store } = await startScriptedS3(t, [[200, 'ok']], aheadMs)
+    assert.equal(String(await buffer(store.read(id, 'f'))), 'ok')
+  }
+})

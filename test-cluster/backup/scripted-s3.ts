@@ -9,6 +9,7 @@ import type { TestContext } from 'node:test'
 import { openBackupStore } from '#engine/cluster/backup/open-store'
 import { S3Client } from '#engine/cluster/backup/s3-client'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { checkSigningTime } from '../servers/aws-clock.ts'
 
 /** With this status, the server takes the request and never responds. */
 export const noAnswer = 0
@@ -16,11 +17,16 @@ export const noAnswer = 0
 export async function startScriptedS3(
   t: TestContext,
   answers: readonly (readonly [number, string])[],
+  clockAheadMs = 0,
 ) {
   const paths: string[] = []
   const ports = new Set<number | undefined>()
   const headers: IncomingHttpHeaders[] = []
   const server = createServer((request, response) => {
+    if (!checkSigningTime(request, response, clockAheadMs)) {
+      response.writeHead(403).end('<Error><Code>RequestTimeTooSkewed</Code></Error>')
+      return
+    }
     const [status, body] = answers[paths.length] ?? [500, '']
     paths.push(request.url ?? '')
     headers.push(request.headers)

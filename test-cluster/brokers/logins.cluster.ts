@@ -20,6 +20,7 @@ import { fetchAwsKeys } from '#engine/kernel/aws-keys'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { eventually } from '../rig/cluster-fixture.ts'
+import { checkSigningTime } from '../servers/aws-clock.ts'
 import { keyLifetimeMs, startAwsIdentity } from '../servers/aws-identity.ts'
 import { createKafkaToken, replaceAdvertisedPort, startKafka } from '../servers/kafka.ts'
 import { startNats } from '../servers/nats.ts'
@@ -198,6 +199,26 @@ test("a refused role does not fall back on the node's, and no error quotes a tok
   identity.refusal = undefined
   clock.pass(1_000)
   assert.match(await send(), /denied access \(InvalidSignatureException: wrong\)$/)
+})
+
+test('a node with a wrong clock assumes its role and sends to SQS', async (t) => {
+  const identity = await useAwsIdentity(t)
+  // The checksum is that of the default body.
+  const entry = { Id: '0', MessageId: 'm', MD5OfMessageBody: '5d41402abc4b2a76b9719d911017c592' }
+  const statuses = [200, 200, 200, 500]
+  const sqs = await httpServer(t, (request, response) => {
+    if (checkSigningTime(request, response, identity.clockAheadMs)) {
+      response.writeHead(statuses.shift() ?? 200).end(JSON.stringify({ Successful: [entry] }))
+    } else response.writeHead(400).end(JSON.stringify({ __type: 'InvalidSignatureException' }))
+  })
+  const toQueue = { type: 'SQS', queueUrl: `${sqs.url}1/orders`, messageGroupId: '' } as const
+  const credential = { type: 'awsRole', source: ownKey, roleArn, ...session } as const
+  const { send } = connectTo(t, toQueue, { ports: [sqs.port], credential })
+  for (const aheadMs of [1_200_000, -1_200_000]) {
+    identity.clockAheadMs = aheadMs
+    assert.equal(await send(), 'SUCCEEDED')
+  }
+  assert.match(await send(), /outcome unknown/, 'only a refusal is repeated')
 })
 
 type KeyPair = ReturnType<typeof nkeys.createUser>

@@ -3,6 +3,7 @@
 import { text } from 'node:stream/consumers'
 import type { TestContext } from 'node:test'
 import { httpServer } from '#engine/delivery/testing/test-servers'
+import { checkSigningTime } from './aws-clock.ts'
 
 export const keyLifetimeMs = 3_600_000
 
@@ -17,6 +18,7 @@ export interface AwsIdentity {
   readonly connectionCount: () => number
   /** While this is set, STS refuses every call with it. */
   refusal: string | undefined
+  clockAheadMs: number
 }
 
 /** STS issues the key `role-N` with the session token `token-N` in its Nth call. */
@@ -26,7 +28,7 @@ export async function startAwsIdentity(
 ): Promise<AwsIdentity> {
   const server = await httpServer(t, (request, response) => {
     const { url = '', headers } = request
-    const Expiration = new Date(Date.now() + keyLifetimeMs).toISOString()
+    const Expiration = new Date(Date.now() + identity.clockAheadMs + keyLifetimeMs).toISOString()
     const { id: AccessKeyId, secret: SecretAccessKey, token: Token } = nodeKey
     void text(request).then(
       (body) => {
@@ -37,6 +39,10 @@ export async function startAwsIdentity(
         const call = Object.fromEntries(new URLSearchParams(body))
         const [, signer = ''] = /Credential=([^/]+)/.exec(headers.authorization ?? '') ?? []
         const count = identity.stsCalls.push({ ...call, signer })
+        if (!checkSigningTime(request, response, identity.clockAheadMs)) {
+          const error = { Code: 'SignatureDoesNotMatch', Message: 'Signature expired' }
+          return response.writeHead(403).end(toXml({ ErrorResponse: { Error: error } }))
+        }
         if (identity.refusal !== undefined) {
           const error = { Code: 'AccessDenied', Message: identity.refusal }
           return response.writeHead(403).end(toXml({ ErrorResponse: { Error: error } }))
@@ -58,7 +64,13 @@ export async function startAwsIdentity(
     AWS_ENDPOINT_URL_STS: server.url,
   }
   const connectionCount = server.accepted
-  const identity: AwsIdentity = { env, stsCalls: [], connectionCount, refusal: undefined }
+  const identity: AwsIdentity = {
+    env,
+    stsCalls: [],
+    connectionCount,
+    refusal: undefined,
+    clockAheadMs: 0,
+  }
   return identity
 }
 

@@ -93,6 +93,8 @@ export class S3Client {
   private readonly env: Environment
   private readonly endpoint: URL
   private readonly retryForMs: number
+  /** How far the server's clock is ahead of ours, once it has refused a request for that. */
+  private serverAheadMs = 0
 
   /** A request with a transient failure is tried at least `triesMin` times and for `retryForMs`. */
   constructor(bucket: string, config: S3Config, env: Environment, retryForMs = 0) {
@@ -145,8 +147,13 @@ export class S3Client {
     if (keys instanceof Error) return keys
     const signed = await this.sign(request, headers, keys)
     const answer = await this.exchange(request, signed, tries).catch((error: Error) => error)
-    // S3 answers 400 to an expired session, and 403 to a revoked one.
-    if (!(answer instanceof Error) && [400, 403].includes(answer.status)) login.forget(keys)
+    if (answer instanceof Error) return answer
+    if (isClockRefused(answer)) {
+      this.serverAheadMs = Date.parse(String(answer.headers['date'])) - systemClock.wallMs() || 0
+    } else if ([400, 403].includes(answer.status)) {
+      // S3 answers 400 to an expired session, and 403 to a revoked one.
+      login.forget(keys)
+    }
     return answer
   }
 
@@ -165,7 +172,9 @@ export class S3Client {
     const url = `${base}/${path}${pairs.length === 0 ? '' : '?'}${pairs.join('&')}`
     const region = findRegion(config, env)
     if (signingKeys.size >= signingKeysMax) signingKeys.clear()
-    const scope = { service: 's3', region, cache: signingKeys }
+    const serverTime = new Date(systemClock.wallMs() + this.serverAheadMs)
+    const datetime = serverTime.toISOString().replaceAll(/[:-]|\.\d+/g, '')
+    const scope = { service: 's3', region, datetime, cache: signingKeys }
     const signer = new AwsV4Signer({ method, url, headers, ...scope, ...keys })
     const { authorityFile } = config
     const ca = authorityFile && (await readSetting('authorityFile', authorityFile))
@@ -254,9 +263,13 @@ function isRefusal({ method, isCompletion }: S3Request, { status, body }: S3Answ
   return status >= 300 || (method === 'POST' && body.includes('<Error>'))
 }
 
+function isClockRefused({ status, body }: S3Answer): boolean {
+  return status === 403 && body.includes('<Code>RequestTimeTooSkewed<')
+}
+
 function isTransient(answer: S3Answer | Error): boolean {
   if (answer instanceof Error || answer.body.includes('<Code>RequestTimeout<')) return true
-  return answer.status >= 500 || [200, 408, 429].includes(answer.status)
+  return answer.status >= 500 || [200, 408, 429].includes(answer.status) || isClockRefused(answer)
 }
 
 function buildRequestError(what: string, answer: S3Answer | Error, tries: number): Error {

@@ -8,6 +8,7 @@ import type {
   SendMessageBatchResult,
   SQSClient,
 } from '@aws-sdk/client-sqs'
+import { retryWithServerTime } from '#engine/kernel/aws-clock'
 import {
   asBuffer,
   type BufferedMessage,
@@ -71,7 +72,9 @@ async function open(library: Library, options: PublisherOptions): Promise<Publis
     },
   })
   try {
-    await limitOpening(client.send(new library.ListQueuesCommand({ MaxResults: 1 })), openTimeoutMs)
+    const command = new library.ListQueuesCommand({ MaxResults: 1 })
+    const listing = retryWithServerTime(() => client.send(command))
+    await limitOpening(listing, openTimeoutMs)
   } catch (error) {
     const failure = classifyOpenError(error, place)
     if (failure !== undefined) {
@@ -198,7 +201,7 @@ class SqsPublisher implements Publisher {
       tryLeave: () =>
         batch.every(({ message }) => message.isWanted()) && batch.every(markSentOrReject),
     }
-    return this.client.send(command, options as object)
+    return retryWithServerTime(() => this.client.send(command, options as object))
   }
 
   close(): void {
