@@ -150,6 +150,8 @@ export interface AttemptReport {
   readonly isLeaseLost?: boolean
   /** True for a snooze whose worker could not read the input, and so ran no handler (JOB-4). */
   readonly isUnread?: boolean
+  /** True if a message was sent to a broker, which neither confirmed nor refused it. */
+  readonly isUnconfirmed?: boolean
   /** The snooze that the receiver requested in a failure response. */
   readonly snoozeMs?: number
   /**

@@ -151,3 +151,19 @@ test('a receiver that puts its task off is no failure, unless a rule says what i
     'THROTTLED',
   )
 })
+
+test('a rule for BROKER covers an unconfirmed message, unless another names its kind', () => {
+  const blank = { statuses: [], errorTypes: [], backoffMs: undefined }
+  const broker = { ...blank, kinds: ['BROKER'], action: 'FAIL' } as const
+  for (const [outcome, kind] of [
+    ['BROKEN_OFF', 'CONNECT'],
+    ['TIMED_OUT', 'TIMEOUT'],
+  ] as const) {
+    const judge = (isUnconfirmed: boolean, ...rules: AttemptRules['rules']): string =>
+      evaluateRetryRules({ ...plain, rules }, { ...report(outcome, 0, kind), isUnconfirmed })
+        .outcome
+    assert.equal(judge(true, broker), 'FAILED_PERMANENT')
+    assert.equal(judge(false, broker), outcome)
+    assert.equal(judge(true, broker, { ...blank, kinds: [kind], action: 'RETRY' }), outcome)
+  }
+})

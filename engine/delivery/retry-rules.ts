@@ -40,7 +40,7 @@ export function evaluateRetryRules(policy: AttemptRules, report: AttemptReport):
   if (report.isInterrupted === true || report.isLeaseLost === true) {
     return { ...report, backoffMs: report.retryAfterMs }
   }
-  const rule = policy.rules.find((each) => matches(each, report))
+  const rule = findRule(policy.rules, report)
   const requested = capRequestedDelayMs(report, policy)
   const capped = requested === report.retryAfterMs ? report : { ...report, retryAfterMs: requested }
   if (rule === undefined) {
@@ -62,6 +62,16 @@ function capRequestedDelayMs(
 ): number {
   if (details?.kind === 'WORKER') return retryAfterMs
   return honoursRetryAfter ? Math.min(retryAfterMs, retryAfterMaxMs) : 0
+}
+
+/**
+ * A message that was sent and not confirmed may have the kind CONNECT or TIMEOUT. Unless a rule
+ * names that kind, one for BROKER applies, because users write it to prevent a second copy.
+ */
+function findRule(rules: readonly RetryRule[], report: AttemptReport): RetryRule | undefined {
+  const exact = rules.find((rule) => matches(rule, report))
+  if (exact !== undefined || report.isUnconfirmed !== true) return exact
+  return rules.find(({ kinds }) => kinds.includes('BROKER'))
 }
 
 function matches(rule: RetryRule, { status, details }: AttemptReport): boolean {

@@ -34,6 +34,7 @@ function describeRetry(report: AttemptReport): string {
 export function assertVerdict(report: AttemptReport, ...allowed: Verdict[]): Verdict {
   const { outcome, details, error } = report
   const text = `${outcome} ${details?.kind ?? 'NONE'}, ${describeRetry(report)}: ${error}`
+  assert.equal(report.isUnconfirmed === true, error.startsWith('outcome unknown'), text)
   const found = allowed.find((verdict) => verdicts[verdict].test(text))
   return found ?? assert.fail(`expected ${allowed.join(' or ')}, but got ${text}`)
 }

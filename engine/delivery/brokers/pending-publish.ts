@@ -165,7 +165,8 @@ export class PendingPublish implements RunningAttempt {
     // An unsent message must not be reported with the kind BROKER. That kind means that the broker
     // answered, which would end an AT_MOST_ONCE task.
     const reported = isUnsent && kind === 'BROKER' ? 'CONNECT' : kind
-    this.finish(failure.outcome, `${failure.prefix}: ${why}`, reported)
+    const isUnconfirmed = outcome === 'UNKNOWN' && !isUnsent
+    this.finish(failure.outcome, `${failure.prefix}: ${why}`, reported, { isUnconfirmed })
   }
 
   /** Reports the attempt because its deadline has passed. */
@@ -180,7 +181,7 @@ export class PendingPublish implements RunningAttempt {
       this.deadlineMs = nowMs + catchUpMs
     } else if (this.gate.hasPassed) {
       const why = `no confirmation from the broker within ${timeoutMs} ms`
-      this.finish('TIMED_OUT', `outcome unknown: ${why}`, 'TIMEOUT')
+      this.finish('TIMED_OUT', `outcome unknown: ${why}`, 'TIMEOUT', { isUnconfirmed: true })
     } else if (this.isInDriver) {
       this.reportFailure(
         'UNSENT',
@@ -226,11 +227,11 @@ export class PendingPublish implements RunningAttempt {
     outcome: AttemptReport['outcome'],
     error: string,
     kind: FailureKind,
-    more: { readonly response?: Uint8Array; readonly backoffMs?: number } = {},
+    more: Partial<Pick<AttemptReport, 'response' | 'backoffMs' | 'isUnconfirmed'>> = {},
   ): void {
     assert(!this.isReported, 'an attempt is reported once (DELIVERY-1)')
     this.gate.close()
-    const { response = noBytes, backoffMs } = more
+    const { response = noBytes, backoffMs, isUnconfirmed } = more
     const report: { -readonly [Field in keyof AttemptReport]: AttemptReport[Field] } = {
       outcome,
       status: 0,
@@ -242,6 +243,7 @@ export class PendingPublish implements RunningAttempt {
       retryAfterMs: 0,
     }
     if (backoffMs !== undefined) report.backoffMs = backoffMs
+    if (isUnconfirmed) report.isUnconfirmed = true
     const contentType = response.length > 0 ? 'application/json' : ''
     if (kind !== 'NONE' || contentType !== '') {
       report.details = { kind, errorType: '', contentType, truncated: false }
