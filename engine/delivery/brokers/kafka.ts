@@ -34,7 +34,7 @@ async function open(
   const configured = cluster.places.join()
   try {
     // Asking for an id also checks the permission to write, so we ask even if we keep the old one.
-    const registering = cluster.fetchMetadata([]).then(async ({ clusterId }) => ({
+    const registering = cluster.fetchMetadata([]).then(async ({ clusterId = null }) => ({
       clusterId,
       identity: await cluster.askAnyBroker((broker) => fetchProducerId(library, broker)),
     }))
