@@ -218,6 +218,7 @@ async function assertLateRollbackIsRefused(mixed: MixedCluster, data: string): P
   const node = cluster.process(1)
   await install(1, 'released')
   assert.notEqual(await within(eventMsMax, 'the exit on upgraded data', node.ended()), 0)
+  assert.match(node.lastLines(), /written by a newer schedd/)
 
   renameSync(data, `${data}-upgraded`)
   renameSync(`${data}-before`, data)

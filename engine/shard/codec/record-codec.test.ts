@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { defined } from '#base/assert'
 import { raftGroupId } from '#base/brand'
 import { membership } from '#engine/cluster/testing/random-messages'
+import { latestLevel } from '#base/feature-levels'
 import * as fc from '#fast-check'
 import {
   type DueRow,
@@ -29,6 +30,7 @@ import {
   encodeReservation,
   encodeSchedule,
   encodeTask,
+  type StoredMeta,
 } from './record-codec.ts'
 
 test('tasks, schedules and reservations are read as they were written', () => {
@@ -91,6 +93,13 @@ test('FORMAT-1: a build fails at the meta row of a format that it does not know'
   assert.deepEqual(decodeMeta(encodeMeta(indexing)), indexing)
   bytes[0] = 4
   assert.throws(() => decodeMeta(bytes), /format 4, .* upgrade this node/)
+
+  const atLevel = (level: number): StoredMeta => ({ ...meta, shard: { ...meta.shard, level } })
+  assert.equal(encodeMeta(atLevel(12))[0], meta.format, '0.8.0 can read it')
+  assert.equal(encodeMeta(atLevel(13))[0], 13, '0.8.0 refuses it')
+  assert.deepEqual(decodeMeta(encodeMeta(atLevel(latestLevel))), atLevel(latestLevel))
+  const newer = encodeMeta(atLevel(latestLevel + 1))
+  assert.throws(() => decodeMeta(newer), /feature level \d+, .* upgrade this node/)
 })
 
 test('the meta row is read as it was written', () => {

@@ -1,6 +1,7 @@
 // Layouts of the records in the state store: tasks, reservations, schedules and the meta row. The
 // store adds a format byte and a CRC (docs/internals/storage-layout.md, "State records").
 
+import { latestLevel } from '#base/feature-levels'
 import type { ReservationRecord, ScheduleRecord, ShardMeta, TaskRecord } from '#machine'
 import { definition } from './definition-codec.ts'
 import {
@@ -31,6 +32,8 @@ export const latestStateFormat = 3
  * The lowest first byte of a msgpack array. A smaller first byte is the number of a state format.
  */
 const firstArrayByte = 0x90
+/** From this feature level on, a meta row begins with its level. State formats stay below it. */
+const firstLevelByte = 13
 
 export function encodeTask(record: TaskRecord, format: StateFormat = 1): Uint8Array {
   return format === 1 ? packr.pack(task.encode(record)) : Buffer.from(packTask(record))
@@ -144,18 +147,27 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
 /**
  * Encodes the meta row. The format byte comes first, so that a build which predates formats fails
  * on it. A trailing field would be silently ignored.
+ *
+ * For the same reason, the shard's feature level precedes even the format. A single node that is
+ * rolled back after finalizing has no peer to reject it. It would otherwise open the state, and
+ * drop the newer fields of every record that it writes again.
  */
 export function encodeMeta({ shard, format, ...rest }: StoredMeta): Uint8Array {
   const fields = packr.pack(meta.encode({ ...shard, ...rest }))
-  return format === undefined ? fields : Buffer.concat([Buffer.of(format), fields])
+  const row = format === undefined ? fields : Buffer.concat([Buffer.of(format), fields])
+  const { level = 0 } = shard
+  return level < firstLevelByte ? row : Buffer.concat([Buffer.of(level), row])
 }
 
 export function decodeMeta(stored: Uint8Array): StoredMeta {
   const [first = firstArrayByte] = stored
+  if (first >= firstLevelByte && first <= latestLevel) return decodeMeta(stored.subarray(1))
   if (first === 2 || first === 3) return { ...decodeMeta(stored.subarray(1)), format: first }
   if (first < firstArrayByte) {
+    const [what, known] =
+      first < firstLevelByte ? ['format', latestStateFormat] : ['feature level', latestLevel]
     throw new RangeError(
-      `the state has format ${first}, this build reads up to ${latestStateFormat}: it was ` +
+      `the state has ${what} ${first}, this build reads up to ${known}: it was ` +
         'written by a newer schedd; upgrade this node',
     )
   }
