@@ -55,6 +55,12 @@ test("a schedule's figures agree with its runs", () => {
   const failing = (consecutiveFailures: number) => ({ stats: { consecutiveFailures } })
   const text = 'The last 3 runs failed, and 2 of them succeeded when retried'
   assert.deepEqual([failuresText(failing(3), runs), failuresText(failing(1), runs)], [text, ''])
+  const stats = {
+    consecutiveFailures: 1,
+    lastFailure: { taskId: 'a' },
+    lastSuccess: { taskId: 'a' },
+  }
+  assert.equal(failuresText({ stats }, []), '')
   assert.equal(runDurationMs({ startTime: at(0), lastStartTime: at(200), endTime: at(201) }), 1_000)
   const skipped = [30, 20, 5].map(
     (second): Task => ({ skipReason: 'SKIP_REASON_PAUSED', nominalTime: at(second) }),

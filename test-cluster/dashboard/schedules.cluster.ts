@@ -357,7 +357,7 @@ async function searchList(shown: SharedDashboard): Promise<void> {
   const [file] = await Promise.all([page.waitForEvent('download'), press(page, 'Download as CSV')])
   assert.match(
     await readText(await file.createReadStream()),
-    /\n"backup-db",.*"'=1\+1"\r\n"nightly-backup",[^\n]*\n$/,
+    /\n"backup-db",.*"'=1\+1",,\r\n"nightly-backup",[^\n]*\n$/,
   )
   await page.getByText('Change all').click()
   await press(page, 'Pause all matching')

@@ -56,6 +56,11 @@ const mayDiffer: readonly MayDiffer[] = [
     was: /^null$/,
     reason: 'full answers had left out the stack that a worker reported',
   },
+  {
+    place: /\.attempts\[\d+\]\.(target|idempotencyKey)$/,
+    was: /^null$/,
+    reason: 'these fields are new in attempts, although other messages had their names',
+  },
 ]
 
 interface Comparison {

@@ -26,7 +26,12 @@ const isRecovered = ({ state, redriveCount }: Task): boolean =>
 export function failuresText({ stats }: Schedule, runs: readonly Task[]): string {
   const failures = stats?.consecutiveFailures ?? 0
   const failed = runs.filter((run) => run.state === 'TASK_STATE_FAILED' || run.redriveCount)
-  const recovered = failed.slice(0, failures).filter(isRecovered).length
+  // The schedule still knows that its last failure was repaired when that run has been removed.
+  const isLastRecovered =
+    failures > 0 &&
+    stats?.lastFailure !== undefined &&
+    stats.lastFailure.taskId === stats.lastSuccess?.taskId
+  const recovered = failed.slice(0, failures).filter(isRecovered).length || Number(isLastRecovered)
   if (recovered === failures) return ''
   const which = failures === 1 ? 'The last run' : `The last ${count(failures)} runs`
   const since = recovered === 0 ? '' : `, and ${count(recovered)} of them succeeded when retried`
