@@ -99,12 +99,14 @@ test('copies keep their order and content, and say why others cannot be made', (
     )
     const reasons = failures.map(({ error }) => error?.message ?? '').sort()
     assert.match(reasons.join('\n'), /^.*scheduled time.*\n.*waited for.*$/)
+    // A prefix would normally be searched in the order of the ids, which is random.
+    await rerun(scene, { filter: { taskIdPrefix: 'o-' } })
     const sentTo = (host: string) => scene.requests().filter(({ url }) => url.includes(host))
     assert.equal(
       sentTo('ordered')
         .map(({ url }) => url.at(-1))
         .join(''),
-      '01234567'.repeat(2),
+      '01234567'.repeat(3),
     )
     assert.equal(sentTo('told').length, 2)
     const digests = (await list(scene, ofAcme)).map(({ payload }) =>

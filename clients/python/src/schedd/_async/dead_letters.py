@@ -120,7 +120,8 @@ class AsyncOperations:
         """Gives the matching unfinished tasks a new timeout, or the fields that `retry` sets."""
         options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
         body = {**_encode_policy(attempt_timeout, retry), "options": options}
-        return await _start_operation(self._calls, "tasks:bulkUpdatePolicy", where, body, request_id)
+        path = "tasks:bulkUpdatePolicy"
+        return await _start_operation(self._calls, path, where, body, request_id)
 
     async def get(self, operation_id: str) -> Operation:
         """Returns the operation with its progress."""
