@@ -3,7 +3,7 @@
 import type { RaftGroupId } from '#base/brand'
 import type { ShardFeature } from '#engine/cluster/metadata/feature-levels'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
-import { hashContent, hash53 } from '#engine/kernel/hash'
+import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type {
   ListAnswer,
@@ -17,6 +17,7 @@ import { parseEtagVersion } from '#engine/shard/task-output'
 import { type Command, joinKey, type Outcome, type QualifiedName, requestSpan } from '#machine'
 import { shardOf } from '#proto'
 import type { CallContext, ServiceContext, ShardContext } from './context.ts'
+import { hashRequest } from './request-content.ts'
 import { checkRequestId } from './validate.ts'
 
 export function deadlineOf({ clock }: ShardContext, call: CallContext): number {
@@ -136,7 +137,7 @@ export function buildCommandGuards(
   request: { readonly requestId: string; readonly etag?: string },
 ): { readonly expectedVersion: number; readonly requestHash: number } {
   const requestId = checkRequestId(v, request.requestId)
-  const requestHash = computeRequestHash(context, kind, requestId, hashContent(request))
+  const requestHash = computeRequestHash(context, kind, requestId, hashRequest(request))
   return { expectedVersion: parseEtag(v, 'etag', request.etag) ?? 0, requestHash }
 }
 

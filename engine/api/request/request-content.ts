@@ -1,0 +1,32 @@
+// Hashes the content of a whole request, so that a retry can be told from a reused request id.
+//
+// A decoded request has every field of its schema, so a new field would change the hash of requests
+// that do not use it. During a rolling upgrade, a retry that reaches a node of the other version
+// would then be refused although its write was applied. Newer fields therefore count only if set.
+
+import { hashContent } from '#engine/kernel/hash'
+
+/** The fields that 0.8.0 lacked, by the name of the field that holds their message. */
+const newerFields: ReadonlyMap<string, readonly string[]> = new Map([
+  ['request', ['newIdempotencyKey']],
+  ['task', ['renewedIdempotencyKey', 'contentInDoubt']],
+  ['inFlightAttempt', ['earlierTarget']],
+  ['overrides', ['newIdempotencyKey', 'attemptTimeout', 'retryPolicy']],
+  ['callbacks', ['queue']],
+  ['stats', ['lastSuccess', 'lastFailure', 'recoveredCount']],
+])
+
+export function hashRequest(request: object): number {
+  return hashContent(dropUnsetNewerFields('request', request))
+}
+
+function dropUnsetNewerFields(holder: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
+  if (Array.isArray(value)) return value.map((item) => dropUnsetNewerFields(holder, item))
+  const newer = newerFields.get(holder) ?? []
+  // A 64-bit integer is decoded as a string.
+  const kept = Object.entries(value).filter(
+    ([name, field]) => !newer.includes(name) || (Boolean(field) && field !== '0'),
+  )
+  return Object.fromEntries(kept.map(([name, field]) => [name, dropUnsetNewerFields(name, field)]))
+}
