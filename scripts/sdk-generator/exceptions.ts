@@ -75,6 +75,8 @@ const tasks: Readonly<Record<string, View>> = {
       triggerSource: { ...text, always: true },
       skipReason: text,
       deadLetterReason: text,
+      renewedIdempotencyKey: optional,
+      contentInDoubt: optional,
     },
   },
   Target: { isArgument: true, prelude: 'requireOneTarget(input)', fields: { queue: 'message' } },

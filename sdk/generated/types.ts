@@ -2053,12 +2053,12 @@ export interface Task extends Target {
    * The idempotency key, if `newIdempotencyKey` has renewed it: the task's id, a plus sign and a
    * number. It is empty while the key is the task's id.
    */
-  readonly renewedIdempotencyKey: string
+  readonly renewedIdempotencyKey?: string
   /**
    * True if the payload or target changed after an attempt that may have been processed under the
    * same idempotency key. A success then does not prove that the present payload was processed.
    */
-  readonly contentInDoubt: boolean
+  readonly contentInDoubt?: boolean
 }
 
 /** The record of one try to run a task. */
