@@ -44,7 +44,7 @@ function tryGrant(
   if (cancelIfAncestorCancelled(state, task)) return false
   if (cancelIfFailureIsOver(state, task)) return false
   if (failIfInDoubt(state, task)) return false
-  if (failIfSentOnce(state, task)) return false
+  if (task.state === 'RETRYING' && failIfSentOnce(state, task)) return false
   if (isTooLateToStart(task, state.clockMs, state.level)) {
     expireTask(state, task)
     return false

@@ -47,11 +47,11 @@ export function keepAge(state: State, task: TaskRecord, to: TaskDefinition): voi
 }
 
 /**
- * Fails a retry whose task was changed to AT_MOST_ONCE after an attempt that may have reached the
+ * Fails a RETRYING task that was changed to AT_MOST_ONCE after an attempt that may have reached the
  * target (ATTEMPT-2). Returns whether it did.
  */
 export function failIfSentOnce(state: State, task: TaskRecord): boolean {
-  if (task.state !== 'RETRYING' || task.definition.guarantee !== 'AT_MOST_ONCE') return false
+  if (task.definition.guarantee !== 'AT_MOST_ONCE') return false
   if (!isRuleActive(state, 'retriesAreCheckedAtStart')) return false
   const { attemptsBefore = 0, redriveCount = 0 } = task.extra ?? {}
   const sent = task.attempts.filter((one) => {

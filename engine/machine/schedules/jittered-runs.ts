@@ -25,14 +25,14 @@ export function hasJitter({ source, nominalMs, fireAtMs }: BufferedRun): boolean
   return isOwn(source) && fireAtMs > nominalMs
 }
 
-/** Returns the change that lists a starting run, if it has to wait for its jitter. */
+/** Returns the change that lists a starting run with jitter, unless that has passed. */
 export function listIfJittered(
   state: State,
   life: ScheduleLife,
   run: BufferedRun,
 ): Partial<ScheduleLife> {
   const { nominalMs, fireAtMs, definition } = run
-  if (!hasJitter(run) || fireAtMs <= state.clockMs) return {}
+  if (fireAtMs <= state.clockMs) return {}
   if (!isRuleActive(state, 'jitteredRunsFollowSchedule')) return {}
   const entry = { nominalMs, fireAtMs, version: definition === undefined ? 1 : 0 }
   return { jittered: [...(life.jittered ?? []), entry].slice(-limits.runsListedMax) }

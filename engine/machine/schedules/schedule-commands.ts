@@ -114,11 +114,13 @@ function isCurrent(schedule: ScheduleRecord, step: ScheduleStep): boolean {
 function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): void {
   let lastNominalMs = schedule.lastNominalMs
   if (step.isHeld === true) updateScheduleLife(state, schedule, { heldUntilMs: step.settledMs })
-  for (const [at, item] of step.items.entries()) {
+  for (const item of step.items) {
     if (lifeOf(schedule).isExhausted) break
     if (item.type === 'run') lastNominalMs = item.nominalMs
     else if (countsAsOccurrence(state, item)) lastNominalMs = item.lastMs
-    if (item.type === 'run') noteFollowingRun(state, schedule, step, at)
+    if (item.type === 'run' && lifeOf(schedule).policy.retriesUntilNextRun === true) {
+      noteFollowingRun(state, schedule, step, step.items.indexOf(item))
+    }
     if (item.type === 'skip') skip(state, schedule, item)
     else offerItem(state, schedule, item)
     // Process ended runs after each item, so that the result does not depend on how the leader
@@ -141,7 +143,6 @@ function noteFollowingRun(
   step: ScheduleStep,
   at: number,
 ): void {
-  if (lifeOf(schedule).policy.retriesUntilNextRun !== true) return
   const following = step.items.slice(at + 1).find((item) => item.type === 'run')
   changeSchedule(state, schedule, (s) => {
     s.nextNominalMs = following?.nominalMs ?? step.nextNominalMs

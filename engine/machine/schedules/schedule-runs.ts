@@ -221,7 +221,6 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
     s.firedCount += 1
     s.life = {
       ...life,
-      ...listIfJittered(state, life, run),
       runs: [...life.runs, nominalMs].slice(-limits.runsListedMax),
       runningCount: life.runningCount + 1,
       counts: {
@@ -230,6 +229,7 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
         ownRuns: counts.ownRuns + own,
       },
       ...(own === 1 ? { missedCount: 0, firstMissedMs: 0 } : {}),
+      ...(hasJitter(run) && listIfJittered(state, life, run)),
       lastTaskMs: nominalMs,
       endedAtMs: 0,
     }
@@ -419,7 +419,6 @@ function computeLifeAfterRun(
   const done = task.state === 'COMPLETED'
   const failed = task.state === 'FAILED'
   return {
-    ...unlistJittered(life, nominalMs),
     runs: life.runs.filter((run) => run !== nominalMs),
     runningCount: life.runningCount - 1,
     lastEndMs: Math.max(state.clockMs, life.lastEndMs + 1),
@@ -431,6 +430,7 @@ function computeLifeAfterRun(
       cancelled: counts.cancelled + (done || failed ? 0 : 1),
     },
     ...(failed && !hasFailedInDoubt(state, task) ? { failuresInRow: life.failuresInRow + 1 } : {}),
+    ...(life.jittered && unlistJittered(life, nominalMs)),
     ...(done ? { failuresInRow: 0, failuresForgiven: 0 } : {}),
   }
 }
