@@ -195,7 +195,8 @@ class Wal implements LogStore {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     this.#recovered = undefined
     for (const { group, erase } of round) if (erase === true) this.#releases.delete(group)
-    this.#lastWrite = this.#writeOnce(() => toParts(round), 'round')
+    const isProbe = round.some((write) => write.isProbe === true)
+    this.#lastWrite = this.#writeOnce(() => toParts(round), 'round', isProbe)
     return this.#lastWrite
   }
 
@@ -227,14 +228,18 @@ class Wal implements LogStore {
     }
   }
 
-  async #writeOnce(parts: () => readonly WalPart[], type: 'round' | 'closed'): Promise<void> {
+  async #writeOnce(
+    parts: () => readonly WalPart[],
+    type: 'round' | 'closed',
+    isProbe = false,
+  ): Promise<void> {
     this.#isWriting = true
     try {
       const behind = this.#reclaimer.failure ?? this.#endMarkerWriter.failure
       if (behind !== undefined) throw behind.cause
       const copies = type === 'closed' ? [] : await this.#reclaimer.takeEntriesToCopy()
       const all = [...copies, ...this.#takeReleases(), ...parts()]
-      if (all.length > 0 || type === 'closed' || this.#isSealRequested)
+      if (all.length > 0 || type === 'closed' || this.#isSealRequested || isProbe)
         await this.#writeFrame(all, type)
     } catch (error) {
       this.#failure = asFailure(this.#settings.directory, error)

@@ -149,7 +149,14 @@ export function buildApiHandlers(node: ApiNode): Api {
   const workers = () => listAllWorkers(node)
   const findVersions = createVersionFinder({ ...context, workers })
   const ofDeploys = { findVersions, adopted: new AdoptedQueues(context) }
-  const gateway = new WorkerGateway({ ...context, ...ofDeploys, nodeId: node.self, tracer })
+  const isCutOff = (): boolean => node.health.isCutOff
+  const gateway = new WorkerGateway({
+    ...context,
+    ...ofDeploys,
+    nodeId: node.self,
+    tracer,
+    isCutOff,
+  })
   node.cluster.workersHere = () => workersHere(gateway)
   node.cluster.rootKeyId = guard?.callers.rootKeyId ?? ''
   const metadata = new MetadataReader(() => node.metadata, clock)

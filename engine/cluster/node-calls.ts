@@ -3,6 +3,7 @@
 
 import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
+import type { Attempt, AttemptReport } from '#engine/delivery/attempt'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { HistoryPart, HistoryQuery } from '#engine/shard/history/history-sums'
 import type { ShardCoverage, ShardSteps } from '#engine/shard/history/node-history'
@@ -62,6 +63,33 @@ export interface NodeCallTable {
    * the call is lost, the attempts merely run to their end.
    */
   revoke: Call<{ group: RaftGroupId; leases: readonly RevokedLease[] }, void>
+  /** Asks whether the node would send an attempt whose host the caller cannot reach. */
+  openRelay: Call<object, RelayTicket>
+  /** Starts that attempt, or waits a little for its report. */
+  pollRelay: Call<RelayPoll, RelayAnswer>
+}
+
+export interface RelayTicket {
+  /** It is absent if the node has no room. */
+  readonly ticket?: string
+  /** The answering node's monotonic clock. */
+  readonly nowMs: number
+}
+
+export interface RelayPoll {
+  readonly ticket: string
+  /** It is repeated until a poll has been answered. */
+  readonly attempt?: Attempt
+  /** The request must not be sent after this time on the called node's monotonic clock. */
+  readonly sendByMs: number
+  readonly cutReason?: string | undefined
+}
+
+export interface RelayAnswer {
+  readonly isRunning: boolean
+  /** It is absent while the attempt runs, and if the ticket is unknown. */
+  readonly report?: AttemptReport | undefined
+  readonly nowMs: number
 }
 
 export interface StateHashAnswer {

@@ -3,11 +3,14 @@
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { RecentMedian } from '#engine/kernel/recent-median'
 import type { PeerFailure } from './transport/peer-transport.ts'
-import type { WirePong } from './transport/wire.ts'
+import type { WireLink, WirePong, WireVitals } from './transport/wire.ts'
 
 /** A peer counts as alive while its last answer is younger than this. */
 export const peerAliveMs = 2_000
+const silentMsMax = 60_000
+const roundTripsKept = 9
 
 export interface PeerState {
   readonly lastSeenMs: number
@@ -19,6 +22,15 @@ export interface PeerState {
   readonly isDiskFull: boolean
   /** The highest feature level that the peer supports. */
   readonly commandLevel: number
+  /** Versions before 0.9.0 send none. */
+  readonly vitals: WireVitals | undefined
+}
+
+interface RoundTrips {
+  readonly recent: RecentMedian
+  /** The best round trip is taken for the distance, so that a far node does not look sick. */
+  bestMs: number
+  delayMs: number
 }
 
 export class PeerRegistry {
@@ -26,6 +38,7 @@ export class PeerRegistry {
   private readonly sessionId: number
   private readonly clock: Clock
   private readonly states = new Map<NodeId, PeerState>()
+  private readonly roundTrips = new Map<NodeId, RoundTrips>()
   private readonly failures = new Map<NodeId, PeerFailure>()
 
   constructor(self: NodeId, sessionId: number, clock: Clock) {
@@ -45,9 +58,41 @@ export class PeerRegistry {
     const { sessionId, version, draining: isDraining, commandLevel } = pong
     const lastSeenMs = receivedMs
     const isDiskFull = pong.diskFull === true
-    this.states.set(peer, { lastSeenMs, sessionId, version, isDraining, isDiskFull, commandLevel })
+    this.states.set(peer, {
+      lastSeenMs,
+      sessionId,
+      version,
+      isDraining,
+      isDiskFull,
+      commandLevel,
+      vitals: pong.vitals ?? undefined,
+    })
     if (before?.sessionId === sessionId) return 'same'
+    // A restarted peer may have moved further away.
+    this.roundTrips.delete(peer)
     return before === undefined ? 'first' : 'restarted'
+  }
+
+  recordRoundTrip(peer: NodeId, tookMs: number): void {
+    const trips = this.roundTrips.get(peer) ?? {
+      recent: new RecentMedian(roundTripsKept),
+      bestMs: tookMs,
+      delayMs: 0,
+    }
+    this.roundTrips.set(peer, trips)
+    trips.recent.add(tookMs)
+    trips.bestMs = Math.min(trips.bestMs, tookMs)
+    trips.delayMs = Math.max(0, Math.round(trips.recent.compute() - trips.bestMs))
+  }
+
+  listLinks(): WireLink[] {
+    const nowMs = this.clock.monotonicMs()
+    return [...this.states].map(([node, { lastSeenMs, vitals }]) => ({
+      node,
+      silentMs: Math.min(Math.round(nowMs - lastSeenMs), silentMsMax),
+      delayMs: this.roundTrips.get(node)?.delayMs ?? 0,
+      isolated: vitals?.isolated === true,
+    }))
   }
 
   /**

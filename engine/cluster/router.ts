@@ -46,6 +46,8 @@ export interface RouterOptions {
   /** Returns the nodes that hold a replica of the shard. */
   readonly replicasOf: (raftGroup: RaftGroupId) => readonly NodeId[]
   readonly remote: RemoteCall
+  /** Returns whether a node answers pings. By default all do. */
+  readonly isAlive?: (node: NodeId) => boolean
   /** Returns the cluster's feature level. The default is this build's level. */
   readonly level?: () => number
 }
@@ -176,7 +178,11 @@ export class Router {
     if (known !== 0) return known
     const hint = this.hints.get(raftGroup)
     if (hint !== undefined) return hint
-    return isMember ? undefined : replicas[attempt % replicas.length]
+    if (isMember) return undefined
+    // If a silent replica were asked first, every call would wait for its timeout.
+    const living = replicas.filter((node) => this.options.isAlive?.(node) !== false)
+    const candidates = living.length > 0 ? living : replicas
+    return candidates[attempt % candidates.length]
   }
 
   /** Stores the leader hint from an error. Returns true if it names a new node to try at once. */

@@ -42,7 +42,11 @@ import { createHost, type Host } from '#raft/host'
 import type { LogStore, RecoveredRaftGroup } from '#raft/host/ports'
 import type { DataDirectory, StateStore } from '#storage'
 import { createArchiver } from './wiring/backup-wiring.ts'
-import { ClockHealth } from './health/clock-health.ts'
+import { createDetours, createRelayDesk } from './wiring/detour-wiring.ts'
+import type { DetourExecutor } from './dispatch/detours.ts'
+import type { RelayDesk } from './dispatch/relay-desk.ts'
+import { NodeHealth } from './health/node-health.ts'
+import { Withdrawal } from './health/withdrawal.ts'
 import { DiskSpace } from './health/disk-space.ts'
 import type { NodeEnvironment } from './process/environment.ts'
 import { finishAttempts, leaveShards } from './graceful-shutdown.ts'
@@ -74,7 +78,9 @@ export class SchedNode implements NodeParts {
   private nodeIdCache = { of: [] as readonly unknown[], ids: [] as readonly NodeId[] }
   readonly router: Router
   readonly shards: ShardSet
-  readonly executor: Executor
+  readonly executor: DetourExecutor
+  readonly relays: RelayDesk
+  readonly health: NodeHealth
   readonly keyring: Keyring
   readonly connections: ConnectionRegistry
   readonly startedMs: number
@@ -90,6 +96,7 @@ export class SchedNode implements NodeParts {
   readonly wakeups: WakeupScheduler
   readonly background: BackgroundScheduler
   readonly diskSpace: DiskSpace
+  readonly withdrawal: Withdrawal = new Withdrawal(this)
   readonly reclaimer: SpaceReclaimer
   readonly scrubber: Scrubber
   readonly archiver: Archiver
@@ -165,7 +172,10 @@ export class SchedNode implements NodeParts {
       secrets,
       warn: this.warn,
     })
-    this.executor = this.createExecutor(secrets)
+    const ownExecutor = this.createExecutor(secrets)
+    this.executor = createDetours(this, ownExecutor)
+    this.relays = createRelayDesk(this, ownExecutor)
+    this.health = new NodeHealth(this)
     this.records = new MemberRecords(store)
     this.incarnations = new PeerIncarnations(store, onFatal)
     this.memberFile = new MemberFile(environment.memberFile?.(this.files))
@@ -183,9 +193,10 @@ export class SchedNode implements NodeParts {
         this.wasBootstrapped || transport.setPeers(addressesInUse(config.cluster, nodes)),
     })
     this.leaderships = this.createLeaderships()
-    const log = this.leaderships.disk.watch(this.log)
+    const log = this.health.disk.watch(this.log)
     const tuning = { ...config.timing, ...config.raft, keptAfter: this.archiver.keptAfter }
-    this.host = createHost({ self, log, transport, clock, ...tuning, onFatal })
+    const ports = { log, clock, transport: this.withdrawal.filter(transport) }
+    this.host = createHost({ self, ...ports, ...tuning, onFatal })
     for (const raftGroup of this.log.recovered()) this.recovered.set(raftGroup.group, raftGroup)
     this.shards = new ShardSet(this)
     this.router = this.createRouter()
@@ -266,8 +277,7 @@ export class SchedNode implements NodeParts {
     return new Leaderships({
       self,
       clock,
-      slowWriteMs: (config.timing.electionTicks * config.timing.tickMs) / 2,
-      clockHealth: new ClockHealth(clock, this.clocks, () => this.nodeIds()),
+      aside: this.health.aside,
       replicas: () => [
         ...this.shards.handles().map((handle) => ({ handle, nodes: this.replicasOf(handle.id) })),
         { handle: this.metadata.handle, nodes: [] },
@@ -280,7 +290,6 @@ export class SchedNode implements NodeParts {
         this.background.isOverloaded ||
         this.background.postpones('move leaderships') ||
         this.shards.handles().some((handle) => handle.hasBacklog),
-      warn: this.warn,
     })
   }
 
@@ -306,6 +315,7 @@ export class SchedNode implements NodeParts {
       level: this.level,
       shards: this.shards.locals,
       replicasOf: (raftGroup) => this.replicasOf(raftGroup),
+      isAlive: (node) => this.isAlive(node),
       remote: createRemoteShardCaller(this.transport, this.self),
     })
   }
@@ -390,7 +400,7 @@ export class SchedNode implements NodeParts {
    */
   reconfigure(config: NodeConfig): void {
     this.config = config
-    this.executor.configure?.(config.webhook)
+    this.executor.configure(config.webhook)
   }
 
   get metadata(): MetadataGroup {

@@ -16,6 +16,8 @@ import type {
 
 /** One Raft group's writes in one round. The fields take effect in this order. */
 export interface RaftGroupWrite {
+  /** Makes the log write and sync even if there is nothing to store, to time the disk. */
+  readonly isProbe?: boolean
   readonly group: RaftGroupId
   /**
    * First erases the Raft group, including its term, vote and damage record. This is safe only for

@@ -76,7 +76,9 @@ async function fillWithTasks(t: TestContext, { cluster, client }: Fixture): Prom
   const rule = { ruleId: 'r', channels: ['hook'], lowDisks: { onlyFull: true }, fireAfter: {} }
   await client.call('CreateNotificationRule', { rule })
 
-  const count = await createUntilRefused(client)
+  // Without node 2, node 3 is needed for a majority and cannot withdraw.
+  await cluster.process(2).kill()
+  let count = await createUntilRefused(client)
   t.diagnostic(`${count} tasks were accepted`)
   const { problems } = await client.call('ListProblems', { namespace: '-' })
   assert.match(problems[0]?.title ?? '', /^node 3 has \d+ MiB .* new work is refused/)
@@ -88,6 +90,11 @@ async function fillWithTasks(t: TestContext, { cluster, client }: Fixture): Prom
     node.count('fatal', () => true),
     0,
   )
+
+  // With node 2, the cluster can do without the full node (SPACE-8).
+  await cluster.restart(2)
+  await retryWhileRefused(refusal, () => client.createTask(later))
+  count += 1
 
   // Another program takes the rest of the disk, and the node starts on its reserve.
   const filler = join(dataOf(3), 'filler')

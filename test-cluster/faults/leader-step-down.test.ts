@@ -4,7 +4,6 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
-import { hangMsMin, restMsMin } from '#engine/node/health/disk-health'
 import {
   balanceLeaders,
   giveWay,
@@ -89,84 +88,6 @@ test('nobody gives way where nobody is fit, or who is fit is far behind', limits
   trio.check()
 })
 
-// If this broke, everybody would wait for a disk that hangs, as long as it hangs (PITFALL-26).
-test('a leader whose disk hangs gives way, and says so until it is well', limits, async (t) => {
-  const { trio, leader, others, replicas } = await start(t)
-  const clock = new FrozenClock()
-  const warned: unknown[] = []
-  const leaderships = new Leaderships({
-    self: leader.id,
-    clock,
-    slowWriteMs: 100,
-    clockHealth: { isWrong: () => false, aheadMs: 0 },
-    replicas,
-    isFit: (node) => node === others[1],
-    isDrained: () => false,
-    warn: (_, fields) => warned.push(fields['isSlow']),
-  })
-  const tick = createTicker(clock, leaderships.backgroundJobs())
-  let comeBack = (): void => {}
-  const disk = leaderships.disk.watch({
-    recovered: () => [],
-    damagedRaftGroups: () => [],
-    write: () => new Promise((resolve) => (comeBack = resolve)),
-    release: () => {},
-    close: async () => {},
-  })
-  tick()
-  const writing = disk.write([])
-  clock.pass(500)
-  tick()
-  assert.equal(leaderships.isGivingWay, false, 'one write that takes a little long is nothing')
-  clock.pass(2_000)
-  tick()
-  assert.equal(leaderships.isGivingWay, true)
-  await until(() => trio.leader?.id === others[1])
-  comeBack()
-  await writing
-  clock.pass(restMsMin - 1)
-  tick()
-  assert.equal(leaderships.isGivingWay, true, 'it takes none back so soon')
-  clock.pass(2 * restMsMin)
-  tick()
-  assert.equal(leaderships.isGivingWay, false)
-  assert.deepEqual(warned, [true, false])
-  trio.check()
-})
-
-// If this broke, what a leader with a wrong clock leads would be late until somebody looks
-// (CLOCK-4).
-test('a leader whose clock is wrong gives way, and says by how much', limits, async (t) => {
-  const { trio, leader, others, replicas } = await start(t)
-  const clock = new FrozenClock()
-  const warned: string[] = []
-  const clockHealth = { isWrong: () => isWrong, aheadMs: -3_000 }
-  let isWrong = false
-  const leaderships = new Leaderships({
-    self: leader.id,
-    clock,
-    slowWriteMs: 100,
-    clockHealth,
-    replicas,
-    isFit: (node) => node === others[0],
-    isDrained: () => false,
-    warn: (message) => warned.push(message),
-  })
-  const tick = createTicker(clock, leaderships.backgroundJobs())
-  tick()
-  assert.deepEqual([leaderships.isGivingWay, leaderships.warnings()], [false, []])
-  isWrong = true
-  tick()
-  assert.equal(leaderships.isGivingWay, true)
-  assert.match(leaderships.warnings().join(), /clock is 3000 ms behind the others/)
-  await until(() => trio.leader?.id === others[0])
-  isWrong = false
-  tick()
-  assert.equal(leaderships.isGivingWay, false)
-  assert.equal(warned.length, 2)
-  trio.check()
-})
-
 // Sets up a leader that is sending a snapshot. If transfers kept interrupting a slow snapshot, its
 // replica would never catch up.
 async function startSending(t: TestContext) {
@@ -188,17 +109,16 @@ async function startSending(t: TestContext) {
       return typeof member === 'function' ? member.bind(handle) : member
     },
   })
+  const aside = { isAside: false, isUrgent: false }
   const sender = { isSending: true }
   const leaderships = new Leaderships({
     self: leader.id,
     clock,
-    slowWriteMs: 100,
-    clockHealth: { isWrong: () => false, aheadMs: 0 },
+    aside,
     replicas: () =>
       sender.isSending ? [{ handle: sending, nodes: [others[0] as NodeId] }] : replicas(others[0]),
     isFit: () => true,
     isDrained: () => false,
-    warn: () => {},
   })
   const tick = createTicker(clock, leaderships.backgroundJobs())
   const look = async (): Promise<void> => {
@@ -208,7 +128,7 @@ async function startSending(t: TestContext) {
   }
   await look()
   assert.equal(leader.core.role, 'leader')
-  return { ...started, leaderships, look, sender }
+  return { ...started, aside, look, sender }
 }
 
 test('NODE-6: who sends a snapshot leads on until it has come', limits, async (t) => {
@@ -220,15 +140,8 @@ test('NODE-6: who sends a snapshot leads on until it has come', limits, async (t
 })
 
 test('NODE-6: a disk that hangs does not wait for a snapshot', limits, async (t) => {
-  const { trio, leader, leaderships, look } = await startSending(t)
-  const disk = leaderships.disk.watch({
-    recovered: () => [],
-    damagedRaftGroups: () => [],
-    write: () => new Promise(() => {}),
-    release: () => {},
-    close: async () => {},
-  })
-  void disk.write([])
+  const { trio, leader, aside, look } = await startSending(t)
+  Object.assign(aside, { isAside: true, isUrgent: true })
   await look()
   await until(() => trio.leader !== undefined && trio.leader.id !== leader.id)
   trio.check()
@@ -240,32 +153,23 @@ test(
   async (t) => {
     const { trio, leader, others, replicas } = await start(t)
     const clock = new FrozenClock()
+    const aside = { isAside: true, isUrgent: false }
     const leaderships = new Leaderships({
       self: leader.id,
       clock,
-      slowWriteMs: 100,
-      clockHealth: { isWrong: () => false, aheadMs: 0 },
+      aside,
       replicas,
       isFit: (node) => node === others[1],
       isDrained: () => false,
       isLagging: () => true,
       hasPeakWork: () => true,
-      warn: () => {},
     })
     const tick = createTicker(clock, leaderships.backgroundJobs())
-    const disk = leaderships.disk.watch({
-      recovered: () => [],
-      damagedRaftGroups: () => [],
-      write: () => new Promise(() => {}),
-      release: () => {},
-      close: async () => {},
-    })
-    void disk.write([])
-    clock.pass(hangMsMin / 2)
     tick()
     for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
-    assert.deepEqual([leaderships.hasSlowDisk, leader.core.role], [true, 'leader'])
-    clock.pass(hangMsMin / 2)
+    assert.equal(leader.core.role, 'leader')
+    aside.isUrgent = true
+    clock.pass(2_000)
     tick()
     await until(() => trio.leader?.id === others[1])
   },
@@ -274,18 +178,17 @@ test(
 test('NODE-8: an overloaded leader stays until the work of the peak is done', limits, async (t) => {
   const { trio, leader, others, replicas } = await start(t)
   const clock = new FrozenClock()
+  const aside = { isAside: false, isUrgent: false }
   const load = { isLagging: true, hasPeakWork: true }
   const leaderships = new Leaderships({
     self: leader.id,
     clock,
-    slowWriteMs: 100,
-    clockHealth: { isWrong: () => false, aheadMs: 0 },
+    aside,
     replicas: () => replicas(others[0]),
     isFit: () => true,
     isDrained: () => false,
     isLagging: () => load.isLagging,
     hasPeakWork: () => load.hasPeakWork,
-    warn: () => {},
   })
   const tick = createTicker(clock, leaderships.backgroundJobs())
   const passMinute = () => {

@@ -183,8 +183,8 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'slow-disk-never-rests',
     rule: 'PITFALL-26',
-    file: 'engine/node/health/disk-health.ts',
-    find: 'isRelapse ? Math.min(2 * this.restMs, restMsMax) : restMsMin',
+    file: 'engine/node/health/stand-aside.ts',
+    find: 'isRelapse ? Math.min(2 * ailment.restMs, restMsMax) : restMsMin',
     replace: 'restMsMin',
     effect: 'leaderships go to and fro for as long as a disk is worn',
   },

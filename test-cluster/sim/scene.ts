@@ -31,10 +31,11 @@ export interface SceneRequest {
   readonly fromMs: number
   /** When the receiver answers, or the attempt times out. */
   readonly untilMs: number
+  readonly manner: Manner
 }
 
 /** A receiver's answer. The default is a success after 10 ms. */
-interface SceneAnswer extends Partial<AttemptReport> {
+export interface SceneAnswer extends Partial<AttemptReport> {
   readonly manner?: Manner
   readonly delayMs?: number
 }
@@ -42,7 +43,7 @@ interface SceneAnswer extends Partial<AttemptReport> {
 export interface SceneOptions extends Settings {
   readonly nodes?: number
   readonly shards?: number
-  readonly answer?: (url: string) => SceneAnswer
+  readonly answer?: (url: string, node: number) => SceneAnswer
 }
 
 export const connectionRefused: SceneAnswer = {
@@ -220,10 +221,21 @@ export class Scene {
       inFlight += 1
       pool.max = started.connectionsMax ?? limits.connectionsPerOrigin
       pool.waiting.push(() => {
-        const { manner = 'answers', delayMs = 10, ...report } = this.#options.answer?.(url) ?? {}
+        const answer = this.#options.answer?.(url, node) ?? {}
+        const { manner = 'answers', delayMs = 10, ...report } = answer
         const [fromMs, tookMs] = [this.nowMs, manner === 'hangs' ? timeoutMs : delayMs]
         const untilMs = fromMs + tookMs
-        this.#requests.push({ taskId, url, node, attempt, token, scheduledMs, fromMs, untilMs })
+        this.#requests.push({
+          taskId,
+          url,
+          node,
+          attempt,
+          token,
+          scheduledMs,
+          fromMs,
+          untilMs,
+          manner,
+        })
         pool.busy += 1
         finish = (how) => {
           finish = undefined

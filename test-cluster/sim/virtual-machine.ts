@@ -73,6 +73,8 @@ export class VirtualMachine {
   starvedMs = 0
   /** The utilization that its event loop reports. Computing takes no virtual time. */
   utilization = 0
+  /** True if another program has nearly filled the disk. */
+  isDiskFull = false
   private hasProcessor = true
   startCount = 0
   /** The true times at which its processes ended. */
@@ -351,7 +353,14 @@ export class VirtualProcess {
         })
         return sim.watchLog(machine, log)
       },
-      measure: async () => ({ diskFreeBytes: 2 ** 40, diskUsedBytes: 1 }),
+      measure: async () => ({
+        diskFreeBytes: machine.isDiskFull ? 2 ** 20 : 2 ** 40,
+        diskUsedBytes: 1,
+      }),
+      dataDisk: () => ({
+        check: async () => machine.isDiskFull,
+        releaseReserveIfNeeded: async () => {},
+      }),
       connectPeers: (options) => {
         this.peers = new VirtualPeers(sim.peers, this, options)
         return this.peers

@@ -26,6 +26,8 @@ export const noNetworkFaults: NetworkFaults = {
 /** One direction between two different nodes. */
 interface Link {
   isCut: boolean
+  /** Every message takes this much longer. */
+  extraMs: number
   /** No message arrives before this time. */
   cloggedUntilMs: number
   lastArrivalMs: number
@@ -87,7 +89,11 @@ export class VirtualNetwork {
       lost()
       return
     }
-    const atMs = Math.max(this.queue.nowMs + this.delayMs(), link.cloggedUntilMs, link.streamedMs)
+    const atMs = Math.max(
+      this.queue.nowMs + this.delayMs() + link.extraMs,
+      link.cloggedUntilMs,
+      link.streamedMs,
+    )
     link.streamedMs = atMs
     this.queue.at(atMs, () => {
       if (link.isCut) lost()
@@ -106,7 +112,7 @@ export class VirtualNetwork {
   }
 
   private carry(link: Link, arrive: () => void): void {
-    let atMs = Math.max(this.queue.nowMs + this.delayMs(), link.cloggedUntilMs)
+    let atMs = Math.max(this.queue.nowMs + this.delayMs() + link.extraMs, link.cloggedUntilMs)
     if (!this.networkFaults.reorders) atMs = Math.max(atMs, link.lastArrivalMs)
     link.lastArrivalMs = Math.max(atMs, link.lastArrivalMs)
     // A message is lost if its link has been cut in the meantime.
@@ -138,11 +144,16 @@ export class VirtualNetwork {
     link.cloggedUntilMs = Math.max(link.cloggedUntilMs, untilMs)
   }
 
+  slowDown(from: number, to: number, extraMs: number): void {
+    this.link(from, to).extraMs = extraMs
+  }
+
   healAll(): void {
     this.breaksStreams = false
     for (const link of this.links.values()) {
       link.isCut = false
       link.cloggedUntilMs = 0
+      link.extraMs = 0
     }
   }
 
@@ -150,7 +161,7 @@ export class VirtualNetwork {
     const key = from * 10_000 + to
     let link = this.links.get(key)
     if (link === undefined) {
-      link = { isCut: false, cloggedUntilMs: 0, lastArrivalMs: 0, streamedMs: 0 }
+      link = { isCut: false, extraMs: 0, cloggedUntilMs: 0, lastArrivalMs: 0, streamedMs: 0 }
       this.links.set(key, link)
     }
     return link

@@ -325,6 +325,8 @@ export class VirtualPeers implements PeerNetwork {
       version,
       clockErrorMs: 0,
       draining: this.options.isDraining(),
+      diskFull: this.options.isDiskFull?.() === true,
+      vitals: this.options.readVitals?.() ?? null,
       surplusShards: this.options.backlogged(),
       sessionId,
       commandLevel,

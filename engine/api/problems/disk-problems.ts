@@ -14,11 +14,16 @@ export function findDiskProblems(warnings: readonly DiskWarning[]): Problem[] {
     count: 0,
     words: () => ({
       title: formatDiskWarning(warning),
-      detail: warning.isFull
-        ? 'Backfills wait. Deliveries, schedules, cancels and deletes continue.'
-        : 'The cluster will refuse new work shortly before the disk is full.',
+      detail: describeEffect(warning),
       remedy: 'Delete tasks, or enlarge the disk.',
       command: 'node list',
     }),
   }))
+}
+
+function describeEffect({ isFull, isWithdrawn }: DiskWarning): string {
+  if (isWithdrawn === true) return 'The other nodes accept work for as long as they all run.'
+  return isFull
+    ? 'Backfills wait. Deliveries, schedules, cancels and deletes continue.'
+    : 'Shortly before the disk is full, the node withdraws or the cluster refuses new work.'
 }

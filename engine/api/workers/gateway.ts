@@ -43,6 +43,8 @@ import { formatVersion } from './worker-versions.ts'
 
 /** The time between two checks for silent workers. */
 const checkIntervalMs = 500
+/** A worker may stay this long on a node that is cut off. */
+const cutOffStayMs = 3_000
 
 export interface GatewayOptions extends InputOptions {
   readonly nodeId: number
@@ -59,6 +61,8 @@ export interface GatewayOptions extends InputOptions {
   readonly findVersions?: (held: HeldTask, report: AttemptReport) => Promise<WorkerVersions>
   /** If this is absent, a worker gets tasks only from the queues that it names. */
   readonly adopted?: AdoptedQueues
+  /** Returns whether this node misses shards that another node may reach. */
+  readonly isCutOff?: () => boolean
 }
 
 export class WorkerGateway {
@@ -188,11 +192,11 @@ export class WorkerGateway {
    * would find leases that the worker does not hold, and would have to assume that they had run.
    * That costs each task an attempt, and an at-most-once task would never run.
    */
-  private sendAwayIfSettled(worker: ConnectedWorker): void {
+  private sendAwayIfSettled(worker: ConnectedWorker, reason = 'the node stops'): void {
     if (worker.reservedCredits > 0) return
     worker.isDraining = true
     worker.stream.send({
-      goAway: { reason: 'the node stops', grace: toDuration(this.stopGraceMs) },
+      goAway: { reason, grace: toDuration(this.stopGraceMs) },
     })
   }
 
@@ -411,9 +415,24 @@ export class WorkerGateway {
     this.timer = this.options.clock.after(checkIntervalMs, () => {
       this.timer = undefined
       this.dropSilent()
+      this.sendAwayIfCutOff()
       this.followCatalog()
       if (this.workers.size > 0) this.scheduleCheck()
     })
+  }
+
+  /**
+   * An idle worker would never notice that its node is cut off, since its keepalives need no shard.
+   * Workers are still admitted for a moment: if the other nodes are dead, they have nowhere better
+   * to go, and some shards may still work here.
+   */
+  private sendAwayIfCutOff(): void {
+    if (this.options.isCutOff?.() !== true) return
+    const nowMs = this.options.clock.wallMs()
+    for (const worker of this.workers.values()) {
+      if (!worker.isDraining && Math.abs(nowMs - worker.info.connectedAtMs) >= cutOffStayMs)
+        this.sendAwayIfSettled(worker, 'the node is cut off from its peers')
+    }
   }
 
   private dropSilent(): void {

@@ -133,6 +133,8 @@ async function poll(
     // A node that is cut off from all shards says so, and the worker then tries another.
     const failures = gateway.allLinks().map(({ failure }) => failure)
     if (failures.length > 0 && !failures.includes(undefined)) throw failures[0]
+    if (options.isCutOff?.() === true && !wanted.isNext)
+      throw new SchedulerError('NO_LEADER', 'this node is cut off from its peers')
     // A shard may have got a new leader meanwhile, which has announced the earlier leases.
     return await findEarlierLeases(gateway, wanted)
   } finally {

@@ -13,6 +13,9 @@ import { liveStates, taskStates } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import { isQuarantined } from '#storage'
 
+/** The approximate size of a task's record and index entries, without its payload. */
+const recordBytes = 400
+
 export interface DiskReport {
   /** The free space of the file system that holds the data directory. */
   readonly diskFreeBytes: number
@@ -26,6 +29,8 @@ export interface NodeReport extends DiskReport {
   readonly memoryBytes: number
   /** True if the disk is too full for new work. Older builds omit it. */
   readonly isDiskFull?: boolean
+  /** True if the node is full and stores no more entries of its shards (SPACE-8). */
+  readonly isWithdrawn?: boolean
   readonly tzdataVersion: string
   readonly attempts?: ExecutorReport
   /** Identifies the node's root key, or is '' if authentication is off. Older builds omit it. */
@@ -106,6 +111,8 @@ export interface ShardReport {
   /** The next time that the shard's clock must reach. It is absent if no timer is pending. */
   readonly dueMs?: number | undefined
   readonly live: number
+  /** The estimated size of the stored tasks. Older builds omit it. */
+  readonly storedBytes?: number
   readonly ready: number
   readonly leases: number
   readonly digest?: IndexedStateHash | undefined
@@ -163,12 +170,19 @@ function buildShardReport({ replica }: LocalShard): ShardReport {
     // lag.
     dueMs: machine.nextDueMs(false),
     live,
+    storedBytes: estimateStoredBytes({ replica }),
     ready: machine.readyCount,
     leases: machine.leaseCount,
     digest: replica.stateHashes.latest,
     countsSinceMs: activity.sinceMs,
     namespaceCountsSinceMs: Math.max(activity.sinceMs, namespaceActivity.sinceMs),
   }
+}
+
+/** Estimates the size of a replica's tasks as of its last flush. */
+export function estimateStoredBytes({ replica }: Pick<LocalShard, 'replica'>): number {
+  const { shard, payloadBytes = [] } = replica.durable
+  return payloadBytes.reduce((sum, [, bytes]) => sum + bytes, shard.taskCount * recordBytes)
 }
 
 /** Returns how long the shard's clock has been overdue to advance, or 0 if nothing is due. */

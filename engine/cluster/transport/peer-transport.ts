@@ -57,6 +57,7 @@ import {
   type WirePong,
   type WireSnapshotChunk,
   type WireSnapshotResult,
+  type WireVitals,
 } from './wire.ts'
 
 /** Interval of the pings that sample a peer's liveness and clock. */
@@ -105,6 +106,7 @@ export interface PeerTransportOptions {
   readonly isDraining: () => boolean
   /** Returns whether this node's disk is too full for new work. */
   readonly isDiskFull?: () => boolean
+  readonly readVitals?: () => WireVitals
   /** Returns the shards that this node leads and that have more due tasks than it can run. */
   readonly backlogged: () => readonly number[]
   /** Identifies this node's data directory. */
@@ -502,6 +504,7 @@ export class PeerTransport implements PeerNetwork {
       clockErrorMs: 0,
       draining: this.options.isDraining(),
       diskFull: this.options.isDiskFull?.() === true,
+      vitals: this.options.readVitals?.() ?? null,
       surplusShards: this.options.backlogged(), // released name
       sessionId: this.options.sessionId,
       commandLevel,

@@ -87,9 +87,25 @@ export interface WirePong {
   clockErrorMs: number
   draining: boolean
   diskFull?: boolean
+  vitals?: WireVitals | null
   sessionId: number
   surplusShards: readonly number[] // released name
   commandLevel: number
+}
+
+export interface WireVitals {
+  links: readonly WireLink[]
+  writeMs: number
+  isolated: boolean
+  aside: boolean
+  lacksKeys: boolean
+}
+
+export interface WireLink {
+  node: number
+  silentMs: number
+  delayMs: number
+  isolated: boolean
 }
 
 export interface WireSnapshotResult {

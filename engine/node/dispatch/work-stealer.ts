@@ -39,7 +39,7 @@ export interface WorkStealerOptions
   readonly isSettled: (raftGroup: RaftGroupId) => boolean
   /**
    * Returns whether this node must not steal, because due tasks of its own shards are waiting for
-   * slots or because it is stopping or drained.
+   * slots or because it is stopping, is drained or stands aside.
    */
   readonly isBusy: () => boolean
   /**

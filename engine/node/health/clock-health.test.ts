@@ -6,7 +6,7 @@ import { describe, test } from 'node:test'
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { ClockQuorum } from '#engine/scheduler/clock-quorum'
-import { ClockHealth, clockOffsetMsMax, clockRestMs } from './clock-health.ts'
+import { clockOffsetMsMax, measureClockSkew } from './clock-health.ts'
 
 /** Node 1 and its peers, with wall clocks that the test sets. */
 class Fixture {
@@ -19,11 +19,11 @@ class Fixture {
     soon: () => {},
   }
   private readonly quorum = new ClockQuorum(1 as NodeId, this.clock)
-  readonly health: ClockHealth
+  readonly measure: () => number
 
   constructor(nodes: number) {
     const ids = Array.from({ length: nodes }, (_, i) => (i + 1) as NodeId)
-    this.health = new ClockHealth(this.clock, this.quorum, () => ids)
+    this.measure = () => measureClockSkew(this.quorum, ids)
   }
 
   jump(ms: number): void {
@@ -43,41 +43,38 @@ class Fixture {
 
 describe('a wrong clock is noticed by its own node (CLOCK-4)', () => {
   for (const jumpMs of [clockOffsetMsMax * 2, -clockOffsetMsMax * 2, 3_600_000]) {
-    test(`a jump of ${jumpMs} ms is noticed at once, and counts until the clock has been right for a while`, () => {
+    test(`a jump of ${jumpMs} ms is noticed at once`, () => {
       const fixture = new Fixture(3)
       fixture.hear([0, 3])
-      assert.equal(fixture.health.isWrong(), false)
+      assert.equal(fixture.measure(), 0)
       fixture.jump(jumpMs)
-      assert.equal(fixture.health.isWrong(), true)
-      assert.ok(Math.abs(fixture.health.aheadMs - jumpMs) < 5, `${fixture.health.aheadMs} ms`)
+      assert.notEqual(fixture.measure(), 0)
+      assert.ok(Math.abs(fixture.measure() - jumpMs) < 5, `${fixture.measure()} ms`)
       fixture.jump(-jumpMs)
-      assert.equal(fixture.health.isWrong(), true, 'it may jump again')
-      fixture.monotonicMs += clockRestMs
-      fixture.hear([0, 3])
-      assert.equal(fixture.health.isWrong(), false)
+      assert.equal(fixture.measure(), 0)
     })
   }
 
   test('neither one wrong peer nor two that disagree make our clock count as wrong', () => {
     const fixture = new Fixture(3)
     fixture.hear([60_000, 0])
-    assert.equal(fixture.health.isWrong(), false)
+    assert.equal(fixture.measure(), 0)
     const between = new Fixture(3)
     between.hear([60_000, -60_000])
-    assert.equal(between.health.isWrong(), false)
+    assert.equal(between.measure(), 0)
   })
 
   test('it takes a majority of all nodes, not only of those that answer', () => {
     const fixture = new Fixture(5)
     fixture.hear([60_000, 60_000])
-    assert.equal(fixture.health.isWrong(), false)
+    assert.equal(fixture.measure(), 0)
     fixture.hear([60_000, 60_000, 60_000])
-    assert.equal(fixture.health.isWrong(), true)
+    assert.notEqual(fixture.measure(), 0)
   })
 
   test('an offset within the uncertainty of a slow response is ignored', () => {
     const fixture = new Fixture(3)
     fixture.hear([clockOffsetMsMax * 2, clockOffsetMsMax * 2], clockOffsetMsMax * 3)
-    assert.equal(fixture.health.isWrong(), false)
+    assert.equal(fixture.measure(), 0)
   })
 })

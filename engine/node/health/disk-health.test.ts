@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Clock } from '#base/clock'
 import type { LogStore } from '#raft/host/ports'
-import { DiskHealth, restMsMax, restMsMin, slowMsMin, windowMs } from './disk-health.ts'
+import { DiskHealth, slowMsMin, windowMs } from './disk-health.ts'
 
 const slowWriteMs = 300
 
@@ -58,21 +58,9 @@ class HandDisk {
   rest(ms: number): boolean {
     let wasSlow = false
     for (const untilMs = this.nowMs + ms; this.nowMs < untilMs; this.nowMs += 100) {
-      wasSlow = this.health.isSlow() || wasSlow
+      wasSlow = this.health.isStalling || wasSlow
     }
     return wasSlow
-  }
-
-  async becomeSlow(): Promise<void> {
-    for (let i = 0; i < 10 && !this.health.isSlow(); i += 1) await this.write(400)
-    assert.equal(this.health.isSlow(), true)
-  }
-
-  /** Returns how much longer the disk counts as slow. */
-  restMs(): number {
-    const fromMs = this.nowMs
-    while (this.health.isSlow()) this.nowMs += 100
-    return this.nowMs - fromMs
   }
 }
 
@@ -80,7 +68,7 @@ describe('a disk', () => {
   test('whose writes are slow for long is slow', async () => {
     const disk = new HandDisk()
     let writes = 0
-    for (; !disk.health.isSlow(); writes += 1) await disk.write(slowWriteMs + 1)
+    for (; !disk.health.isStalling; writes += 1) await disk.write(slowWriteMs + 1)
     assert.equal(writes, Math.ceil(slowMsMin / (slowWriteMs + 1)))
   })
 
@@ -88,9 +76,9 @@ describe('a disk', () => {
     const disk = new HandDisk()
     disk.hang()
     disk.nowMs += slowMsMin - 1
-    assert.equal(disk.health.isSlow(), false)
+    assert.equal(disk.health.isStalling, false)
     disk.nowMs += 1
-    assert.equal(disk.health.isSlow(), true)
+    assert.equal(disk.health.isStalling, true)
   })
 
   test('with an occasional slow write is healthy', async () => {
@@ -105,7 +93,7 @@ describe('a disk', () => {
     const disk = new HandDisk()
     for (let i = 0; i < 200; i += 1) {
       await disk.write(i % 10 === 0 ? slowWriteMs + 50 : slowWriteMs - 10)
-      assert.equal(disk.health.isSlow(), false, `write ${i}`)
+      assert.equal(disk.health.isStalling, false, `write ${i}`)
     }
   })
 
@@ -113,28 +101,6 @@ describe('a disk', () => {
     const disk = new HandDisk()
     disk.failure = new Error('EIO')
     await assert.rejects(disk.write(slowMsMin), disk.failure)
-    assert.equal(disk.health.isSlow(), true)
-  })
-
-  test('is healthy again when it has not been slow for a while', async () => {
-    const disk = new HandDisk()
-    await disk.becomeSlow()
-    disk.rest(restMsMin - 1_000)
-    await disk.write(slowWriteMs + 1)
-    assert.ok(disk.restMs() >= restMsMin, 'one slow write begins the wait anew')
-  })
-
-  test('that is slow again soon rests longer each time, up to a bound', async () => {
-    const disk = new HandDisk()
-    const rests: number[] = []
-    for (let i = 0; i < 8; i += 1) {
-      await disk.becomeSlow()
-      rests.push(Math.round((disk.restMs() - windowMs) / restMsMin))
-    }
-    assert.deepEqual(rests, [1, 2, 4, 8, 16, 32, 32, 32])
-    assert.equal(32 * restMsMin, restMsMax)
-    disk.rest(2 * restMsMax)
-    await disk.becomeSlow()
-    assert.ok(disk.restMs() <= restMsMin + windowMs, 'that was long ago')
+    assert.equal(disk.health.isStalling, true)
   })
 })

@@ -1,9 +1,10 @@
 // Detects a slow disk by timing the writes of the Raft log. A leader with a slow disk still sends
 // heartbeats on time, so no failover happens and all writes wait for it (PITFALL-26).
-// leaderships.ts therefore gives the node's leaderships away. A lagging event loop also makes
+// symptoms.ts compares these times with those of the peers. A lagging event loop also makes
 // writes look slow, which is intended, because such a node should not lead either.
 
 import type { Clock } from '#base/clock'
+import { RecentMedian } from '#engine/kernel/recent-median'
 import type { LogStore } from '#raft/host/ports'
 import { WriteTimes } from '../counters/write-times.ts'
 
@@ -11,16 +12,9 @@ import { WriteTimes } from '../counters/write-times.ts'
 export const windowMs = 3_000
 const bucketMs = 250
 const bucketCount = windowMs / bucketMs
-/** Slow writes must take at least this much of the window before the disk counts as slow. */
+/** Slow writes must take at least this much of the window before the disk counts as stalling. */
 export const slowMsMin = 1_000
-/**
- * The initial cool-down. A slow disk keeps counting as slow until it has been fast for this long.
- */
-export const restMsMin = 10_000
-/**
- * The cool-down doubles if the disk becomes slow again soon after recovering, up to this maximum.
- */
-export const restMsMax = 320_000
+const writesKept = 9
 /** A write pending for this long counts as hanging. */
 export const hangMsMin = 5_000
 
@@ -37,10 +31,9 @@ export class DiskHealth {
   private readonly slowWriteMs: number
   private readonly buckets: Bucket[]
   private writingSinceMs: number | undefined
-  private slow = false
-  private lastSlowMs = Number.NEGATIVE_INFINITY
-  private recoveredAtMs = Number.NEGATIVE_INFINITY
-  private restMs = restMsMin
+  private readonly recent = new RecentMedian(writesKept)
+  private lastTookMs = 0
+  private lastEndedMs = 0
 
   /** A write that takes longer than `slowWriteMs` is slow. */
   constructor(clock: Clock, slowWriteMs: number) {
@@ -60,7 +53,7 @@ export class DiskHealth {
         try {
           await log.write(round)
         } finally {
-          this.recordWrite(this.clock.monotonicMs() - this.writingSinceMs)
+          this.recordWrite(this.clock.monotonicMs() - this.writingSinceMs, round.length === 0)
           this.writingSinceMs = undefined
         }
       },
@@ -69,31 +62,43 @@ export class DiskHealth {
     }
   }
 
-  isSlow(): boolean {
-    const nowMs = this.clock.monotonicMs()
-    const { slowMs, allMs } = this.sumWriteTimes(nowMs)
-    if (slowMs > 0) this.lastSlowMs = nowMs
-    if (!this.slow && slowMs >= slowMsMin && 2 * slowMs > allMs) this.becomeSlow(nowMs)
-    else if (this.slow && nowMs - this.lastSlowMs >= this.restMs) {
-      this.slow = false
-      this.recoveredAtMs = nowMs
-    }
-    return this.slow
+  get isStalling(): boolean {
+    const { slowMs, allMs } = this.sumWriteTimes(this.clock.monotonicMs())
+    return slowMs >= slowMsMin && 2 * slowMs > allMs
   }
 
-  isHanging(): boolean {
-    const sinceMs = this.writingSinceMs
-    return sinceMs !== undefined && this.clock.monotonicMs() - sinceMs >= hangMsMin
+  get isHanging(): boolean {
+    return this.pendingMs >= hangMsMin
   }
 
-  private becomeSlow(nowMs: number): void {
-    const isRelapse = nowMs - this.recoveredAtMs < this.restMs
-    this.restMs = isRelapse ? Math.min(2 * this.restMs, restMsMax) : restMsMin
-    this.slow = true
+  get medianMs(): number {
+    return this.recent.compute()
   }
 
-  private recordWrite(tookMs: number): void {
+  /**
+   * The time that this node tells its peers. It errs on the slow side, so that when all disks slow
+   * down together, the first node to notice does not take itself for the odd one.
+   */
+  get currentMs(): number {
+    return Math.max(this.medianMs, this.lastTookMs, this.pendingMs)
+  }
+
+  get idleMs(): number {
+    return this.writingSinceMs === undefined ? this.clock.monotonicMs() - this.lastEndedMs : 0
+  }
+
+  private get pendingMs(): number {
+    return this.writingSinceMs === undefined ? 0 : this.clock.monotonicMs() - this.writingSinceMs
+  }
+
+  private recordWrite(tookMs: number, isEmpty: boolean): void {
     this.times.add(tookMs)
+    // An empty round usually does not touch the disk, and would make a slow one look fast.
+    if (!isEmpty) {
+      this.recent.add(tookMs)
+      this.lastTookMs = tookMs
+      this.lastEndedMs = this.clock.monotonicMs()
+    }
     const number = Math.floor(this.clock.monotonicMs() / bucketMs)
     const bucket = this.buckets[number % bucketCount] as Bucket
     if (bucket.number !== number) Object.assign(bucket, { number, slowMs: 0, allMs: 0 })
@@ -108,7 +113,7 @@ export class DiskHealth {
   private sumWriteTimes(nowMs: number): { readonly slowMs: number; readonly allMs: number } {
     const first = Math.floor(nowMs / bucketMs) - bucketCount + 1
     const recent = this.buckets.filter(({ number }) => number >= first)
-    const underWayMs = this.writingSinceMs === undefined ? 0 : nowMs - this.writingSinceMs
+    const underWayMs = this.pendingMs
     let slowMs = underWayMs > this.slowWriteMs ? underWayMs : 0
     let allMs = underWayMs
     for (const bucket of recent) {

@@ -15,7 +15,10 @@ test('SPACE-4: a full peer counts while it runs and holds a shard', () => {
   const peers = new PeerRegistry(self, 1, clock)
   const topology = { placement: [[self, follower]] }
   const nodeIds = () => [self, follower, spare]
-  const space = new DiskSpace({ self, clock, peers, topology, nodeIds, warn: () => {} }, undefined)
+  const space = new DiskSpace(
+    { self, clock, peers, topology, nodeIds, withdrawal: { isWithdrawn: false }, warn: () => {} },
+    undefined,
+  )
   peers.recordPong(spare, { diskFull: true } as WirePong, clock.monotonicMs())
   assert.equal(space.findFullNode(), undefined)
   peers.recordPong(follower, { diskFull: true } as WirePong, clock.monotonicMs())

@@ -1,7 +1,8 @@
 // Watches the free space of this node's disk, and learns from the pings which peers have run short.
 // storage/disk-budget.ts says when a disk counts as full.
 //   SPACE-4. A node refuses new work while any running node that holds a shard has a full disk. A
-//       follower cannot decline the entries of its leader, so it has to be protected at the door.
+//       follower stores whatever its leader accepts, so it has to be protected at the door. A node
+//       that has withdrawn (withdrawal.ts) does not count.
 
 import type { NodeId } from '#base/brand'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
@@ -22,6 +23,7 @@ interface Node {
   readonly clock: Clock
   readonly peers: PeerRegistry
   readonly topology: Pick<Topology, 'placement'>
+  readonly withdrawal: { readonly isWithdrawn: boolean }
   nodeIds(): readonly NodeId[]
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
@@ -30,12 +32,16 @@ export class DiskSpace {
   /** Whether this node's own disk is too full for new work. */
   isFull = false
   readonly #node: Node
-  readonly #disk: DataDisk | undefined
+  readonly #disk: Pick<DataDisk, 'check'> | undefined
 
   /** A node without `disk` keeps its data in memory, and never runs short. */
-  constructor(node: Node, disk: DataDisk | undefined) {
+  constructor(node: Node, disk: Pick<DataDisk, 'check'> | undefined) {
     this.#node = node
     this.#disk = disk
+  }
+
+  get forbidsWork(): boolean {
+    return this.isFull && !this.#node.withdrawal.isWithdrawn
   }
 
   /** Returns a node whose full disk forbids new work, if there is one (SPACE-4). */
@@ -52,14 +58,14 @@ export class DiskSpace {
     if (isFull === undefined || isFull === this.isFull) return
     this.isFull = isFull
     const message = isFull
-      ? 'the disk is nearly full, so new work is refused: delete tasks, or enlarge the disk'
+      ? 'the disk is nearly full: delete tasks, or enlarge the disk'
       : 'the disk has room for new work again'
     this.#node.warn(message, {})
   }
 
   #reportsFull(id: NodeId): boolean {
     const { self, peers, clock } = this.#node
-    if (id === self) return this.isFull
+    if (id === self) return this.forbidsWork
     const peer = peers.get(id)
     return peer?.isDiskFull === true && clock.monotonicMs() - peer.lastSeenMs < reportValidMs
   }

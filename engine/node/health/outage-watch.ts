@@ -137,7 +137,10 @@ export function hasLeader(
   return nodeOf(leader) === self ? isMajorityAlive(voters, isAlive) : isAlive(nodeOf(leader))
 }
 
-function isMajorityAlive(members: readonly NodeId[], isAlive: (node: NodeId) => boolean): boolean {
+export function isMajorityAlive(
+  members: readonly NodeId[],
+  isAlive: (node: NodeId) => boolean,
+): boolean {
   return 2 * members.filter((member) => isAlive(nodeOf(member))).length > members.length
 }
 

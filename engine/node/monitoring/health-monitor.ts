@@ -84,7 +84,7 @@ export class HealthMonitor {
   whyNotServing(): string | undefined {
     if (this.isStopped) return 'it is shutting down'
     if (!this.outages.hasMajority) return 'it reaches no majority'
-    return this.node.isReady ? undefined : 'not ready'
+    return this.node.isReady ? this.node.health.whyNotServing() : 'not ready'
   }
 
   /**

@@ -125,11 +125,11 @@ function addHost(page: MetricsPage, node: NodeParts): void {
 }
 
 function addStorage(page: MetricsPage, node: NodeParts): void {
-  const { leaderships, shards } = node
+  const { health, shards } = node
   const replicas = [...shards.locals.values()].map(({ replica }) => replica)
   page.counter('schedd_log_writes_total', 'Synced writes of the Raft log', node.host.stats().writes)
   page.histogram('schedd_log_write_duration_seconds', 'Duration of synced Raft log writes', [
-    [{}, leaderships.disk.times.sinceStart],
+    [{}, health.disk.times.sinceStart],
   ])
   page.counter(
     'schedd_state_flushes_total',
@@ -148,8 +148,13 @@ function addStorage(page: MetricsPage, node: NodeParts): void {
   )
   page.gauge(
     'schedd_disk_slow',
-    '1 while the node gives up its leaderships because of a slow disk',
-    Number(leaderships.hasSlowDisk),
+    '1 while the node finds its disk slow',
+    Number(health.aside.has('disk')),
+  )
+  page.gauge(
+    'schedd_standing_aside',
+    '1 while the node gives up its leaderships because its peers do better',
+    Number(health.aside.isAside),
   )
 }
 

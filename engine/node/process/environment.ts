@@ -68,7 +68,7 @@ export interface NodeEnvironment {
    */
   readonly backups?: { open(location: string): BackupStore; readonly unarchivedBytesMax: number }
   /** Returns the disk of the data directory at `path`. If it is absent, space never runs out. */
-  dataDisk?(path: string): DataDisk
+  dataDisk?(path: string): Pick<DataDisk, 'check' | 'releaseReserveIfNeeded'>
   /**
    * Returns a function that gives the event loop's utilization since its previous call, from 0 to
    * 1. If it is absent, the event loop counts as idle.

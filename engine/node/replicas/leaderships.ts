@@ -1,9 +1,9 @@
 // Leader balancing: transfers leaderships to healthy preferred leaders, and all of them while this
-// node's disk is slow (PITFALL-26), its clock is wrong (CLOCK-4) or it is drained. Nothing is
-// forced: a failed transfer is retried, and if all disks are slow every leader stays.
+// node stands aside (health/stand-aside.ts) or is drained. Nothing is forced: a failed transfer is
+// retried, and a leader without a fit successor stays.
 //   NODE-6. A leader that is sending a snapshot stays until it has arrived: the next leader would
-//       start over, so a slow replica might never finish. Only a hanging disk, a wrong clock or a
-//       drain overrides this.
+//       start over, so a slow replica might never finish. Only a drain or a grave symptom, such
+//       as a hanging disk, overrides this.
 //   NODE-8. The same holds for a leader that a peak overloads. Its writes look slow because its
 //       event loop lags. A successor would first apply its backlog, lag too, and pass the shard on.
 //       The overload therefore counts until this node has worked off its own backlog.
@@ -13,14 +13,14 @@ import type { Clock } from '#base/clock'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { RaftGroupHandle } from '#raft/host'
-import type { ClockHealth } from '../health/clock-health.ts'
-import { DiskHealth, restMsMin, windowMs } from '../health/disk-health.ts'
+import { windowMs } from '../health/disk-health.ts'
+import { asideLimits, type StandAside } from '../health/stand-aside.ts'
 
 const balanceIntervalMs = 2_000
 /** A transfer is given up after an election timeout; then it may be tried again. */
 const giveWayIntervalMs = 1_000
 /** An overload is remembered for as long as it can make the disk look slow. */
-const overloadRestMs = windowMs + restMsMin
+const overloadRestMs = windowMs + asideLimits.restMsMin
 /** Entries that a node may lag behind and still be given the leadership. */
 const lagEntriesMax = 100
 
@@ -34,9 +34,7 @@ export interface Replica {
 export interface LeadershipsOptions {
   readonly self: NodeId
   readonly clock: Clock
-  /** A write of the log that takes longer is slow. */
-  readonly slowWriteMs: number
-  readonly clockHealth: Pick<ClockHealth, 'isWrong' | 'aheadMs'>
+  readonly aside: Pick<StandAside, 'isAside' | 'isUrgent'>
   readonly replicas: () => readonly Replica[]
   /** Whether a peer is alive and takes leaderships. */
   readonly isFit: (peer: NodeId) => boolean
@@ -46,37 +44,30 @@ export interface LeadershipsOptions {
   readonly isLagging?: () => boolean
   /** Whether the node is in a peak, or its followers still have a backlog from one. */
   readonly hasPeakWork?: () => boolean
-  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
 export class Leaderships {
-  readonly disk: DiskHealth
   private readonly options: LeadershipsOptions
-  private isDiskSlow = false
-  private isClockWrong = false
   private overloadedUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(options: LeadershipsOptions) {
     this.options = options
-    this.disk = new DiskHealth(options.clock, options.slowWriteMs)
   }
 
   /** The node is shedding its leaderships and should not receive any. */
   get isGivingWay(): boolean {
-    return this.isDiskSlow || this.isClockWrong || this.options.isDrained()
+    return this.options.aside.isAside || this.options.isDrained()
   }
 
-  get hasSlowDisk(): boolean {
-    return this.isDiskSlow
+  get isOverloaded(): boolean {
+    return this.options.clock.monotonicMs() < this.overloadedUntilMs
   }
 
   backgroundJobs(): BackgroundJob[] {
-    const { self, replicas, isFit, clockHealth } = this.options
+    const { self, replicas, isFit } = this.options
     return [
       { name: 'campaign as the only voter', run: () => leadAlone(replicas()) },
       { name: 'check the load', run: () => this.noteLoad() },
-      { name: 'check the disk', run: () => this.noteDisk(this.disk.isSlow()) },
-      { name: 'check the clock', run: () => this.noteClock(clockHealth.isWrong()) },
       {
         name: 'shed leaderships',
         everyMs: giveWayIntervalMs,
@@ -93,7 +84,7 @@ export class Leaderships {
 
   private shed(): void {
     const { self, replicas, isFit } = this.options
-    const isUrgent = this.disk.isHanging() || this.isClockWrong || this.options.isDrained()
+    const isUrgent = this.options.aside.isUrgent || this.options.isDrained()
     giveWay(self, isUrgent ? replicas() : this.listMovable(), isFit)
   }
 
@@ -107,49 +98,13 @@ export class Leaderships {
 
   /** Returns the leaderships that may move without an urgent reason (NODE-6, NODE-8). */
   private listMovable(): readonly Replica[] {
-    if (this.options.clock.monotonicMs() < this.overloadedUntilMs) return []
+    if (this.isOverloaded) return []
     return this.options.replicas().filter(({ handle }) => {
       if (!handle.isLeader) return false
       return !handle.status().peers.some((peer) => peer.state === 'snapshot' && peer.recentActive)
     })
   }
-
-  private noteDisk(isSlow: boolean): void {
-    if (isSlow === this.isDiskSlow) return
-    this.isDiskSlow = isSlow
-    const message = isSlow
-      ? 'writes of the log take long: leaderships go to nodes that are faster; look at this disk'
-      : 'the log is written fast enough again: leaderships are taken'
-    this.options.warn(message, { isSlow })
-  }
-
-  private noteClock(isWrong: boolean): void {
-    if (isWrong === this.isClockWrong) return
-    this.isClockWrong = isWrong
-    const { aheadMs } = this.options.clockHealth
-    const message = isWrong
-      ? `this clock is ${formatOffset(aheadMs)} those of a majority of nodes: ` +
-        'leaderships go to nodes whose clocks agree; look at what sets the time here'
-      : 'this clock agrees with the others again: leaderships are taken'
-    this.options.warn(message, { isClockWrong: isWrong, aheadMs })
-  }
-
-  /** Human-readable reasons for shedding leaderships. */
-  warnings(): string[] {
-    const warnings: string[] = []
-    if (this.isDiskSlow) warnings.push('its disk is slow: it gives its leaderships away')
-    if (this.isClockWrong) {
-      const { aheadMs } = this.options.clockHealth
-      warnings.push(
-        `its clock is ${formatOffset(aheadMs)} the others: it gives its leaderships away`,
-      )
-    }
-    return warnings
-  }
 }
-
-const formatOffset = (aheadMs: number): string =>
-  `${Math.abs(aheadMs)} ms ${aheadMs > 0 ? 'ahead of' : 'behind'}`
 
 /**
  * A single voter need not wait for an election timeout. But its shard must first know decisions

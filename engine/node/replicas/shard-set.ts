@@ -140,7 +140,11 @@ export class ShardSet {
       executor: this.executing,
       isLedHere: (raftGroup) => this.locals.get(raftGroup)?.handle.isLeader === true,
       isSettled: (raftGroup) => this.shards.get(raftGroup)?.scheduler.isSettled !== false,
-      isBusy: () => options.stopping || options.isDrained() || this.waitingCount() > 0,
+      isBusy: () =>
+        options.stopping ||
+        options.isDrained() ||
+        options.health.aside.isAside ||
+        this.waitingCount() > 0,
       newest: (raftGroup, task) => this.readLatestTask(raftGroup, task),
       onFatal: options.onFatal,
     })
@@ -427,7 +431,7 @@ export class ShardSet {
     this.onSlotFree()
   }
 
-  private onSlotFree(): void {
+  onSlotFree(): void {
     // Wake the shards only once for all slots that come free in this event loop turn.
     if (this.isWakeScheduled) return
     this.isWakeScheduled = true

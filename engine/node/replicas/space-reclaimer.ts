@@ -2,6 +2,7 @@
 // state store. reclaim-policy.ts decides when. The work waits for a peak or a backup to end,
 // unless the disk is full.
 
+import { estimateStoredBytes } from '#engine/cluster/metadata/node-status'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { LogStore } from '#raft/host/ports'
 import type { StateCompactor } from '#storage'
@@ -10,8 +11,6 @@ import type { NodeParts } from './shard-set.ts'
 
 const name = 'reclaim disk space'
 const sampleEveryMs = 2_000
-/** The approximate size of a task's record and index entries, without its payload. */
-const recordBytes = 400
 
 export class SpaceReclaimer {
   readonly #node: NodeParts
@@ -82,11 +81,7 @@ export class SpaceReclaimer {
 
   #estimateLiveBytes(): number {
     let bytes = 0
-    for (const { replica } of this.#node.shards.locals.values()) {
-      const { shard, payloadBytes = [] } = replica.durable
-      bytes += shard.taskCount * recordBytes
-      for (const [, ofNamespace] of payloadBytes) bytes += ofNamespace
-    }
+    for (const shard of this.#node.shards.locals.values()) bytes += estimateStoredBytes(shard)
     return bytes
   }
 }

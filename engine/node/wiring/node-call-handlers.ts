@@ -63,12 +63,13 @@ export function nodeCallHandlers(node: Node): NodeCallHandlers {
     () => node.scrubber.scheduleSoon(),
   )
   const replicaOf = (raftGroup: number) => shards.locals.get(raftGroup as RaftGroupId)?.replica
-  let measured: { atMs: number; usage: Promise<DiskUsage> } | undefined
+  let measured: { atMs: number; isFull: boolean; usage: Promise<DiskUsage> } | undefined
   return {
     status: async () => {
       const nowMs = clock.monotonicMs()
-      if (measured === undefined || nowMs - measured.atMs > diskEveryMs) {
-        measured = { atMs: nowMs, usage: measureDisk(node) }
+      const { isFull } = node.diskSpace
+      if (measured?.isFull !== isFull || nowMs - measured.atMs > diskEveryMs) {
+        measured = { atMs: nowMs, isFull, usage: measureDisk(node) }
       }
       return buildNodeReport(node, await measured.usage)
     },
@@ -98,16 +99,18 @@ export function nodeCallHandlers(node: Node): NodeCallHandlers {
     recover: ({ order }) => storeOrder(node.store, order),
     restart: () => void clock.after(restartAfterMs, () => node.emit({ type: 'restart' })),
     pauseBarrier: ({ timeoutMs }) => pauseBarrier(node, timeoutMs),
+    openRelay: () => node.relays.open(),
+    pollRelay: (poll) => node.relays.poll(poll),
     revoke: ({ group, leases }) => shards.executing.revoke(group, leases),
   }
 }
 
 function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeReport {
-  const { self, shards, leaderships } = node
+  const { self, shards, health } = node
   const raftGroups = [raftGroupReport(self, node.metadata.handle)]
   for (const shard of shards.locals.values())
     raftGroups.push(raftGroupReport(self, shard.handle, shard))
-  const warnings = leaderships.warnings()
+  const warnings = [...health.aside.listWarnings(), ...node.executor.listWarnings()]
   for (const id of findMissingKeyIds(node.keyring, node.resources.table)) {
     warnings.push(`it can not open secrets under the key ${id}: add it to secrets.oldKeyFiles`)
   }
@@ -120,6 +123,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
     memoryBytes: process.memoryUsage.rss(),
     ...disk,
     isDiskFull: node.diskSpace.isFull,
+    isWithdrawn: node.withdrawal.isWithdrawn,
     tzdataVersion: process.versions['tz'] ?? '',
     rootKeyId: node.cluster.rootKeyId,
     exposures: findExposures(node.config),
@@ -132,7 +136,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
     },
     warnings,
     attempts: shards.executing.status(),
-    writeP99Ms: leaderships.disk.times.p99Ms(),
+    writeP99Ms: health.disk.times.p99Ms(),
     heard: node.peers.listLastSeen(),
     groups: raftGroups.map((one) => ({ ...one, stateBytes: stateBytes.get(one.group) ?? 0 })),
   }

@@ -46,7 +46,8 @@ export function connectPeers(
     isMember: () => node.startedMetadata?.state.nodes.some(({ id }) => id === self) === true,
     onCaller,
     isDraining: () => node.stopping || node.leaderships.isGivingWay,
-    isDiskFull: () => node.diskSpace.isFull,
+    isDiskFull: () => node.diskSpace.forbidsWork,
+    readVitals: () => node.health.readVitals(),
     admit: async (peer, theirs) => {
       if (!incarnations.knows(peer)) await assertSameRestore(node, peer)
       return await incarnations.admit(peer, theirs)
@@ -69,6 +70,7 @@ export function connectPeers(
       node.clocks.observe(peer, { ...times, peerWallMs: pong.wallMs })
       node.shards.stealer.recordBacklogs(pong.surplusShards) // released name
       const process = node.peers.recordPong(peer, pong, times.receivedMs)
+      node.peers.recordRoundTrip(peer, times.receivedMs - times.sentMs)
       if (process !== 'same') node.shards.sessionsChanged()
       if (process === 'restarted') node.emit({ type: 'peerRestarted', peer })
     },

@@ -1,0 +1,160 @@
+// Examines this node a few times a second. The nodes exchange their vitals in the answers to the
+// pings that they send anyway, so a healthy cluster pays no message and no write for this.
+//
+//   disk, clock, keys ──▶ own vitals ──┐
+//                                      ├─▶ symptoms.ts ─▶ stand-aside.ts ─▶ leaderships, problems
+//   answers to pings ──▶ peers' vitals ┘
+
+import type { NodeId, RaftGroupId } from '#base/brand'
+import type { Clock } from '#base/clock'
+import type { Keyring } from '#engine/catalog/secrets/keyring'
+import { findMissingKeyIds } from '#engine/catalog/secrets/secret-records'
+import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
+import { invitationOf, metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
+import type { PeerRegistry } from '#engine/cluster/peer-registry'
+import type { WireVitals } from '#engine/cluster/transport/wire'
+import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
+import type { NodeConfig } from '#engine/kernel/config'
+import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
+import type { Host, RaftGroupHandle } from '#raft/host'
+import { measureClockSkew } from './clock-health.ts'
+import { DiskHealth } from './disk-health.ts'
+import { hasLeader, isMajorityAlive, outageAfterMs } from './outage-watch.ts'
+import { asideLimits, type Headcount, StandAside } from './stand-aside.ts'
+import {
+  type Comparison,
+  findBadLink,
+  findLackingKeys,
+  findSlowAnswers,
+  findSlowDisk,
+  findWrongClock,
+  isLinked,
+} from './symptoms.ts'
+import type { Withdrawal } from './withdrawal.ts'
+
+/** A suspect disk that has been idle for this long gets a write, to see if it is still slow. */
+const probeAfterMs = 500
+
+interface Node {
+  readonly self: NodeId
+  readonly clock: Clock
+  readonly clocks: ClockQuorum
+  readonly config: NodeConfig
+  readonly peers: PeerRegistry
+  readonly withdrawal: Withdrawal
+  readonly host: Host
+  readonly keyring: Keyring
+  readonly resources: MetadataClient
+  readonly topology: Topology
+  readonly leaderships: { readonly isOverloaded: boolean }
+  readonly shards: {
+    readonly locals: ReadonlyMap<RaftGroupId, { readonly handle: RaftGroupHandle }>
+  }
+  nodeIds(): readonly NodeId[]
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+}
+
+export class NodeHealth {
+  readonly disk: DiskHealth
+  readonly aside: StandAside
+  /** True if this node misses shards that another node may reach, so that callers should leave. */
+  isCutOff = false
+  readonly #node: Node
+  /**
+   * The number of consecutive checks at which the node had no majority. A starting node answers
+   * pings long before it sends any. It counts as isolated, or its peers would blame their links.
+   */
+  #isolatedCount = 1
+  #isDiskSuspect = false
+  #keys = { generation: -1, areLacking: false }
+
+  constructor(node: Node) {
+    const { electionTicks, tickMs } = node.config.timing
+    this.#node = node
+    this.disk = new DiskHealth(node.clock, (electionTicks * tickMs) / 2)
+    this.aside = new StandAside(node.warn)
+  }
+
+  readVitals(): WireVitals {
+    return {
+      links: this.#node.peers.listLinks(),
+      writeMs: Math.ceil(this.disk.currentMs),
+      isolated: this.#isolatedCount > 0,
+      aside: this.aside.isAside,
+      lacksKeys: this.#keys.areLacking,
+    }
+  }
+
+  /** A slow disk or a wrong clock is no reason, since the node passes calls on as fast as ever. */
+  whyNotServing(): string | undefined {
+    if (this.isCutOff) return 'it is cut off from some shards'
+    return this.aside.isAsideFor('answers') ? 'it is much slower than its peers' : undefined
+  }
+
+  backgroundJobs(): BackgroundJob[] {
+    const probe = { group: metadataGroupId, entries: [], isProbe: true }
+    return [
+      { name: 'compare with peers', everyMs: asideLimits.checkEveryMs, run: () => this.#check() },
+      {
+        name: 'probe the disk',
+        isEnabled: () => this.#isDiskSuspect && this.disk.idleMs >= probeAfterMs,
+        run: () => this.#node.host.write([probe]).catch(retryAtNextRun),
+      },
+    ]
+  }
+
+  #check(): void {
+    const { self, clock, clocks, config, peers, topology, leaderships } = this.#node
+    const nodes = this.#node.nodeIds().filter((id) => invitationOf(topology, id) === undefined)
+    const living = nodes.filter((id) => id !== self && peers.isAlive(id))
+    this.#checkKeys()
+    const comparison: Comparison = {
+      self,
+      own: this.readVitals(),
+      peers: new Map(living.map((id) => [id, peers.get(id)?.vitals])),
+      noiseMs: config.timing.tickMs,
+    }
+    const disk = findSlowDisk(comparison, this.disk)
+    // A node that is slow because of its own peak would only pass the peak on (NODE-8).
+    const isExcused = leaderships.isOverloaded
+    const symptoms = {
+      link: findBadLink(comparison, nodes),
+      disk: isExcused && !this.disk.isStalling ? undefined : disk,
+      answers: isExcused ? undefined : findSlowAnswers(comparison),
+      clock: findWrongClock(measureClockSkew(clocks, this.#node.nodeIds())),
+      space: this.#node.withdrawal.symptom,
+      keys: findLackingKeys(comparison),
+    }
+    this.aside.update(clock.monotonicMs(), symptoms, this.#countHeads(nodes.length, living))
+    this.#isDiskSuspect = disk !== undefined && disk.severity !== 'SHARED'
+
+    const reaches = (id: NodeId): boolean => isLinked(comparison, id)
+    this.#isolatedCount = isMajorityAlive(nodes, reaches) ? 0 : this.#isolatedCount + 1
+    const isIsolated = this.#isolatedCount * asideLimits.checkEveryMs >= outageAfterMs
+    this.isCutOff = (isIsolated || this.aside.has('link')) && !this.#reachesAllShards(reaches)
+  }
+
+  #checkKeys(): void {
+    const { keyring, resources } = this.#node
+    const { generation } = resources.table
+    if (generation === this.#keys.generation && !this.#keys.areLacking) return
+    this.#keys = { generation, areLacking: findMissingKeyIds(keyring, resources.table).length > 0 }
+  }
+
+  #countHeads(nodes: number, living: readonly NodeId[]): Headcount {
+    const peers = living.map((id) => this.#node.peers.get(id))
+    return {
+      nodes,
+      peersAside: peers.filter((peer) => peer?.vitals?.aside === true).length,
+      isLastResort: peers.length > 0 && peers.every((peer) => peer?.isDraining === true),
+    }
+  }
+
+  #reachesAllShards(reaches: (id: NodeId) => boolean): boolean {
+    const { self, topology, shards } = this.#node
+    return topology.placement.every((nodes, at) => {
+      const handle = shards.locals.get((at + 1) as RaftGroupId)?.handle
+      return handle ? hasLeader(handle, self, reaches) : isMajorityAlive(nodes as NodeId[], reaches)
+    })
+  }
+}

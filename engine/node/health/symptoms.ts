@@ -1,0 +1,139 @@
+// Compares a node with its peers, to find out whether it is the odd one. These functions judge one
+// moment and have no memory. stand-aside.ts decides whether a symptom has lasted long enough.
+//   ASIDE-1. A node stands aside only on evidence that a peer does better. Trouble that all nodes
+//       share, such as an even overload or a dead peer, moves no leadership.
+
+import { peerAliveMs } from '#engine/cluster/peer-registry'
+import type { WireLink, WireVitals } from '#engine/cluster/transport/wire'
+import type { Symptom } from './stand-aside.ts'
+
+/** A node must be this many times slower than its peers. */
+const oddFactor = 3
+/** A link whose pings typically wait this long is as bad as a cut one. */
+const crawlingMs = 1_000
+
+export interface Comparison {
+  readonly self: number
+  readonly own: WireVitals
+  /** The vitals of the peers that answer pings. Those of a peer before 0.9.0 are undefined. */
+  readonly peers: ReadonlyMap<number, WireVitals | undefined>
+  /** Smaller differences are noise. It is one Raft tick, so patient clusters tolerate more. */
+  readonly noiseMs: number
+}
+
+function findLink(from: WireVitals | undefined, to: number): WireLink | undefined {
+  return from?.links.find(({ node }) => node === to)
+}
+
+/** Returns whether both ends get answers. A firewall may let only one of them connect. */
+export function isLinked({ self, peers }: Comparison, peer: number): boolean {
+  if (peer === self) return true
+  const theirs = peers.get(peer)
+  if (theirs === undefined) return peers.has(peer)
+  return (findLink(theirs, self)?.silentMs ?? Infinity) < peerAliveMs
+}
+
+/**
+ * Looks for a node that this one cannot reach although a common neighbour can. Both ends of the
+ * link find each other, so the leaderships go to nodes that everybody reaches, and no call needs a
+ * detour. A node without a majority is to blame alone, and does not drag its peers aside.
+ */
+export function findBadLink(comparison: Comparison, nodes: readonly number[]): Symptom | undefined {
+  const { own, peers } = comparison
+  const isSound = (link: WireLink | undefined): boolean =>
+    link?.isolated === false && link.silentMs < peerAliveMs / 2 && link.delayMs < crawlingMs / 8
+  const isWitnessed = (node: number): boolean =>
+    [...peers].some(
+      ([peer, theirs]) => isSound(findLink(own, peer)) && isSound(findLink(theirs, node)),
+    )
+  const isBad = (node: number): boolean =>
+    !isLinked(comparison, node) || (findLink(own, node)?.delayMs ?? 0) >= crawlingMs
+  const lost = nodes.find((node) => isBad(node) && isWitnessed(node))
+  if (lost === undefined || own.isolated) return undefined
+  return {
+    text: `its link to node ${lost} fails, although others reach that node`,
+    remedy: 'check the network between the two',
+    // A restarted node is reached by its peers up to a second or two apart.
+    patienceMs: 3_000,
+    severity: 'GRAVE',
+  }
+}
+
+export interface DiskFacts {
+  readonly isStalling: boolean
+  readonly isHanging: boolean
+  readonly medianMs: number
+}
+
+export function findSlowDisk(comparison: Comparison, disk: DiskFacts): Symptom | undefined {
+  const { own, noiseMs } = comparison
+  const words = { text: 'its disk is slow', remedy: 'look at that disk' }
+  if (disk.isHanging) return { ...words, patienceMs: 0, severity: 'GRAVE' }
+  // A lagging event loop delays pings as much as writes, and that is not the disk's fault.
+  const diskMs = disk.medianMs - findLeastDelayMs(own, 0)
+  const isThrottled = holdsForMostPeers(
+    comparison,
+    (peer) => diskMs > noiseMs + oddFactor * (peer?.writeMs ?? Infinity),
+  )
+  if (!disk.isStalling)
+    return isThrottled ? { ...words, patienceMs: 6_000, severity: 'MILD' } : undefined
+  // Single writes vary more than medians. An older peer says so itself if its disk stalls too.
+  const isOdd = holdsForMostPeers(
+    comparison,
+    (peer) => own.writeMs > 2 * oddFactor * (peer?.writeMs ?? 0),
+  )
+  return { ...words, patienceMs: 0, severity: isOdd || isThrottled ? 'MILD' : 'SHARED' }
+}
+
+/** Relies on the peers' measurements, because a throttled process pings only while it runs. */
+export function findSlowAnswers(comparison: Comparison): Symptom | undefined {
+  const { self, peers, noiseMs } = comparison
+  const findsMeSlow = (peer: WireVitals | undefined): boolean =>
+    (findLink(peer, self)?.delayMs ?? 0) > 2 * noiseMs + oddFactor * findLeastDelayMs(peer, self)
+  if (peers.size < 2 || ![...peers.values()].every(findsMeSlow)) return undefined
+  return {
+    text: 'it answers much more slowly than its peers',
+    remedy: 'look at its CPU and its network',
+    patienceMs: 8_000,
+    severity: 'MILD',
+  }
+}
+
+/** `aheadMs` comes from `measureClockSkew`, which has asked a majority already. */
+export function findWrongClock(aheadMs: number): Symptom | undefined {
+  if (aheadMs === 0) return undefined
+  return {
+    text: `its clock is ${Math.abs(aheadMs)} ms ${aheadMs > 0 ? 'ahead of' : 'behind'} the others`,
+    remedy: 'look at what sets its time',
+    patienceMs: 0,
+    severity: 'GRAVE',
+    logFields: { aheadMs },
+  }
+}
+
+export function findLackingKeys({ own, peers }: Comparison): Symptom | undefined {
+  if (!own.lacksKeys || ![...peers.values()].some((peer) => peer?.lacksKeys === false))
+    return undefined
+  return {
+    text: 'it cannot open secrets that other nodes can',
+    remedy: 'give it the same key files',
+    // The peer may not have seen the new secret yet.
+    patienceMs: 1_500,
+    severity: 'GRAVE',
+  }
+}
+
+function holdsForMostPeers(
+  { peers }: Comparison,
+  holds: (peer: WireVitals | undefined) => boolean,
+): boolean {
+  return peers.size > 0 && 2 * [...peers.values()].filter(holds).length >= peers.size
+}
+
+/** Returns the delay of a node's best working link, apart from the one to `except`. */
+function findLeastDelayMs(vitals: WireVitals | undefined, except: number): number {
+  const links = vitals?.links.filter(
+    ({ node, silentMs }) => node !== except && silentMs < peerAliveMs,
+  )
+  return Math.min(...(links ?? []).map(({ delayMs }) => delayMs))
+}
