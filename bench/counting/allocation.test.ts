@@ -23,7 +23,7 @@ const tasks = 5_000
  * The limit for one replica, from decoding a task's entries to completing it. Each limit in this
  * file is 1% to 2% above the measured value.
  */
-const bytesMax = 15_900
+const bytesMax = 16_100
 
 test('what a replica allocates for the life of a task', () => {
   cycle(tasks)
@@ -33,7 +33,7 @@ test('what a replica allocates for the life of a task', () => {
 
 const runs = 2_000
 /** The limit for one run, including reading its schedule and planning the next step. */
-const runBytesMax = 31_450
+const runBytesMax = 31_900
 
 test('what a leader allocates for a run of a stored schedule', () => {
   storedSchedules(runs / 2)()

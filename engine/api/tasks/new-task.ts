@@ -147,7 +147,7 @@ export function collectReferences(task: WireTask, namespace: string): Required<T
     payloadBytes: task.payload?.length ?? 0,
     secrets: listSecretReferences(task),
     connections: connectionsOf(task),
-    callbackQueues: listCallbackQueues(task),
+    callbackQueues: task.callbacks?.length ? listCallbackQueues(task) : undefined,
     input: readJobForm(task),
   }
 }

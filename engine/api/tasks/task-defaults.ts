@@ -22,7 +22,7 @@ export interface TaskReferences {
   /** The queue's id, where '' means the queue `default`. */
   readonly queue: string
   /** The queue that each callback names, or '' where there is nothing to check. */
-  readonly callbackQueues?: readonly string[]
+  readonly callbackQueues?: readonly string[] | undefined
   /** The broker connections that the task and its callbacks publish through. */
   readonly connections?: readonly string[]
   /** The secrets and credentials that the webhooks of the task and its callbacks use. */
@@ -63,9 +63,8 @@ function isKnown(context: ResourceContext, task: TaskReferences): boolean {
   const { namespace, connections, secrets } = task
   if (secrets?.some((secret) => !hasSecret(context, namespace, secret))) return false
   if (connections?.some((id) => context.view.connection(namespace, id) === undefined)) return false
-  return (
-    hasQueue(context, task) && toCallbackReferences(task).every((one) => hasQueue(context, one))
-  )
+  if (!hasQueue(context, task)) return false
+  return !task.callbackQueues || toCallbackReferences(task).every((one) => hasQueue(context, one))
 }
 
 /** Leaves out invalid names, for which no queue may be created. */
@@ -146,7 +145,7 @@ export function checkReferences(context: ResourceContext, task: TaskReferences, 
     v.add(`${path}queue`, `queue ${queue} is being deleted and takes no tasks`)
   }
   checkSecrets(context, task, at)
-  checkCallbackQueues(context, task, at)
+  if (task.callbackQueues) checkCallbackQueues(context, task, at)
 }
 
 type TaskSecrets = Pick<TaskReferences, 'namespace' | 'secrets'>

@@ -117,7 +117,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     v.check()
     const allReferences = tasks.map((task) => collectReferences(task, request.namespace))
     await resolveReferences(context, allReferences, call)
-    await recordForms(context, allReferences, call)
+    if (allReferences.some(({ input }) => input)) await recordForms(context, allReferences, call)
     const results = Array.from<Output<'BatchCreateTasksResult'>>({ length: tasks.length })
     const valid: NewTask[] = []
     const { nowMs, latestMs } = readRequestTime(context)
@@ -192,7 +192,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
         ...readRequestTime(context),
         ...inputRules(context, namespace, payloadBytes),
       })
-      if (to.secrets.length > 0 || to.callbackQueues.some(Boolean)) {
+      if (to.secrets.length > 0 || to.callbackQueues?.some(Boolean)) {
         // Look at the merged task, because the mask may leave out a secret that the request names.
         const after = foundToWire({ ...read, task: { ...read.task, definition } }, true)
         const added = { namespace, secrets: addedSecrets(after, before) }

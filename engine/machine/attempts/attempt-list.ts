@@ -17,8 +17,9 @@ export function appendAttempt(state: State, task: TaskRecord, attempt: AttemptRe
   const all = [...task.attempts.slice(0, -1), trimOlderAttempt(state, last), added]
   // The first attempt says when the task began, and its error is often the cause of the others.
   const keepsFirst = all[0]?.attempt === 1 && isRuleActive(state, 'attemptsKeepFacts')
-  const newestFrom = all.length - limits.attemptsKeptMax
-  task.attempts = all.filter((_, at) => at >= newestFrom || (at === 0 && keepsFirst))
+  const droppedFrom = keepsFirst ? 1 : 0
+  const droppedCount = Math.max(0, all.length - limits.attemptsKeptMax - droppedFrom)
+  task.attempts = all.toSpliced(droppedFrom, droppedCount)
 }
 
 /**

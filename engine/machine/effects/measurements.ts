@@ -31,7 +31,7 @@ export type Measurement = { readonly key: string; readonly queue: string } & (
       readonly state: TaskState
       /** The worker's handler, which names the task's job. */
       readonly handler: string | undefined
-      /** How long the last attempt took, if there was one. */
+      /** How long a job's last attempt took, if there was one. */
       readonly durationMs: number | undefined
     }
 )
@@ -70,7 +70,7 @@ export function measureChanged({ measurements }: Sink, task: TaskRecord, was: Be
   }
   if (taskStates[state].isTerminal) {
     const handler = task.definition.extra?.handler
-    const last = task.attempts.at(-1)
+    const last = handler === undefined ? undefined : task.attempts.at(-1)
     const durationMs = last && Math.max(0, last.endedAtMs - last.startedAtMs)
     measurements.push({ key, queue, type: 'finished', state, handler, durationMs })
   }

@@ -382,7 +382,7 @@ export function handleRunEnded(state: State, task: TaskRecord): void {
     const ended = computeLifeAfterRun(state, lifeOf(schedule), task)
     const { counts, failuresInRow, failuresForgiven } = lifeOf(schedule)
     const change = isRedriven ? { ...ended, counts, failuresInRow, failuresForgiven } : ended
-    updateScheduleLife(state, schedule, { ...change, ...outcome })
+    updateScheduleLife(state, schedule, Object.assign(change, outcome))
     if (task.state === 'CANCELLED') keepSlotWhileStopping(state, schedule, task)
   }
   if (!isRedriven && !hasFailedInDoubt(state, task)) {
