@@ -56,7 +56,7 @@ export const deadLetterCommands = [
     summary: 'run dead letters again',
     options: redriveOptions,
     examples: [
-      'dlq redrive order-1 --data @fixed.json',
+      'dlq redrive order-1 --data @fixed.json --new-key',
       'dlq redrive --queue mail --rate 50 --dry-run',
     ],
     notes: '--at, --in and --etag apply only with ids.',
@@ -75,6 +75,13 @@ export const deadLetterCommands = [
         etag: options.etag ?? '',
         overrides,
         scheduleTime: parseDueTimestamp(options),
+      }
+      // The server warns of this only once the task is on its way.
+      if (options.dryRun && overrides?.overridePayload && !overrides.newIdempotencyKey) {
+        session.out.note(
+          'note: a receiver that has processed an earlier attempt drops the new payload as a ' +
+            'repeat, unless you add --new-key',
+        )
       }
       for (const taskId of ids) {
         await warnIfSucceeded(session, taskId)

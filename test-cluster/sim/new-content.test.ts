@@ -41,6 +41,8 @@ test('CONTENT-1: an update warns, and a debounced edit is a new task, unless the
       const updated = await scene.call('UpdateTask', { task: { taskId, payload } })
       assert.deepEqual(codesOf(updated), isUnsafe ? ['CONTENT_IN_DOUBT'] : [], path)
       assert.equal(updated.task?.contentInDoubt, isUnsafe)
+      const explained = JSON.stringify(await scene.call('ExplainTask', { taskId }))
+      assert.equal(explained.includes('CONTENT_IN_DOUBT'), isUnsafe)
 
       const dedupe = { key: path, onConflict: 'DEDUPE_CONFLICT_DEBOUNCE' } as const
       const first = await attemptOnce(scene, path, { dedupe })

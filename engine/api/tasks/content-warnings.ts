@@ -25,6 +25,7 @@ export function listRunWarnings({ doubtfulTask }: { readonly doubtfulTask?: stri
 export function buildUsedKeyWarning(field: string, taskId: string): Warning {
   const message =
     `may be dropped as a repeat: an earlier payload of ${taskId} may have been processed ` +
-    `under the same idempotency key. An update or a redrive with ${option} prevents that`
+    `under the same idempotency key. An update or a redrive with ${option} prevents that. ` +
+    'If the task has completed by then, rerun it'
   return { code, field, message }
 }

@@ -16,6 +16,7 @@ import {
 } from '#engine/scheduler/backlog/task-hold'
 import { executorName, visibleState } from '#engine/shard/task-output'
 import {
+  isContentInDoubt,
   ageBeginsMs,
   type AttemptRecord,
   countedAttempts,
@@ -112,6 +113,11 @@ export function explain(task: TaskRecord, moment: TaskCircumstances): Explanatio
     const times = redriveCount === 1 ? 'once' : `${redriveCount} times`
     const message = `it had failed and was redriven ${times}; the attempt count restarted then`
     findings.push(buildExplanation('REDRIVEN', message, 0))
+  }
+  if (isContentInDoubt(task)) {
+    const message =
+      'it was changed after an attempt, and the receiver may have kept the old payload'
+    findings.push(buildExplanation('CONTENT_IN_DOUBT', message, 0))
   }
   return [...findings, ...explainCurrentState(task, moment)]
 }
