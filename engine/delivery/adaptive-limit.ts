@@ -79,6 +79,13 @@ export class AdaptiveLimit {
     this.moveTo(Math.floor(this.limit / 2))
   }
 
+  /** Restores at least the initial limit if the receiver has not throttled since `sinceMs`. */
+  forgetThrottling(sinceMs: number): void {
+    if (this.throttledAt === 0 || this.halvedMs > sinceMs) return
+    this.throttledAt = 0
+    if (this.limit < this.initial) this.moveTo(this.initial)
+  }
+
   recordResponse(tookMs: number, nowMs: number): void {
     const { round } = this
     const { slackMs, samplesMin, roundMsMin } = adaptiveLimits

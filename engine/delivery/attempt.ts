@@ -4,6 +4,7 @@
 
 import type { AttemptResult, ResultDetails } from '#machine'
 import type { LeaseDeadline } from './lease-deadline.ts'
+import type { PartitionLeaders } from './partitions.ts'
 
 /** The fields of an attempt that are independent of its target. */
 export interface AttemptBase {
@@ -153,6 +154,8 @@ export interface AttemptReport {
   readonly isUnread?: boolean
   /** True if a message was sent to a broker, which neither confirmed nor refused it. */
   readonly isUnconfirmed?: boolean
+  /** The leaders of a Kafka message's topic, from which the routes of other messages follow. */
+  readonly leaders?: PartitionLeaders
   /** The snooze that the receiver requested in a failure response. */
   readonly snoozeMs?: number
   /**

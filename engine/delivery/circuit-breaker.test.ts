@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '#fast-check'
 import { CircuitBreakers, hostLimits, type HostPermit, type HostSignal } from './circuit-breaker.ts'
+import { circuitLimits } from './circuit.ts'
 
 const concurrency = 512
 const perHostMax = 64
@@ -99,8 +100,8 @@ function defined<T>(value: T | undefined): T {
 
 test('a host that is gone is tried one by one, less and less; its first answer opens (LIMIT-8)', () => {
   const all = breakers()
-  end(all, 'SILENT', [0, 0], hostLimits.failureThreshold)
-  const since = { reason: 'SILENT', untilMs: hostLimits.pauseMs, sinceMs: 0 }
+  end(all, 'SILENT', [0, 0], circuitLimits.failureThreshold)
+  const since = { reason: 'SILENT', untilMs: circuitLimits.pauseMs, sinceMs: 0 }
   assert.deepEqual(all.explainWait('h', 0), since)
   const pauses: number[] = []
   let nowMs = 0
@@ -117,19 +118,24 @@ test('a host that is gone is tried one by one, less and less; its first answer o
   nowMs = defined(all.explainWait('h', nowMs)).untilMs
   all.leave(defined(all.enter('h', nowMs)), 'ANSWERED', nowMs)
   assert.ok(all.roomAt('h', nowMs) >= perHostMax)
-  assert.deepEqual(all.openHosts(), [])
+  assert.deepEqual(all.openHosts(0), [])
 })
 
-test('three attempts that hung open the breaker, and a probe costs at most half of a slot (LIMIT-8)', () => {
+test('attempts that hung open the breaker, and a long probe is followed by another (LIMIT-8)', () => {
   const all = breakers()
-  const hung = fill(all, 'h', 0)
-  assert.equal(hung.length, perHostMax)
-  for (const pass of hung) all.leave(pass, 'SILENT', 30_000)
-  const { untilMs } = defined(all.explainWait('h', 30_000))
-  assert.equal(untilMs, 60_100, 'as long as the last one took, and the pause')
-  // The pause doubles only once: attempts in flight when the breaker opened do not lengthen it.
-  all.leave(defined(all.enter('h', untilMs)), 'SILENT', untilMs + 10_000)
-  assert.equal(defined(all.explainWait('h', untilMs + 10_000)).untilMs, untilMs + 20_200)
+  for (const pass of fill(all, 'h', 0)) all.leave(pass, 'SILENT', 30_000)
+  assert.equal(fill(all, 'h', 30_099).length, 0)
+  assert.equal(fill(all, 'h', 30_100).length, 1)
+  assert.equal(all.explainWait('h', 40_099)?.untilMs, 40_100)
+  end(all, 'ANSWERED', [40_100, 40_101])
+  assert.equal(all.roomAt('h', 40_101), perHostMax)
+})
+
+test('throttling wears off without any request (LIMIT-9)', () => {
+  const all = breakers()
+  end(all, 'THROTTLED', [0, 0])
+  const rooms = [0, 10_000, 15_000, 25_000].map((nowMs) => all.roomAt('h', nowMs))
+  assert.deepEqual(rooms, [1, 1, 4, perHostMax])
 })
 
 test('a task that always fails does not block the others of its host', () => {
@@ -137,7 +143,7 @@ test('a task that always fails does not block the others of its host', () => {
   for (let i = 0; i < 1_000; i += 1) {
     end(all, 'SILENT', [i, i])
     if (i % 10 === 9) end(all, 'ANSWERED', [i, i])
-    assert.deepEqual(all.openHosts(), [])
+    assert.deepEqual(all.openHosts(0), [])
   }
 })
 
@@ -160,36 +166,36 @@ test('what a host asks for is honoured, within bounds, if it asks again and agai
   const all = breakers()
   const under = fill(all, 'h', 0, 5)
   const [a, b, c, d, e] = under
-  all.leave(defined(a), 'THROTTLED', 10, 7_000)
-  assert.deepEqual(all.openHosts(), [], 'one answer concerns its own task')
-  all.leave(defined(b), 'THROTTLED', 10, 7_000)
-  all.leave(defined(c), 'THROTTLED', 10, 7_000)
+  all.leave(defined(a), 'THROTTLED', 10, { retryAfterMs: 7_000 })
+  assert.deepEqual(all.openHosts(0), [], 'one answer concerns its own task')
+  all.leave(defined(b), 'THROTTLED', 10, { retryAfterMs: 7_000 })
+  all.leave(defined(c), 'THROTTLED', 10, { retryAfterMs: 7_000 })
   const open = { reason: 'THROTTLED', untilMs: 7_010, sinceMs: 10 }
   assert.deepEqual(all.explainWait('h', 10), open)
   all.leave(defined(d), 'ANSWERED', 20)
   assert.deepEqual(all.explainWait('h', 20), open, 'that one had begun before')
   const pass = defined(all.enter('h', 7_010))
-  all.leave(pass, 'THROTTLED', 7_020, 86_400_000)
+  all.leave(pass, 'THROTTLED', 7_020, { retryAfterMs: 86_400_000 })
   all.leave(defined(e), 'SILENT', 7_020)
   const wait = defined(all.explainWait('h', 7_020))
-  assert.equal(wait.untilMs, 7_020 + hostLimits.retryAfterMsMax)
+  assert.equal(wait.untilMs, 7_020 + circuitLimits.retryAfterMsMax)
 })
 
 test('an attempt that was not begun says nothing', () => {
   const all = breakers()
   for (let i = 0; i < 100; i += 1) end(all, 'NONE', [0, 60_000])
-  assert.deepEqual(all.openHosts(), [])
+  assert.deepEqual(all.openHosts(0), [])
   assert.ok(all.roomAt('h', 60_000) >= perHostMax)
 })
 
 test('hosts are forgotten, those in trouble last', () => {
   const all = breakers()
-  end(all, 'SILENT', [0, 0], hostLimits.failureThreshold)
+  end(all, 'SILENT', [0, 0], circuitLimits.failureThreshold)
   for (let host = 0; host < 2 * hostLimits.hostsMax; host += 1) {
     all.leave(defined(all.enter(`host-${host}`, 0)), 'NONE', 0)
     assert.ok(all.hostCount <= hostLimits.hostsMax)
   }
-  assert.equal(all.openHosts().length, 1)
+  assert.equal(all.openHosts(0).length, 1)
 })
 
 const signs = ['ANSWERED', 'THROTTLED', 'SILENT', 'NONE'] as const
@@ -221,14 +227,14 @@ test('whatever happened: what is under way has its bounds, and every host is tri
         assert.ok(count <= 2 * concurrency)
         nowMs += passMs
         for (const pass of passes.splice(0, leaves)) {
-          all.leave(pass, sign, nowMs, askedMs)
+          all.leave(pass, sign, nowMs, { retryAfterMs: askedMs })
           count -= 1
         }
       }
       for (const passes of underWay.values()) {
         for (const pass of passes) all.leave(pass, 'NONE', nowMs)
       }
-      nowMs += hostLimits.retryAfterMsMax
+      nowMs += circuitLimits.retryAfterMsMax
       for (const name of underWay.keys()) assert.ok(all.roomAt(name, nowMs) >= 1, name)
     }),
   )

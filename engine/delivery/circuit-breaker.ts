@@ -1,25 +1,20 @@
-// Keeps a circuit breaker and an adaptive concurrency limit for each target host, so that a dead,
-// hanging, slow or throttling host takes no capacity from the others. The caller passes in the
-// time.
-//
-//   closed ──consecutive failures──▶ open ──pause ends──▶ half-open ──probe answered──▶ closed
-//                                     ▲───────probe fails──────┘
-//
+// Admits attempts to target hosts, so that a dead, hanging, slow or throttling host takes no
+// capacity from the others. An attempt needs room at its host, and in one circuit (circuit.ts):
+// that of its suspect route (suspect-routes.ts), or else the host's own. A healthy host has no
+// suspect routes, so nobody computes the routes of its tasks. The caller passes in the time.
 //   LIMIT-6. A responsive host may have one attempt in flight per connection, plus extra attempts
 //       that wait for a connection. The extra attempts are limited both by its responses in the
 //       last second and by what its connections can complete in `aheadMs`. A fast host can
 //       therefore soon use all capacity, and a slow one never can.
 //   LIMIT-7. A host without recent responses gets at most a quarter of the free capacity, so some
 //       remains however many hosts hang.
-//   LIMIT-8. Enough consecutive failures open the breaker. After each pause, longer every time, it
-//       is half-open and admits one probe. A response closes it. If attempts hang, each route
-//       of the host is probed separately (suspect-routes.ts).
-//   LIMIT-9. Throttling halves a host's concurrency; each round of responses adds one (AIMD).
 //   LIMIT-18. If a host's connection limit is raised above the node's default, the additional
 //       attempts never take the last quarter of the node's capacity.
 
 import { assert } from '#base/assert'
-import { type SuspectRoute, SuspectRoutes } from './suspect-routes.ts'
+import { Circuit, circuitLimits, type OpenState } from './circuit.ts'
+import { type RecentTroubles, routeLimits, SuspectRoutes } from './suspect-routes.ts'
+import type { TaskRoutes } from './task-routes.ts'
 
 /** The health signal that an attempt's outcome gives about its host. */
 export type HostSignal =
@@ -52,8 +47,18 @@ export interface HostPermit {
   isElsewhere: boolean
   /** The attempt has ended, so it uses no capacity of its host or of this node. */
   isFreed: boolean
-  /** The attempt's route, if that was suspect when the attempt began. */
-  readonly suspect: SuspectRoute | undefined
+  /** The circuit that admitted the attempt. */
+  readonly circuit: Circuit
+}
+
+/** What is known about an attempt that failed or was slow, or whose host has suspect routes. */
+export interface AttemptEnd {
+  /** The delay that the host requested. */
+  readonly retryAfterMs?: number
+  /** If this is absent, a failure concerns all routes, as when the host cannot be reached. */
+  readonly routes?: TaskRoutes | undefined
+  readonly tookMs?: number
+  readonly isTimeout?: boolean
 }
 
 /** Information about the connection pool of one host. */
@@ -74,22 +79,6 @@ export interface CircuitBreakerOptions {
 }
 
 export const hostLimits = {
-  /**
-   * The number of consecutive failures that opens a breaker. A slow or throttled failure counts up
-   * to `failureWeightMax` times.
-   */
-  failureThreshold: 20,
-  failureWeightMax: 7,
-  /** A failure counts once more for each interval of this length that the attempt took. */
-  slowFailureMs: 1_000,
-  /** The first pause of an open breaker; it doubles with each failed probe. */
-  pauseMs: 100,
-  /** The longest pause, not counting the duration of the last probe. */
-  pauseMsMax: 5_000,
-  /** The duration of an unanswered attempt is added to the pause, up to this maximum. */
-  tookMsMax: 30_000,
-  /** The longest Retry-After that an open breaker honours. */
-  retryAfterMsMax: 5 * 60_000,
   /** For this long after its first request, a host is expected to respond at any moment. */
   freshMs: 250,
   /**
@@ -132,28 +121,19 @@ interface Host {
   windowFromMs: number
   answered: number
   answeredBefore: number
-  /** The concurrency limit after throttling; Infinity if there is none. */
-  throttleLimit: number
-  halvedAtMs: number
-  failures: number
-  /** Undefined while the breaker is closed. */
-  open: OpenState | undefined
+  readonly circuit: Circuit
+  /** The last attempt did not reach the host, so its circuit holds all routes if it is open. */
+  isUnreachable: boolean
+  /** When a task outside the suspect routes was last answered, while there were such routes. */
+  othersAnsweredMs: number
   /** Undefined while no route is suspect. */
   routes: SuspectRoutes | undefined
-}
-
-interface OpenState {
-  readonly reason: 'SILENT' | 'THROTTLED'
-  readonly sinceMs: number
-  /** From this time on the breaker is half-open. */
-  untilMs: number
-  pauses: number
-  isProbing: boolean
 }
 
 export class CircuitBreakers {
   private readonly options: CircuitBreakerOptions
   private readonly hosts = new Map<string, Host>()
+  private readonly recent: RecentTroubles = new Map()
   private inFlight = 0
   private probes = 0
 
@@ -167,7 +147,7 @@ export class CircuitBreakers {
 
   /**
    * Admits an attempt and returns its permit, or returns undefined if the host has no capacity now.
-   * Here and below, `route` is needed only while the host has suspect routes.
+   * Here and below, `route` is the suspect route that the task obeys, if there is one.
    */
   enter(name: string, nowMs: number, route = ''): HostPermit | undefined {
     const known = this.hosts.get(name)
@@ -181,14 +161,13 @@ export class CircuitBreakers {
     host.inFlight += 1
     host.peakInFlight = Math.max(host.peakInFlight, host.inFlight)
     this.inFlight += 1
-    const { open } = host
-    const suspect = route === '' ? undefined : host.routes?.enter(route, isSilent(host), nowMs)
-    if (open !== undefined) {
-      open.isProbing = true
-      this.probes += 1
-    }
-    const isProbe = open !== undefined
-    return { host: name, atMs: nowMs, isProbe, isElsewhere: false, isFreed: false, suspect }
+    const circuit = findCircuit(host, route)
+    circuit.inFlight += 1
+    circuit.permitCount += 1
+    const isProbe = circuit.open !== undefined
+    if (isProbe) circuit.beginProbe(nowMs)
+    if (isProbe && circuit === host.circuit) this.probes += 1
+    return { host: name, atMs: nowMs, isProbe, isElsewhere: false, isFreed: false, circuit }
   }
 
   /**
@@ -210,6 +189,7 @@ export class CircuitBreakers {
     if (host === undefined || permit.isFreed) return
     permit.isFreed = true
     host.inFlight -= 1
+    permit.circuit.inFlight -= 1
     if (!permit.isElsewhere) this.inFlight -= 1
   }
 
@@ -223,24 +203,33 @@ export class CircuitBreakers {
     return this.hosts.get(name)?.routes
   }
 
-  /** Returns whether the breaker is open, but a route that is not suspect could probe it now. */
-  awaitsNewRoute(name: string): boolean {
+  /**
+   * Names the thing that limits a route. Wait lists with the same bottleneck take turns at it. If a
+   * blocked route took turns with healthy ones, they would leave room for it that it cannot use.
+   */
+  findBottleneck(name: string, nowMs: number, route: string): string {
     const host = this.hosts.get(name)
-    return host?.routes?.isFull === false && isSilent(host) && this.probeRoom > 0
+    if (host?.routes === undefined) return name
+    const circuit = findCircuit(host, route)
+    if (circuit.isRestricted(nowMs)) return `${name}\n${circuit === host.circuit ? '' : route}`
+    return host.routes.mustShare(route, nowMs) ? `${name} slow` : name
   }
 
-  /**
-   * Records what an attempt has shown about its route. Call it after `leave` if the attempt timed
-   * out, or if the host has suspect routes.
-   */
-  recordRoute(permit: HostPermit, route: string, signal: HostSignal, nowMs: number): void {
-    const host = this.hosts.get(permit.host)
-    if (host === undefined || route === '' || signal === 'NONE') return
-    const routes = host.routes ?? new SuspectRoutes()
-    if (signal === 'SILENT') routes.recordHang(route, nowMs)
-    else routes.recordResponse(route)
-    routes.clearIdle(nowMs)
-    host.routes = routes.size > 0 ? routes : undefined
+  /** Lists the routes that are open or throttled, unless the whole host is held back. */
+  listFailingRoutes(name: string, nowMs: number): string[] {
+    const host = this.hosts.get(name)
+    if (host === undefined || isDown(host)) return []
+    return host.routes?.listRestricted(nowMs) ?? []
+  }
+
+  /** Returns whether the host's failures are those of single routes, rather than its overload. */
+  isTroubleLocal(name: string, nowMs: number): boolean {
+    const host = this.hosts.get(name)
+    if (host === undefined || host.circuit.isRestricted(nowMs)) return false
+    const hasOtherWork = nowMs - host.othersAnsweredMs < routeLimits.memoryMs
+    return this.listFailingRoutes(name, nowMs).some(
+      (route) => hasOtherWork || findCircuit(host, route).open !== undefined,
+    )
   }
 
   /**
@@ -249,7 +238,7 @@ export class CircuitBreakers {
    */
   isFresh(name: string, nowMs: number): boolean {
     const host = this.hosts.get(name)
-    if (host === undefined || host.open !== undefined || host.failures > 0) return false
+    if (host === undefined || host.routes !== undefined || host.circuit.failures > 0) return false
     return nowMs - host.busySinceMs < hostLimits.freshMs && countRecentResponses(host, nowMs) === 0
   }
 
@@ -263,42 +252,35 @@ export class CircuitBreakers {
   explainWait(name: string, nowMs: number, route = ''): HostWait | undefined {
     const host = this.hosts.get(name)
     if (this.computeRoom(name, host, nowMs, route) >= 1) return undefined
-    const open = host?.open
-    if (open === undefined) {
-      const reason = (host?.throttleLimit ?? 0) === Infinity ? 'BUSY' : 'THROTTLED'
-      return { reason, untilMs: 0 }
-    }
-    const { reason, sinceMs } = open
-    const { untilMs } = (reason === 'SILENT' ? host?.routes?.find(route) : undefined) ?? open
-    return { reason, untilMs: Math.max(untilMs, nowMs), sinceMs }
+    return describeWait(host && findCircuit(host, route), nowMs)
   }
 
-  /** Returns why the breaker is open or half-open, or undefined if it is closed. */
-  openReason(name: string): OpenState['reason'] | undefined {
-    return this.hosts.get(name)?.open?.reason
+  /** Returns why the circuit is open or half-open, or undefined if it is closed. */
+  openReason(name: string, route = ''): OpenState['reason'] | undefined {
+    const host = this.hosts.get(name)
+    return host && findCircuit(host, route).open?.reason
   }
 
   /** Returns the time at which the breaker becomes half-open, or 0 if it is closed. */
   openUntilMs(name: string): number {
-    return this.hosts.get(name)?.open?.untilMs ?? 0
+    return this.hosts.get(name)?.circuit.open?.untilMs ?? 0
   }
 
-  /** The hosts whose breakers are open or half-open. */
-  openHosts(): { readonly host: string; readonly wait: HostWait }[] {
+  /** Lists the hosts whose own circuit, or that of a route, is open or half-open. */
+  openHosts(nowMs: number): { readonly host: string; readonly wait: HostWait }[] {
     const found: { host: string; wait: HostWait }[] = []
-    for (const [host, { open }] of this.hosts) {
-      if (open === undefined) continue
-      const { reason, untilMs, sinceMs } = open
-      found.push({ host, wait: { reason, untilMs, sinceMs } })
+    for (const [name, host] of this.hosts) {
+      sweepRoutes(host, nowMs)
+      const circuit = ['', ...this.listFailingRoutes(name, nowMs)]
+        .map((route) => findCircuit(host, route))
+        .find(({ open }) => open !== undefined)
+      if (circuit !== undefined) found.push({ host: name, wait: describeWait(circuit, nowMs) })
     }
     return found
   }
 
-  /**
-   * Releases a permit when its attempt has ended, or with the signal NONE if it never started.
-   * `retryAfterMs` is the delay that the host requested.
-   */
-  leave(permit: HostPermit, signal: HostSignal, nowMs: number, retryAfterMs = 0): void {
+  /** Releases a permit when its attempt has ended, or with the signal NONE if it never started. */
+  leave(permit: HostPermit, signal: HostSignal, nowMs: number, end?: AttemptEnd): void {
     const host = this.hosts.get(permit.host)
     assert(
       host !== undefined && host.permitCount > 0,
@@ -307,38 +289,68 @@ export class CircuitBreakers {
     )
     this.free(permit)
     host.permitCount -= 1
-    const { suspect } = permit
-    if (suspect !== undefined) suspect.inFlight -= 1
-    if (permit.isProbe) {
-      this.probes -= 1
-      if (host.open !== undefined) host.open.isProbing = false
-    }
+    const { circuit, isProbe } = permit
+    circuit.permitCount -= 1
+    if (isProbe) circuit.endProbe(permit.atMs)
+    if (isProbe && circuit === host.circuit) this.probes -= 1
     if (signal === 'NONE') return
-    if (signal === 'ANSWERED') {
-      recordResponse(host, permit, nowMs)
-      return
+    sweepRoutes(host, nowMs)
+    const wasDown = isDown(host)
+    host.isUnreachable = signal === 'SILENT' && end?.routes === undefined
+    // Even a throttling response shows that the host is back. Only its route may still be failing.
+    if (wasDown && signal !== 'SILENT') host.circuit.recordResponse(true, 0)
+    if (signal === 'ANSWERED') return this.recordResponse(host, permit, nowMs, end)
+    const { retryAfterMs = 0 } = end ?? {}
+    // The attempts that ran beside this one may have been freed or replaced before its signal came.
+    const concurrency = Math.min(circuit.permitCount + 1, host.peakInFlight)
+    const failure = { reason: signal, startedMs: permit.atMs, isProbe, retryAfterMs, concurrency }
+    for (const blamed of this.blame(host, permit, nowMs, end)) blamed.recordFailure(failure, nowMs)
+  }
+
+  /** Returns the circuits that a failure counts against. */
+  private blame(host: Host, permit: HostPermit, nowMs: number, end?: AttemptEnd): Circuit[] {
+    if (end?.routes === undefined) return [host.circuit]
+    const { routes, isTimeout, tookMs = 0 } = end
+    const suspects = (host.routes ??= new SuspectRoutes(permit.host, host.circuit, this.recent))
+    const route = suspects.blame(routes, 'FAILED', nowMs)
+    const retries = isTimeout ? suspects.separateRetries(route, nowMs) : undefined
+    const names = retries === undefined ? [route] : [route, retries]
+    for (const name of names) suspects.recordDuration(name, tookMs, nowMs)
+    return names.map((name) => suspects.circuitOf(name))
+  }
+
+  private recordResponse(host: Host, permit: HostPermit, nowMs: number, end?: AttemptEnd): void {
+    advanceWindow(host, nowMs)
+    host.answered += 1
+    const count = host.answered + host.answeredBefore
+    permit.circuit.recordResponse(permit.isProbe, count)
+    if (end?.routes === undefined) return
+    const { routes, tookMs = 0 } = end
+    const suspects = (host.routes ??= new SuspectRoutes(permit.host, host.circuit, this.recent))
+    const isSlow = tookMs >= routeLimits.slowMs
+    const route = isSlow ? suspects.blame(routes, 'SLOW', nowMs) : suspects.find(routes)
+    suspects.recordDuration(route, tookMs, nowMs)
+    if (route === '') host.othersAnsweredMs = nowMs
+    // The route may have become suspect while the attempt ran.
+    const own = suspects.circuitOf(route)
+    if (own !== permit.circuit) own.recordResponse(false, count)
+    // The wider circuits may have no tasks left that could close them by a probe of their own.
+    const dueByMs = permit.isProbe ? nowMs : nowMs - circuitLimits.pauseMsMax
+    for (const name of [...routes.names, '']) {
+      const wider = suspects.circuitOf(name)
+      if (wider.open !== undefined && wider.nextProbeMs <= dueByMs)
+        wider.recordResponse(true, count)
     }
-    if (signal === 'THROTTLED') halve(host, permit, nowMs)
-    // Attempts that were in flight when the breaker opened add no information.
-    if (host.open !== undefined && !permit.isProbe) return
-    const tookMs = Math.min(nowMs - permit.atMs, hostLimits.tookMsMax)
-    const pauseMs =
-      signal === 'SILENT' ? tookMs : Math.min(retryAfterMs, hostLimits.retryAfterMsMax)
-    recordFailure(host, signal, pauseMs, nowMs)
-    if (suspect !== undefined && permit.isProbe) suspect.untilMs = host.open?.untilMs ?? nowMs
+    if (host.circuit.open === undefined) host.circuit.failures = 0
   }
 
-  private get probeRoom(): number {
-    return this.probes < Math.max(1, this.options.concurrency * probesShare) ? 1 : 0
-  }
-
-  private computeRoom(name: string, host: Host | undefined, nowMs: number, route = ''): number {
+  private computeRoom(name: string, host: Host | undefined, nowMs: number, route: string): number {
     const { concurrency, perHostMax } = this.options
-    if (host?.open !== undefined)
-      return mayProbe(host, host.open, route, nowMs) ? this.probeRoom : 0
+    const circuit = host && findCircuit(host, route)
     const free = Math.max(0, concurrency - this.inFlight)
     const pool = this.options.poolOf?.(name)
     const connections = pool?.ownLimit ?? perHostMax
+    if (host && circuit?.open && !this.mayAddProbe(host, circuit, connections)) return 0
     const inFlight = host?.inFlight ?? 0
     const lately = host === undefined ? 0 : countRecentResponses(host, nowMs)
     let max = inFlightMax(connections, lately, pool)
@@ -347,8 +359,18 @@ export class CircuitBreakers {
       max = Math.max(inFlightMax(perHostMax, lately, pool), Math.min(max, spare))
     }
     if (lately === 0) max = Math.min(max, Math.max(1, free * unknownShare))
-    if (host?.routes) max = Math.min(max, inFlight + host.routes.roomAt(route, connections))
-    return Math.max(0, Math.floor(Math.min(max, host?.throttleLimit ?? Infinity)) - inFlight)
+    const share = host?.routes?.computeShare(route, connections, inFlight, nowMs) ?? Infinity
+    return Math.max(
+      0,
+      Math.min(Math.floor(max) - inFlight, share, circuit?.roomAt(nowMs) ?? Infinity),
+    )
+  }
+
+  /** Probes that hang must leave room for the probes of other hosts, and for other routes. */
+  private mayAddProbe(host: Host, circuit: Circuit, connections: number): boolean {
+    if (circuit !== host.circuit) return circuit.inFlight < Math.max(2, connections / 4)
+    const probesMax = this.options.concurrency * probesShare
+    return this.probes < Math.max(2, circuit.inFlight === 0 ? probesMax : probesMax / 2)
   }
 
   private addHost(name: string, nowMs: number): Host {
@@ -361,10 +383,9 @@ export class CircuitBreakers {
       windowFromMs: nowMs,
       answered: 0,
       answeredBefore: 0,
-      throttleLimit: Infinity,
-      halvedAtMs: -Infinity,
-      failures: 0,
-      open: undefined,
+      circuit: new Circuit(),
+      isUnreachable: false,
+      othersAnsweredMs: -Infinity,
       routes: undefined,
     }
     this.hosts.set(name, host)
@@ -378,7 +399,7 @@ export class CircuitBreakers {
         if (host.permitCount === 0 && isIt(host)) this.hosts.delete(name)
       }
     }
-    drop((host) => host.open === undefined && countRecentResponses(host, nowMs) === 0)
+    drop((host) => !host.circuit.open && !host.routes && countRecentResponses(host, nowMs) === 0)
     if (this.hosts.size >= hostLimits.hostsMax) drop(() => true)
   }
 }
@@ -394,73 +415,25 @@ function inFlightMax(connections: number, lately: number, pool: HostPool | undef
   return connections + Math.min(lately, carried)
 }
 
-function isSilent(host: Host): boolean {
-  return host.open?.reason === 'SILENT'
+function isDown(host: Host): boolean {
+  return host.isUnreachable && host.circuit.open !== undefined
 }
 
-/** A host that has asked for a pause gets it on all routes. Otherwise LIMIT-30 applies. */
-function mayProbe(host: Host, open: OpenState, route: string, nowMs: number): boolean {
-  if (route !== '' && host.routes !== undefined && isSilent(host)) {
-    const suspect = host.routes.find(route)
-    if (suspect !== undefined) return suspect.inFlight === 0 && nowMs >= suspect.untilMs
-    if (!host.routes.isFull) return true
+function findCircuit(host: Host, route: string): Circuit {
+  return host.routes === undefined || isDown(host) ? host.circuit : host.routes.circuitOf(route)
+}
+
+function sweepRoutes(host: Host, nowMs: number): void {
+  host.routes?.sweep(nowMs)
+  if (host.routes?.size === 0) host.routes = undefined
+}
+
+function describeWait(circuit: Circuit | undefined, nowMs: number): HostWait {
+  if (circuit?.open === undefined) {
+    return { reason: circuit?.isRestricted(nowMs) ? 'THROTTLED' : 'BUSY', untilMs: 0 }
   }
-  return !open.isProbing && nowMs >= open.untilMs
-}
-
-function recordResponse(host: Host, permit: HostPermit, nowMs: number): void {
-  advanceWindow(host, nowMs)
-  host.answered += 1
-  // This attempt started before the host requested a pause, so it does not close the breaker.
-  if (host.open?.reason === 'THROTTLED' && !permit.isProbe) return
-  host.failures = 0
-  host.open = undefined
-  if (host.throttleLimit === Infinity) return
-  host.throttleLimit += 1 / host.throttleLimit
-  if (host.throttleLimit > 2 * countRecentResponses(host, nowMs) + throttleLiftMargin)
-    host.throttleLimit = Infinity
-}
-
-/**
- * The limit from throttling is lifted once it exceeds twice the recent responses by this margin.
- */
-const throttleLiftMargin = 32
-
-/**
- * Halves the host's concurrency limit. Attempts that were already in flight at the last halving do
- * not halve it again (LIMIT-9).
- */
-function halve(host: Host, permit: HostPermit, nowMs: number): void {
-  if (permit.atMs <= host.halvedAtMs) return
-  // The attempts that ran beside this one may have been freed or replaced before its signal came.
-  const concurrency = Math.min(host.permitCount + 1, host.peakInFlight)
-  host.throttleLimit = Math.max(1, Math.floor(Math.min(host.throttleLimit, concurrency) / 2))
-  host.halvedAtMs = nowMs
-}
-
-/**
- * Counts a failure, and opens the breaker or extends its pause. `pauseMs` is the duration of a
- * SILENT attempt, or the delay that a THROTTLED one requested.
- */
-function recordFailure(
-  host: Host,
-  signal: OpenState['reason'],
-  pauseMs: number,
-  nowMs: number,
-): void {
-  const { open } = host
-  const { failureThreshold, failureWeightMax, slowFailureMs } = hostLimits
-  const slow = 1 + Math.floor(pauseMs / slowFailureMs)
-  host.failures += signal === 'THROTTLED' ? failureWeightMax : Math.min(slow, failureWeightMax)
-  if (open === undefined && host.failures < failureThreshold) return
-  const pauses = (open?.pauses ?? 0) + 1
-  const growingMs = Math.min(
-    hostLimits.pauseMs * 2 ** Math.min(pauses - 1, 16),
-    hostLimits.pauseMsMax,
-  )
-  const untilMs = nowMs + (signal === 'SILENT' ? growingMs + pauseMs : Math.max(growingMs, pauseMs))
-  const sinceMs = open?.sinceMs ?? nowMs
-  host.open = { reason: signal, sinceMs, untilMs, pauses, isProbing: false }
+  const { reason, sinceMs } = circuit.open
+  return { reason, untilMs: Math.max(circuit.nextProbeMs, nowMs), sinceMs }
 }
 
 function countRecentResponses(host: Host, nowMs: number): number {

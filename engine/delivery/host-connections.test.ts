@@ -17,7 +17,7 @@ type Receive = (concurrent: number) => readonly [tookMs: number, outcome?: Attem
 /** Nodes with an endless backlog for one receiver, in virtual time. */
 function scene(
   setting: ConnectionSetting | undefined,
-  { nodeCount = 1, concurrency = 2_048 } = {},
+  { nodeCount = 1, concurrency = 2_048, isTroubleLocal = false } = {},
 ) {
   let [nowMs, concurrent] = [0, 0]
   const endings = new Map<number, (() => void)[]>()
@@ -26,6 +26,7 @@ function scene(
       clock: { monotonicMs: () => nowMs },
       limits: () => ({ concurrency, connectionsPerOrigin: 64 }),
       settingOf: () => setting,
+      isTroubleLocal: () => isTroubleLocal,
     })
     return { connections, busy: 0, limit: () => connections.poolOf('h').ownLimit ?? 64 }
   })
@@ -123,6 +124,18 @@ test('timeouts shrink it, and endless throttling leaves one connection', () => {
   assert.ok(run(6_000, () => [1_000, 'TIMED_OUT']) < 100)
   run(3_000, () => [10, 'THROTTLED'])
   assert.equal(run(2, steady), 1)
+})
+
+test("throttling wears off under light load, and a single route's does not count", () => {
+  for (const isTroubleLocal of [false, true]) {
+    const { run } = scene(auto, { isTroubleLocal })
+    assert.equal(
+      run(1_000, () => [10, 'THROTTLED']),
+      isTroubleLocal ? 64 : 1,
+    )
+    run(31_000, steady, 1)
+    assert.equal(run(2, steady), 64)
+  }
 })
 
 test('a lowered ceiling holds at once', () => {

@@ -1,13 +1,15 @@
 // Decides how many connections this node may have to each webhook host: the node's default, a fixed
 // limit for that host, or an adaptive one. The connection pool enforces the limit, and the circuit
 // breakers admit a matching number of attempts. Hosts have the same names here as in the circuit
-// breakers.
+// breakers. For a Kafka connection, it remembers which broker leads each partition.
 
 import type { Clock } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
 import { AdaptiveLimit } from './adaptive-limit.ts'
 import type { AttemptReport, WebhookLimits } from './attempt.ts'
 import { hostLimits, type HostPool, raisedShare } from './circuit-breaker.ts'
+import { circuitLimits } from './circuit.ts'
+import type { PartitionLeaders } from './partitions.ts'
 
 /** A host's own limit. `max` is the ceiling of an adaptive one. */
 export interface ConnectionSetting {
@@ -45,6 +47,8 @@ interface Options {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly limits: () => Omit<WebhookLimits, 'allowNetworks'>
   readonly settingOf: (host: string) => ConnectionSetting | undefined
+  /** Returns whether only some routes are failing, which must not lower the host's limit. */
+  readonly isTroubleLocal?: (host: string) => boolean
 }
 
 /** After this long without an attempt, an adaptive limit starts over. */
@@ -63,6 +67,7 @@ interface Host {
 export class HostConnections {
   private readonly options: Options
   private readonly hosts = new Map<string, Host>()
+  private readonly leaders = new Map<string, PartitionLeaders>()
   private inFlight = 0
 
   constructor(options: Options) {
@@ -74,7 +79,16 @@ export class HostConnections {
     const ownLimit = this.resolveOwnLimit(name, host)
     host.inFlight += 1
     this.inFlight += 1
-    return { ownLimit, end: (report) => this.recordEnd(host, report) }
+    return { ownLimit, end: (report) => this.recordEnd(name, host, report) }
+  }
+
+  recordLeaders(name: string, topic: string, leaders: PartitionLeaders): void {
+    if (this.leadersOf(name, topic) === leaders) return
+    setBounded(this.leaders, `${name} ${topic}`, leaders, hostLimits.hostsMax)
+  }
+
+  leadersOf(name: string, topic: string): PartitionLeaders | undefined {
+    return this.leaders.get(`${name} ${topic}`)
   }
 
   poolOf(name: string): HostPool {
@@ -128,20 +142,27 @@ export class HostConnections {
     if (host.adaptive?.max !== max || isStale) {
       host.adaptive = { max, finder: new AdaptiveLimit(initial, max) }
     }
+    host.adaptive.finder.forgetThrottling(clock.monotonicMs() - circuitLimits.throttleEndMs)
     return host.adaptive.finder.limit
   }
 
-  private recordEnd(host: Host, { outcome, startedAtMs, endedAtMs }: AttemptReport): void {
+  private recordEnd(
+    name: string,
+    host: Host,
+    { outcome, startedAtMs, endedAtMs }: AttemptReport,
+  ): void {
     host.inFlight -= 1
     this.inFlight -= 1
     host.endedMs = this.options.clock.monotonicMs()
     const tookMs = endedAtMs - startedAtMs
     const finder = host.adaptive?.finder
+    const hasFailed = outcome !== 'SUCCEEDED' && outcome !== 'ACCEPTED'
+    if (finder !== undefined && hasFailed && this.options.isTroubleLocal?.(name)) return
     if (outcome === 'THROTTLED') finder?.recordThrottled(tookMs, host.endedMs)
     if (outcome === 'TIMED_OUT') finder?.recordResponse(tookMs, host.endedMs)
     // Ignore the latency of errors. They often come immediately, and would make the receiver appear
     // to have spare capacity.
-    if (outcome !== 'SUCCEEDED' && outcome !== 'ACCEPTED') return
+    if (hasFailed) return
     finder?.recordResponse(tookMs, host.endedMs)
     host.responses = Math.min(host.responses + 1, responsesAveraged)
     host.latencyMs += (tookMs - host.latencyMs) / host.responses

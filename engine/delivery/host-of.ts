@@ -26,6 +26,12 @@ export function toHostSignal(attempt: AttemptRecord | undefined): HostSignal {
   }
 }
 
+/** Returns whether the attempt failed before it had a connection to send its request on. */
+export function hasFailedToConnect(attempt: AttemptRecord | undefined): boolean {
+  const isUnknown = attempt?.outcome === 'TIMED_OUT' || attempt?.outcome === 'BROKEN_OFF'
+  return !isUnknown && ['CONNECT', 'DNS', 'TLS'].includes(attempt?.details?.kind ?? '')
+}
+
 function failureKindToSignal(kind: FailureKind): HostSignal {
   if (['CONNECT', 'DNS', 'TLS', 'TIMEOUT'].includes(kind)) return 'SILENT'
   return ['HTTP_STATUS', 'BROKER'].includes(kind) ? 'ANSWERED' : 'NONE'

@@ -227,6 +227,10 @@ export class ExecutorSession {
     const run = this.options.executor.start(limited, (report) => {
       const judged = evaluateRetryRules(rules, report)
       ticket?.end(judged)
+      if (report.leaders !== undefined && attempt.message?.destination.type === 'KAFKA') {
+        const { topic } = attempt.message.destination
+        this.options.connections?.recordLeaders(hostOfTask(task), topic, report.leaders)
+      }
       // The lease may have been lost meanwhile and the task granted again. Keep that newer attempt.
       if (this.running.get(number) === running) this.running.delete(number)
       if (running.isRevoked && judged.outcome !== 'SUCCEEDED') {

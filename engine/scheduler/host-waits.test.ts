@@ -4,7 +4,8 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { AttemptReport, Executor } from '#engine/delivery/attempt'
-import { CircuitBreakers, hostLimits } from '#engine/delivery/circuit-breaker'
+import { circuitLimits } from '#engine/delivery/circuit'
+import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import { hostOfTask } from '#engine/shard/task-host'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
@@ -217,24 +218,24 @@ test('a dead host costs its tasks no attempt: one after the other tries it', asy
   const all = ids('dead', 200)
   await create(fixture, all)
   await settle(fixture)
-  while (breakers.openHosts().length === 0) {
+  while (breakers.openHosts(clock.monotonicMs()).length === 0) {
     end(fixture, 'dead', 'BROKEN_OFF')
     await settle(fixture)
   }
   const before = startedCount()
   assert.ok(
-    before <= hostLimits.failureThreshold + perHostMax,
+    before <= circuitLimits.failureThreshold + perHostMax,
     `${before} attempts until the breaker opened`,
   )
   for (let tries = 1; tries <= 3; tries += 1) {
-    clock.pass(hostLimits.pauseMsMax)
+    clock.pass(circuitLimits.pauseMsMax)
     await settle(fixture)
     assert.equal(underWay(fixture, 'dead').length, 1)
     end(fixture, 'dead', 'BROKEN_OFF')
     await settle(fixture)
     assert.equal(startedCount(), before + tries)
   }
-  clock.pass(hostLimits.pauseMsMax)
+  clock.pass(circuitLimits.pauseMsMax)
   await settle(fixture)
   end(fixture, 'dead', 'SUCCEEDED')
   await settle(fixture)
@@ -298,11 +299,11 @@ test('statistics show which host tasks wait for, why, and until when', async (t)
     told().map(({ host, reason, nextTryMs }) => [host, reason, nextTryMs]),
     [['default/http://dead', 'BUSY', 0]],
   )
-  while (breakers.openHosts().length === 0) {
+  while (breakers.openHosts(clock.monotonicMs()).length === 0) {
     end(fixture, 'dead', 'BROKEN_OFF')
     await settle(fixture)
   }
-  clock.pass(hostLimits.pauseMsMax)
+  clock.pass(circuitLimits.pauseMsMax)
   await settle(fixture)
   end(fixture, 'dead', 'BROKEN_OFF')
   await settle(fixture)
@@ -448,11 +449,11 @@ test('a snooze counts as a response and closes an open circuit breaker', async (
   const { clock, breakers } = fixture
   await create(fixture, ids('busy', 200))
   await settle(fixture)
-  while (breakers.openHosts().length === 0) {
+  while (breakers.openHosts(clock.monotonicMs()).length === 0) {
     end(fixture, 'busy', 'BROKEN_OFF')
     await settle(fixture)
   }
-  clock.pass(hostLimits.pauseMsMax)
+  clock.pass(circuitLimits.pauseMsMax)
   await settle(fixture)
   end(fixture, 'busy', 'SNOOZED')
   await settle(fixture)

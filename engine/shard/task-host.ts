@@ -2,7 +2,7 @@
 // keyed by this name. Each host's URL is decoded and parsed once. Later tasks are matched by the
 // bytes of their origin and get the same string object, which maps do not have to hash again.
 
-import { siblingKey, type TaskRecord } from '#machine'
+import { siblingKey } from '#machine'
 import { locateAddress } from './codec/spec-parts.ts'
 
 /** The fields of a task that determine its host. */
@@ -11,8 +11,6 @@ interface Addressed {
   readonly definition: { readonly spec: Uint8Array }
 }
 
-type Routed = Pick<TaskRecord, 'definition' | 'attempts'>
-
 interface KnownHost {
   /** The namespace's key prefix, `namespace/`. */
   readonly prefix: string
@@ -20,9 +18,6 @@ interface KnownHost {
   readonly address: Uint8Array
   readonly name: string
 }
-
-/** The route of the tasks whose last attempt timed out. */
-export const timedOutRoute = ' timed out'
 
 const knownHostsMax = 4_096
 /** The key is a hash of the namespace and the address. Hosts that collide replace each other. */
@@ -53,20 +48,6 @@ export function hostOfTask({ key, definition: { spec } }: Addressed): string {
   if (knownHosts.size >= knownHostsMax) knownHosts.clear()
   knownHosts.set(hash, { prefix: siblingKey(key, ''), isBroker, address, name })
   return name
-}
-
-/**
- * Names the requests to a host that are likely to hang together. That is the URL's path, in which
- * segments with digits are taken for ids and ignored. Tasks whose last attempt timed out form a
- * route of their own, because their payloads may be the cause. A broker has no routes, and gets ''.
- */
-export function routeOfTask({ definition: { spec }, attempts }: Routed): string {
-  const located = locateAddress(spec)
-  if (located === undefined || located.isBroker) return ''
-  if (attempts.at(-1)?.outcome === 'TIMED_OUT') return timedOutRoute
-  const url = URL.parse(Buffer.from(spec.subarray(located.from, located.until)).toString())
-  const segments = url?.pathname.split('/') ?? []
-  return segments.map((segment) => (/\d/.test(segment) ? '*' : segment)).join('/')
 }
 
 /** The path begins at a URL's third slash. It is left out, since it may differ for every task. */

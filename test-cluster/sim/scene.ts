@@ -210,7 +210,7 @@ export class Scene {
     let inFlight = 0
     const start: Executor['start'] = (started, done) => {
       const { taskId, attempt, token, scheduledMs, timeoutMs, webhook } = started
-      const url = webhook?.url ?? ''
+      const url = webhook?.url ?? `broker://${started.message?.connection}/${taskId}`
       const host = url.split('/')[2] ?? ''
       const pool = pools.get(host) ?? { max: 0, busy: 0, waiting: [] }
       pools.set(host, pool)

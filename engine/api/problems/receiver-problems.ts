@@ -36,7 +36,7 @@ export function findFailingReceivers(namespace: string, { survey }: ProblemInput
       .reduce(laterSample, undefined)
     const seen = { target: host, error: lastError, response: '', atMs: lastFailureMs }
     const words = () => ({
-      title: `${host} ${trouble}`,
+      title: `${host} ${trouble}${formatRoutes(stats.failingRoutes ?? [])}`,
       detail: joinSentences(
         count > 0 && `${formatCount(count, 'task waits', 'tasks wait')}.`,
         failureCount > 0 &&
@@ -67,6 +67,15 @@ export function findFailingReceivers(namespace: string, { survey }: ProblemInput
       },
     ]
   })
+}
+
+const routesShownMax = 3
+
+function formatRoutes(routes: readonly string[]): string {
+  const names = [...new Set(routes)].sort()
+  if (names.every((name) => name === '/')) return ''
+  const more = names.length > routesShownMax ? ` and ${names.length - routesShownMax} more` : ''
+  return ` at ${names.slice(0, routesShownMax).join(', ')}${more}`
 }
 
 /** Finds disabled URLs in all namespaces, and reports one problem per namespace and host. */

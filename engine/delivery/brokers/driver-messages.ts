@@ -3,6 +3,7 @@
 
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
 import type { FailureKind } from '#machine'
+import type { PartitionLeaders } from '../partitions.ts'
 import type { PackedCalls } from './packed-calls.ts'
 import {
   messageOf,
@@ -22,7 +23,10 @@ export interface DriverThreadData {
 export interface OpenRequest {
   readonly type: 'open'
   readonly publisher: number
-  readonly options: Omit<PublisherOptions, 'isRefused' | 'onLost' | 'onLeaving' | 'onBlocked'>
+  readonly options: Omit<
+    PublisherOptions,
+    'isRefused' | 'onLost' | 'onLeaving' | 'onBlocked' | 'onLeaders'
+  >
   readonly allowNetworks: readonly string[]
 }
 
@@ -36,6 +40,7 @@ export type PublisherEvent = { readonly publisher: number } & (
   /** The publisher could not be opened, or has lost its connection. */
   | { readonly type: 'lost'; readonly error: PostedError }
   | { readonly type: 'leaving' }
+  | { readonly type: 'leaders'; readonly topic: string; readonly leaders: PartitionLeaders }
   | { readonly type: 'blocked'; readonly reason: string | undefined }
   | { readonly type: 'confirmed'; readonly call: number; readonly receipt: Receipt }
   | { readonly type: 'failed'; readonly call: number; readonly error: PostedError }

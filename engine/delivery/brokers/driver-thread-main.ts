@@ -61,6 +61,7 @@ async function open(driver: Driver, request: OpenRequest): Promise<void> {
       isRefused: (address) => guard.refuses(address),
       onLost,
       onLeaving: () => emit({ type: 'leaving', publisher }),
+      onLeaders: (topic, leaders) => emit({ type: 'leaders', publisher, topic, leaders }),
       onBlocked: (reason) => emit({ type: 'blocked', publisher, reason }),
     }
     const opened = await logins.open(driver, options, request.allowNetworks)

@@ -199,6 +199,8 @@ class PublisherProxy implements Publisher {
         return this.takeCall(event.call)?.reject(fromPostedError(event.error))
       case 'leaving':
         return this.listener.onLeaving()
+      case 'leaders':
+        return this.listener.onLeaders?.(event.topic, event.leaders)
       case 'blocked':
         return this.listener.onBlocked(event.reason)
       case 'lost':

@@ -2,6 +2,7 @@
 // leaders of the partitions. A broker is named by its place, which is `host:port`.
 
 import { systemClock } from '#base/clock'
+import type { PartitionLeaders } from '../partitions.ts'
 import { ignore } from './driver-support.ts'
 import { type Answer, KafkaConnection, type KafkaLibrary } from './kafka-connection.ts'
 import { lookUpErrorCode, toOpenError, toRefusal } from './kafka-errors.ts'
@@ -12,15 +13,12 @@ const askNextAfterMs = 250
 /** Older leaders are still used, but fetched again, so that added partitions are noticed. */
 const leadersAgeMsMax = 5_000
 
-/** The place of each partition's leader, or undefined for a partition that has none. */
-export type Leaders = readonly (string | undefined)[]
-
 export class KafkaCluster {
   readonly #library: KafkaLibrary
   readonly #options: PublisherOptions
   readonly #connections = new Map<string, KafkaConnection>()
-  readonly #topics = new Map<string, { readonly leaders: Leaders; askedAtMs: number }>()
-  readonly #fetches = new Map<string, Promise<Leaders>>()
+  readonly #topics = new Map<string, { readonly leaders: PartitionLeaders; askedAtMs: number }>()
+  readonly #fetches = new Map<string, Promise<PartitionLeaders>>()
   /** The advertised brokers, or the configured address until that has named them. */
   #places: readonly string[]
   #lastAnswered = ''
@@ -90,7 +88,7 @@ export class KafkaCluster {
   }
 
   /** Returns the last known leaders of a topic, without waiting for any broker. */
-  leadersOf(topic: string): Leaders | undefined {
+  leadersOf(topic: string): PartitionLeaders | undefined {
     const known = this.#topics.get(topic)
     const nowMs = systemClock.monotonicMs()
     if (known !== undefined && nowMs > known.askedAtMs + leadersAgeMsMax) {
@@ -101,7 +99,7 @@ export class KafkaCluster {
   }
 
   /** Rejects with a PublishError for the messages that have not been sent. */
-  fetchLeaders(topic: string): Promise<Leaders> {
+  fetchLeaders(topic: string): Promise<PartitionLeaders> {
     const fetching =
       this.#fetches.get(topic) ??
       this.#askForLeaders(topic).finally(() => this.#fetches.delete(topic))
@@ -124,7 +122,7 @@ export class KafkaCluster {
     }
   }
 
-  async #askForLeaders(topic: string): Promise<Leaders> {
+  async #askForLeaders(topic: string): Promise<PartitionLeaders> {
     const { brokers, topics } = await this.fetchMetadata([topic]).catch((cause: OpenError) => {
       // No broker answers, so the cluster may have moved. A new publisher starts again from the
       // configured addresses.
@@ -142,6 +140,7 @@ export class KafkaCluster {
       .toSorted((a, b) => a.partitionIndex - b.partitionIndex)
       .map(({ leaderId }) => places.get(leaderId))
     this.#topics.set(topic, { leaders, askedAtMs: systemClock.monotonicMs() })
+    this.#options.onLeaders?.(topic, leaders)
     return leaders
   }
 }

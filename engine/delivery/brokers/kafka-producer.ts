@@ -12,6 +12,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { defined } from '#base/assert'
 import { systemClock } from '#base/clock'
+import { choosePartition } from '../partitions.ts'
 import { asBuffer } from './driver-support.ts'
 import type { KafkaCluster } from './kafka-cluster.ts'
 import type { KafkaConnection, KafkaLibrary } from './kafka-connection.ts'
@@ -134,7 +135,7 @@ export class KafkaProducer {
     }
     // Partition as the Java client does, so that equal keys from Java producers land in the same
     // partition and can be joined.
-    const index = (this.#library.murmur2(key) & 0x7fff_ffff) % leaders.length
+    const index = choosePartition(key, leaders.length)
     if (sendByMs < (this.#throttledUntilMs.get(leaders[index]) ?? 0)) throw createThrottledError()
     if (this.#admit(leaders[index], 1) === 0) throw createCrowdedError()
     const name = formatPartition({ topic, index })

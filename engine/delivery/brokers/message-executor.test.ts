@@ -381,3 +381,17 @@ test("a wait for the node's own driver uses up no attempt, but one for the broke
   assert.equal((await send('loading')).outcome, 'NOT_SENT')
   assert.equal((await send('silent')).outcome, 'FAILED_RETRYABLE')
 })
+
+test("a Kafka message's report has the leaders of its topic, even if it fails", async (t) => {
+  const broker = new ScriptedBroker()
+  const attempt = attemptThrough('a')
+  const message = {
+    ...attempt.message,
+    destination: { type: 'KAFKA', topic: 't', key: '' } as const,
+  }
+  const { report } = run(executorFor(t, { a: broker.settings() }), { ...attempt, message })
+  await until(() => broker.published.length === 1)
+  broker.opened[0]?.options.onLeaders?.('t', ['k:1', undefined])
+  broker.published[0]?.fail(new PublishError('UNSENT', 'no leader'))
+  assert.deepEqual((await report).leaders, ['k:1', undefined])
+})

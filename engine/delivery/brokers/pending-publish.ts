@@ -9,6 +9,7 @@ import { type FailureKind, joinKey } from '#machine'
 import type { AttemptReport, MessageAttempt, RunningAttempt } from '../attempt.ts'
 import { mayBeSent } from '../lease-deadline.ts'
 import { formatInstant, isReservedHeader } from '../webhook/request-headers.ts'
+import type { PartitionLeaders } from '../partitions.ts'
 import type { OutgoingMessage, PublishOutcome, Receipt } from './publisher.ts'
 import { SendGate } from './send-gate.ts'
 
@@ -21,6 +22,8 @@ type Done = (report: AttemptReport) => void
 
 /** The queue that holds a message until it is reported. */
 export interface Holder {
+  /** The last known leaders of each Kafka topic. */
+  readonly leaders: ReadonlyMap<string, PartitionLeaders>
   /**
    * Called once, when the attempt is reported. The queue must then stop publishing or awaiting the
    * message.
@@ -244,6 +247,9 @@ export class PendingPublish implements RunningAttempt {
     }
     if (backoffMs !== undefined) report.backoffMs = backoffMs
     if (isUnconfirmed) report.isUnconfirmed = true
+    const { destination } = this.message
+    const leaders = destination.type === 'KAFKA' && this.holder?.leaders.get(destination.topic)
+    if (leaders) report.leaders = leaders
     const contentType = response.length > 0 ? 'application/json' : ''
     if (kind !== 'NONE' || contentType !== '') {
       report.details = { kind, errorType: '', contentType, truncated: false }

@@ -7,7 +7,9 @@
 //   BROKER-6. A publisher that let a deadline pass, or has no connection, gets no further messages.
 
 import type { Clock } from '#base/clock'
+import { setBounded } from '#engine/kernel/caches'
 import type { FailureKind } from '#machine'
+import type { PartitionLeaders } from '../partitions.ts'
 import { type EndpointSource, hasMoved, openFirst } from './endpoints.ts'
 import type { Holder, PendingPublish } from './pending-publish.ts'
 import {
@@ -35,6 +37,8 @@ export const publishQueueLimits = {
   idleMs: 60_000,
   /** The host of a publisher that is in use is resolved again after this long. */
   resolveMs: 60_000,
+  /** The leaders of this many Kafka topics are remembered. */
+  topicsMax: 4_096,
 } as const
 
 /** The settings of a connection. They are immutable, so a changed connection gets a new object. */
@@ -68,6 +72,7 @@ let lastQueueId = 0
 
 export class PublishQueue implements Holder {
   readonly settings: PublishQueueSettings
+  readonly leaders: Map<string, PartitionLeaders> = new Map()
   private readonly id = ++lastQueueId
   private readonly clock: Clock
   private readonly waiting = new Set<PendingPublish>()
@@ -224,6 +229,8 @@ export class PublishQueue implements Holder {
         if (opened.window !== undefined) this.handleLostPublisher(opened.window, error)
       },
       onLeaving: () => this.replaceWindow(opened.window),
+      onLeaders: (topic, leaders) =>
+        setBounded(this.leaders, topic, leaders, publishQueueLimits.topicsMax),
       onBlocked: (reason) => {
         opened.blocked = reason
         if (opened.window === undefined) return

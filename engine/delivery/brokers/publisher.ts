@@ -11,6 +11,7 @@
 
 import type { FailureKind } from '#machine'
 import type { MessageDestination } from '../attempt.ts'
+import type { PartitionLeaders } from '../partitions.ts'
 import type { BrokerCredential } from './broker-login.ts'
 import type { SendGate } from './send-gate.ts'
 
@@ -57,6 +58,8 @@ export interface PublisherOptions {
    * when it resumes.
    */
   readonly onBlocked: (reason: string | undefined) => void
+  /** Called whenever Kafka has named the leaders of a topic. */
+  readonly onLeaders?: (topic: string, leaders: PartitionLeaders) => void
 }
 
 export interface OutgoingMessage {

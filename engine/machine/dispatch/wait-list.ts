@@ -23,7 +23,7 @@ export interface BreakerWaitList {
   readonly type: 'host' | 'throttle'
   readonly queue: string
   readonly breaker: string
-  /** A route of the host that may be hanging. Its tasks wait apart from the others. */
+  /** A route of the host that is failing or slow. Its tasks wait apart from the others. */
   readonly route?: string
 }
 

@@ -14,7 +14,7 @@ export function addAliases(
   }
   const host = node.host.stats()
   const sent = node.transport.traffic()
-  const open = node.shards.limits.hostBreakers.openHosts().length
+  const open = node.shards.limits.countOpenBreakers()
   alias('attempts_taken', node.shards.stealer.takenCount)
   alias('calls_refused', refused)
   // Version 0.1.0 called a host "shut" while its circuit breaker was open.

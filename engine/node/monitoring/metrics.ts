@@ -121,7 +121,7 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
   page.gauge(
     'schedd_circuit_breakers_open',
     'Receiver hosts whose circuit breaker is open',
-    shards.limits.hostBreakers.openHosts().length,
+    shards.limits.countOpenBreakers(),
   )
 }
 

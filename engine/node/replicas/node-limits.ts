@@ -43,6 +43,7 @@ export class NodeLimits {
       clock: options.clock,
       limits: () => options.config.webhook,
       settingOf: (host) => this.view.connectionsOf(host),
+      isTroubleLocal: (host) => this.hostBreakers.isTroubleLocal(host, options.clock.monotonicMs()),
     })
     this.hostBreakers = new CircuitBreakers({
       poolOf: (host) => this.connections.poolOf(host),
@@ -53,6 +54,10 @@ export class NodeLimits {
         return options.config.webhook.connectionsPerOrigin
       },
     })
+  }
+
+  countOpenBreakers(): number {
+    return this.hostBreakers.openHosts(this.#options.clock.monotonicMs()).length
   }
 
   createShardLimits(
@@ -96,6 +101,7 @@ export class NodeLimits {
         ...options,
         breakers: this.hostBreakers,
         turns: this.#hostTurns,
+        findLeaders: (host, topic) => this.connections.leadersOf(host, topic),
       }),
       keys: new ResourceQueues({ ...options, breakers: this.#keyBreakers, of: concurrencyKeys }),
     }
@@ -115,7 +121,7 @@ export class NodeLimits {
       limitWaitOf: (key) => limits.permits?.findWait(limits.waiting.find(key)?.line),
       limitWaits: (queue) => limits.permits?.listWaits(queue) ?? [],
       connectionsAt: (host) => this.connections.describeUse(host),
-      hostReasonAt: (host) => hosts.reasonAt(host),
+      hostReasonAt: (host, route) => hosts.reasonAt(host, route),
       receiversOf: (name) =>
         hosts.listReceivers(replica.machine, name, this.#options.clock.wallMs()),
       hostDelaysOf: (queue) =>

@@ -296,7 +296,8 @@ function findBlockedHosts(
   for (const waitList of machine.waitLists()) {
     if (found.size >= conditionLimits.blockedQueuesMax) break
     const list = parseWaitList(waitList)
-    if (list.type !== 'host' || reasons.hostReasonAt(list.breaker) !== 'SILENT') continue
+    if (list.type !== 'host' || reasons.hostReasonAt(list.breaker, list.route) !== 'SILENT')
+      continue
     const { queue } = list
     if (found.has(queue) || !isWatched(queue)) continue
     const delay = reasons.hostDelaysOf(queue).find(({ reason }) => reason === 'SILENT')

@@ -32,7 +32,7 @@ export interface WaitReasons {
   /** Returns the wall-clock time until which `namespace/queue/key` is throttled, or 0. */
   readonly throttledUntilMs: (key: string) => number
   /** Returns why tasks wait for `namespace/host`. */
-  readonly hostReasonAt: (host: string) => HostWait['reason']
+  readonly hostReasonAt: (host: string, route?: string) => HostWait['reason']
   /** Returns this node's use of connections to `namespace/host`. */
   readonly connectionsAt?: (host: string) => ConnectionUse | undefined
   /** Returns the hosts that tasks of `namespace/queue` wait for. */
@@ -75,7 +75,7 @@ export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason
     case 'throttle':
       return 'KEY_THROTTLED'
     case 'host':
-      return hostReasons[reasons.hostReasonAt(list.breaker)]
+      return hostReasons[reasons.hostReasonAt(list.breaker, list.route)]
     case 'pause': {
       if (list.scope === clusterScope) return 'CLUSTER_PAUSED'
       const what = classifyScope(list.scope)

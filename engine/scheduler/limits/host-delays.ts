@@ -23,11 +23,14 @@ export const hostDelaysMax = 20
  * tasks comes first.
  */
 export function mergeHostDelays(delays: readonly HostDelay[]): HostDelay[] {
+  // A failing route must not be hidden by the healthy ones, which are merely busy.
+  const rank = ({ reason, nextTryMs }: HostDelay): number =>
+    reason === 'BUSY' ? Infinity : nextTryMs
   const byHost = new Map<string, HostDelay>()
   for (const delay of delays) {
     const known = byHost.get(delay.host)
     const waiting = delay.waiting + (known?.waiting ?? 0)
-    const first = known === undefined || delay.nextTryMs < known.nextTryMs ? delay : known
+    const first = known === undefined || rank(delay) < rank(known) ? delay : known
     byHost.set(delay.host, { ...first, waiting })
   }
   const all = [...byHost.values()]

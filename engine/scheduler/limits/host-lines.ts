@@ -42,10 +42,11 @@ export class HostLines {
     for (const place of this.#places.values()) this.#leave(place)
   }
 
-  /** Makes a wait list known to the other shards. `target` names the host or route. */
+  /** Makes a wait list known to the other shards. `target` names its current bottleneck. */
   join(waitList: string, target: string): Place {
     const known = this.#places.get(waitList)
-    if (known !== undefined) return known
+    if (known?.target === target) return known
+    if (known !== undefined) this.#leave(known)
     const turns = this.#turns.get(target) ?? new LaneTurns()
     const place = { target, turns, line: { shard: this.#shard, waitList, sinceMs: new Map() } }
     turns.lines.add(place.line)

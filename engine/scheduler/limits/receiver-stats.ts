@@ -35,6 +35,8 @@ export interface ReceiverStats {
   readonly nextProbeMs: number
   /** The highest connection limit among the nodes. It is 0 or absent if unknown. */
   readonly connectionsMax?: number
+  /** The routes that are held back. It is empty or absent if the whole host is, or nothing. */
+  readonly failingRoutes?: readonly string[]
 }
 
 export function emptyReceiverStats(host: string): ReceiverStats {
@@ -114,6 +116,7 @@ export function joinReceivers(parts: readonly ReceiverStats[]): ReceiverStats[] 
       failureCount: a.failureCount + b.failureCount,
       waitingCount: a.waitingCount + b.waitingCount,
       connectionsMax: Math.max(a.connectionsMax ?? 0, b.connectionsMax ?? 0),
+      failingRoutes: [...new Set([...(a.failingRoutes ?? []), ...(b.failingRoutes ?? [])])],
       lastSuccessMs: Math.max(a.lastSuccessMs, b.lastSuccessMs),
       reason: reasonOrder.indexOf(a.reason) > reasonOrder.indexOf(b.reason) ? a.reason : b.reason,
       openSinceMs: earliest(a.openSinceMs, b.openSinceMs),

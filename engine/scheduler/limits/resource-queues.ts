@@ -9,19 +9,23 @@
 //       counts against the host.
 //   LIMIT-13. A throttling response also throttles the concurrency key, on all hosts.
 //   LIMIT-15. A task with a fairness key never overtakes tasks of its queue that wait for its host.
-//   LIMIT-31. An attempt that has succeeded on this node makes room at its host at once, before its
+//   LIMIT-31. A prompt success on this node makes room at its host at once, before its
 //       result is committed. Otherwise slow commits would leave the host's connections idle.
 
 import { SlotMap } from '#base/slot-map'
 import type {
+  AttemptEnd,
   CircuitBreakers,
   HostPermit,
   HostSignal,
   HostWait,
 } from '#engine/delivery/circuit-breaker'
-import { toHostSignal } from '#engine/delivery/host-of'
+import { hasFailedToConnect, toHostSignal } from '#engine/delivery/host-of'
+import type { PartitionLeaders } from '#engine/delivery/partitions'
+import { routeLimits } from '#engine/delivery/suspect-routes'
+import { describeRoute, listTaskRoutes, type TaskRoutes } from '#engine/delivery/task-routes'
 import { setBounded } from '#engine/kernel/caches'
-import { hostOfTask, routeOfTask, timedOutRoute } from '#engine/shard/task-host'
+import { hostOfTask } from '#engine/shard/task-host'
 import {
   type AttemptRecord,
   type BreakerWaitList,
@@ -87,10 +91,14 @@ const quickMoveWeight = 8
 const answersPerWeight = 128
 /** The pause after a step that moved tasks of a fast host. An attempt that ends cuts it short. */
 const quickRestMs = 20
-/** The most tasks that a step releases only in order to look for another route among them. */
-const searchedPerStepMax = 128
+/** The most tasks that a step releases from a wait list because they now belong on another. */
+const refiledPerStepMax = 128
+/** Limits that wear off with time are checked this often. */
+const recheckMs = 1_000
 
 const cachedListsMax = 256
+
+type FindLeaders = (host: string, topic: string) => PartitionLeaders | undefined
 
 interface Permit {
   readonly key: string
@@ -109,8 +117,7 @@ export class ResourceQueues {
   readonly receivers: ReceiverTracker = new ReceiverTracker()
   private readonly turns: HostTurns
   private lines: HostLines | undefined
-  /** The wait lists of routes that are or were suspect. */
-  private readonly routeLists = new Map<string, BreakerWaitList>()
+  private readonly findLeaders: FindLeaders | undefined
   /** The cost of a move while a new leader sorts its backlog, and otherwise undefined. */
   private sortingCost: number | undefined
   /** Whether a wait list must be looked at again soon, even if no attempt ends. */
@@ -131,7 +138,9 @@ export class ResourceQueues {
     readonly of?: LimitedResource
     /** The turns that the node's shards share. By default the shard has its own. */
     readonly turns?: HostTurns
+    readonly findLeaders?: FindLeaders
   }) {
+    this.findLeaders = options.findLeaders
     this.turns = options.turns ?? new Map()
     this.of = options.of ?? hosts
     this.breakers = options.breakers
@@ -150,9 +159,6 @@ export class ResourceQueues {
    */
   begin(machine: Machine, sortedMax?: number): void {
     this.lines?.begin()
-    for (const list of this.routeLists.keys()) {
-      if (machine.heldCount(list) === 0) this.routeLists.delete(list)
-    }
     this.sortingCost = sortedMax === undefined ? undefined : hostMovesPerStepMax / sortedMax
     this.isUnfinished = false
     this.moved = 0
@@ -166,13 +172,10 @@ export class ResourceQueues {
       if (machine.leaseTokenOf(task) === token) {
         // The receiver has responded and continues asynchronously (LIMIT-12).
         this.breakers.leave(permit, 'ANSWERED', nowMs)
-        if (this.hasSuspects(permit.host))
-          this.recordRoute(permit, machine.readTask(key), token, 'ANSWERED')
         continue
       }
       const record = machine.readTask(key)
       const attempt = record?.attempts.findLast((one) => one.token === token)
-      const retryAfterMs = attempt?.details?.retryAfterMs
       // A snoozed attempt leaves no record, but the host did respond.
       const hasAnswered = attempt === undefined && record !== undefined && isSnoozed(record)
       const signal = hasAnswered ? 'ANSWERED' : this.of.signalOf(attempt)
@@ -180,9 +183,8 @@ export class ResourceQueues {
       // a failure would open the breaker of a healthy host, and delay all of its tasks.
       const isReplacedRun = record?.origin !== undefined && record.extra?.isReplaced === true
       const wasAborted = isReplacedRun && signal === 'SILENT'
-      this.breakers.leave(permit, wasAborted ? 'NONE' : signal, nowMs, retryAfterMs)
-      const concernsRoute = attempt?.outcome === 'TIMED_OUT' || this.hasSuspects(permit.host)
-      if (concernsRoute && !wasAborted) this.recordRoute(permit, record, token, signal)
+      const end = record && attempt && this.describeEnd(permit.host, record, attempt, signal)
+      this.breakers.leave(permit, wasAborted ? 'NONE' : signal, nowMs, end)
     }
     if (ended.length > 0) this.onRoom()
   }
@@ -190,28 +192,42 @@ export class ResourceQueues {
   /** Makes room for another attempt, because this one has succeeded (LIMIT-31). */
   noteSuccess(key: string, token: number): void {
     const leased = this.leased.get(key)
-    if (leased?.token === token) this.breakers.free(leased.permit)
+    const permit = leased?.token === token ? leased.permit : undefined
+    // A slow route would take its connections back before it is known to be slow (LIMIT-32).
+    if (permit && this.monotonicMs() - permit.atMs < routeLimits.slowMs) this.breakers.free(permit)
   }
 
   private hasSuspects(host: string): boolean {
     return this.breakers.suspectsOf(host) !== undefined
   }
 
-  private recordRoute(
-    permit: HostPermit,
-    task: TaskRecord | undefined,
-    token: number,
+  /** Returns undefined for a prompt response from a healthy host, which needs no details. */
+  private describeEnd(
+    host: string,
+    task: TaskRecord,
+    attempt: AttemptRecord,
     signal: HostSignal,
-  ): void {
-    if (task === undefined) return
-    // The attempt belongs to the route that its task had before it.
-    const attempts = task.attempts.filter((one) => one.token !== token)
-    const route = routeOfTask({ definition: task.definition, attempts })
-    this.breakers.recordRoute(permit, route, signal, this.monotonicMs())
-    // The retry will probably hang too, and must not get all connections for being on a new route.
-    if (signal === 'SILENT' && route !== timedOutRoute && routeOfTask(task) === timedOutRoute) {
-      this.breakers.recordRoute(permit, timedOutRoute, signal, this.monotonicMs())
-    }
+  ): AttemptEnd | undefined {
+    const tookMs = attempt.endedAtMs - attempt.startedAtMs
+    if (signal === 'ANSWERED' && tookMs < routeLimits.slowMs && !this.hasSuspects(host))
+      return undefined
+    const retryAfterMs = attempt.details?.retryAfterMs ?? 0
+    if (this.of !== hosts) return { retryAfterMs }
+    // The attempt belongs to the routes that its task had before it.
+    const attempts = task.attempts.filter((one) => one !== attempt)
+    const routes = this.listRoutes({ ...task, attempts }, host)
+    // A broker connection can have many servers, of which only this destination's may be down.
+    if (hasFailedToConnect(attempt) && !routes.isBroker) return { retryAfterMs }
+    return { retryAfterMs, routes, tookMs, isTimeout: attempt.outcome === 'TIMED_OUT' }
+  }
+
+  private listRoutes(task: TaskRecord, host: string): TaskRoutes {
+    return listTaskRoutes(task, (topic) => this.findLeaders?.(host, topic))
+  }
+
+  /** Returns the suspect route that the task obeys, or ''. */
+  private findRoute(task: TaskRecord, host: string): string {
+    return this.breakers.suspectsOf(host)?.find(this.listRoutes(task, host)) ?? ''
   }
 
   /** Releases all permits when the leadership ends. The next leader counts from zero. */
@@ -257,20 +273,19 @@ export class ResourceQueues {
   /** Returns the list on which the task must wait for its host, or undefined if it may start. */
   private findWaitList(task: TaskRecord, host: string, ready: Machine): string | undefined {
     const nowMs = this.monotonicMs()
-    const suspects = this.breakers.suspectsOf(host)
-    const route = suspects === undefined ? '' : routeOfTask(task)
-    const suspect = suspects?.find(route) === undefined ? '' : route
-    const waitList = this.waitListOf(task, host, suspect)
-    const target = host + suspect
+    const route = this.findRoute(task, host)
+    const waitList = this.waitListOf(task, host, route)
+    const target = this.breakers.findBottleneck(host, nowMs, route)
     let room = this.breakers.roomAt(host, nowMs, route)
     // Free capacity is reserved for tasks that have waited.
     if (room >= 1 && !ready.wasReleased(task.key)) {
-      room -= ready.releasedCount(waitList) + this.countAheadOnRoutes(waitList, ready)
+      room -= ready.releasedCount(waitList)
       room -= this.lines?.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
     }
     const hasRoom = room >= 1
     if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
-    const weight = this.computeMoveCost(host, nowMs)
+    // A blocked route will not have room soon, however fast the rest of its host is.
+    const weight = target === host ? this.computeMoveCost(host, nowMs) : 1
     const isQuick = weight >= quickMoveWeight
     this.metQuick ||= isQuick
     this.moved += isQuick ? weight : (this.sortingCost ?? weight)
@@ -285,32 +300,31 @@ export class ResourceQueues {
       const list = this.parseOwnWaitList(waitList)
       if (list === undefined) continue
       const { breaker: host, route = '' } = list
-      if (route !== '') this.routeLists.set(waitList, list)
-      // Only reading the tasks shows whether one has a route that could probe the host. Those of
-      // suspect routes then move to their own lists.
-      const isSearch = route === '' && this.breakers.awaitsNewRoute(host)
-      const free = isSearch ? searchedPerStepMax : this.breakers.roomAt(host, nowMs, route)
-      const reserved = machine.releasedCount(waitList) + this.countAheadOnRoutes(waitList, machine)
-      const room = Math.min(free - reserved, limit)
-      const hasLeftRoom = this.lines?.release(waitList, host + route, room, nowMs) === true
-      this.isUnfinished ||= hasLeftRoom || (room >= 1 && this.hasSuspects(host))
+      const suspects = this.breakers.suspectsOf(host)
+      suspects?.noteWaiting(route, nowMs)
+      if (suspects !== undefined) this.refile(machine, waitList, list)
+      const free = this.breakers.roomAt(host, nowMs, route)
+      const room = Math.min(free - machine.releasedCount(waitList), limit)
+      const target = this.breakers.findBottleneck(host, nowMs, route)
+      const hasLeftRoom = this.lines?.release(waitList, target, room, nowMs) === true
+      this.isUnfinished ||= hasLeftRoom || (room >= 1 && suspects !== undefined)
     }
   }
 
   /**
-   * Counts the tasks that were set aside from a host's main wait list and could start now. They go
-   * first, or newer tasks would overtake the backlog of a route that has recovered.
+   * Releases the first tasks of a wait list as long as they obey another route, so that they move
+   * to its list. A backlog that waited before its route failed would block the tasks behind it.
    */
-  private countAheadOnRoutes(mainList: string, machine: Machine): number {
-    if (this.routeLists.size === 0) return 0
-    let count = 0
-    for (const [waitList, list] of this.routeLists) {
-      if (!waitList.startsWith(mainList) || waitListKey({ ...list, route: '' }) !== mainList)
-        continue
-      const waiting = machine.heldCount(waitList) + machine.releasedCount(waitList)
-      count += Math.min(waiting, this.breakers.roomAt(list.breaker, this.monotonicMs(), list.route))
+  private refile(machine: Machine, waitList: string, list: BreakerWaitList): void {
+    const { breaker: host, route = '' } = list
+    for (const lane of machine.lanesInUse(waitList).slice()) {
+      for (let count = machine.releasedCount(waitList); count < refiledPerStepMax; count += 1) {
+        const task = machine.peekLane(lane, waitList)
+        if (task === undefined || this.findRoute(task, host) === route) break
+        machine.releaseHeld(waitList, 1, lane)
+        this.isUnfinished = true
+      }
     }
-    return count
   }
 
   /**
@@ -340,7 +354,7 @@ export class ResourceQueues {
   private acquire(task: TaskRecord): void {
     const host = this.hostOf(task)
     if (host === '') return
-    const route = this.hasSuspects(host) ? routeOfTask(task) : ''
+    const route = this.findRoute(task, host)
     const permit = this.breakers.enter(host, this.monotonicMs(), route)
     if (permit !== undefined)
       this.planned.set(task.key, { key: task.key, permit, task: task.number })
@@ -373,8 +387,8 @@ export class ResourceQueues {
   }
 
   /** Returns why tasks wait for a host. */
-  reasonAt(host: string): HostWait['reason'] {
-    return this.breakers.explainWait(host, this.monotonicMs())?.reason ?? 'BUSY'
+  reasonAt(host: string, route?: string): HostWait['reason'] {
+    return this.breakers.explainWait(host, this.monotonicMs(), route)?.reason ?? 'BUSY'
   }
 
   /**
@@ -382,9 +396,9 @@ export class ResourceQueues {
    * closed, and undefined if the wait list is not a host's.
    */
   describeOpenBreaker(waitList: string): string | undefined {
-    const host = this.parseOwnWaitList(waitList)?.breaker
+    const { breaker: host, route } = this.parseOwnWaitList(waitList) ?? {}
     if (host === undefined) return undefined
-    const reason = this.breakers.openReason(host)
+    const reason = this.breakers.openReason(host, route)
     if (reason === undefined) return ''
     return `${idOf(host)}, which ${reason === 'SILENT' ? 'did not answer' : 'had asked for less'}`
   }
@@ -416,14 +430,17 @@ export class ResourceQueues {
         { ...emptyReceiverStats(idOf(list.breaker)), waitingCount: machine.heldCount(waitList) },
       ]
     })
-    const open = new Map(this.breakers.openHosts().map(({ host, wait }) => [host, wait]))
+    const open = new Map(this.breakers.openHosts(nowMs).map(({ host, wait }) => [host, wait]))
     const toWallMs = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))
     return joinReceivers([...this.receivers.listStats(namespace, wallMs), ...waitedFor]).map(
       (stats) => {
         const host = joinKey(namespace, stats.host)
-        const wait = open.get(host) ?? this.breakers.explainWait(host, nowMs)
+        const failing = this.breakers.listFailingRoutes(host, nowMs)
+        const waits = [...failing, ''].map((route) => this.breakers.explainWait(host, nowMs, route))
+        const wait = open.get(host) ?? waits.find((one) => one !== undefined)
+        const failingRoutes = failing.map(describeRoute).filter((route) => route !== '')
         const [openSinceMs, nextProbeMs] = [toWallMs(wait?.sinceMs), toWallMs(wait?.untilMs)]
-        return { ...stats, reason: wait?.reason ?? '', openSinceMs, nextProbeMs }
+        return { ...stats, reason: wait?.reason ?? '', openSinceMs, nextProbeMs, failingRoutes }
       },
     )
   }
@@ -438,8 +455,10 @@ export class ResourceQueues {
     for (const waitList of machine.waitLists()) {
       const list = this.parseOwnWaitList(waitList)
       if (list === undefined) continue
-      const untilMs = this.breakers.explainWait(list.breaker, nowMs, list.route)?.untilMs ?? 0
+      const { reason, untilMs = 0 } =
+        this.breakers.explainWait(list.breaker, nowMs, list.route) ?? {}
       if (untilMs > nowMs) inMs = Math.min(inMs, untilMs - nowMs)
+      else if (reason === 'THROTTLED' || list.route !== undefined) inMs = Math.min(inMs, recheckMs)
     }
     return inMs
   }

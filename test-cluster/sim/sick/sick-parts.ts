@@ -1,7 +1,8 @@
 // The table of the parts that can be sick (SICK-1). To cover another kind, add a row.
 
 import assert from 'node:assert/strict'
-import { connectionRefused, webhookTo } from '../scene.ts'
+import { publishQueueLimits } from '#engine/delivery/brokers/publish-queue'
+import { connectionRefused, type SceneAnswer, type SceneTask, webhookTo } from '../scene.ts'
 import type { VirtualMachine } from '../virtual-machine.ts'
 import { countLed, type SickPart, type SickRun } from './sick-run.ts'
 
@@ -34,6 +35,34 @@ export const sickParts: Readonly<Record<string, SickPart>> = {
     run.answer = (url) => (url.includes('down.example') ? connectionRefused : undefined)
     await run.scene.createTasks('down', 60, webhookTo('down'))
     return { problem: /^(?!.*node \d).*down\.example/, aside: [] }
+  },
+  'a route fails': async (run) => {
+    const failure = run.prng.pick<SceneAnswer>([
+      { outcome: 'THROTTLED', status: 502 },
+      { manner: 'losesAnswer' },
+    ])
+    run.answer = (url) => (url.includes('/search/') ? failure : undefined)
+    await run.scene.createTasks('search', 300, (at) => webhookTo('app', `search/${at}`))
+    return { problem: /app\.example [^;]* at \/search\/\*/, aside: [] }
+  },
+  'a partition fails': async (run) => {
+    const failure = run.prng.pick<SceneAnswer>([
+      { ...connectionRefused, delayMs: publishQueueLimits.openTimeoutMs },
+      { manner: 'losesAnswer' },
+    ])
+    const leaders = ['a:9092', 'b:9092']
+    run.answer = (url) =>
+      url.startsWith('broker:') ? { ...(url.includes('sick') && failure), leaders } : undefined
+    await run.scene.call('CreateConnection', {
+      connection: { connectionId: 'bus', kind: 'CONNECTION_KIND_KAFKA', addresses: leaders },
+    })
+    const withKey = (key: string): SceneTask => ({
+      target: { queue: { connection: 'bus', kafka: { topic: 'orders', key } } },
+    })
+    // These keys belong to the first and to the second partition.
+    await run.scene.createTasks('sick', 400, withKey('foobar'))
+    await run.expectTasks('message', 30, 30_000, withKey('abc'))
+    return { problem: /bus [^;]* at partition 0 of topic orders/, aside: [] }
   },
   'a disk crawls': ({ victim, prng, scene }) => {
     victim.disk.slowness = prng.pick([200, 1_000])

@@ -1,0 +1,126 @@
+// Makes a route or a Kafka broker sick, in virtual time, and leaves it so (LIMIT-30, LIMIT-32). A
+// failure means that the rest of its host is late, that the problem list does not name it, or that
+// it stays held back after it has recovered.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import { createPrng } from '#base/prng'
+import { choosePartition } from '#engine/delivery/partitions'
+import { toTimestamp } from '#engine/kernel/wire-time'
+import { listSeeds } from '#seeds'
+import {
+  connectionRefused,
+  playScene,
+  type Scene,
+  type SceneAnswer,
+  type SceneTask,
+  webhookTo,
+} from '../sim/scene.ts'
+
+const badGateway: SceneAnswer = { outcome: 'THROTTLED', status: 502 }
+const failures: Record<string, (nowMs: number) => SceneAnswer> = {
+  'answers 502': () => badGateway,
+  'asks for a pause': () => ({ outcome: 'THROTTLED', status: 429, retryAfterMs: 20_000 }),
+  refuses: () => connectionRefused,
+  resets: () => ({ manner: 'losesAnswer' }),
+  hangs: () => ({ manner: 'hangs' }),
+  flaps: (nowMs) => (nowMs % 9_000 < 7_000 ? { manner: 'hangs' } : { delayMs: 1_000 }),
+  crawls: () => ({ delayMs: 20_000 }),
+}
+
+const toWord = (at: number): string =>
+  `${at}`.replaceAll(/\d/g, (digit) => 'abcdefghij'.charAt(+digit))
+const sickPaths: readonly ((at: number) => string)[] = [
+  () => 'api/sick',
+  (at) => `api/sick/${at}`,
+  (at) => `sick/${toWord(at)}`,
+  (at) => `sick-${toWord(at % 3)}`,
+]
+
+const leaders = ['a:9092', 'b:9092', 'sick:9092', 'a:9092', 'b:9092', 'sick:9092']
+const keys = Array.from({ length: 60 }, (_, at) => `key-${at}`)
+
+function messageTo(isSick: boolean, at: number): SceneTask {
+  const some = keys.filter((key) => isSick === (choosePartition(Buffer.from(key), 3) === 2))
+  const kafka = { topic: 'orders', key: some[at % some.length] ?? '' }
+  return { target: { queue: { connection: 'bus', kafka } } }
+}
+
+async function play(part: string, failure: string, seed: number): Promise<void> {
+  const prng = createPrng(seed)
+  const [nodes, pathOf, spacingMs] = [
+    prng.pick([1, 3]),
+    prng.pick(sickPaths),
+    prng.pick([0, 0, 150]),
+  ]
+  const targetOf = (isSick: boolean, at: number): SceneTask =>
+    part === 'route'
+      ? webhookTo('app', isSick ? pathOf(at) : `api/mail/${at}`)
+      : messageTo(isSick, at)
+  let fail = (): SceneAnswer | undefined => undefined
+  const answer = (url: string): SceneAnswer => ({ ...(url.includes('sick') && fail()), leaders })
+  const timing = { tickMs: 100, electionTicks: 8, heartbeatTicks: 2 }
+  const options = { nodes, shards: 4, timing, webhook: { connectionsPerOrigin: 16 }, answer }
+  await playScene(options, async (scene) => {
+    const create = (name: string, count: number, everyMs: number): Promise<void> =>
+      scene.createTasks(name, count, (at) => ({
+        ...targetOf(name === 'sick', at),
+        scheduleTime: toTimestamp(scene.nowMs + at * everyMs),
+      }))
+    await scene.call('CreateConnection', {
+      connection: {
+        connectionId: 'bus',
+        kind: 'CONNECTION_KIND_KAFKA',
+        addresses: ['a.example:9092'],
+      },
+    })
+    await scene.call('SetHostLimit', {
+      host: 'https://app.example',
+      connections: prng.pick([null, { adaptive: true }]),
+    })
+    fail = () => failures[failure]?.(scene.nowMs)
+    await create('sick', 300, spacingMs)
+    await scene.pass(2)
+    await create('early', 30, 1_200)
+    await scene.pass(45)
+    await create('late', 60, 0)
+    await checkDelays(scene, 'early', 30, 30_000)
+    await checkDelays(scene, 'late', 60, 3_000)
+    if (failure !== 'crawls' && failure !== 'flaps') {
+      const { problems } = await scene.call('ListProblems', {})
+      assert.match(problems.map(({ title }) => title).join('\n'), /(example|bus) .* at .*sick/)
+      const { length } = scene.requests('sick')
+      assert.ok(length <= 150 * nodes, `the sick part got ${length} requests`)
+    }
+    fail = () => undefined
+    await scene.pass(30)
+    assert.equal(new Set(scene.requests('sick').map(({ taskId }) => taskId)).size, 300)
+  })
+}
+
+async function checkDelays(
+  scene: Scene,
+  name: string,
+  count: number,
+  maxMs: number,
+): Promise<void> {
+  for (const { taskId, fromMs, scheduledMs, attempt } of await scene.awaitArrivals(name, count)) {
+    assert.ok(fromMs - scheduledMs <= maxMs, `${taskId} was ${fromMs - scheduledMs} ms late`)
+    assert.equal(attempt, 1)
+  }
+}
+
+const cases = {
+  route: ['answers 502', 'asks for a pause', 'resets', 'hangs', 'flaps', 'crawls'],
+  partition: ['refuses', 'resets', 'hangs', 'crawls'],
+}
+
+for (const seed of listSeeds(1)) {
+  for (const [part, names] of Object.entries(cases)) {
+    for (const [at, failure] of names.entries()) {
+      test(`a ${part} that ${failure} delays no other, with seed ${seed}`, () =>
+        play(part, failure, seed * 10 + at))
+    }
+  }
+}
