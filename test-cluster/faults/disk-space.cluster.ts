@@ -93,7 +93,7 @@ async function fillWithTasks(t: TestContext, { cluster, client }: Fixture): Prom
 
   // With node 2, the cluster can do without the full node (SPACE-8).
   await cluster.restart(2)
-  await retryWhileRefused(refusal, () => client.createTask(later))
+  await retryWhileRefused(refusal, () => client.createTask(later, { deadlineMs: 60_000 }))
   count += 1
 
   // Another program takes the rest of the disk, and the node starts on its reserve.
@@ -133,6 +133,7 @@ async function fillWithTasks(t: TestContext, { cluster, client }: Fixture): Prom
     await eventually(`node ${id} gives the space back`, isFreed, patience)
   }
   await retryWhileRefused(refusal, () => client.createTask(later))
+  await awaitEqualReplicas(client)
   assert.equal(
     node.count('fatal', () => true),
     0,
@@ -148,9 +149,15 @@ async function fillUnderLoad(t: TestContext, fixture: Fixture): Promise<void> {
   // Another program takes all the space, including whatever the node frees.
   const filler = join(node.directory, 'data', 'filler')
   const filling = setInterval(() => fillDisk(filler), 10)
-  const fatal = await within(60_000, 'the failure of node 3', node.event('fatal')).finally(() =>
+  // The node may withdraw in time, but it still has to store the metadata.
+  const writeMetadata = async (): Promise<true | string> => {
+    await client.call('CreateQueue', { queue: { queueId: `q${randomBytes(24).toString('hex')}` } })
+    return node.count('fatal', () => true) > 0 || 'it still runs'
+  }
+  await eventually('node 3 fails', writeMetadata, { ...patience, everyMs: 20 }).finally(() =>
     clearInterval(filling),
   )
+  const fatal = await node.event('fatal')
   assert.match(String(fatal['error']), /no space left|disk is full/)
   assert.match(String(fatal['error']), /free .*start the node/)
   assert.equal(await node.ended(), 1)

@@ -130,11 +130,16 @@ export class Withdrawal {
     const { self, topology } = this.#node
     const canStandIn = (id: number, shard: number): boolean => {
       const peer = peers.get(id)
-      const members = peer?.groups.find(({ group }) => group === shard)?.members ?? []
+      const [ours, theirs] = [own, peer].map((one) =>
+        one?.groups.find(({ group }) => group === shard),
+      )
+      const members = theirs?.members ?? []
       if (peer === undefined || !members.some(({ node, votes }) => node === id && votes))
         return false
       // A peer that fills up later refuses work itself, and this node's return would not help it.
       if (this.isWithdrawn) return peer.isWithdrawn !== true
+      // Nothing would commit until a lagging peer had caught up.
+      if ((theirs?.last ?? 0) < (ours?.commit ?? 0)) return false
       return peer.isDiskFull !== true && peer.diskFreeBytes > roomFactor * own.diskFreeBytes
     }
     return (

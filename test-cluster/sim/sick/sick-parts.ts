@@ -94,11 +94,11 @@ export const sickParts: Readonly<Record<string, SickPart>> = {
   },
   'a CPU crawls': ({ victim }) => {
     victim.starve(800)
-    return { problem: blame(victim, 'slow'), aside: [victim] }
+    return { problem: blame(victim, 'slow'), aside: [victim], notServing: [victim] }
   },
   'all CPUs crawl': ({ scene }) => {
     for (const machine of scene.cluster.machines) machine.starve(150)
-    return { aside: [] }
+    return { aside: [], notServing: [] }
   },
   'a clock is wrong': ({ victim, prng }) => {
     victim.clock.set(prng.pick([-60_000, 60_000]), 1)
@@ -120,8 +120,10 @@ export const sickParts: Readonly<Record<string, SickPart>> = {
   'a node is cut off from its peers': (run) => {
     const { victim, scene } = run
     for (const other of scene.cluster.machines) setLink(run, other, true)
-    const problem = new RegExp(`node ${victim.id} does not answer|^${victim.id} says: .`)
-    return { problem, aside: [victim] }
+    const problem = new RegExp(
+      `node ${victim.id} does not answer|^${victim.id} says: .*shards do not answer`,
+    )
+    return { problem, aside: [victim], notServing: [victim] }
   },
 }
 
@@ -159,5 +161,9 @@ function setLink({ scene, victim }: SickRun, other: VirtualMachine, isCut: boole
 
 function expectBadLink({ victim, neighbour }: SickRun): ReturnType<SickPart> {
   const end = `node [${victim.id}${neighbour.id}]`
-  return { problem: new RegExp(`${end}: its link to ${end}`), aside: [victim, neighbour] }
+  return {
+    problem: new RegExp(`${end}: its link to ${end}`),
+    aside: [victim, neighbour],
+    notServing: [],
+  }
 }

@@ -30,6 +30,8 @@ interface Expectation {
   readonly problem?: RegExp
   /** These nodes end up leading nothing. If the list is empty, no leadership may move at all. */
   readonly aside?: readonly VirtualMachine[]
+  /** Exactly these nodes tell a load balancer to avoid them. */
+  readonly notServing?: readonly VirtualMachine[]
   /** Returns whether a task of the standard load has a healthy path. By default all have one. */
   readonly hasHealthyPath?: (taskId: string) => boolean
   /** Makes further checks at the end, while the part is still sick. */
@@ -82,12 +84,20 @@ export class SickRun {
     await this.#startLoad()
     await scene.pass(prng.range(500, 2_500) / 1_000)
     const termsBefore = this.#listTerms()
-    const { problem, aside, hasHealthyPath = () => true, check } = await part(this)
+    const { problem, aside, notServing, hasHealthyPath = () => true, check } = await part(this)
     await scene.pass(20)
     await scene.call('PauseQueue', { queueId: 'paused' })
     await scene.pass(10)
     if (problem !== undefined) await this.#checkProblems(problem)
     for (const machine of aside ?? []) assert.equal(countLed(machine), 0, `${machine.name} leads`)
+    for (const machine of notServing ? scene.cluster.machines : []) {
+      const why = machine.process?.node?.health.whyNotServing()
+      assert.equal(
+        why !== undefined,
+        notServing?.includes(machine),
+        `${machine.name}: ${why ?? 'it serves'}`,
+      )
+    }
     await this.#checkTasks(hasHealthyPath)
     if (aside?.length === 0) assert.deepEqual(this.#listTerms(), termsBefore, 'a leadership moved')
     await check?.()
