@@ -109,7 +109,7 @@ function toSdkMessage(
     if (given === undefined) return []
     const at = `${path}.${field.name}`
     const value = Array.isArray(given) ? toSdkList(field, given, at) : toSdkValue(field, given, at)
-    if (flat.test(at)) return Object.entries(value as object)
+    if (flat.test(at) && type.name !== 'Attempt') return Object.entries(value as object)
     const usual = field.name + (field.type.endsWith('.Duration') ? 'Ms' : '')
     return [[names[at] ?? names[`${type.name}.${field.name}`] ?? names[field.name] ?? usual, value]]
   })
