@@ -3,6 +3,7 @@
 // view.ts explains each property. A new field or nested message needs no entry here.
 
 import { secretViews } from './secret-exceptions.ts'
+import { statisticsViews } from './statistics-exceptions.ts'
 import type { Rule, View } from './view.ts'
 
 const required: Rule = { required: true }
@@ -459,8 +460,6 @@ const configuration: Readonly<Record<string, View>> = {
   AlertDelivery: { fields: { lastError: { or: 'undefined' }, failingSinceTime: 'failingSince' } },
 }
 
-const omitted: Rule = { omit: true }
-
 const reports: Readonly<Record<string, View>> = {
   Operation: {
     output: 'BegunOperation',
@@ -469,55 +468,6 @@ const reports: Readonly<Record<string, View>> = {
   OperationFailure: { fields: { error } },
   Receiver: { output: 'ReceiverHealth', fields: { state: always } },
   Problem: { output: 'Problem', fields: { kind: always } },
-  HistoryQuery: {
-    message: 'GetHistoryRequest',
-    input: 'HistoryQuery',
-    isArgument: true,
-    fields: { namespace: omitted },
-  },
-  History: {
-    message: 'GetHistoryResponse',
-    output: 'History',
-    fields: { step: always, total: always },
-  },
-  HistoryStep: { fields: { startTime: always, counts: always } },
-  HistoryCounts: { fields: { completedCount: optional } },
-  HistoryTotal: { fields: { counts: always } },
-  ForecastQuery: {
-    message: 'GetForecastRequest',
-    input: 'ForecastQuery',
-    isArgument: true,
-    fields: { namespace: omitted, peakTime: 'peakAt' },
-  },
-  WhatIf: {
-    input: 'WhatIf',
-    fields: {
-      jitter: {
-        name: 'jitterMs',
-        type: 'number',
-        code: 'VALUE === undefined ? null : { max: wireDuration(VALUE, `${at}.jitterMs`) }',
-      },
-    },
-  },
-  ForecastFields: {
-    message: 'Forecast',
-    output: 'ForecastFields',
-    // The parallel arrays are omitted here, because sdk/resources/forecast.ts turns them into one
-    // object per step.
-    fields: {
-      startTime: always,
-      step: always,
-      taskCounts: omitted,
-      runCounts: omitted,
-      startCounts: omitted,
-      waitingCounts: omitted,
-      delaySeconds: omitted,
-    },
-  },
-  LatePeriod: { fields: { cause: always, startTime: always, peakTime: always } },
-  ForecastLimit: { fields: { basis: always } },
-  ForecastPeak: { fields: { startTime: always, endTime: always } },
-  ForecastSource: { fields: { jitter: always, firstTime: always } },
 }
 
 export const views: Readonly<Record<string, View>> = {
@@ -528,4 +478,5 @@ export const views: Readonly<Record<string, View>> = {
   ...configuration,
   ...secretViews,
   ...reports,
+  ...statisticsViews,
 }
