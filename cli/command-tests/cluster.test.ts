@@ -202,6 +202,11 @@ test('health reports each check, and sets the exit code', async () => {
   assert.match(open.stdout, /^! {3}access {4}everybody may do everything at node 2$/m)
   const [leader] = [{ nodeId: 1, role: 'REPLICA_ROLE_LEADER', alive: true }]
   const behind = { nodeId: 2, role: 'REPLICA_ROLE_FOLLOWER', alive: true, lagEntries: 20_000 }
+  const faultTolerance = { summary: 'nothing may fail', advice: 'add machines' }
+  node.answers = { GetClusterStatus: { ...well, faultTolerance } }
+  const small = await run(['cluster', 'health'])
+  assert.equal(small.code, 0)
+  assert.equal(lines(small.stdout).at(-1), '!   tolerance nothing may fail; add machines')
   const ill = {
     ...well,
     nodes: [

@@ -141,7 +141,16 @@ function runChecks(status: Status): readonly Check[] {
     // cluster.
     ...buildWarningCheck('dispatch', status.paused ? [describePause(status)] : []),
     checkDisks(status),
+    ...describeFaultTolerance(status),
   ]
+}
+
+/** This never fails, because a cluster may be small on purpose. Older servers do not report it. */
+function describeFaultTolerance({ faultTolerance: tolerance }: Status): Check[] {
+  if (tolerance === null) return []
+  const summary = [tolerance.summary, tolerance.advice].filter(Boolean).join('; ')
+  const warnings = tolerance.machineCount === 0 ? [summary] : []
+  return [{ about: 'tolerance', summary, problems: [], warnings }]
 }
 
 const buildWarningCheck = (about: string, warnings: readonly string[]): Check[] =>

@@ -75,9 +75,19 @@ export async function bringUp(
     out.line(ids.length === 1 ? `Node ${ids[0]} runs here.` : `Nodes ${ids.join(', ')} run here.`)
     for (const warning of status.placementWarnings) out.line(`Warning: ${warning}.`)
   }
+  reportFaultTolerance(out, status, ids)
   const members = status.nodes.map(toMember)
   await storeContext(out, first, members, { isQuiet: true })
   return machineCount(members)
+}
+
+function reportFaultTolerance(out: Output, status: Status, ownIds: readonly number[]): void {
+  if (status.faultTolerance === null) return
+  const { summary, advice } = status.faultTolerance
+  // Until its nodes have started, this machine is not counted, so the advice would be outdated.
+  const isPending = status.nodes.some((node) => ownIds.includes(node.nodeId) && isInvited(node))
+  const next = isPending ? 'once this machine runs, see "schedctl cluster health"' : advice
+  out.line(`Fault tolerance: ${[summary, next].filter(Boolean).join('; ')}.`)
 }
 
 function hasNotJoined({ nodes }: Status, { node: { id, dataDirectory } }: NodeConfig): boolean {

@@ -100,6 +100,7 @@ async function pauseAll(shown: DashboardFixture): Promise<void> {
   const form = page.getByRole('dialog')
   const reason = `it's "$HOME" & <b>more</b>`
   await page.goto('/#/default/cluster')
+  await page.getByText('may fail').waitFor()
   const button = page.getByRole('button', { name: 'Pause cluster' })
   await button.click()
   await form.getByLabel('Reason').fill('x'.repeat(5_000))

@@ -62,7 +62,7 @@ test('a cluster changes its replicas and nodes while it delivers tasks', async (
     const fourth = cluster.prepareJoiningNode({ id: 4, ...place, ...addresses }, joinToken)
     fourth.start()
     await within(60_000, 'the new node is ready', fourth.event('ready'))
-    assert.doesNotMatch(await schedctl('cluster health --wait 1m'), /machines/)
+    assert.doesNotMatch(await schedctl('cluster health --wait 1m'), /^! +machines/m)
   })
 
   await t.test('no request gives a machine a second replica (TOPOLOGY-19)', async () => {

@@ -100,6 +100,8 @@ test('a cluster is set up with one command on each machine', { timeout: 600_000 
   await t.test('the cluster grows to three replicas by itself', async () => {
     await untilPlaced(c, /^2,2,2$/)
     assert.doesNotMatch(await c.run('cluster health --wait 1m'), /not safe/)
+    assert.match(await c.run('cluster health --wait 1m'), /^ok +tolerance any 1 machine/m)
+    assert.match(await c.setUp(`join ${second}`), /^Fault tolerance: any 1 machine/m)
   })
 
   await t.test('the first node, whose file lists no other, is rebuilt after damage', async () => {

@@ -55,11 +55,19 @@ export function Cluster({ session }: PageProps): ComponentChildren {
     !paused && pauseCluster(session),
     errorAlert(error),
     causeList(status),
+    renderFaultTolerance(status),
     card('Nodes', nodeTable(status, changed)),
     card({ title: 'Shards', note: shardLegend }, shardMap([directory, ...shards], nodes, changed)),
     h(ActivityCharts, {}),
     h(ClusterEvents, {}),
   )
+}
+
+function renderFaultTolerance({ faultTolerance }: Status): ComponentChildren {
+  if (faultTolerance === undefined) return null
+  const { summary = '', advice = '' } = faultTolerance
+  const headline = h('strong', null, `${capitalized(summary)}. `)
+  return h('p', null, headline, advice !== '' && `${capitalized(advice)}.`)
 }
 
 function causeList(status: Status): ComponentChildren {

@@ -3,7 +3,7 @@
 
 import { type RaftGroupId, nodeOf } from '#base/brand'
 import { clusterPauseInForce, formatPauseWarning } from '#engine/catalog/cluster-pause'
-import { drainOf, metadataGroupId } from '#engine/cluster/metadata/topology'
+import { drainOf, hostOf, invitationOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import { versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
@@ -26,8 +26,16 @@ import {
   findNode,
   replicaUnfitError,
 } from './api-node.ts'
-import { raftGroupName, type ShardView, viewCluster, viewNode, viewShard } from './cluster-view.ts'
+import {
+  raftGroupName,
+  type ShardView,
+  isVoter,
+  viewCluster,
+  viewNode,
+  viewShard,
+} from './cluster-view.ts'
 import { compareStateHashes } from './compare-state-hashes.ts'
+import { assessFaultTolerance } from './fault-tolerance.ts'
 import { placementWarnings } from './machine-rule.ts'
 import type { UnversionedMap } from './shard-maps.ts'
 
@@ -51,6 +59,13 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
       accessWarnings,
       backupWarnings,
       placementWarnings: placementWarnings(state),
+      faultTolerance: assessFaultTolerance({
+        members: state.nodes
+          .filter(({ id }) => invitationOf(state, id) === undefined)
+          .map((one) => ({ ...one, machine: hostOf(one), isAlive: node.isAlive(one.id) })),
+        voters: groups.map(({ replicas }) => replicas.filter(isVoter)),
+        replicationFactor: state.replicationFactor,
+      }),
       paused: pause !== null,
       pause,
       shardCount: state.shards,
