@@ -176,7 +176,7 @@ export class SchedulerClient {
    * this is optional.
    */
   async connect(): Promise<void> {
-    await this.cluster.refresh()
+    await this.cluster.connect()
   }
 
   /**

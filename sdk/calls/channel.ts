@@ -56,6 +56,10 @@ export class Channel {
     return call.on('status', this.#endCall)
   }
 
+  get isUnused(): boolean {
+    return this.#callCount === 0
+  }
+
   close(): void {
     this.#isClosed = true
     this.client.close()

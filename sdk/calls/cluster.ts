@@ -1,6 +1,8 @@
 // Client-side routing: the cached shard map, the connection pool, and round robin as the fallback.
-// The map is only a hint, since any node accepts any call and forwards it.
+// The map is only a hint, since any node accepts any call and forwards it. The addresses in it
+// may be unreachable from this machine, so each is used only after it has answered a probe.
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { shardOf } from '../../proto/index.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
@@ -12,6 +14,8 @@ import { methodOf, type ResponseOf } from './methods.ts'
 const mapAgeMsMax = 30_000
 const refreshGapMs = 200
 const refreshTimeoutMs = 2_000
+/** How long `connect` waits for the nodes' own addresses. Behind a proxy they never answer. */
+const firstProbesMsMax = 250
 
 interface Route {
   readonly leader: number
@@ -52,18 +56,27 @@ export class Cluster {
     const address = this.map?.addresses.get(nodeId)
     if (address === undefined) return undefined
     const leader = this.connection(address)
+    void leader.health.probeIfDue()
     return leader.isAvoided ? undefined : leader
   }
 
   /** Picks a node by round robin, preferring nodes that have been responding. */
   anyNode(): Connection {
     this.refreshIfOld()
-    const addresses = this.candidates()
-    for (let i = 0; i < addresses.length; i += 1) {
-      const connection = this.connection(addresses[this.turn++ % addresses.length] as string)
+    const candidates = this.candidates()
+    const next = (): Connection => candidates[this.turn++ % candidates.length] as Connection
+    for (let i = 0; i < candidates.length; i += 1) {
+      const connection = next()
       if (!connection.isAvoided) return connection
     }
-    return this.connection(addresses[this.turn++ % addresses.length] as string)
+    return next()
+  }
+
+  /** Fetches the map, and waits briefly for the nodes that it names. Never rejects. */
+  async connect(): Promise<void> {
+    await this.refresh()
+    const probes = [...this.connections.values()].flatMap(({ health }) => health.probeIfDue() ?? [])
+    await Promise.race([Promise.all(probes), sleep(firstProbesMsMax, undefined, { ref: false })])
   }
 
   /** The number of shards, or 0 until the shard map has been fetched. */
@@ -121,15 +134,15 @@ export class Cluster {
   }
 
   /**
-   * Returns the addresses to choose from. The nodes' advertised addresses may be unreachable from
-   * this machine, so they are added only when all configured endpoints are down.
+   * Returns the nodes to choose from, and probes those that are avoided. The advertised addresses
+   * are added only when all configured endpoints are down.
    */
-  private candidates(): readonly string[] {
-    const down = this.endpoints.every(
-      (address) => this.connections.get(address)?.isAvoided === true,
-    )
-    if (!down || this.map === undefined) return this.endpoints
-    return [...new Set([...this.endpoints, ...this.map.addresses.values()])]
+  private candidates(): readonly Connection[] {
+    const configured = this.endpoints.map((address) => this.connection(address))
+    const areDown = configured.every(({ isAvoided }) => isAvoided)
+    const all = areDown ? [...this.connections.values()] : configured
+    for (const { health } of all) void health.probeIfDue(areDown)
+    return all.filter(({ health }) => !health.isUnproven)
   }
 
   /** Fetches the shard map in the background if it is older than `ageMsMax`. */
@@ -169,6 +182,12 @@ export class Cluster {
         .map((node) => [node.nodeId, node.clientAddress]),
     )
     this.map = { shardCount: map.shardCount, routes, addresses }
+    for (const address of addresses.values()) {
+      if (this.connections.has(address) || this.endpoints.includes(address)) continue
+      const { health } = this.connection(address)
+      health.markUnproven()
+      void health.probeIfDue()
+    }
     const used = new Set([...this.endpoints, ...addresses.values()])
     for (const [address, connection] of this.connections) {
       if (used.has(address)) continue

@@ -19,7 +19,8 @@ import {
   invalidArgument,
   SchedulerError,
 } from '../base/errors.ts'
-import { type Method, methodOf } from './methods.ts'
+import { type Method, methodOf, type ResponseOf } from './methods.ts'
+import { NodeHealth } from './node-health.ts'
 import type { ClientSecurity } from './security.ts'
 import { Slots } from './slots.ts'
 
@@ -40,8 +41,7 @@ const channelOptions: ChannelOptions = {
   'grpc-node.flow_control_window': 8 * 1024 * 1024,
 }
 
-/** How long other nodes are preferred after this node has failed to respond. */
-const avoidMs = 1_000
+const probeTimeoutMs = 2_000
 /**
  * A channel that has not connected after this long is replaced. gRPC itself waits for minutes at an
  * address whose machine has vanished, and does not resolve the name again meanwhile.
@@ -76,9 +76,10 @@ export class Connection {
   private readonly metadata: () => Metadata
   private readonly usesTls: boolean
   private readonly contact: { hasAnswered: boolean }
-  private avoidUntilMs = -Infinity
+  private readonly probeAbort = new AbortController()
   private isClosed = false
   readonly batchSlots: Slots
+  readonly health = new NodeHealth(() => this.probe())
 
   constructor(address: string, options: ConnectionOptions) {
     const { target, credentials, options: own } = describeChannel(address, options.security)
@@ -114,7 +115,11 @@ export class Connection {
 
   /** Makes later calls use a new socket. The calls in flight continue on the old one. */
   reconnect(): void {
-    if (this.isClosed || !this.isConnected) return
+    if (this.isConnected) this.replaceChannel()
+  }
+
+  private replaceChannel(): void {
+    if (this.isClosed) return
     this.streamer.close()
     this.channel.close()
     this.channel = this.newChannel()
@@ -217,24 +222,40 @@ export class Connection {
     )
   }
 
-  /** Records that the node did not respond, so that other nodes are preferred for a while. */
+  private async probe(): Promise<boolean> {
+    const options = { timeoutMs: probeTimeoutMs, signal: this.probeAbort.signal }
+    try {
+      const answer = await this.unary(methodOf('GetShardMap'), {}, options)
+      // A node that is cut off from its peers answers this call, but could not forward any other.
+      const nodes = (answer as ResponseOf<'GetShardMap'>).shardMap?.nodes ?? []
+      return 2 * nodes.filter(({ alive }) => alive).length >= nodes.length
+    } catch (error) {
+      if (error instanceof SchedulerError && error.answered) return error.tryAgain === 'no'
+      // A socket that is still connecting would keep the program alive, and a connected one may
+      // have been forgotten by a firewall. The new channel opens none until it is used.
+      if (this.channel.isUnused || this.isConnected) this.replaceChannel()
+      return false
+    }
+  }
+
+  /** Records that the node did not respond. Other nodes are preferred until a probe succeeds. */
   markUnresponsive(): void {
-    this.avoidUntilMs = monotonicMs() + avoidMs
+    this.health.markUnresponsive()
   }
 
   /** Records that the node responded, even if the response was an error. */
   markResponsive(): void {
     this.contact.hasAnswered = true
-    this.avoidUntilMs = -Infinity
+    this.health.markResponsive()
   }
 
   get isAvoided(): boolean {
-    // The common case avoids reading the clock.
-    return this.avoidUntilMs !== -Infinity && this.avoidUntilMs > monotonicMs()
+    return this.health.isAvoided
   }
 
   close(): void {
     this.isClosed = true
+    this.probeAbort.abort()
     for (const stream of this.streams) stream.cancel()
     this.streamer.close()
     this.channel.close()

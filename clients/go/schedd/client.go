@@ -136,6 +136,7 @@ func NewClient(config Config) (*Client, error) {
 		// Nodes never redirect. Following a proxy's redirect would turn a write into a GET.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
+	nodes.http = shared.http
 	return shared.InNamespace(config.Namespace), nil
 }
 

@@ -1,7 +1,9 @@
 package schedd
 
 import (
+	"context"
 	"fmt"
+	"net/http"
 	"net/url"
 	"regexp"
 	"strings"
@@ -10,18 +12,24 @@ import (
 	"time"
 )
 
-// avoidFor is how long a node that did not answer is skipped, as long as other nodes are available.
-const avoidFor = 5 * time.Second
+const (
+	probeTimeout = 2 * time.Second
+	// probeGap is the time from a failure to the next probe.
+	probeGap = time.Second
+)
 
-// nodes spreads calls over the endpoints. It needs no shard map, since nodes forward calls.
+// nodes spreads calls over the endpoints. It needs no shard map, since nodes forward calls. A node
+// that does not answer is avoided until a probe succeeds, unless no other is left (CLIENT-36).
 type nodes struct {
 	endpoints []string
+	http      *http.Client
 	// hasAnswered means that some node has answered this client at some time.
 	hasAnswered atomic.Bool
 
-	mu           sync.Mutex
-	turn         int
-	avoidedUntil []time.Time
+	mu   sync.Mutex
+	turn int
+	// avoided maps each avoided node to the time of its next probe.
+	avoided map[int]time.Time
 }
 
 var hostAndPort = regexp.MustCompile(`^[^/]+:\d+$`)
@@ -31,7 +39,7 @@ func newNodes(config Config) (*nodes, error) {
 	if len(config.Endpoints) == 0 {
 		return nil, invalid("Endpoints", "give the admin port of at least one node, "+example)
 	}
-	n := &nodes{avoidedUntil: make([]time.Time, len(config.Endpoints))}
+	n := &nodes{avoided: map[int]time.Time{}}
 	scheme := "http://"
 	if config.TLS != nil || config.AuthorityFile != "" {
 		scheme = "https://"
@@ -64,7 +72,7 @@ func newNodes(config Config) (*nodes, error) {
 func (n *nodes) pickFirst() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.turn = n.findNext(n.turn, len(n.endpoints))
+	n.turn = n.findNext(n.turn)
 	return n.turn
 }
 
@@ -72,19 +80,56 @@ func (n *nodes) pickFirst() int {
 func (n *nodes) pickAfter(failed int, err *Error) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !err.Answered {
-		n.avoidedUntil[failed] = time.Now().Add(avoidFor)
+	if !err.Answered && !n.isAvoided(failed) && len(n.endpoints) > 1 {
+		n.avoided[failed] = time.Now().Add(probeGap)
 	}
-	return n.findNext(failed, len(n.endpoints)-1)
+	return n.findNext(failed)
 }
 
-// findNext returns the first of the next count nodes that is not being avoided. If all of them are,
-// it returns the very next node.
-func (n *nodes) findNext(node, count int) int {
-	for step := 1; step <= count; step++ {
-		if next := (node + step) % len(n.endpoints); time.Now().After(n.avoidedUntil[next]) {
+// findNext returns the next node that is not being avoided. If all of them are, it returns the very
+// next node.
+func (n *nodes) findNext(node int) int {
+	n.startDueProbes()
+	for step := 1; step <= len(n.endpoints); step++ {
+		if next := (node + step) % len(n.endpoints); !n.isAvoided(next) {
 			return next
 		}
 	}
 	return (node + 1) % len(n.endpoints)
+}
+
+func (n *nodes) isAvoided(node int) bool {
+	_, found := n.avoided[node]
+	return found
+}
+
+// startDueProbes runs only for calls, so an idle or closed client has no goroutine to stop.
+func (n *nodes) startDueProbes() {
+	for node, due := range n.avoided {
+		if time.Now().After(due) {
+			n.avoided[node] = time.Now().Add(probeTimeout + probeGap)
+			go n.probe(node)
+		}
+	}
+}
+
+func (n *nodes) probe(node int) {
+	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.endpoints[node]+"/servingz", nil)
+	if err != nil {
+		return
+	}
+	request.Close = true
+	response, err := n.http.Do(request)
+	if err != nil {
+		return
+	}
+	response.Body.Close()
+	// An older node, or a proxy that does not pass this path on, answers 404.
+	if response.StatusCode < http.StatusInternalServerError {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		delete(n.avoided, node)
+	}
 }

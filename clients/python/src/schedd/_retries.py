@@ -110,7 +110,7 @@ class Retries:
         self._failed_count = 0
         self._timeout_count = 0
         self.maybe_done: Optional[SchedulerError] = None
-        self.endpoint = settings.nodes.current
+        self.endpoint = settings.nodes.pick_first()
         self.is_wanted = True
         """If false, the call is retried only to learn whether an earlier try was applied."""
 
@@ -138,7 +138,7 @@ class Retries:
             at_least = max(at_least, timedelta(seconds=self._try_began + call.wait - monotonic()))
         if error.try_again == "no" or error.code == "CLOSED":
             raise choose_final_error(error, self.maybe_done) from error.__cause__
-        self.endpoint = self._settings.nodes.fail_over(self.endpoint)
+        self.endpoint = self._settings.nodes.fail_over(self.endpoint, has_answered=error.answered)
         should_retry = self.is_wanted if self.maybe_done is None else call.request_id is not None
         seconds = self.next_wait(at_least) if should_retry else None
         if seconds is None:

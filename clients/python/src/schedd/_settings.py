@@ -1,16 +1,15 @@
-"""Validates a client's options, and tracks which node the client is using."""
+"""Validates a client's options."""
 
 import os
 import re
 import ssl
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Any, Optional, Union
-from urllib.parse import urlsplit
 
 from schedd._errors import SchedulerError, invalid_argument
-from schedd._http import Endpoint
+from schedd._nodes import Nodes
 from schedd._warnings import OnWarning
 from schedd._wire import encode
 
@@ -38,29 +37,6 @@ class Backoff:
             raise invalid_argument("backoff.multiplier", "must be 1 to 100")
         if self.max_tries is not None and self.max_tries < 1:
             raise invalid_argument("backoff.max_tries", "must be 1 or more")
-
-
-class Nodes:
-    """The cluster's endpoints. Calls use one node until it fails, as any node can forward them."""
-
-    def __init__(self, endpoints: Union[str, Sequence[str]], tls: Tls) -> None:
-        if not isinstance(tls, (bool, ssl.SSLContext)):
-            raise invalid_argument("tls", "give True, or ssl.create_default_context(cafile=...)")
-        texts = re.findall(r"[^,\s]+", endpoints) if isinstance(endpoints, str) else endpoints
-        self._all = list(dict.fromkeys(_parse_endpoint(text, tls is not False) for text in texts))
-        if not self._all:
-            raise invalid_argument("endpoints", "give at least one, such as 127.0.0.1:7402")
-        self.current = self._all[0]
-        self.tls: Optional[ssl.SSLContext] = None
-        if any(endpoint.is_tls for endpoint in self._all):
-            self.tls = tls if isinstance(tls, ssl.SSLContext) else ssl.create_default_context()
-
-    def fail_over(self, failed: Endpoint) -> Endpoint:
-        """Returns the next node to try. Concurrent failures advance the current node only once."""
-        following = self._all[(self._all.index(failed) + 1) % len(self._all)]
-        if self.current == failed:
-            self.current = following
-        return following
 
 
 @dataclass(frozen=True)
@@ -124,21 +100,3 @@ def check_duration(name: str, value: timedelta, least: timedelta, most: timedelt
         bounds = f"{least.total_seconds():g} to {most.total_seconds():g} seconds"
         raise invalid_argument(name, f"must be a timedelta of {bounds}")
     return value.total_seconds()
-
-
-def _parse_endpoint(text: str, is_tls: bool) -> Endpoint:
-    # The message does not quote the endpoint, because a mistyped one may contain a password.
-    wrong = invalid_argument("endpoints", "give the admin port's URL, as in http://10.0.0.1:7402")
-    try:
-        text = text.strip()
-        url = urlsplit(text if "://" in text else f"//{text}")
-        port = url.port or {"http": 80, "https": 443}[url.scheme]
-        host = (url.hostname or "").encode("idna").decode()
-    except (AttributeError, KeyError, ValueError):
-        raise wrong from None
-    has_more = url.username is not None or url.path.strip("/") or url.query
-    if has_more or url.scheme not in ("", "http", "https") or not re.fullmatch(r"[\w.:-]+", host):
-        raise wrong
-    if is_tls and url.scheme == "http":
-        raise invalid_argument("endpoints", "http:// contradicts tls: write https://, or no scheme")
-    return Endpoint(host, port, is_tls or url.scheme == "https")

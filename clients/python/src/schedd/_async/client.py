@@ -16,8 +16,9 @@ from schedd._async.runtime import AsyncTransport
 from schedd._async.schedules import AsyncSchedules
 from schedd._async.tasks import AsyncTasks
 from schedd._errors import invalid_argument
+from schedd._nodes import Nodes
 from schedd._retries import Call
-from schedd._settings import ApiKey, Backoff, Nodes, Settings, Tls
+from schedd._settings import ApiKey, Backoff, Settings, Tls
 from schedd._warnings import OnWarning, new_warning_log
 
 

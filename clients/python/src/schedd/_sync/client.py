@@ -17,8 +17,9 @@ from schedd._blocking import Transport
 from schedd._sync.schedules import Schedules
 from schedd._sync.tasks import Tasks
 from schedd._errors import invalid_argument
+from schedd._nodes import Nodes
 from schedd._retries import Call
-from schedd._settings import ApiKey, Backoff, Nodes, Settings, Tls
+from schedd._settings import ApiKey, Backoff, Settings, Tls
 from schedd._warnings import OnWarning, new_warning_log
 
 

@@ -1,0 +1,92 @@
+"""Chooses the node for each try of a call, and avoids nodes that do not answer (CLIENT-36)."""
+
+import contextlib
+import re
+import ssl
+import threading
+from collections.abc import Sequence
+from typing import Optional, Union
+from urllib.parse import urlsplit
+
+from schedd._blocking import Transport
+from schedd._clock import monotonic
+from schedd._errors import invalid_argument
+from schedd._http import Endpoint, NoAnswer, format_request
+
+PROBE_SECONDS_MAX = 2.0
+PROBE_GAP_SECONDS = 1.0
+
+
+class Nodes:
+    """The cluster's endpoints. Calls use one node until it fails, as any node can forward them."""
+
+    def __init__(
+        self, endpoints: Union[str, Sequence[str]], tls: Union[bool, ssl.SSLContext]
+    ) -> None:
+        if not isinstance(tls, (bool, ssl.SSLContext)):
+            raise invalid_argument("tls", "give True, or ssl.create_default_context(cafile=...)")
+        texts = re.findall(r"[^,\s]+", endpoints) if isinstance(endpoints, str) else endpoints
+        self._all = list(dict.fromkeys(_parse_endpoint(text, tls is not False) for text in texts))
+        if not self._all:
+            raise invalid_argument("endpoints", "give at least one, such as 127.0.0.1:7402")
+        self.current = self._all[0]
+        # This maps each avoided node to the time of its next probe. Threads share it without a
+        # lock, which a fork could leave locked. At worst, a race causes one more probe.
+        self._avoided: dict[Endpoint, float] = {}
+        self.tls: Optional[ssl.SSLContext] = None
+        if any(endpoint.is_tls for endpoint in self._all):
+            self.tls = tls if isinstance(tls, ssl.SSLContext) else ssl.create_default_context()
+
+    def pick_first(self) -> Endpoint:
+        """Returns the node for a new call."""
+        self._start_due_probes()
+        return self.current
+
+    def fail_over(self, failed: Endpoint, *, has_answered: bool) -> Endpoint:
+        """Returns the next node to try. Concurrent failures advance the current node only once."""
+        at = self._all.index(failed)
+        in_turn = self._all[at + 1 :] + self._all[: at + 1]
+        if not has_answered and len(self._all) > 1:
+            self._avoided.setdefault(failed, monotonic() + PROBE_GAP_SECONDS)
+        self._start_due_probes()
+        following = next((one for one in in_turn if one not in self._avoided), in_turn[0])
+        if self.current == failed:
+            self.current = following
+        return following
+
+    def _start_due_probes(self) -> None:
+        """Only calls start probes, so an idle or closed client has nothing to stop."""
+        for endpoint, due in self._avoided.copy().items():
+            if monotonic() < due:
+                continue
+            self._avoided[endpoint] = monotonic() + PROBE_SECONDS_MAX + PROBE_GAP_SECONDS
+            # No thread can start while the interpreter exits, but the call must still go on.
+            with contextlib.suppress(RuntimeError):
+                threading.Thread(
+                    target=self._probe, args=(endpoint,), name="schedd-probe", daemon=True
+                ).start()
+
+    def _probe(self, endpoint: Endpoint) -> None:
+        request = format_request("GET", "/servingz", {"host": str(endpoint)}, b"")
+        with contextlib.closing(Transport(self.tls)) as transport, contextlib.suppress(NoAnswer):
+            # An older node, or a proxy that does not pass this path on, answers 404.
+            if transport.exchange(endpoint, request, monotonic() + PROBE_SECONDS_MAX).status < 500:
+                self._avoided.pop(endpoint, None)
+
+
+def _parse_endpoint(text: str, is_tls: bool) -> Endpoint:
+    # The message does not quote the endpoint, because a mistyped one may contain a password.
+    wrong = invalid_argument("endpoints", "give the admin port's URL, as in http://10.0.0.1:7402")
+    try:
+        text = text.strip()
+        url = urlsplit(text if "://" in text else f"//{text}")
+        port = url.port or {"http": 80, "https": 443}[url.scheme]
+        host = (url.hostname or "").encode("idna").decode()
+    except (AttributeError, KeyError, ValueError):
+        raise wrong from None
+    has_more = url.username is not None or url.path.strip("/") or url.query
+    if has_more or url.scheme not in ("", "http", "https") or not re.fullmatch(r"[\w.:-]+", host):
+        raise wrong
+    if is_tls and url.scheme == "http":
+        raise invalid_argument("endpoints", "http:// contradicts tls: write https://, or no scheme")
+    return Endpoint(host, port, is_tls or url.scheme == "https")

@@ -1,0 +1,35 @@
+"""If this breaks, calls wait for a silent node, or never return to one that has recovered."""
+
+import socket
+import threading
+import time
+import unittest
+
+from schedd._nodes import Nodes
+
+
+class NodesTest(unittest.TestCase):
+    def test_a_node_is_avoided_until_a_probe_succeeds(self) -> None:
+        server = socket.create_server(("127.0.0.1", 0))
+        self.addCleanup(server.close)
+        paths: list[bytes] = []
+
+        def serve() -> None:
+            for status in (503, 200):
+                with server.accept()[0] as connection:
+                    paths.append(connection.recv(4096).split()[1])
+                    connection.sendall(b"HTTP/1.1 %d\r\ncontent-length: 0\r\n\r\n" % status)
+
+        threading.Thread(target=serve, daemon=True).start()
+        port = server.getsockname()[1]
+        nodes = Nodes([f"127.0.0.1:{port}", f"localhost:{port}"], False)
+        sick = nodes.pick_first()
+        healthy = nodes.fail_over(sick, has_answered=False)
+        ends = time.monotonic() + 60
+        while nodes.fail_over(healthy, has_answered=True) != sick:
+            self.assertLess(time.monotonic(), ends)
+            time.sleep(0.02)
+        self.assertEqual(paths, [b"/servingz"] * 2)
+        # Once all nodes are avoided, they are tried in turn.
+        self.assertEqual(nodes.fail_over(sick, has_answered=False), healthy)
+        self.assertEqual(nodes.fail_over(healthy, has_answered=False), sick)
