@@ -15,8 +15,8 @@ const batchCountMax = 500
  * already exist against a quota.
  */
 const batchCountNearQuota = 100
-/** Half of the maximum size of a request. */
-const batchBytesMax = 2 << 20
+/** By default, nginx refuses a request of more than 1 MiB. */
+const batchBytesMax = 768 << 10
 /** The number of parallel calls in a dry run. The batch call cannot validate without creating. */
 const checksAtOnce = 32
 

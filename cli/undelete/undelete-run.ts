@@ -7,8 +7,8 @@ import { SchedulerError } from '#sdk'
 import { spanToMs } from '../input/times.ts'
 import type { Session } from '../session/session.ts'
 
-/** This is half of the API's limit for a request. */
-const batchBytesMax = 2 << 20
+/** By default, nginx refuses a request of more than 1 MiB. */
+const batchBytesMax = 768 << 10
 
 type ArchivedMoment = Awaited<ReturnType<typeof backupTools.ArchivedMoment.open>>
 

@@ -30,6 +30,10 @@ const quickCallsMin = 8
 const idleMs = 100
 /** A stream takes calls for this long. Proxies cut long requests, Envoy by default after 15 s. */
 const ageMsMax = 10_000
+/** A stream takes this many bytes. To nginx it is one request, which by default may have 1 MiB. */
+const streamBytesMax = 768 * 1024
+/** An upper bound on what a call adds to its request: the method, two numbers and the framing. */
+const envelopeBytes = 48
 
 type Failure = Pick<StatusObject, 'code' | 'details'> & { readonly metadata?: Metadata }
 type GrpcStream = ClientDuplexStream<object, object>
@@ -99,6 +103,7 @@ class CallStream {
   #unsent: (MessageInputs['StreamedCall'] & { sequence: number; endsMs: number })[] = []
   #openCallsMax = 0
   #sequence = 0
+  #bytes = 0
   #isWriting = false
 
   constructor(grpc: GrpcStream) {
@@ -128,6 +133,8 @@ class CallStream {
     const endsMs = monotonicMs() + timeoutMs
     this.#unsent.push({ sequence, method: method.name, request, timeoutMs, endsMs })
     this.#flush()
+    this.#bytes += request.length + envelopeBytes
+    if (this.#bytes >= streamBytesMax) this.close()
     return { cancel: () => this.#abandon(sequence, status.CANCELLED) }
   }
 

@@ -59,7 +59,7 @@ export interface CallOptions {
 export interface BatchLimits {
   /** The maximum number of tasks in one batch. Defaults to 500. */
   readonly tasksMax: number
-  /** The approximate maximum size of one batch, in bytes. Defaults to 2 MiB. */
+  /** The approximate maximum size of one batch, in bytes. Defaults to 768 KiB. */
   readonly bytesMax: number
   /**
    * The maximum number of full batches in flight to each node. Smaller batches count as a fraction.
@@ -80,7 +80,8 @@ export interface BatchLimits {
 
 export const defaultBatchLimits: BatchLimits = {
   tasksMax: 500,
-  bytesMax: 2 * 1024 * 1024,
+  // By default, nginx refuses a request of more than 1 MiB.
+  bytesMax: 768 * 1024,
   inFlightMax: 4,
   growMsMax: 5,
   queuedTasksMax: 10_000,

@@ -101,7 +101,8 @@ interface Part {
 
 /** The prefix of generated child names, which identify a child only by its position. */
 export const positionMark = '#'
-const partBytesMax = 1024 * 1024
+/** This leaves room for the rest of the request within nginx's default limit of 1 MiB. */
+const partBytesMax = 1_000_000
 /**
  * The number of names that are remembered to detect duplicates. Beyond it, only the names of nested
  * groups are added, so that a long stream of children needs little memory.

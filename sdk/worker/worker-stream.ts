@@ -125,6 +125,9 @@ export class WorkerStream {
 
   private dispatch(message: MessageOutputs['PollTasksResponse']): void {
     if (this.isOver) return
+    this.batcher?.countAnswers(
+      message.batch?.reportResults.length ?? (message.reportResult ? 1 : 0),
+    )
     const { events } = this
     if (message.batch) {
       for (const result of message.batch.reportResults) events.onReportResult(result)

@@ -11,10 +11,11 @@ import (
 	"schedd.invalid/schedd.git/clients/go/internal/protojson"
 )
 
-// A request holds at most 1,000 items and 4 MiB.
+// A request holds at most 1,000 items. By default, nginx refuses one of more than 1 MiB, and the
+// request ids need room too.
 const (
 	batchTasksMax = 1000
-	batchBytesMax = 3 << 20
+	batchBytesMax = 768 << 10
 )
 
 // throttleMax is the longest that a call waits because the cluster is overloaded.

@@ -197,7 +197,8 @@ const (
 	// positionMark, followed by the position, is the name of a child that the caller did not name.
 	positionMark      = "#"
 	groupPartCountMax = 1000
-	groupPartBytesMax = 1 << 20
+	// This leaves room for the rest of the request within nginx's default limit of 1 MiB.
+	groupPartBytesMax = 1_000_000
 	// Beyond this number of names, only those of inner groups are checked for duplicates, so that a
 	// long stream needs little memory.
 	rememberedNamesMax = 10_000

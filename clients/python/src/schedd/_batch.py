@@ -12,7 +12,8 @@ from schedd._tracing import active_trace_context
 from schedd._wire import Json
 
 BATCH_TASKS_MAX = 500
-BATCH_BYTES_MAX = 2 * 1024 * 1024
+# By default, nginx refuses a request of more than 1 MiB. The request ids need room too.
+BATCH_BYTES_MAX = 768 * 1024
 
 
 @dataclass

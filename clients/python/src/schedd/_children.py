@@ -20,7 +20,8 @@ AnyIterable = Union[Iterable[T], AsyncIterable[T]]
 # A child that the caller did not name gets this prefix followed by its position.
 POSITION_MARK = "#"
 PART_COUNT_MAX = 1000
-PART_BYTES_MAX = 1024 * 1024
+# This leaves room for the rest of the request within nginx's default limit of 1 MiB.
+PART_BYTES_MAX = 1_000_000
 # Names are remembered to detect duplicates. Beyond this number only the names of inner groups are
 # kept, so that a long stream of children needs little memory.
 REMEMBERED_NAMES_MAX = 10_000
