@@ -24,7 +24,7 @@ export interface TaskCandidate {
   readonly hasCancelledMember: boolean
   /** Why it cannot be created through the API at all. */
   readonly obstacle: string | undefined
-  /** Why creating it again could repeat work. */
+  /** Why creating it again could repeat work, or be taken for a repeat. */
   readonly repeat: string | undefined
 }
 

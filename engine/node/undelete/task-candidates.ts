@@ -154,8 +154,12 @@ function findObstacle(task: TaskRecord, root: TaskRecord | undefined): string | 
 function describeProgress(task: TaskRecord): string | undefined {
   const { state, extra } = task
   if (state === 'COMPLETED' || isKnownDone(task)) return 'it has run since'
-  if (state === 'FAILED') return 'it was a dead letter'
   if (taskStates[state].isLeased) return 'it was running'
+  // A new task's key is its id, which the receiver may know from this task's earlier content.
+  if (extra?.revision?.keyIndex) {
+    return 'it loses its renewed idempotency key, so its receiver may drop it as a repeat'
+  }
+  if (state === 'FAILED') return 'it was a dead letter'
   if (extra?.family?.started !== undefined) return 'its handler had started children'
   return extra?.family?.before?.state === 'FORCED' ? 'it had been told to run now' : undefined
 }
