@@ -64,5 +64,9 @@ export { keepsPause, type PauseTerms } from './pause-rule.ts'
 export { listDependents } from './undo/cancel-marks.ts'
 export { type Head, Turns } from './dispatch/turns.ts'
 export { computeLatestStartMs, isTooLateToStart } from './attempts/start-limits.ts'
-export { chooseSkipReasonAtResume, findJitterEndMs } from './schedules/jittered-runs.ts'
+export {
+  chooseSkipReasonAtResume,
+  findJitterEndMs,
+  listWaitingForJitter,
+} from './schedules/jittered-runs.ts'
 export { buildBucketKey } from './dispatch/stored-buckets.ts'

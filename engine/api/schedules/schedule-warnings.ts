@@ -11,6 +11,7 @@ import {
 import type { StoredSchedule } from '#engine/shard/codec/schedule-spec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import {
+  listWaitingForJitter,
   idOf,
   namespaceOf,
   type ScheduleRecord,
@@ -77,9 +78,9 @@ export function warnOfOldTarget(
   template: TaskDefinition,
   nowMs: number,
 ): Warning[] {
-  const { runningCount = 0, jittered = [] } = schedule.life ?? {}
+  const { life } = schedule
   // Runs that wait for their jitter take the new template anyway.
-  const count = runningCount - jittered.filter(({ fireAtMs }) => fireAtMs > nowMs).length
+  const count = life ? life.runningCount - listWaitingForJitter(life, nowMs).length : 0
   const whereOf = ({ queue, spec }: TaskDefinition) => [queue, decodeSpec(spec).target]
   if (count === 0 || isDeepStrictEqual(whereOf(schedule.template), whereOf(template))) return []
   const message =

@@ -200,7 +200,7 @@ export interface ScheduleLife {
   readonly lastFailure?: RunOutcome | undefined
   /** The number of runs that completed after a redrive. `counts` has only each run's first end. */
   readonly recoveredCount?: number | undefined
-  /** The unfinished runs that began with a wait for their jitter, at most `runsListedMax`. */
+  /** The runs that may wait for their jitter, now or after an undo. At most `runsListedMax`. */
   readonly jittered?: readonly JitteredRun[] | undefined
 }
 

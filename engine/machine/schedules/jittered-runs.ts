@@ -19,7 +19,7 @@ import {
 import { changeSchedule, changeTask, type State, withdrawTask } from '../state.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import { buildRunDefinition } from './run-age.ts'
-import { updateScheduleLife } from './run-slots.ts'
+import { scheduleOf, updateScheduleLife } from './run-slots.ts'
 
 export function hasJitter({ source, nominalMs, fireAtMs }: BufferedRun): boolean {
   return isOwn(source) && fireAtMs > nominalMs
@@ -35,7 +35,8 @@ export function listIfJittered(
   if (fireAtMs <= state.clockMs) return {}
   if (!isRuleActive(state, 'jitteredRunsFollowSchedule')) return {}
   const entry = { nominalMs, fireAtMs, version: definition === undefined ? 1 : 0 }
-  return { jittered: [...(life.jittered ?? []), entry].slice(-limits.runsListedMax) }
+  const others = life.jittered?.filter((one) => one.fireAtMs > state.clockMs) ?? []
+  return { jittered: [...others, entry].slice(-limits.runsListedMax) }
 }
 
 /** Returns the change that takes a run off that list. */
@@ -47,6 +48,31 @@ export function unlistJittered(
   return { jittered: jittered.filter((run) => run.nominalMs !== nominalMs) }
 }
 
+/** Keeps a cancel and its undo, which each raise the task's version, from counting as an edit. */
+export function noteUncancelledRun(state: State, task: TaskRecord): void {
+  const schedule = scheduleOf(state, task)
+  if (schedule?.life?.jittered === undefined) return
+  const jittered = schedule.life.jittered.map((run) =>
+    run.nominalMs === task.origin?.nominalMs ? { ...run, version: run.version + 2 } : run,
+  )
+  updateScheduleLife(state, schedule, { jittered })
+}
+
+/** Returns whether the present pause would have taken this run back, had it not been cancelled. */
+export function wasJitteredAtPause(schedule: ScheduleRecord, { origin }: TaskRecord): boolean {
+  const { jittered, pause } = lifeOf(schedule)
+  const run = jittered?.find(({ nominalMs }) => nominalMs === origin?.nominalMs)
+  return run !== undefined && pause !== undefined && run.fireAtMs > pause.atMs
+}
+
+/** Lists the started runs whose jitter ends after `nowMs`, without the cancelled ones. */
+export function listWaitingForJitter(
+  { jittered, runs }: ScheduleLife,
+  nowMs: number,
+): JitteredRun[] {
+  return jittered?.filter((run) => run.fireAtMs > nowMs && runs.includes(run.nominalMs)) ?? []
+}
+
 /** Reads the run's task, unless it is due or a client has given it a time of its own. */
 function readIfWaiting(
   state: State,
@@ -55,6 +81,8 @@ function readIfWaiting(
 ): TaskRecord | undefined {
   if (run.fireAtMs <= state.clockMs) return undefined
   const task = state.tasks.read(occurrenceKey(key, run.nominalMs))
+  // A manual run may have taken the id of a run that was cancelled and removed.
+  if (!isOwn(task?.origin?.run?.source ?? 'MANUAL')) return undefined
   const isUntried = task?.state === 'PENDING' && task.attemptCount === 0
   return isUntried && !task.extra?.family && task.nextAttemptAtMs === run.fireAtMs
     ? task
@@ -137,8 +165,8 @@ export function chooseSkipReasonAtResume(
 }
 
 /** Finds the earliest time after `nowMs` at which the jitter of a run ends, or Infinity. */
-export function findJitterEndMs({ jittered = [], buffer }: ScheduleLife, nowMs: number): number {
-  return [...jittered, ...buffer.filter(hasJitter)].reduce(
+export function findJitterEndMs(life: ScheduleLife, nowMs: number): number {
+  return [...listWaitingForJitter(life, nowMs), ...life.buffer.filter(hasJitter)].reduce(
     (firstMs, { fireAtMs }) => (fireAtMs > nowMs ? Math.min(firstMs, fireAtMs) : firstMs),
     Infinity,
   )

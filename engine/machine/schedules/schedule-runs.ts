@@ -430,7 +430,8 @@ function computeLifeAfterRun(
       cancelled: counts.cancelled + (done || failed ? 0 : 1),
     },
     ...(failed && !hasFailedInDoubt(state, task) ? { failuresInRow: life.failuresInRow + 1 } : {}),
-    ...(life.jittered && unlistJittered(life, nominalMs)),
+    // A run stays listed if its cancel can be undone, or it would escape later pauses.
+    ...(life.jittered && !task.extra?.cancelMark && unlistJittered(life, nominalMs)),
     ...(done ? { failuresInRow: 0, failuresForgiven: 0 } : {}),
   }
 }

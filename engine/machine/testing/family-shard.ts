@@ -31,7 +31,7 @@ export function child(name: string, more: Partial<NewChild> = {}): NewChild {
  * cancels only two children.
  */
 export class Shard {
-  private readonly shell = new ModelShell(createPrng(1), { expiriesPerEntryMax: 2 })
+  readonly shell: ModelShell = new ModelShell(createPrng(1), { expiriesPerEntryMax: 2 })
 
   constructor(level = latestLevel) {
     this.advance(1_000)

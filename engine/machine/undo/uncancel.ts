@@ -11,6 +11,7 @@ import { countRedrive, editBarrier, endWaitIfComplete } from '../groups/barriers
 import { type Barrier, hasBarrier } from '../records/family-records.ts'
 import type { CancelMark, Reservation, TaskRecord } from '../records/records.ts'
 import { taskStates } from '../records/states.ts'
+import { noteUncancelledRun, wasJitteredAtPause } from '../schedules/jittered-runs.ts'
 import {
   mustWait,
   refuseIfTooManyWait,
@@ -53,6 +54,7 @@ export function uncancelTask(state: State, { key, operation }: UncancelTask): Ou
     (reservation && refuseIfDedupeKeyTaken(state, task))
   if (refused !== undefined) return refused
   resumeWaiting(state, task, mark)
+  noteUncancelledRun(state, task)
   if (reservation && !findLiveReservation(state, reservation.key)) reserve(state, reservation, key)
   countRedrive(state, task, 'cancelled', (waiter, barrier) => {
     if (hasEnded(waiter) || waiter.extra?.cancelMark !== undefined || !mayGetTasksBack(barrier))
@@ -131,12 +133,14 @@ function refuseIfIncomplete(state: State, task: TaskRecord, mark: CancelMark): O
 }
 
 /**
- * Refuses an occurrence that was cancelled in the buffer of a schedule that is paused now. It would
- * come back like a redriven run, which a pause does not hold.
+ * Refuses an occurrence that was cancelled in the buffer, or during its jitter, if its schedule is
+ * paused now. It would come back like a redriven run, which a pause does not hold.
  */
 function refuseIfHeldByPause(state: State, task: TaskRecord): Outcome | undefined {
   const wasBuffered = task.extra?.slot === 'AWAITED' && task.extra.redriveCount === 0
-  if (!wasBuffered || scheduleOf(state, task)?.paused !== true) return undefined
+  const schedule = scheduleOf(state, task)
+  if (schedule?.paused !== true) return undefined
+  if (!wasBuffered && !wasJitteredAtPause(schedule, task)) return undefined
   return { ok: false, code: 'RESOURCE_BUSY', version: task.version }
 }
 

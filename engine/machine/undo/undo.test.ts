@@ -3,10 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { defined } from '#base/assert'
 import { listSeeds } from '#seeds'
 import type { Command } from '../command.ts'
 import { TallyRecount } from '../groups/recount.ts'
 import type { TaskRecord } from '../records/records.ts'
+import { lifeOf } from '../records/schedule-records.ts'
+import { findJitterEndMs } from '../schedules/jittered-runs.ts'
 import { occurrenceKey } from '../schedules/occurrence-name.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
 import {
@@ -64,6 +67,37 @@ test('UNDO-1: a cancel of the parent by id also covers a child that was cancelle
   shard.apply({ type: 'CancelTask', ...buildWriteTarget('root') })
   shard.advance(1_001)
   assert.equal(apply(uncancel, 'a'), 'TASK_ENDED')
+})
+
+test('SCHEDULE-19: a jittered run whose cancel is undone still obeys pauses', () => {
+  const { shard } = setUp()
+  const key = keyOf('s')
+  const run = occurrenceKey(key, 1_000)
+  const readLife = () => lifeOf(defined(shard.shell.machine.readSchedule(key), key))
+  const pause: Command = { type: 'PauseSchedule', key, ...guards, reason: '', by: '', untilMs: 0 }
+  const fields = { key, spec: new Uint8Array(0), template: plain, requestHash: 0 }
+  const times = { nominalMs: 1_000, fireAtMs: 20_000, nextNominalMs: 90_000 }
+  shard.apply({ type: 'RaiseLevel', level: 13 })
+  shard.apply(createPlainSchedule({ ...fields, nextNominalMs: 1_000 }))
+  shard.apply(fireOccurrence({ key, expectedVersion: 1, ...times }))
+  shard.apply(cancel(run))
+  assert.equal(findJitterEndMs(readLife(), 1_000), Infinity)
+  shard.apply(pause)
+  assert.equal(shard.apply(uncancel(run)), 'RESOURCE_BUSY')
+  shard.apply({
+    type: 'ResumeSchedule',
+    key,
+    ...guards,
+    atMs: 1_000,
+    catchUp: false,
+    isManual: true,
+  })
+  assert.equal(shard.apply(uncancel(run)), 'ok')
+  shard.apply(pause)
+  assert.equal(shard.shell.machine.readTask(run), undefined)
+  const { buffer, counts } = readLife()
+  assert.deepEqual([buffer[0]?.fireAtMs, buffer[0]?.definition], [20_000, undefined])
+  assert.partialDeepStrictEqual(counts, { runs: 0, ownRuns: 0, cancelled: 0 })
 })
 
 test('UNDO-2: a parent does not run while its children are still coming back', () => {
