@@ -76,6 +76,17 @@ test('a waiting run keeps its own edit, and is skipped when its schedule is dele
   assert.equal((await fetchTask(fixture, id)).skipReason, 'SKIP_REASON_SCHEDULE_ENDED')
 })
 
+test('a waiting run with a priority of its own still takes a new payload', async (t) => {
+  for (const isPaused of [false, true]) {
+    const { fixture, id, call, update, readPayload } = await startWaiting(t)
+    await fixture.ask('TaskService/UpdateTask', { task: { taskId: id, priority: 9 } })
+    if (isPaused) await call('Pause')
+    await update('new')
+    if (isPaused) await call('Resume')
+    assert.equal(await readPayload(), 'new')
+  }
+})
+
 test('a run whose jitter ends in a pause is an occurrence of that pause', async (t) => {
   const cases = [
     [{}, 0.5, false, ['0: SKIPPED PAUSED']],

@@ -6,7 +6,7 @@
 
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
-import type { SkipReason, TaskRecord } from '../records/records.ts'
+import type { SkipReason, TaskDefinition, TaskRecord } from '../records/records.ts'
 import {
   type BufferedRun,
   hasReachedRunsMax,
@@ -17,6 +17,7 @@ import {
   type ScheduleRecord,
 } from '../records/schedule-records.ts'
 import { changeSchedule, changeTask, type State, withdrawTask } from '../state.ts'
+import { hasSameContent } from '../tasks/spec-content.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import { buildRunDefinition } from './run-age.ts'
 import { scheduleOf, updateScheduleLife } from './run-slots.ts'
@@ -96,11 +97,19 @@ function readIfWaiting(
 export function updateJitteredRuns(
   state: State,
   schedule: ScheduleRecord,
+  oldTemplate: TaskDefinition,
   areAllUpdated: boolean,
 ): void {
-  const jittered = lifeOf(schedule).jittered?.map((run) => {
+  const life = lifeOf(schedule)
+  if (life.jittered === undefined) return
+  // An edit of a run's labels or policy must not preserve a payload that is now replaced.
+  const keepsEdit = (edited: TaskDefinition): boolean =>
+    !areAllUpdated &&
+    (!hasSameContent(edited, oldTemplate) || hasSameContent(edited, schedule.template))
+  const jittered = life.jittered.map((run) => {
     const task = readIfWaiting(state, schedule, run)
-    if (task === undefined || (task.version !== run.version && !areAllUpdated)) return run
+    if (task === undefined || (task.version !== run.version && keepsEdit(task.definition)))
+      return run
     if (!areAllUpdated) {
       changeTask(state, task, 'PENDING', (t) => {
         t.definition = buildRunDefinition(schedule, run.nominalMs, run.fireAtMs)
@@ -108,7 +117,11 @@ export function updateJitteredRuns(
     }
     return { ...run, version: task.version }
   })
-  if (jittered !== undefined) updateScheduleLife(state, schedule, { jittered })
+  const buffer = life.buffer.map((run) => {
+    const { definition, ...unedited } = run
+    return hasJitter(run) && definition !== undefined && !keepsEdit(definition) ? unedited : run
+  })
+  updateScheduleLife(state, schedule, { jittered, buffer })
 }
 
 /** Moves the waiting runs to the front of the buffer, as if they had never started. */

@@ -241,7 +241,7 @@ function create(state: State, command: DefineSchedule): Outcome {
 }
 
 function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedule): Outcome {
-  const { version } = schedule
+  const { version, template: oldTemplate } = schedule
   const { step, lastOccurrence } = command
   if (step !== undefined) {
     if (!isCurrent(schedule, step)) return { ok: false, code: 'STALE_OCCURRENCE', version }
@@ -273,7 +273,7 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
     markExhausted(state, schedule)
   }
   const changed = command.updatesRuns ? updateRuns(state, schedule) : noRuns
-  updateJitteredRuns(state, schedule, command.updatesRuns)
+  updateJitteredRuns(state, schedule, oldTemplate, command.updatesRuns)
   // The update's step may have started an occurrence from just before the pause.
   if (schedule.paused) withdrawJitteredRuns(state, schedule)
   startBufferedRuns(state, schedule)
