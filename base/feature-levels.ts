@@ -116,6 +116,8 @@ export const rulesSince = {
   idleResumesAreRemembered: 13,
   /** A run that waits for its jitter follows the changes of its schedule (SCHEDULE-19). */
   jitteredRunsFollowSchedule: 13,
+  /** The first loss of a worker that ran several tasks uses up no attempt (ATTEMPT-8). */
+  sharedLossesAreFree: 13,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

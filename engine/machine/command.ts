@@ -269,6 +269,8 @@ export interface GrantLeases {
    * outlast the timeout, which is called an overrun (LEASE-10).
    */
   readonly mayOverrun?: boolean | undefined
+  /** True if the worker runs other tasks too (ATTEMPT-8). */
+  readonly isShared?: boolean | undefined
 }
 
 export interface TouchedLease {
@@ -285,6 +287,8 @@ export interface TouchedLease {
   readonly hasTimedOut?: boolean | undefined
   /** True if the worker has begun to shut down (ATTEMPT-4). */
   readonly isStopping?: boolean | undefined
+  /** True if the worker runs other tasks too (ATTEMPT-8). */
+  readonly isShared?: boolean | undefined
 }
 
 /** Reports the progress of running attempts. Reports under a stale lease are ignored (LEASE-4). */

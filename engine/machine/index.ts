@@ -1,5 +1,6 @@
 // The replicated state machine of one shard: everything that other folders may import.
 
+export { hasLostWorker, restartedWorkerError } from './attempts/interruptions.ts'
 export { ancestorsOf, findRemovalBlocker, mayStillRun } from './groups/ancestors.ts'
 export { hasFailedWaiting } from './groups/barriers.ts'
 export {

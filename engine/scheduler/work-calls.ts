@@ -124,6 +124,8 @@ export interface WorkOrder {
    * the timeout, so that the next attempt does not overlap it (LEASE-10).
    */
   readonly mayOverrun?: boolean | undefined
+  /** True if the worker runs other tasks too (ATTEMPT-8). */
+  readonly isShared?: boolean | undefined
   /** The worker's version. A task that this version could not read goes to the others first. */
   readonly version?: string | undefined
 }
@@ -157,6 +159,8 @@ export interface TouchedTask extends HeldTask {
   readonly hasTimedOut?: boolean
   /** True if the worker has begun to shut down (ATTEMPT-4). */
   readonly isStopping?: boolean
+  /** True if the worker runs other tasks too (ATTEMPT-8). */
+  readonly isShared?: boolean | undefined
 }
 
 export interface WorkerVersions {

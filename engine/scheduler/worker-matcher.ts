@@ -285,12 +285,20 @@ export class WorkerMatcher {
     for (const { order, tasks: reserved } of request) {
       const tasks = reserved.flatMap((task) => this.admit(task, asOfMs) ?? [])
       if (tasks.length === 0) continue
-      const { sessionId, nodeId, ttlMs, worker, mayOverrun } = order
+      const { sessionId, nodeId, ttlMs, worker, mayOverrun, isShared } = order
       this.noteTtl(sessionId, ttlMs)
       commands.push({ type: 'OpenSession', sessionId, nodeId, ttlMs })
       granted.push({ at: commands.length, tasks })
       const keys = tasks.map(({ key }) => key)
-      commands.push({ type: 'GrantLeases', sessionId, start: false, keys, worker, mayOverrun })
+      commands.push({
+        type: 'GrantLeases',
+        sessionId,
+        start: false,
+        keys,
+        worker,
+        mayOverrun,
+        isShared,
+      })
     }
     return {
       commands: commands.map(commandToFields),
@@ -364,8 +372,10 @@ export class WorkerMatcher {
 
   private planTouch({ request, resolve, reject }: TouchCall, asOfMs: number): WorkPlan {
     for (const { id, ttlMs = 0 } of request.sessions) this.noteTtl(id, ttlMs)
-    const { machine, random } = this.options
-    const parts = { machine, random, unreadable: this.unreadable }
+    const { machine, random, limits } = this.options
+    const onNeverBegun = (task: TaskRecord, heldMs: number): void =>
+      limits.permits?.refundStart(task, heldMs)
+    const parts = { machine, random, onNeverBegun, unreadable: this.unreadable }
     const { commands, bytes, answer } = planTouch(request, parts, asOfMs)
     return {
       commands: commands.map(commandToFields),

@@ -47,6 +47,8 @@ export function planTouch(
     readonly machine: () => Machine
     readonly random: () => number
     readonly unreadable?: UnreadableTasks
+    /** Called once for each lease that has ended after `heldMs` without a call of its handler. */
+    readonly onNeverBegun?: (task: TaskRecord, heldMs: number) => void
   },
   asOfMs: number,
 ): PlannedTouch {
@@ -61,14 +63,15 @@ export function planTouch(
     of: (sessionId: number) => Command,
   ): number[] => sessionIds.map((sessionId) => commands.push(of(sessionId)) - 1)
   const touchedAt = touches.map((touched) => {
-    const { token, started, progress, output, hasTimedOut, isStopping } = touched
+    const { token, started, progress, output, hasTimedOut, isStopping, isShared } = touched
     const { task, sessionIds } = resolveReportedLease(machine, touched)
-    const items = [{ task, token, started, progress, output, hasTimedOut, isStopping }]
+    const items = [{ task, token, started, progress, output, hasTimedOut, isStopping, isShared }]
     return pushPerSession(sessionIds, (sessionId) => ({ type: 'TouchLeases', sessionId, items }))
   })
   let bytes = commands.length * itemBytes
   for (const { output } of touches) bytes += logBytes(output)
-  const reportedAt = results.map((reported) => {
+  const neverBegun: { at: number; record: TaskRecord; heldMs: number }[] = []
+  const reportedAt = results.map((reported, at) => {
     const { key, unreadable: versions } = reported
     const { sessionIds, task } = resolveReportedLease(machine, reported)
     const record = task === 0 ? undefined : machine.readTask(key)
@@ -76,6 +79,8 @@ export function planTouch(
     const late = isOver ? prepareLateSuccess(machine, reported) : undefined
     const hasRun = versions === undefined && reported.report.outcome !== 'NOT_SENT'
     if (hasRun) of.unreadable?.forget(task)
+    if (record?.lease?.worker !== undefined && (!hasRun || isPutOffByWorker(reported.report)))
+      neverBegun.push({ at, record, heldMs: asOfMs - record.lease.grantedAtMs })
     const givenBack =
       versions && !isOver && of.unreadable?.decide(record, reported.report, versions, asOfMs)
     const report = givenBack || reported.report
@@ -96,6 +101,8 @@ export function planTouch(
         const outcome = outcomes[at]
         return outcome?.ok === true && (outcome.granted ?? []).length > 0
       })
+    for (const { at, record, heldMs } of neverBegun)
+      if (wasAccepted(reportedAt[at])) of.onNeverBegun?.(record, heldMs)
     return {
       tasks: [...touches, ...results].map(({ key }) => now.readTask(key)),
       sessions: sessions.map(({ id }, at) => ({
@@ -112,6 +119,11 @@ export function planTouch(
     }
   }
   return { commands, bytes, answer }
+}
+
+/** A handler's snooze restarts the task's age. A worker's own does not (CLIENT-31). */
+function isPutOffByWorker({ outcome, agesAnew }: AttemptReport): boolean {
+  return outcome === 'SNOOZED' && agesAnew !== true
 }
 
 /**

@@ -12,7 +12,8 @@ import { retryThroughOutages } from '../calls/call-retry-state.ts'
 import { elsewhere, flag, listOf, shape, text, whole } from '../base/shape.ts'
 import { pick, withoutUnset } from '../base/wire-values.ts'
 import type { StopOptions, WorkerSettings } from '../worker/worker-types.ts'
-import { leaseTtlMsDefault, newWorkerId, stopMsDefault, Worker } from '../worker/worker.ts'
+import { leaseTtlMsDefault, stopMsDefault, Worker } from '../worker/worker.ts'
+import { newWorkerId } from '../worker/worker-id.ts'
 import { Outage } from '../worker/worker-outage.ts'
 import { Suspects } from '../worker/worker-suspects.ts'
 import { refuseBullmqOptions } from './bullmq-names.ts'
@@ -310,6 +311,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     for (const worker of workers) {
       worker['outage'] = outage
       worker['suspects'] = suspects
+      worker['hasUniqueId'] = options.workerId === undefined
     }
     return workers
   }

@@ -13,6 +13,7 @@ export class ScriptedStream {
   isOver = false
   /** Whether the node responds to keepalives and reports. */
   isResponding = true
+  unrenewedShards: number[] = []
   /** The error with which the next report is rejected, if any. */
   refusal: object | null = null
   private readonly call: ServerDuplexStream<Request, object>
@@ -34,7 +35,13 @@ export class ScriptedStream {
     const { keepalive, report } = message
     if (!this.isResponding) return
     if (keepalive) {
-      this.send({ keepaliveResult: { ...keepalive, leaseTtl: wireMs(this.ttlMs) } })
+      this.send({
+        keepaliveResult: {
+          ...keepalive,
+          unrenewedShards: this.unrenewedShards,
+          leaseTtl: wireMs(this.ttlMs),
+        },
+      })
     }
     if (!report) return
     this.send({ reportResult: { sequence: report.sequence, error: this.refusal } })

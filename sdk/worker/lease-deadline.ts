@@ -15,6 +15,13 @@ export class LeaseDeadline {
     this.endsMs = Math.max(this.endsMs, sentMs + ttlMs - marginMs)
   }
 
+  /** Returns a deadline that begins as this one, and is renewed separately. */
+  copy(): LeaseDeadline {
+    const copy = new LeaseDeadline()
+    copy.endsMs = this.endsMs
+    return copy
+  }
+
   leftMs(nowMs: number): number {
     return this.endsMs - nowMs
   }

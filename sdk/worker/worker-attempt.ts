@@ -5,6 +5,7 @@ import { encodeResult } from '../base/handler-result.ts'
 import { inProcessSpan, type Processing } from '../base/tracing.ts'
 import { msOf } from '../base/wire-values.ts'
 import { taskOf } from '../generated/from-wire.ts'
+import type { LeaseDeadline } from './lease-deadline.ts'
 import {
   type AbortCause,
   AttemptAborted,
@@ -83,6 +84,8 @@ export class WorkerAttempt {
    */
   isCancelled = false
   isOverdue = false
+  /** This replaces the worker's common deadline once a renewal has left out the task's shard. */
+  ownDeadline: LeaseDeadline | undefined
   private onOverdue: Reporting['overdue'] | undefined
   private overdueTimer: NodeJS.Timeout | undefined
   /** The attempt's log and progress. It is created when the handler first uses either. */
@@ -94,6 +97,10 @@ export class WorkerAttempt {
     this.stopping = stopping
     this.taskId = assignment.task?.taskId ?? ''
     this.leaseToken = assignment.attempt?.leaseToken ?? '0'
+  }
+
+  get shard(): number {
+    return this.assignment.task?.shard ?? 0
   }
 
   get name(): string {

@@ -14,6 +14,7 @@ export type Hello = MessageInputs['WorkerHello']
 export type Assignment = MessageOutputs['WorkerAssignment']
 export type Revocation = MessageOutputs['WorkerRevocation']
 export type ReportResult = MessageOutputs['WorkerReportResult']
+export type Inquiry = MessageOutputs['WorkerInquiry']
 export type HeldLease = MessageOutputs['HeldLease']
 
 /** The timeout of the handshake. */
@@ -31,8 +32,12 @@ export interface StreamEvents {
    * Returns the number of handlers that are ignoring their abort signal. Each keepalive reports it.
    */
   readonly overdueCount: () => number
-  /** Called when all leases have been renewed until `ttlMs` after `sentMs`. */
-  readonly onRenewed: (sentMs: number, ttlMs: number) => void
+  /**
+   * Called when the leases outside `unrenewedShards` have been renewed until `ttlMs` after `sentMs`.
+   * It returns false if a lease was left out that another node might still save.
+   */
+  readonly onRenewed: (sentMs: number, ttlMs: number, unrenewedShards: number[]) => boolean
+  readonly onInquiry: (inquiry: Inquiry) => void
   /** Called when a keepalive is late by more than half the lease time, `ttlMs`. */
   readonly onStall: (lateMs: number, ttlMs: number) => void
   readonly onAssignment: (assignment: Assignment) => void
@@ -48,7 +53,7 @@ export class WorkerStream {
   private readonly events: StreamEvents
   private readonly call: ClientDuplexStream<object, object>
   private readonly helloSentMs = monotonicMs()
-  /** The send times of unanswered keepalives. */
+  /** The send times of the keepalives that may still be answered. */
   private readonly sentMs = new Map<string, number>()
   /** This is set once the node has said that it accepts batches. */
   private batcher: RequestBatcher | undefined
@@ -73,7 +78,7 @@ export class WorkerStream {
     )
     this.call.on('end', () => this.end(this.createLostError('the stream ended')))
     this.silence = setTimeout(() => this.endSilent('no welcome in time'), welcomeMsMax)
-    this.call.write({ hello: { ...hello, acceptsBatches: true } })
+    this.call.write({ hello: { ...hello, acceptsBatches: true, renewsByShard: true } })
   }
 
   private createLostError(details: string): SchedulerError {
@@ -136,6 +141,7 @@ export class WorkerStream {
     else if (message.reportResult) events.onReportResult(message.reportResult)
     else if (message.keepaliveResult) this.handleKeepaliveResult(message.keepaliveResult)
     else if (message.revocation) events.onRevocation(message.revocation)
+    else if (message.inquiry) events.onInquiry(message.inquiry)
     else if (message.welcome) this.handleWelcome(message.welcome)
     else if (message.goAway) this.end(this.createLostError(message.goAway.reason))
   }
@@ -155,7 +161,7 @@ export class WorkerStream {
       this.keepalive()
       if (!this.isOver) this.keepalives?.refresh()
     }, intervalMs)
-    this.events.onRenewed(this.helloSentMs, ttlMs)
+    if (!this.events.onRenewed(this.helloSentMs, ttlMs, welcome.unrenewedShards)) this.keepalive()
     this.events.onWelcome(welcome.lostLeases, extractWarnings(welcome))
   }
 
@@ -169,15 +175,16 @@ export class WorkerStream {
   private handleKeepaliveResult({
     sequence,
     leaseTtl,
+    unrenewedShards,
   }: MessageOutputs['WorkerKeepaliveResult']): void {
     const sentMs = this.sentMs.get(sequence)
     if (sentMs === undefined) return
-    // The node may answer only the newest keepalive, so forget the earlier ones too.
-    for (const earlier of [...this.sentMs.keys()]) {
-      if (Number(earlier) <= Number(sequence)) this.sentMs.delete(earlier)
+    const ttlMs = msOf(leaseTtl) ?? 0
+    // The node may skip a keepalive, or answer it again when a slow shard has caught up.
+    for (const [earlier, earlierMs] of this.sentMs) {
+      if (earlierMs < sentMs - ttlMs) this.sentMs.delete(earlier)
     }
-    this.silence.refresh()
-    this.events.onRenewed(sentMs, msOf(leaseTtl) ?? 0)
+    if (this.events.onRenewed(sentMs, ttlMs, unrenewedShards)) this.silence.refresh()
     if (this.barrier === undefined || Number(sequence) < this.barrier.sequence) return
     this.barrier.pass()
     this.barrier = undefined

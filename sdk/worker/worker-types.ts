@@ -124,7 +124,8 @@ export interface WorkerSettings<Payloads extends object> {
   readonly namespace?: string
   /**
    * The worker's id, which must be unique among running workers. A worker that reconnects with the
-   * same id keeps its leases. Defaults to `host:pid:random`.
+   * same id keeps its leases. Defaults to `host:pid:random`. Only with the default are the tasks
+   * that get lost in a broken connection known not to have begun, so that they lose no attempt.
    */
   readonly workerId?: string
   /**

@@ -379,6 +379,32 @@ test('handlers are aborted when their leases are not renewed', async (t) => {
   end(undefined)
 })
 
+test('a shard that is down costs only its own leases (WORKER-14)', async (t) => {
+  const { handler, contexts, end } = held()
+  const { gateway, stream } = await start(t, handler, { ttlMs: 4_000, onError() {} })
+  stream.unrenewedShards = [1]
+  for (const shard of [1, 2]) stream.assign(`of-${shard}`, { shard })
+  // The worker tries another node once, which might reach the shard.
+  const second = await gateway.stream(1)
+  second.unrenewedShards = [1]
+  second.send({ welcome: { leaseTtl: { seconds: 60 }, unrenewedShards: [1] } })
+  await until(() => contexts[0]?.signal.aborted === true)
+  assert.equal(contexts[1]?.signal.aborted, false)
+  end(undefined)
+})
+
+test('a worker releases the leases that it never received, unless its id is fixed', async (t) => {
+  const { stream } = await start(t, () => {}, { concurrency: 1 })
+  stream.assign('ran')
+  await until(() => stream.credits === 2)
+  stream.send({ inquiry: { leases: ['ran', 'lost'].map((taskId) => ({ taskId, leaseToken: 7 })) } })
+  await until(() => stream.reports('lost').some(({ released }) => released))
+  assert.ok(stream.reports('ran').at(-1)?.failed?.leaseLost)
+  const fixed = (await start(t, () => {}, { workerId: 'fixed' })).stream
+  await until(() => fixed.hello !== undefined)
+  assert.deepEqual([stream.hello?.answersInquiries, fixed.hello?.answersInquiries], [true, false])
+})
+
 test('a worker gives up the connection of a stream that has fallen silent', async (t) => {
   const { gateway, stream } = await start(t, () => {}, { ttlMs: 500 })
   const { peer } = stream

@@ -6,15 +6,14 @@
 //   CLIENT-12. An outcome is resent, across connections, until a node accepts it or refuses it
 //       permanently. The lease token makes the report idempotent.
 
-import { randomUUID } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
-import { hostname } from 'node:os'
 import { isInTime, monotonicMs } from '../base/clock.ts'
 import { Cluster } from '../calls/cluster.ts'
 import type { Connection } from '../calls/connection.ts'
 import { applySchemes } from '../calls/endpoints.ts'
 import { convertItemError, invalidArgument, SchedulerError } from '../base/errors.ts'
 import { LeaseDeadline } from './lease-deadline.ts'
+import { ReceivedLeases } from './received-leases.ts'
 import { defaultBatchLimits, securityFields } from '../calls/options.ts'
 import { defaultRetryPolicy, delayMs } from '../calls/call-retry-policy.ts'
 import { createClientSecurity, type SecurityOptions } from '../calls/security.ts'
@@ -29,12 +28,14 @@ import {
   WorkerAttempt,
 } from './worker-attempt.ts'
 import { chooseFallback, fallbacksMax } from './worker-fallback.ts'
+import { newWorkerId } from './worker-id.ts'
 import { Outage } from './worker-outage.ts'
 import { AttemptAborted, buildAbandonedOutcome } from './worker-outcomes.ts'
 import {
   type Assignment,
   type HeldLease,
   type Hello,
+  type Inquiry,
   type ReportResult,
   type Revocation,
   WorkerStream,
@@ -100,6 +101,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private readonly cluster: Cluster
   private readonly onWarning: (warning: Warning) => void
   private readonly leaseDeadline = new LeaseDeadline()
+  private readonly received = new ReceivedLeases()
   /**
    * The running attempts, and the finished attempts that no node has acknowledged yet, keyed by
    * task id and lease token.
@@ -117,6 +119,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private readonly shutdown = new AbortController()
   /** The attempts that `stop` has handed back for a retry, and whose handlers are still running. */
   private readonly overlapping = new Set<WorkerAttempt>()
+  /** With an id that the user chose, another process may have received this worker's leases. */
+  private hasUniqueId: boolean
   private state: State = 'new'
   private stream: WorkerStream | undefined
   private running = 0
@@ -158,6 +162,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.options = options
     this.concurrency = concurrency
     this.workerId = options.workerId ?? newWorkerId()
+    this.hasUniqueId = options.workerId === undefined
     this.cluster =
       options.client === undefined
         ? new Cluster(options.endpoints, {
@@ -227,7 +232,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
         for (const warning of warnings) this.onWarning(warning)
       },
       overdueCount: () => this.countOverdue(),
-      onRenewed: (sentMs, ttlMs) => this.handleRenewal(sentMs, ttlMs),
+      onRenewed: (sentMs, ttlMs, unrenewed) => this.handleRenewal(sentMs, ttlMs, unrenewed),
+      onInquiry: (inquiry) => this.answerInquiry(inquiry),
       onStall: (lateMs, ttlMs) => this.reportStall(lateMs, ttlMs),
       onAssignment: (assignment) => this.handleAssignment(assignment),
       onRevocation: (revocation) => this.handleRevocation(revocation),
@@ -250,6 +256,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       capacity: this.concurrency,
       reportsStops: true,
       reportsTimeouts: true,
+      answersInquiries: this.hasUniqueId,
+      reconnects: this.wasWelcomed,
       heldLeases: [...this.attempts.values()]
         .filter(({ isRevoked }) => !isRevoked)
         .map(({ taskId, leaseToken }) => ({ taskId, leaseToken })),
@@ -310,23 +318,45 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   // ---- leases
 
-  private handleRenewal(sentMs: number, ttlMs: number): void {
+  /** Returns false if the renewal has left out a lease that has not run out yet (WORKER-14). */
+  private handleRenewal(sentMs: number, ttlMs: number, unrenewedShards: number[]): boolean {
+    let isComplete = true
+    for (const attempt of this.attempts.values()) {
+      if (unrenewedShards.includes(attempt.shard)) {
+        attempt.ownDeadline ??= this.leaseDeadline.copy()
+        if (attempt.ownDeadline.leftMs(monotonicMs()) > 0) isComplete = false
+      } else attempt.ownDeadline?.renewed(sentMs, ttlMs)
+    }
     this.leaseDeadline.renewed(sentMs, ttlMs)
-    this.watchLeaseDeadline()
+    this.watchLeaseDeadlines()
+    return isComplete
   }
 
   /**
-   * Aborts all handlers when the leases are about to expire, before another worker can get their
+   * Aborts the handlers whose leases are about to expire, before another worker can get their
    * tasks (CLIENT-10). It checks the clock again, because timers may fire early.
    */
-  private watchLeaseDeadline(): void {
+  private watchLeaseDeadlines(): void {
     clearTimeout(this.leaseTimer)
-    const leftMs = this.leaseDeadline.leftMs(monotonicMs())
-    if (leftMs > 0) {
-      this.leaseTimer = setTimeout(() => this.watchLeaseDeadline(), Math.ceil(leftMs))
-      return
+    const nowMs = monotonicMs()
+    let nextMs = this.leaseDeadline.leftMs(nowMs)
+    for (const attempt of this.attempts.values()) {
+      const leftMs = (attempt.ownDeadline ?? this.leaseDeadline).leftMs(nowMs)
+      if (leftMs > 0) nextMs = Math.min(nextMs, leftMs)
+      else if (attempt.outcome === undefined) this.loseLease(attempt)
+      // A result whose shard is down must not keep the tasks of other shards waiting.
+      else if (attempt.ownDeadline !== undefined) this.makeRoom(attempt)
     }
-    for (const attempt of this.attempts.values()) this.loseLease(attempt)
+    if (nextMs > 0)
+      this.leaseTimer = setTimeout(() => this.watchLeaseDeadlines(), Math.ceil(nextMs))
+  }
+
+  /** These reports are not tracked, because the node asks again if one is lost. */
+  private answerInquiry({ shard, leases }: Inquiry): void {
+    for (const lease of leases) {
+      if (!this.attempts.has(`${lease.taskId} ${lease.leaseToken}`))
+        this.stream?.write({ report: this.received.buildAnswer(shard, lease) })
+    }
   }
 
   private loseLease(attempt: WorkerAttempt): void {
@@ -376,6 +406,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.credits = Math.max(0, this.credits - 1)
     if (this.attempts.has(attempt.name)) return
     this.attempts.set(attempt.name, attempt)
+    this.received.add(attempt.shard, attempt)
     if (this.state !== 'running' || this.running >= this.concurrency) {
       attempt.outcome = { released: {} }
       this.reportOutcome(attempt)
@@ -498,10 +529,14 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   private forget(attempt: WorkerAttempt): void {
     this.attempts.delete(attempt.name)
+    this.makeRoom(attempt)
+    if (this.attempts.size === 0) this.idle?.()
+  }
+
+  private makeRoom(attempt: WorkerAttempt): void {
     this.keepingSlots.delete(attempt)
     if (attempt.lostWorkerCount > 0) this.suspects.remove(attempt)
     this.giveCredit()
-    if (this.attempts.size === 0) this.idle?.()
   }
 
   // ---- shutdown
@@ -557,11 +592,6 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
 function createStoppedError(): SchedulerError {
   return new SchedulerError('CLOSED', 'the worker was stopped', { tryAgain: 'no' })
-}
-
-export function newWorkerId(): string {
-  const host = hostname().replaceAll(/[^A-Za-z0-9_.-]/g, '-')
-  return `${host.slice(0, 80)}:${process.pid}:${randomUUID().slice(0, 8)}`
 }
 
 /**

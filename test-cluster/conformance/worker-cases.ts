@@ -245,6 +245,20 @@ export const workerCases: readonly Case[] = [
     },
   },
   {
+    name: 'reports: a result whose shard is down does not keep its slot',
+    async run(s) {
+      const first = await startRunningTask(s)
+      s.script.always('report', refuse(overloaded('test', 'the shard is down', 500)))
+      await s.finish(first, done)
+      await s.script.waitForCalls('report', 3)
+      await addTask(s, 'b')
+      const second = await s.started(2)
+      s.script.always('report', (call) => call.forward())
+      await s.finish(second, done)
+      for (const id of ['a', 'b']) assert.equal((await s.ended(id)).state, 'COMPLETED')
+    },
+  },
+  {
     name: 'reports: a report reaches another node when the first has died',
     async run(s) {
       const run = await startRunningTask(s)

@@ -47,6 +47,8 @@ export interface LostCall {
 const nothing = (): void => {}
 
 export class VirtualNetwork {
+  /** The Raft groups whose entries and votes are all lost. */
+  readonly silencedGroups: Set<number> = new Set()
   networkFaults: NetworkFaults = noNetworkFaults
   /** If true, snapshot streams often break in the middle. */
   breaksStreams = false

@@ -166,6 +166,7 @@ export class VirtualPeers implements PeerNetwork {
   // ---------------------------------------------------------------------------------------- frames
 
   send(to: NodeId, group: RaftGroupId, message: PeerMessage): void {
+    if (this.sim.network.silencedGroups.has(group)) return
     this.sim.onRaft(this.options.self, group, message)
     this.frameTo(nodeOf(to)).messages.push({ group, message })
   }
@@ -174,7 +175,9 @@ export class VirtualPeers implements PeerNetwork {
     for (const { group, message } of beat.messages) {
       this.sim.onRaft(this.options.self, group, message)
     }
-    this.frameTo(to).beats.push(beat)
+    const { silencedGroups } = this.sim.network
+    const messages = beat.messages.filter(({ group }) => !silencedGroups.has(group))
+    this.frameTo(to).beats.push({ ...beat, messages })
   }
 
   private frameTo(node: NodeId): Frame {

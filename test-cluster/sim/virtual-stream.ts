@@ -15,6 +15,9 @@ export interface StreamListener {
 }
 
 export class VirtualStream {
+  /** While this names an end, nothing arrives there any more, not even the end of the stream. */
+  readonly deafEnds: Set<'node' | 'worker'> = new Set()
+  readonly #listener: StreamListener
   readonly #queue: EventQueue
   readonly #prng: Prng
   readonly #process: VirtualProcess | undefined
@@ -32,6 +35,7 @@ export class VirtualStream {
     listener: StreamListener,
   ) {
     this.#queue = queue
+    this.#listener = listener
     this.#prng = prng
     this.#process = process
     const codec = apiCodec('PollTasksResponse')
@@ -65,6 +69,13 @@ export class VirtualStream {
     this.#carry('node', () => this.#call.emit('cancelled'))
   }
 
+  /** Ends the stream as a proxy does. The messages on their way to the worker are lost. */
+  reset(): void {
+    if (this.#isClosed) return
+    this.close()
+    this.#listener.onEnd()
+  }
+
   #read(): void {
     while (!this.#isPaused && this.#unread.length > 0) this.#call.emit('data', this.#unread.shift())
   }
@@ -73,6 +84,7 @@ export class VirtualStream {
     const atMs = this.#queue.nowMs + this.#prng.range(100, hopMsMax * 1_000) / 1_000
     this.#lastArrivalMs[to] = Math.max(this.#lastArrivalMs[to], atMs)
     this.#queue.at(this.#lastArrivalMs[to], () => {
+      if (this.deafEnds.has(to)) return
       if (to === 'node') this.#process?.enter(arrive)
       else if (!this.#isClosed) arrive()
     })

@@ -86,10 +86,22 @@ async function crashBesideOthers(trial: Trial): Promise<void> {
   await trial.waitForStarts(ids.length)
   await trial.enqueue('crash')
   await trial.waitForExit(first)
+
+  // After the first loss they run side by side again (ATTEMPT-8).
+  const listBegun = (): string[] => trial.begun.filter((id) => ids.includes(id))
   for (const id of ids) await trial.waitForAttemptEnd(id)
+  const second = trial.startWorker()
+  await trial.waitFor('all retries run', async () => listBegun().length === 2 * ids.length)
+  await trial.enqueue('crash', { taskId: 'second-crash' })
+  await trial.waitForExit(second)
+  for (const id of ids)
+    await trial.waitFor(
+      'it is lost',
+      async () => (await trial.client.getTask(id)).state === 'RETRYING',
+    )
 
   trial.startWorker()
-  const listRetried = (): string[] => trial.begun.filter((id) => id !== 'crash').slice(ids.length)
+  const listRetried = (): string[] => listBegun().slice(2 * ids.length)
   const putOff = new Set<string>()
   await trial.waitFor('one retry runs while the others are put off', async () => {
     for (const id of ids) if ((await trial.client.getTask(id)).state === 'RETRYING') putOff.add(id)
@@ -99,7 +111,12 @@ async function crashBesideOthers(trial: Trial): Promise<void> {
   await trial.waitForLog(/runs apart/)
   trial.release()
   for (const id of ids) {
-    assert.deepEqual(await trial.waitForEnd(id), ['COMPLETED', 'LEASE_EXPIRED', 'SUCCEEDED'])
+    assert.deepEqual(await trial.waitForEnd(id), [
+      'COMPLETED',
+      'LEASE_EXPIRED',
+      'LEASE_EXPIRED',
+      'SUCCEEDED',
+    ])
   }
 }
 
@@ -107,7 +124,7 @@ type Cases = Readonly<Record<string, (trial: Trial, t: TestContext) => Promise<v
 
 const cases: Cases = {
   'a doubled signal, and then a kill, cost no attempt': (trial) => stopAndKill(trial),
-  'the retries of jobs that crashed together run apart': crashBesideOthers,
+  'the retries of jobs that crashed together twice run apart': crashBesideOthers,
 }
 
 /** The worker of commands kills those that outlast it, and its connection is the TypeScript one. */

@@ -106,7 +106,7 @@ export class WorkerWatch {
     for (const worker of gateway.workers.values()) {
       worker.lastMessageAtMs = gateway.options.clock.monotonicMs() + stepMs
       // A renewal fails only when the node stops.
-      gateway.renew(worker).catch(() => {})
+      gateway.sessions.renew(worker).catch(() => {})
     }
   }
 

@@ -62,6 +62,8 @@ type attempt struct {
 	mayLeaseNext bool
 	// slotToFill gets that task. It is nil if none is wanted, or once a report has been sent.
 	slotToFill *slot
+	// onReportAlone is called when the attempt needs its slot only to repeat its report. It may be nil.
+	onReportAlone func()
 	// isRevoked means that a node has ended the attempt, so only a success is still worth a report.
 	isRevoked atomic.Bool
 	// isCancelled means that the task was cancelled. The outcome is then ignored, but it is still
@@ -161,6 +163,7 @@ func (a *attempt) run(values context.Context) {
 // giveUp reports a failure while the handler is still running. A cancelled task is not reported,
 // because that would free its slot in the queue's limits too early.
 func (a *attempt) giveUp(handling context.Context, failed object) {
+	a.onReportAlone = nil
 	if !a.isCancelled.Load() {
 		a.deliver(handling, buildFailureReport(failed))
 	}

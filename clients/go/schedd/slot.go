@@ -11,6 +11,10 @@ import (
 	"time"
 )
 
+// stalledAfter is how long a result that no node accepts keeps its slot. Its shard may be down, and
+// the tasks of the other shards must not wait for that.
+const stalledAfter = 5 * time.Second
+
 // slot runs one handler at a time, for as long as each success brings another task.
 type slot struct {
 	worker *Worker
@@ -21,10 +25,18 @@ type slot struct {
 	recovery sync.WaitGroup
 }
 
-// runSlot runs an attempt and those that follow it. It returns when the slot is free for a poll.
+// runSlot runs an attempt and those that follow it. It then frees the slot for a poll.
 func (w *Worker) runSlot(values context.Context, first *attempt) {
 	s := &slot{worker: w, values: values}
+	w.runningCount.Add(1)
+	defer w.runningCount.Add(-1)
+	free := sync.OnceFunc(func() { <-w.slots })
+	defer free()
+	inUse, end := context.WithCancel(context.Background())
+	defer end()
+	onReportAlone := sync.OnceFunc(func() { go s.freeIfStalled(inUse, free) })
 	for a := first; a != nil; a, s.next = s.next, nil {
+		a.onReportAlone = onReportAlone
 		// Tasks that arrive one at a time would make batches smaller. A suspect counts as running
 		// until it has been reported, so another suspect that it leased could be put off.
 		if a.mayLeaseNext && !w.runsBatches && a.lostWorkerCount == 0 {
@@ -33,6 +45,22 @@ func (w *Worker) runSlot(values context.Context, first *attempt) {
 		a.run(values)
 	}
 	s.recovery.Wait()
+}
+
+// freeIfStalled frees the slot early if its last report takes long. A worker has at most as many
+// such reports as slots, so that results cannot pile up.
+func (s *slot) freeIfStalled(inUse context.Context, free func()) {
+	if !sleep(inUse, stalledAfter) {
+		return
+	}
+	s.recovery.Wait()
+	select {
+	case s.worker.stalled <- struct{}{}:
+		free()
+		<-inUse.Done()
+		<-s.worker.stalled
+	case <-inUse.Done():
+	}
 }
 
 // sendReport sends an outcome until a node accepts or refuses it. The first try of a success also
@@ -53,6 +81,9 @@ func (a *attempt) sendReport(r *request, isSuccess bool) *Error {
 				return final
 			}
 		}
+	}
+	if a.onReportAlone != nil {
+		a.onReportAlone()
 	}
 	return tries.run(w.reporting, r, &struct{}{})
 }

@@ -89,6 +89,8 @@ type Worker struct {
 	hasRun   atomic.Bool
 	// runningCount is the number of attempts that hold a slot.
 	runningCount atomic.Int32
+	// stalled holds a token for each unaccepted result that has given up its slot.
+	stalled chan struct{}
 	// hasConnected means that a node has answered a poll, and isConnected that it was the latest.
 	hasConnected, isConnected atomic.Bool
 	// outage and suspects are shared by all pools of an application.
@@ -171,7 +173,8 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	config.Handlers = handlers
 	return &Worker{
 		client: c, config: config, slots: make(chan struct{}, config.Concurrency),
-		outage: &outage{}, suspects: &suspects{}, runsBatches: len(config.Batches) > 0,
+		stalled: make(chan struct{}, config.Concurrency),
+		outage:  &outage{}, suspects: &suspects{}, runsBatches: len(config.Batches) > 0,
 		leasing: newStage(), handling: newStage(), waiting: newStage(), reporting: newStage(),
 	}, nil
 }
@@ -247,10 +250,7 @@ func (w *Worker) leaseLoop(values context.Context) error {
 					attempt.release()
 					return
 				}
-				w.runningCount.Add(1)
 				w.runSlot(values, attempt)
-				w.runningCount.Add(-1)
-				<-w.slots
 			}()
 		}
 		for range count - len(assignments) {

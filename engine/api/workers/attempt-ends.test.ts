@@ -224,7 +224,7 @@ for (const reportsStops of [true, false]) {
       return sent.length === 2
     })
     // The renewal is ordered after anything that the gateway has already sent to the shard.
-    await gateway.renew(worker)
+    await gateway.sessions.renew(worker)
     assert.equal(task('a').lease !== undefined, reportsStops)
     assert.equal(sent.length, 2, 'it is told once')
   })
@@ -250,9 +250,9 @@ test('ATTEMPT-2: what a worker held before its restart never counts as not begun
     replicasOf: () => [2 as NodeId],
     remote,
   })
-  await new WorkerGateway({ ...gateway.options, router }).resume(worker, [])
-  worker.shardsWithUnknownLeases.add(soloRaftGroup)
-  for (let renewals = 0; renewals < 3; renewals += 1) await gateway.renew(worker)
+  await new WorkerGateway({ ...gateway.options, router }).sessions.resume(worker, [])
+  worker.doubts.raise(soloRaftGroup, 'answerLost')
+  for (let renewals = 0; renewals < 3; renewals += 1) await gateway.sessions.renew(worker)
   await until(() => task('a').lease === undefined)
   assert.equal(task('a').endReason, 'OUTCOME_UNKNOWN')
 })

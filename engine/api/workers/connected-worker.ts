@@ -5,8 +5,9 @@
 
 import type { RaftGroupId } from '#base/brand'
 import type { Output } from '#engine/kernel/wire-types'
-import type { Interest } from '#engine/scheduler/work-calls'
+import type { HeldTask, Interest } from '#engine/scheduler/work-calls'
 import { joinKey } from '#machine'
+import { DoubtfulLeases } from './doubtful-leases.ts'
 
 export interface WorkerInfo {
   readonly namespace: string
@@ -27,6 +28,12 @@ export interface WorkerInfo {
    * wait for that, so that two handlers never run at once (LEASE-10).
    */
   readonly reportsTimeouts: boolean
+  /** True if the worker understands a renewal that leaves out some shards (WORKER-14). */
+  readonly renewsByShard?: boolean
+  /** True if the worker can say whether it has ever received a lease (WORKER-13). */
+  readonly answersInquiries?: boolean
+  /** True if the same process has had a stream before. */
+  readonly reconnects?: boolean
 }
 
 export interface WorkerLease {
@@ -40,6 +47,8 @@ export interface WorkerLease {
   isReporting: boolean
   /** True if the worker was asked to stop the attempt. It keeps the lease until it reports. */
   isAsked: boolean
+  /** True once the shard has been told that other tasks run beside this one (ATTEMPT-8). */
+  isShared?: boolean
 }
 
 interface WorkerStream {
@@ -54,13 +63,7 @@ export class ConnectedWorker {
   readonly info: WorkerInfo
   readonly interests: readonly Interest[]
   readonly leases = new Map<string, WorkerLease>()
-  /** Shards that may have granted leases unknown to this node, because a response was lost. */
-  readonly shardsWithUnknownLeases = new Set<RaftGroupId>()
-  /**
-   * Shards whose leases could not be reconciled when the worker reconnected. An unknown lease there
-   * may be from the earlier connection, so its handler may have run.
-   */
-  readonly unreconciledShards = new Set<RaftGroupId>()
+  readonly doubts: DoubtfulLeases = new DoubtfulLeases()
   readonly stream: WorkerStream
   credits = 0
   isDraining = false
@@ -73,8 +76,6 @@ export class ConnectedWorker {
   lastMessageWallMs: number
   /** The credits that are reserved for lease requests in flight (WORKER-1). */
   reservedCredits = 0
-  /** Leases unknown to this node that a shard has reported once. */
-  private unknownLeases = new Set<string>()
 
   constructor(info: WorkerInfo, stream: WorkerStream & { readonly nowMs: number }) {
     const { namespace, queues, handlers } = info
@@ -103,36 +104,24 @@ export class ConnectedWorker {
     const before = this.leases.get(lease.key)
     const isAsked = before?.token === lease.token && before.isAsked
     this.leases.set(lease.key, { ...lease, isReporting: false, isAsked })
-    this.unknownLeases.delete(`${lease.key} ${lease.token}`)
+    this.doubts.forget(lease)
   }
 
   drop(key: string, token: number): void {
     if (this.leases.get(key)?.token === token) this.leases.delete(key)
   }
 
-  /** Records that the shard has no lease of this worker which the node does not know. */
-  markReconciled(shard: RaftGroupId): void {
-    this.shardsWithUnknownLeases.delete(shard)
-    this.unreconciledShards.delete(shard)
+  holds({ key, token }: HeldTask): boolean {
+    return this.leases.get(key)?.token === token
   }
 
-  /** The shards where the worker has a session to renew. */
-  shards(): ReadonlySet<RaftGroupId> {
-    const shards = new Set(this.shardsWithUnknownLeases)
-    for (const { shard } of this.leases.values()) shards.add(shard)
-    return shards
-  }
-
-  /**
-   * Records that a shard listed this lease for the worker, and returns true the second time that
-   * the lease is unknown to this node. The first time, its grant may still be on the way here.
-   * After that it is an orphan and must be released.
-   */
-  isOrphan(key: string, token: number): boolean {
-    if (this.leases.get(key)?.token === token) return false
-    const name = `${key} ${token}`
-    if (this.unknownLeases.delete(name)) return true
-    this.unknownLeases.add(name)
+  /** Returns whether at least this many of its attempts have no result yet. */
+  runsAtLeast(count: number): boolean {
+    let runningCount = 0
+    for (const { isReporting } of this.leases.values()) {
+      if (!isReporting) runningCount += 1
+      if (runningCount >= count) return true
+    }
     return false
   }
 }

@@ -204,6 +204,7 @@ export class Dispatcher {
     })
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#calls.add(promise)
+    link.grantsDelivered = promise
     const settle = (
       answer: Omit<Leases, 'link' | 'tookMs'>,
       passedOver: readonly number[] = [],

@@ -1,18 +1,16 @@
 // The worker gateway serves the workers that are connected to this node. Its dispatcher leases
-// their tasks from the shard leaders. This file revokes the leases of streaming workers and renews
-// their sessions. A session keeps all of one worker's leases on a shard alive. The shards own the
-// leases, so the gateway's state can safely be lost.
+// their tasks from the shard leaders. This file passes on results and revokes the leases of
+// streaming workers, and worker-sessions.ts renews them. The shards own the leases, so the
+// gateway's state can safely be lost.
 //   WORKER-3. A worker stops trusting its leases before its sessions expire. The worker counts its
 //       TTL from sending a keepalive. The sessions are renewed later than that, and for longer than
 //       the TTL (see session-life.ts and LEADER-3).
 //   WORKER-4. A worker that is silent for its TTL is disconnected, and its sessions are not
 //       renewed.
 //   WORKER-9. A lease is revoked as lost only on the word of a leader that has applied its grant.
-//   WORKER-10. Only a worker's open stream may end the leases that it does not know. Once it has
-//       closed, the worker may have got them through another node.
 
 import type { RaftGroupId } from '#base/brand'
-import { type Clock, type Timer, waitAtMost } from '#base/clock'
+import type { Clock, Timer } from '#base/clock'
 import type { RandomInt } from '#base/prng'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import type { Router } from '#engine/cluster/router'
@@ -34,11 +32,11 @@ import type { InputOptions } from './assignment.ts'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { PollingWorkers } from './polling-workers.ts'
-import { sessionLifeMs } from './session-life.ts'
-import { linkLimits, ShardLink, toInterestKey, type Touch, type Touched } from './shard-link.ts'
+import { ShardLink, toInterestKey, type Touched } from './shard-link.ts'
 import { StreamTaker } from './stream-taker.ts'
 import type { WaitingPoll } from './waiting-poll.ts'
-import { buildNotStartedReport, buildLostLeaseReport } from './worker-reports.ts'
+import { buildNotStartedReport } from './worker-reports.ts'
+import { buildRenewal, WorkerSessions } from './worker-sessions.ts'
 import { formatVersion } from './worker-versions.ts'
 
 /** The time between two checks for silent workers. */
@@ -70,6 +68,7 @@ export class WorkerGateway {
   readonly workers = new Map<string, ConnectedWorker>()
   readonly pollers: PollingWorkers
   readonly dispatcher: Dispatcher
+  readonly sessions: WorkerSessions
   readonly polls: Set<WaitingPoll> = new Set()
   private readonly takers = new Map<ConnectedWorker, StreamTaker>()
   private readonly links = new Map<RaftGroupId, ShardLink>()
@@ -86,6 +85,13 @@ export class WorkerGateway {
       clock: options.clock,
       links: () => this.allLinks(),
       link: (shard) => this.link(shard),
+    })
+    this.sessions = new WorkerSessions({
+      clock: options.clock,
+      links: () => this.allLinks(),
+      link: (shard) => this.link(shard),
+      shardOf: (key) => this.shardOf(key),
+      onLost: (worker, lease) => this.revoke(worker, lease, { reason: 'LEASE_LOST' }),
     })
   }
 
@@ -233,7 +239,7 @@ export class WorkerGateway {
     return found
   }
 
-  // ---- results and renewals
+  // ---- results
 
   /** Reports an attempt's result to its shard, which may refuse it as stale. */
   async report(
@@ -245,6 +251,7 @@ export class WorkerGateway {
     const { key, token } = held
     const lease = worker?.leases.get(key)
     if (lease?.token === token) lease.isReporting = true
+    if (worker === undefined) this.pollers.recordReport(held)
     try {
       const { byReceiver } = held
       const plain = { key, token, report, ...(byReceiver === true ? { byReceiver } : {}) }
@@ -259,99 +266,6 @@ export class WorkerGateway {
       if (lease !== undefined) lease.isReporting = false
       throw error
     }
-  }
-
-  /**
-   * Renews the worker's session at each of its shards. Rejects if that fails where the worker holds
-   * a lease. Any other shard may be down without costing the worker its leases.
-   */
-  async renew(worker: ConnectedWorker): Promise<void> {
-    const holding = new Set([...worker.leases.values()].map(({ shard }) => shard))
-    const renewals = [...worker.shards()].map((shard) => {
-      const renewal = this.renewAt(worker, this.link(shard))
-      if (holding.has(shard)) return renewal
-      return waitAtMost(this.options.clock, linkLimits.overdueMs, renewal).catch(() => {})
-    })
-    await Promise.all(renewals)
-  }
-
-  private async renewAt(worker: ConnectedWorker, link: ShardLink): Promise<void> {
-    const before = [...worker.leases.values()].filter(({ shard }) => shard === link.group)
-    const { isGood, leases } = await link.touch(this.buildRenewal(worker))
-    if (worker.isClosed) return
-    if (!isGood) {
-      for (const lease of before) this.revoke(worker, lease, { reason: 'LEASE_LOST' })
-      worker.markReconciled(link.group)
-      return
-    }
-    let isDoubtful = link.isLeasing
-    for (const { key, token } of leases) {
-      if (worker.leases.get(key)?.token === token) continue
-      // The doubt lasts until a renewal no longer lists the lease, since its release may be lost.
-      isDoubtful = true
-      if (!worker.isOrphan(key, token) || link.isLeasing) continue
-      const nowMs = this.options.clock.wallMs()
-      const report = worker.unreconciledShards.has(link.group)
-        ? buildLostLeaseReport(nowMs)
-        : buildNotStartedReport(nowMs, 'the grant was confirmed too late')
-      link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
-    }
-    if (!isDoubtful) worker.markReconciled(link.group)
-  }
-
-  /**
-   * Builds a session renewal. It includes the TTL, since an earlier connection may have set
-   * another.
-   */
-  private buildRenewal({ info }: ConnectedWorker): Touch {
-    const session = { id: info.sessionId, ttlMs: sessionLifeMs(info.ttlMs) }
-    return { type: 'session', session }
-  }
-
-  /**
-   * Reconciles leases after a reconnect. Leases that the worker still holds stay; the others end
-   * with an unknown outcome. Returns the leases that the worker holds but has lost.
-   */
-  async resume(worker: ConnectedWorker, held: readonly HeldTask[]): Promise<HeldTask[]> {
-    const byShard = new Map<RaftGroupId, Map<string, number>>()
-    for (const { group } of this.allLinks()) byShard.set(group, new Map())
-    for (const { key, token } of held) byShard.get(this.shardOf(key))?.set(key, token)
-    const lost = [...byShard].map(([shard, own]) => this.resumeAt(worker, this.link(shard), own))
-    return (await Promise.all(lost)).flat()
-  }
-
-  private async resumeAt(
-    worker: ConnectedWorker,
-    link: ShardLink,
-    held: ReadonlyMap<string, number>,
-  ): Promise<HeldTask[]> {
-    const shard = link.group
-    const renewal = link.touch(this.buildRenewal(worker))
-    // A shard that is down delays only the workers that hold its leases.
-    const session =
-      held.size > 0
-        ? await renewal
-        : await waitAtMost(this.options.clock, linkLimits.pollMs, renewal).catch(() => undefined)
-    if (session === undefined) {
-      // The shard's leases are unknown for now. A later renewal reconciles them.
-      worker.unreconciledShards.add(shard)
-      worker.shardsWithUnknownLeases.add(shard)
-      return []
-    }
-    // The worker has given up on this hello, so its list of leases is out of date (WORKER-10).
-    if (worker.isClosed) return []
-    const standing = session.isGood ? session.leases : []
-    const byKey = new Map(standing.map((lease) => [lease.key, lease]))
-    for (const { key, token } of standing) {
-      if (held.get(key) === token) worker.hold({ key, token, shard })
-      else {
-        const result = { key, token, report: buildLostLeaseReport(this.options.clock.wallMs()) }
-        link.touch({ type: 'result', result }).catch(() => worker.unreconciledShards.add(shard))
-      }
-    }
-    return [...held]
-      .filter(([key, token]) => byKey.get(key)?.token !== token)
-      .map(([key, token]) => ({ key, token }))
   }
 
   // ---- revocations
@@ -382,7 +296,7 @@ export class WorkerGateway {
     link: ShardLink,
     suspects: readonly WorkerLease[],
   ): Promise<void> {
-    const { leases } = await link.touch(this.buildRenewal(worker))
+    const { leases } = await link.touch(buildRenewal(worker))
     const tokens = new Map(leases.map(({ key, token }) => [key, token]))
     for (const lease of suspects) {
       const isRunning = worker.leases.get(lease.key) === lease && !lease.isReporting
@@ -399,7 +313,7 @@ export class WorkerGateway {
       // This worker does not report stopped handlers, so the lease would last until the attempt
       // times out. Release it on the worker's behalf. If that report is lost, the next renewal
       // finds the lease.
-      worker.shardsWithUnknownLeases.add(lease.shard)
+      worker.doubts.raise(lease.shard, 'answerLost')
       const report = buildNotStartedReport(this.options.clock.wallMs(), 'it was cancelled')
       this.report(undefined, { key, token }, report).catch(() => {})
     }

@@ -83,8 +83,8 @@ test('WORKER-9: a job runs once although an older leader calls its lease lost', 
   shard.matcher.notifyRevoked([sessionId])
   await until(() => hasErred)
   for (let renewals = 0; renewals < 6; renewals += 1) {
-    worker.shardsWithUnknownLeases.add(soloRaftGroup)
-    await gateway.renew(worker)
+    worker.doubts.raise(soloRaftGroup, 'answerLost')
+    await gateway.sessions.renew(worker)
   }
   const { attemptCount } = shard.replica.machine.readTask(key) ?? {}
   assert.deepEqual({ sent: listSent(), attemptCount }, { sent: ['assignment'], attemptCount: 1 })
@@ -100,11 +100,15 @@ test("WORKER-10: a closed stream does not end the leases of the worker's next on
   const worker = await assign()
   const token = readToken()
   const earlier = connect()
-  earlier.shardsWithUnknownLeases.add(soloRaftGroup)
-  const calls = [gateway.resume(earlier, []), gateway.renew(earlier), gateway.renew(earlier)]
+  earlier.doubts.raise(soloRaftGroup, 'answerLost')
+  const calls = [
+    gateway.sessions.resume(earlier, []),
+    gateway.sessions.renew(earlier),
+    gateway.sessions.renew(earlier),
+  ]
   gateway.remove(earlier)
   await Promise.all(calls)
-  await gateway.renew(worker)
+  await gateway.sessions.renew(worker)
   assert.equal(readToken(), token)
 })
 

@@ -121,6 +121,9 @@ async function poll(
   try {
     const nowMs = clock.monotonicMs()
     const isShort = !wanted.isNext && wanted.untilMs - nowMs < announcedWithinMs
+    // A retry finds tasks whose timeouts are running, so it does not wait for a slow shard's offers.
+    const known = isShort && pool.isReady ? await findEarlierLeases(gateway, wanted) : []
+    if (known.length > 0) return known
     if (isShort || !pool.isReady) {
       const offers = Promise.all([pool.watching, isShort ? dispatcher.refresh(pool) : undefined])
       await waitAtMost(clock, (wanted.deadlineMs - nowMs) / 2, offers)
@@ -163,6 +166,7 @@ async function waitForLeases(
       ? untilMs + nextTurnMsMax
       : (Math.max(untilMs, clock.monotonicMs()) + deadlineMs) / 2,
     hasWork: () => dispatcher.hasWork(pool),
+    isBusy: () => gateway.pollers.runsOtherTask(joinKey(wanted.worker.namespace, worker)),
     mayLease: () => {
       call.assertStillMay?.()
       return !hasHungUp()

@@ -46,6 +46,8 @@ export class PollStream {
   private worker: ConnectedWorker | undefined
   private batcher: ResponseBatcher | undefined
   private greeted = false
+  /** The messages that wait for the welcome. This is undefined once that has been sent. */
+  private early: Output<'PollTasksResponse'>[] | undefined = []
   private reports = 0
   private isOver = false
   private renewing = false
@@ -89,7 +91,8 @@ export class PollStream {
 
   private readonly send = (message: Output<'PollTasksResponse'>): void => {
     if (this.isOver) return
-    if (this.batcher === undefined) this.call.write(message)
+    if (this.early !== undefined) this.early.push(message)
+    else if (this.batcher === undefined) this.call.write(message)
     else this.batcher.send(message)
   }
 
@@ -138,23 +141,27 @@ export class PollStream {
     const worker = new ConnectedWorker(info, { send: this.send, end, isBacklogged, nowMs })
     this.call.on('drain', () => this.gateway.dispatcher.dispatch())
     this.worker = worker
-    const lost = await this.gateway.resume(worker, held)
+    const { lost, unrenewedShards } = await this.gateway.sessions.resume(worker, held)
     if (this.isOver) return
     // A stop that began meanwhile has not seen this worker, and would never send it away.
     this.gateway.refuseIfStopping()
     worker.lastMessageAtMs = clock.monotonicMs()
     this.gateway.add(worker)
     const { ttlMs, sessionId } = info
+    const { early = [] } = this
+    this.early = undefined
     this.send({
       welcome: {
         sessionId: String(sessionId),
         acceptsBatches,
+        unrenewedShards,
         leaseTtl: toDuration(ttlMs),
         keepaliveInterval: toDuration(Math.floor(ttlMs / 4)),
         lostLeases: lost.map(({ key, token }) => ({ taskId: idOf(key), leaseToken: `${token}` })),
         warnings: warnOfMissingQueues(this.gateway.options.view, info.namespace, info.queues),
       },
     })
+    for (const message of early) this.send(message)
     this.call.resume()
   }
 
@@ -189,15 +196,10 @@ export class PollStream {
       this.next = undefined
       if (next !== undefined && !this.isOver) this.keepalive(worker, next)
     }
-    this.gateway.renew(worker).then(
-      () => {
-        const leaseTtl = toDuration(worker.info.ttlMs)
-        this.send({ keepaliveResult: { sequence, leaseTtl } })
-        done()
-      },
-      // If the renewal fails, send no response, so that the worker keeps its earlier deadline.
-      done,
-    )
+    const leaseTtl = toDuration(worker.info.ttlMs)
+    const answer = (unrenewedShards: number[]): void =>
+      this.send({ keepaliveResult: { sequence, leaseTtl, unrenewedShards } })
+    this.gateway.sessions.renew(worker, answer).then(done, done)
   }
 
   private report(worker: ConnectedWorker, message: WireReport): void {

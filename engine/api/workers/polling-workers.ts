@@ -1,6 +1,6 @@
 // Tracks the workers that poll this node with LeaseTasks, so that worker lists and explanations can
-// show them. No scheduling decision depends on this data. It may be incomplete, since a worker can
-// send its reports to another node.
+// show them. It also tells whether a task has neighbours (ATTEMPT-8). The data may be incomplete,
+// since a worker can send its calls to several nodes.
 
 import type { Clock } from '#base/clock'
 import type { HeldTask } from '#engine/scheduler/work-calls'
@@ -34,6 +34,8 @@ interface Poller {
   worker: PollingWorker
   readonly connectedAtMs: number
   openCount: number
+  /** Its leases for which no result has arrived. */
+  readonly running: Set<PolledLease>
   /** The monotonic time of the worker's last call. `PolledLease.untilMs` is monotonic too. */
   lastCallAtMs: number
 }
@@ -65,6 +67,7 @@ export class PollingWorkers {
       worker,
       connectedAtMs: this.clock.wallMs(),
       openCount: 0,
+      running: new Set<PolledLease>(),
       lastCallAtMs: 0,
     }
     putLast(this.pollers, name, poller, workersMax)
@@ -75,7 +78,10 @@ export class PollingWorkers {
       const leased = await poll()
       const untilMs = this.clock.monotonicMs() + ttlMs
       for (const { key, token } of leased) {
-        putLast(this.leases, key, { poller, token, untilMs }, leasesMax)
+        const [before, lease] = [this.leases.get(key), { poller, token, untilMs }]
+        before?.poller.running.delete(before)
+        poller.running.add(lease)
+        putLast(this.leases, key, lease, leasesMax)
       }
       return leased
     } finally {
@@ -88,12 +94,31 @@ export class PollingWorkers {
     const lease = this.leases.get(key)
     if (lease?.token !== token) return
     lease.untilMs = this.clock.monotonicMs() + ttlMs
+    // The lease moves to the end, so that `runsOtherTask` comes to the expired ones first.
+    if (lease.poller.running.delete(lease)) lease.poller.running.add(lease)
     this.recordActivity(lease.poller)
+  }
+
+  /** Records that a handler has ended, though its result is not committed yet. */
+  recordReport({ key, token }: HeldTask): void {
+    const lease = this.leases.get(key)
+    if (lease?.token === token) lease.poller.running.delete(lease)
+  }
+
+  /** Returns whether the worker with this qualified name runs any task but the one with `key`. */
+  runsOtherTask(name: string, key = ''): boolean {
+    const running = this.pollers.get(name)?.running
+    for (const lease of running ?? []) {
+      if (lease.untilMs <= this.clock.monotonicMs()) running?.delete(lease)
+      else if (lease !== this.leases.get(key)) return true
+    }
+    return false
   }
 
   recordLeaseEnd({ key, token }: HeldTask): void {
     const lease = this.leases.get(key)
     if (lease?.token !== token) return
+    lease.poller.running.delete(lease)
     this.leases.delete(key)
     this.recordActivity(lease.poller)
   }

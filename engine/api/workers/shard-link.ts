@@ -94,6 +94,8 @@ export class ShardLink {
   readonly keptOffers: Set<string> = new Set()
   /** Why the shard could not be reached. Its next announcement clears this. */
   failure: unknown
+  /** Resolves once the dispatcher has handed out the tasks of the last lease call. */
+  grantsDelivered: Promise<void> = Promise.resolve()
   private readonly options: ShardLinkOptions
   private queue: Waiting[] = []
   private touching = false

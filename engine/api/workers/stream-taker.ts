@@ -19,6 +19,11 @@ import { buildNotStartedReport } from './worker-reports.ts'
  * while the worker still trusts the lease (WORKER-3).
  */
 const lateShare = 0.25
+/**
+ * A worker that has been silent for this fraction of its TTL has missed a keepalive, and gets no
+ * more tasks. Its connection may be dead, and at 0.6 the SDK moves to another node.
+ */
+const silentShare = 0.4
 
 export interface StreamTakerOptions extends InputOptions {
   readonly nodeId: number
@@ -41,7 +46,10 @@ export class StreamTaker implements Taker {
   }
 
   hasRoom(): boolean {
-    return this.#worker.room > 0
+    const { room, lastMessageAtMs, info } = this.#worker
+    return (
+      room > 0 && this.#options.clock.monotonicMs() - lastMessageAtMs <= info.ttlMs * silentShare
+    )
   }
 
   reserve(): undefined {
@@ -53,7 +61,8 @@ export class StreamTaker implements Taker {
     const { interests, version } = this.pool
     const session = { sessionId, nodeId: this.#options.nodeId, ttlMs: sessionLifeMs(ttlMs) }
     const worker = { worker: workerId, version, mayOverrun: reportsTimeouts || undefined }
-    return [{ ...session, ...worker, interests, picks, count: picks.length }]
+    const isShared = this.#worker.reservedCredits > 1 || this.#worker.runsAtLeast(1) || undefined
+    return [{ ...session, ...worker, interests, isShared, picks, count: picks.length }]
   }
 
   settle(orders: readonly WorkOrder[], leases: Leases): void {
@@ -62,7 +71,7 @@ export class StreamTaker implements Taker {
     for (const task of leases.tasks) this.#assign(task, leases)
     // The shard may have granted the leases despite the error. Mark it, so that session renewals
     // find and release them (WORKER-2).
-    if (leases.error !== undefined) worker.shardsWithUnknownLeases.add(leases.link.group)
+    if (leases.error !== undefined) worker.doubts.raise(leases.link.group, 'answerLost')
     this.#options.onSettled()
   }
 
@@ -81,7 +90,7 @@ export class StreamTaker implements Taker {
       return
     }
     worker.credits -= 1
-    worker.hold({ key, token, shard: link.group })
+    worker.hold({ key, token, shard: link.group, isShared: lease.isShared === true })
     const assignment = buildAssignment(task, link.group, clockMs, this.#options)
     const grant = { task, worker: worker.info, waived }
     worker.stream.send({ assignment: adaptInput(assignment, grant, this.#options) })

@@ -28,6 +28,8 @@ export interface WaitingPollOptions {
   readonly untilMs: number
   readonly latestMs: number
   readonly hasWork: () => boolean
+  /** Returns whether the worker is running a task from an earlier poll. */
+  readonly isBusy: () => boolean
   /** Returns false if the caller has hung up, and throws if it has lost its rights. */
   readonly mayLease: () => boolean
 }
@@ -95,9 +97,10 @@ export class WaitingPoll implements Taker {
 
   buildOrders(picks: readonly WorkPick[]): WorkOrder[] {
     this.#hasOrdered = true
+    const isShared = this.#options.isBusy() || this.#reservedCount > 1 || undefined
     return picks.map((pick) => {
       const sessionId = this.#sessions.pop() ?? 0
-      return { ...this.#options.order, sessionId, count: 1, picks: [pick] }
+      return { ...this.#options.order, isShared, sessionId, count: 1, picks: [pick] }
     })
   }
 

@@ -63,6 +63,9 @@ export function checkHello(hello: Partial<WireHello>, address: string, nowMs: nu
     connectedAtMs: nowMs,
     reportsStops: hello.reportsStops === true || hello.reportsTimeouts === true,
     reportsTimeouts: hello.reportsTimeouts === true,
+    renewsByShard: hello.renewsByShard === true,
+    answersInquiries: hello.answersInquiries === true,
+    reconnects: hello.reconnects === true,
   }
   return { info, held }
 }

@@ -5,6 +5,7 @@ import type { AttemptReport } from '#engine/delivery/attempt'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import { buildTimeoutReport } from '#engine/scheduler/attempt-timeouts'
+import { restartedWorkerError } from '#machine'
 import { apiLimits } from '#proto'
 import type { RequestOf } from '../request/methods.ts'
 
@@ -110,8 +111,6 @@ export function buildAcceptedReport(nowMs: number, withinMs: number): AttemptRep
 export function buildNotStartedReport(nowMs: number, why: string): AttemptReport {
   return { ...buildBaseReport(nowMs), outcome: 'NOT_SENT', error: `never begun: ${why}` }
 }
-
-export const restartedWorkerError = 'the worker connected again and holds the lease no more'
 
 /** Reports an unknown outcome, because the worker reconnected without this lease. */
 export function buildLostLeaseReport(nowMs: number): AttemptReport {

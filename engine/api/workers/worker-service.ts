@@ -3,10 +3,12 @@
 // lease by task and token, so any node can handle it.
 
 import type { RaftGroupId } from '#base/brand'
+import { waitAtMost } from '#base/clock'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { reportMsMax } from '#engine/delivery/webhook/response-rules'
 import { defaultNamespace } from '#engine/kernel/default-names'
+import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { toDuration } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
@@ -23,7 +25,7 @@ import type { WorkerGateway } from './gateway.ts'
 import { leaseTasks, leaseTtlSpan, prepareNextLease } from './lease-tasks.ts'
 import { staleLeaseError } from './poll-stream.ts'
 import { sessionLifeMs, silenceMs } from './session-life.ts'
-import type { Touched } from './shard-link.ts'
+import { linkLimits, type Touched } from './shard-link.ts'
 import { warnOfMissingQueues, deriveSessionId } from './worker-hello.ts'
 import { recordLastProgress, buildProgressTouch } from './worker-progress.ts'
 import {
@@ -96,7 +98,14 @@ async function complete(
   const [reporting, leasing] = [report(), leaseNext()]
   // A refusal waits for the lease, which the worker then has to find (WORKER-6). The lease is not
   // given back, because a retry may already have received it.
-  await Promise.allSettled([reporting, leasing])
+  const both = Promise.allSettled([reporting, leasing])
+  const hasLeased = (await leasing.catch(() => [])).length > 0
+  // The next task's timeout is running, so it must not wait for a shard that may be down. The error
+  // makes the worker fetch that task, and repeat its report separately.
+  if (hasLeased && !(await waitAtMost(context.gateway.options.clock, linkLimits.overdueMs, both))) {
+    const advice = 'repeat the report, and send next to LeaseTasks to get its tasks'
+    throw new SchedulerError('NO_LEADER', `shard ${held.shard} has not confirmed yet; ${advice}`)
+  }
   return { ...(await reporting), assignments: await leasing }
 }
 
@@ -174,14 +183,19 @@ async function heartbeat(
   if (lease?.token !== token) return answerEndedLease(context, held, task)
   const link = context.gateway.link(shard)
   const { sessionId: id } = lease
-  const ofStream = id === deriveSessionId(siblingKey(key, lease.worker ?? ''))
+  const workerName = siblingKey(key, lease.worker ?? '')
+  const ofStream = id === deriveSessionId(workerName)
   if (ofStream && ttlMs > 0) {
     throw invalid('lease_ttl', 'belongs to the stream that the task was assigned on; leave it out')
   }
   const session = ttlMs > 0 ? { id, ttlMs: sessionLifeMs(ttlMs) } : { id }
+  const marks = {
+    ...(request.stopping && { isStopping: true }),
+    ...(context.gateway.pollers.runsOtherTask(workerName, key) && { isShared: true }),
+  }
   const [renewed, touched] = await Promise.all([
     link.touch({ type: 'session', session }),
-    link.touch({ type: 'touch', touch: request.stopping ? { ...touch, isStopping: true } : touch }),
+    link.touch({ type: 'touch', touch: { ...touch, ...marks } }),
   ])
   if (!renewed.isGood || touched.task?.lease?.token !== token) {
     return answerEndedLease(context, held, touched.task)

@@ -18,7 +18,7 @@ import type {
   TouchedLease,
   TouchLeases,
 } from '../command.ts'
-import { isInterruption } from './interruptions.ts'
+import { isInterruption, isLossExcused } from './interruptions.ts'
 import { isCompletedBy, maySucceedLate } from './late-success.ts'
 import { noSession } from './leases.ts'
 import { isRuleActive } from '../level.ts'
@@ -88,6 +88,13 @@ function applyReports<Report extends AttemptResult | TouchedLease>(
 function applyProgress(state: State, task: LeasedRecord, touched: TouchedLease): void {
   if (touched.isStopping === true && task.lease.isStopping !== true) {
     extendLease(state, task, { ...task.lease, isStopping: true })
+  }
+  if (
+    touched.isShared === true &&
+    task.lease.isShared !== true &&
+    isRuleActive(state, 'sharedLossesAreFree')
+  ) {
+    extendLease(state, task, { ...task.lease, isShared: true })
   }
   const { lease } = task
   if (touched.hasTimedOut === true && lease.overrun === 'ALLOWED') {
@@ -418,7 +425,9 @@ export function loseLease(state: State, key: string): void {
     const decision = decideAfterUnknownOutcome(task, state.clockMs + waitAfterLossMs(state, task))
     const error = isRuleActive(state, 'lossesAreExplained') ? describeLostLease(lease) : ''
     const lost = { ...buildUnreportedAttempt(state, lease, 'LEASE_EXPIRED'), error }
-    if (!succeedByEarlierAttempt(state, task, lost)) retryOrFail(state, task, lost, decision)
+    if (succeedByEarlierAttempt(state, task, lost)) return
+    if (isLossExcused(task)) retryInterrupted(state, task, lost)
+    else retryOrFail(state, task, lost, decision)
   }
 }
 
@@ -434,7 +443,9 @@ function describeLostLease({ worker }: Lease): string {
  */
 function waitAfterLossMs(state: State, task: LeasedRecord): number {
   const attempt = countedAttempts(task)
-  const isAgain = attempt > 1 && task.attempts.at(-1)?.outcome === 'LEASE_EXPIRED'
+  // The first loss of a shared worker was not counted (ATTEMPT-8).
+  const isRetry = attempt > 1 || task.lease.isShared === true
+  const isAgain = isRetry && task.attempts.at(-1)?.outcome === 'LEASE_EXPIRED'
   if (!isAgain || task.lease.worker === undefined || !isRuleActive(state, 'lossesBackOff')) return 0
   return backoffMs(task.definition.retry, { attempt, jitter: deriveJitter(task), retryAfterMs: 0 })
 }

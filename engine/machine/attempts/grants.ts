@@ -63,6 +63,7 @@ function tryGrant(
   const agesAnew = startsLate(state, task)
   const dueMs = task.nextAttemptAtMs
   const keepsDueTime = hasOwnDueTime(task) && isRuleActive(state, 'attemptsKeepFacts')
+  const isShared = command.isShared === true && isRuleActive(state, 'sharedLossesAreFree')
   changeTask(state, task, start ? 'RUNNING' : 'CLAIMED', (t) => {
     if (agesAnew) addExtra(t, { agesFromMs: state.clockMs })
     const attempt = t.attemptCount + 1
@@ -72,6 +73,7 @@ function tryGrant(
     t.lease = worker === undefined ? lease : { ...lease, worker }
     if (keepsDueTime) t.lease = { ...t.lease, dueMs }
     if (command.mayOverrun === true) t.lease = { ...t.lease, overrun: 'ALLOWED' }
+    if (isShared) t.lease = { ...t.lease, isShared }
   })
   return true
 }

@@ -5,17 +5,34 @@
 //       up because it could not renew the lease. The task itself might be the cause of these two,
 //       for example by blocking its worker's event loop. So they do count once
 //       `limits.interruptionsInRowMax` attempts in a row have been broken off.
+//   ATTEMPT-8. The first time that a task loses a worker which it shared with other tasks, that is
+//       an interruption, if the task allows retries. At most one of them can have caused the crash.
 
 import type { AttemptResult } from '../command.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
-import type { TaskRecord } from '../records/records.ts'
+import type { AttemptRecord, TaskRecord } from '../records/records.ts'
 import type { State } from '../state.ts'
+
+/** This text is stored, and marks an attempt whose worker was back before its leases expired. */
+export const restartedWorkerError = 'the worker connected again and holds the lease no more'
+
+export function hasLostWorker({ outcome, error }: AttemptRecord | AttemptResult): boolean {
+  return outcome === 'LEASE_EXPIRED' || error === restartedWorkerError
+}
+
+/** Returns whether the loss of the task's worker uses up no attempt (ATTEMPT-8). */
+export function isLossExcused({ lease, definition, attempts }: TaskRecord): boolean {
+  return (
+    lease?.isShared === true && definition.retry.maxAttempts !== 1 && !attempts.some(hasLostWorker)
+  )
+}
 
 /** Returns whether a TIMED_OUT or BROKEN_OFF result of the task's lease uses up no attempt. */
 export function isInterruption(state: State, task: TaskRecord, result: AttemptResult): boolean {
   if (!isRuleActive(state, 'stopsAreFree')) return false
   if (result.isInterrupted === true) return true
+  if (hasLostWorker(result) && isLossExcused(task)) return true
   const wasKilled = result.outcome === 'BROKEN_OFF' && task.lease?.isStopping === true
   return (wasKilled || result.isLeaseLost === true) && !hasUsedUpInterruptions(task)
 }

@@ -241,6 +241,8 @@ export interface Lease extends AttemptFacts {
   readonly earlierSuccess?: AttemptRecord | undefined
   /** True once the worker has said that it is stopping, and so may be killed (ATTEMPT-4). */
   readonly isStopping?: boolean | undefined
+  /** True once another task has run beside this attempt on its worker (ATTEMPT-8). */
+  readonly isShared?: boolean | undefined
 }
 
 export const overrunStages = ['ALLOWED', 'BEGUN'] as const

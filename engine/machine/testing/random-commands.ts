@@ -194,6 +194,7 @@ function randomTouch(prng: Prng, leader: Machine): Command {
     progress: prng.pick([undefined, 'half', 'whole']),
     ...(leader.appliedIndex % 2 === 0 && { hasTimedOut: true }),
     ...(leader.appliedIndex % 3 === 0 && { isStopping: true }),
+    ...(leader.appliedIndex % 2 === 0 && { isShared: true }),
     output: prng.pick([
       undefined,
       { done: 1, total: 2, log: [{ ...logLine, number: prng.range(0, 4) }] },

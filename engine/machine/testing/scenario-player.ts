@@ -277,6 +277,7 @@ export class ScenarioPlayer {
       keys: line.words.slice(1),
       worker: line.options.get('worker'),
       mayOverrun: line.options.has('overrun'),
+      isShared: line.options.has('shared'),
     }),
     start: (line) => ({
       type: 'GrantLeases',
@@ -294,6 +295,7 @@ export class ScenarioPlayer {
         token,
         hasTimedOut,
         isStopping: line.words.includes('stopping'),
+        isShared: line.words.includes('shared'),
         output: parseLog(line),
         started: line.words.includes('started'),
       }

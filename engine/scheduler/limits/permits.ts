@@ -8,7 +8,7 @@
 
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, type Timer, waitAtMost } from '#base/clock'
-import { type Machine, namespaceOf, waitListKey } from '#machine'
+import { type Machine, namespaceOf, type TaskRecord, waitListKey } from '#machine'
 import type { TaskLine, WaitingTask, WaitingTasks } from '../waiting/waiting-tasks.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import { LineDemand, type Permit } from './line-demand.ts'
@@ -24,6 +24,8 @@ import {
 
 /** How often unspent permits are checked for their age. */
 const expiryCheckMs = 25
+/** A lease that is given back within this time gets its whole tokens back. */
+const fullRefundMs = 250
 
 export interface PermitsOptions {
   readonly shard: RaftGroupId
@@ -168,6 +170,22 @@ export class Permits {
   release(key: string): void {
     const permit = this.#byTask.get(key)
     if (permit !== undefined) this.#giveBack(permit)
+  }
+
+  /**
+   * Gives back the tokens of a lease whose handler was never called. What the rate has earned while
+   * the lease was held is deducted, since a full bucket would have lost that. Otherwise the leases
+   * that had piled up in a dead connection would all start at once, beyond the burst (LIMIT-1).
+   */
+  refundStart(task: TaskRecord, heldMs: number): void {
+    const { view, homeOf } = this.#options
+    for (const scope of view.scopesOfTask(task)) {
+      const ratePerSecond = view.limitOf(scope)?.ratePerSecond ?? Infinity
+      if (ratePerSecond === Infinity) continue
+      const earned = (ratePerSecond * Math.max(0, heldMs - fullRefundMs)) / 1_000
+      refund(this.#linkTo(homeOf(namespaceOf(task.key))), [scope], 1 - earned)
+    }
+    this.planReports()
   }
 
   // ---- explanations

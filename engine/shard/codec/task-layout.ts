@@ -76,7 +76,7 @@ export const attempt = recordLayout<AttemptRecord>(19, {
   earlierKeyIndex: optional(number, { since: 13 }),
 })
 
-const lease = recordLayout<Lease>(18, {
+const lease = recordLayout<Lease>(19, {
   sessionId: number,
   nodeId: number,
   token: number,
@@ -95,6 +95,7 @@ const lease = recordLayout<Lease>(18, {
   earlierTarget: optional(bytes, { since: 13 }),
   payloadReplacedAtMs: optional(number, { since: 13 }),
   earlierKeyIndex: optional(number, { since: 13 }),
+  isShared: optional(flag, { since: 13, none: 0 }),
 })
 
 export const request = recordLayout<IdempotencyRecord>(3, {

@@ -243,6 +243,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     keys: list(text),
     worker: maybe(someText),
     mayOverrun: maybe(yes),
+    isShared: maybe(yes),
   }),
   TouchLeases: complete({
     type: typed('TouchLeases'),
@@ -256,6 +257,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
         output: maybe(output),
         hasTimedOut: maybe(yes),
         isStopping: maybe(yes),
+        isShared: maybe(yes),
       }),
     ),
   }),
@@ -325,6 +327,7 @@ const lease = complete<Lease>({
   earlierSuccess: maybe(attempt),
   ...attemptFacts,
   isStopping: maybe(yes),
+  isShared: maybe(yes),
 })
 
 const requests = list(

@@ -5,6 +5,7 @@ import { publishQueueLimits } from '#engine/delivery/brokers/publish-queue'
 import { connectionRefused, type SceneAnswer, type SceneTask, webhookTo } from '../scene.ts'
 import type { VirtualMachine } from '../virtual-machine.ts'
 import { countLed, type SickPart, type SickRun } from './sick-run.ts'
+import { workerParts } from './worker-parts.ts'
 
 const connectTimesOut = { ...connectionRefused, delayMs: 10_000 }
 
@@ -64,6 +65,7 @@ export const sickParts: Readonly<Record<string, SickPart>> = {
     await run.expectTasks('message', 30, 30_000, withKey('abc'))
     return { problem: /bus [^;]* at partition 0 of topic orders/, aside: [] }
   },
+  ...workerParts,
   'a disk crawls': ({ victim, prng, scene }) => {
     victim.disk.slowness = prng.pick([200, 1_000])
     const check = async (): Promise<void> => {

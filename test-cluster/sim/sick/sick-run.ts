@@ -19,7 +19,7 @@ import { VirtualStream } from '../virtual-stream.ts'
 import { StreamingWorker } from '../workload/streaming-worker.ts'
 
 const lateMsMax = 30_000
-const shards = 5
+export const shards = 5
 const timing = { tickMs: 100, electionTicks: 8, heartbeatTicks: 2 }
 
 /** A row of the table in sick-parts.ts. It breaks something, and says what must follow. */
@@ -47,6 +47,9 @@ export class SickRun {
   readonly neighbour: VirtualMachine
   /** Overrides what a node gets from a receiver. The standard load calls `app.example`. */
   answer: (url: string, node: number) => SceneAnswer | undefined = () => undefined
+  /** The worker's latest stream. */
+  stream: VirtualStream | undefined
+  onJob: (taskId: string) => void = () => {}
   readonly #dueMs = new Map<string, number>()
   readonly #jobStartMs = new Map<string, number>()
 
@@ -136,9 +139,15 @@ export class SickRun {
       queues: ['default'],
       capacity: 8,
       openStream: (listener) =>
-        new VirtualStream(queue, prng, machines[turn++ % machines.length]?.process, listener),
+        (this.stream = new VirtualStream(
+          queue,
+          prng,
+          machines[turn++ % machines.length]?.process,
+          listener,
+        )),
       handler: async ({ taskId }) => {
         if (!this.#jobStartMs.has(taskId)) this.#jobStartMs.set(taskId, scene.nowMs)
+        this.onJob(taskId)
         await pause(100)
       },
     }).run()

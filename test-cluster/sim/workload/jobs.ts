@@ -31,6 +31,7 @@ export class Jobs implements ExtraWorkload {
         api,
         workerId,
         queues: [queue],
+        isOlder: workerId === 'c',
         capacity: 8,
         openStream,
         handler,

@@ -2,6 +2,7 @@
 // cannot run here because it uses real sockets and timers.
 
 import type { MessageInputs, MessageOutputs } from '#proto'
+import { ReceivedLeases } from '../../../sdk/worker/received-leases.ts'
 import type { StreamListener, VirtualStream } from '../virtual-stream.ts'
 import type { RecordingClient } from './recording-client.ts'
 import { duration } from './wire.ts'
@@ -30,6 +31,8 @@ interface Options {
   /** By default the worker accepts every handler. */
   readonly handlers?: string[]
   readonly capacity: number
+  /** Makes the worker speak as one of 0.8.0, which neither renews by shard nor answers inquiries. */
+  readonly isOlder?: boolean
   readonly openStream: (listener: StreamListener) => VirtualStream
   readonly handler: (lease: HeldLease) => Promise<void>
 }
@@ -40,6 +43,8 @@ export class StreamingWorker {
   readonly #attempts = new Map<string, Attempt>()
   #stream: VirtualStream | undefined
   #isWelcomed = false
+  #wasWelcomed = false
+  readonly #received = new ReceivedLeases()
   #credits = 0
   #heardMs = 0
   #sequence = 0
@@ -79,16 +84,20 @@ export class StreamingWorker {
         leaseTtl: duration(ttlMs),
         reportsTimeouts: true,
         acceptsBatches: true,
+        renewsByShard: !this.#options.isOlder,
+        answersInquiries: !this.#options.isOlder,
+        reconnects: this.#wasWelcomed,
         heldLeases: [...this.#attempts.values()].map(({ lease }) => lease),
       },
     })
   }
 
   #receive(message: MessageOutputs['PollTasksResponse']): void {
-    const { welcome, batch, revocation } = message
+    const { welcome, batch, revocation, inquiry } = message
     if (welcome || message.keepaliveResult) this.#heardMs = this.#options.api.nowMs
     if (welcome) {
       this.#isWelcomed = true
+      this.#wasWelcomed = true
       this.#credits = 0
       this.#send([])
       for (const lease of welcome.lostLeases) this.#abort(lease)
@@ -96,6 +105,8 @@ export class StreamingWorker {
     } else if (batch) {
       for (const result of batch.reportResults) void this.#settle(result)
       for (const assignment of batch.assignments) void this.#work(assignment)
+    } else if (inquiry) {
+      this.#send(inquiry.leases.map((lease) => this.#received.buildAnswer(inquiry.shard, lease)))
     } else if (revocation && revocation.reason !== 'REVOCATION_REASON_CANCELLED')
       this.#abort(revocation)
     else if (message.goAway) void this.#reconnect()
@@ -104,6 +115,7 @@ export class StreamingWorker {
   async #work({ task, attempt, mayLeaseNext }: MessageOutputs['WorkerAssignment']): Promise<void> {
     const lease = { taskId: task?.taskId ?? '', leaseToken: attempt?.leaseToken ?? '' }
     const running = { lease, mayLeaseNext, isDone: false }
+    this.#received.add(task?.shard ?? 0, lease)
     this.#credits -= 1
     this.#sequence += 1
     const sequence = String(this.#sequence)

@@ -99,6 +99,8 @@ class WorkerAttempt:
         # This is set once a node has heard that the worker is stopping, or has refused to hear it.
         self._has_announced_stop = False
         self.is_overdue = False
+        self.reporting_since = math.inf
+        """When the handler ended, while no node has accepted its outcome."""
 
     async def run(self, send_success: Optional[SendSuccess]) -> None:
         if self._task._assignment.lost_worker_count > 0:
@@ -142,7 +144,10 @@ class WorkerAttempt:
         try:
             outcome = await self._await_outcome(self._handling)
             if outcome is not None and (outcome.is_accepted_late or not self._is_revoked):
+                if self._handling.done():
+                    self.reporting_since = monotonic()
                 await self._report_end(outcome)
+                self.reporting_since = math.inf
             keeping.cancel()
             # A handler that outlives its attempt occupies its worker slot until it ends.
             if not self._handling.done():

@@ -35,6 +35,9 @@ PAUSE_SECONDS_MAX = 0.25
 # Nodes before 0.7.0 refuse `reportsTimeouts`. The worker sends it again after this long, in case
 # they have been upgraded.
 OLDER_NODE_SECONDS = 60.0
+# A result that no node has accepted for this long gives up its slot. Its shard may be down, and the
+# tasks of the other shards must not wait for that.
+STALLED_SECONDS = 5.0
 
 logger = logging.getLogger("schedd.worker")
 
@@ -73,6 +76,8 @@ class Pool:
         self._single_try = replace(settings, backoff=replace(settings.backoff, max_tries=1))
         # The number of free slots that the open poll may fill.
         self._polled_count = 0
+        # The attempts that have given up their slots. There are at most as many as slots.
+        self._stalled: set[WorkerAttempt] = set()
         self._is_stopping = False
         self._retries: Optional[Retries] = None
         self._pause = 0.0
@@ -106,6 +111,7 @@ class Pool:
     ) -> None:
         poll: Optional[_Poll] = None
         while not self._is_stopping:
+            self._free_stalled_slots()
             if self._count_free_slots() <= 0:
                 await self._wait_for_room(POLL_SECONDS)
                 if self.processes is not None:
@@ -140,10 +146,17 @@ class Pool:
             if pause > 0 and not self._is_stopping:
                 await self._wait_for_room(pause)
 
+    def _free_stalled_slots(self) -> None:
+        before = monotonic() - STALLED_SECONDS
+        for attempt in self.attempts.values():
+            if attempt.reporting_since < before and len(self._stalled) < self.plan.concurrency:
+                self._stalled.add(attempt)
+
     def _count_free_slots(self) -> int:
+        taken = len(self.attempts) - len(self._stalled)
         if self.processes is not None:
-            return self.processes.count_room(len(self.attempts))
-        return self.plan.concurrency - len(self.attempts)
+            return self.processes.count_room(taken)
+        return self.plan.concurrency - taken
 
     def _count_overdue(self) -> int:
         return sum(attempt.is_overdue for attempt in self.attempts.values())
@@ -213,9 +226,12 @@ class Pool:
         poll = self._build_poll(1, 0)
         wanted = {**poll.call.fields, "namespace": calls.settings.namespace}
         both = replace(report, fields={**report.fields, "next": wanted})
+        # The slot is promised to the next task until this try has ended.
+        since, attempt.reporting_since = attempt.reporting_since, math.inf
         try:
             answer = await calls.call(both, Retries(self._single_try))
         except SchedulerError as error:
+            attempt.reporting_since = since
             is_invalid = error.code == "INVALID_ARGUMENT"
             if not is_invalid:
                 self._occupy(attempt, self._recover_lease(poll, error))
@@ -244,7 +260,7 @@ class Pool:
                 await asyncio.sleep(compute_retry_pause(error))
 
     def _remove_attempt(self, work: "asyncio.Task[None]") -> None:
-        del self.attempts[work]
+        self._stalled.discard(self.attempts.pop(work))
         self._wake_if_needed()
         if not work.cancelled() and work.exception() is not None:
             logger.error("an attempt could not be run", exc_info=work.exception())

@@ -1,6 +1,6 @@
 """Keeps apart the tasks that may be crashing their workers (CLIENT-31).
 
-A crash costs every running task an attempt. If their retries ran side by side again, the healthy
+Each repeated crash costs a task an attempt. If their retries ran side by side again, the healthy
 tasks would become dead letters together with the one that crashes. A suspect is a task whose last
 attempt has lost its worker. One loss is usually the machine's fault, so suspects run apart only
 after the second loss in a row, or in their last attempt.

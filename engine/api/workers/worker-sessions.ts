@@ -1,0 +1,175 @@
+// Renews the sessions of streaming workers, and compares each shard's list of leases with this
+// node's. A session keeps all of one worker's leases on one shard alive.
+//   WORKER-10. Only a worker's open stream may end the leases that it does not know. Once it has
+//       closed, the worker may have got them through another node.
+//   WORKER-14. A shard that is down costs a worker only its leases at that shard. Hellos and
+//       keepalives are answered without it, if the worker understands such an answer.
+
+import type { RaftGroupId } from '#base/brand'
+import { type Clock, waitAtMost } from '#base/clock'
+import type { HeldTask } from '#engine/scheduler/work-calls'
+import { idOf } from '#machine'
+import type { ConnectedWorker, WorkerLease } from './connected-worker.ts'
+import { sessionLifeMs } from './session-life.ts'
+import { linkLimits, type ShardLink, type Touch } from './shard-link.ts'
+import { buildLostLeaseReport, buildNotStartedReport } from './worker-reports.ts'
+
+export interface WorkerSessionsOptions {
+  readonly clock: Clock
+  readonly links: () => readonly ShardLink[]
+  readonly link: (shard: RaftGroupId) => ShardLink
+  readonly shardOf: (key: string) => RaftGroupId
+  readonly onLost: (worker: ConnectedWorker, lease: WorkerLease) => void
+}
+
+interface Resumption {
+  /** The leases that the worker has named, but has lost. */
+  readonly lost: readonly HeldTask[]
+  readonly unrenewedShards: RaftGroupId[]
+}
+
+/** Builds a renewal. It includes the TTL, since an earlier connection may have set another. */
+export function buildRenewal({ info }: ConnectedWorker): Touch {
+  return { type: 'session', session: { id: info.sessionId, ttlMs: sessionLifeMs(info.ttlMs) } }
+}
+
+export class WorkerSessions {
+  readonly #options: WorkerSessionsOptions
+
+  constructor(options: WorkerSessionsOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Renews the worker's session at each of its shards, and calls `answer` with those that have not
+   * confirmed in time. It calls `answer` again whenever one of them catches up. A worker that does
+   * not renew by shard is answered only once all its leases are renewed.
+   */
+  async renew(
+    worker: ConnectedWorker,
+    answer?: (unrenewedShards: RaftGroupId[]) => void,
+  ): Promise<void> {
+    const { clock, link } = this.#options
+    const unrenewed = new Set([...worker.leases.values()].map(({ shard }) => shard))
+    const answerIfUnderstood = (): void => {
+      if (worker.info.renewsByShard || unrenewed.size === 0) answer?.([...unrenewed])
+    }
+    let isOverdue = false
+    const shards = new Set([...worker.doubts.listShards(), ...unrenewed])
+    const renewals = [...shards].map(async (shard) => {
+      await this.#renewAt(worker, link(shard))
+      if (unrenewed.delete(shard) && isOverdue) answerIfUnderstood()
+    })
+    this.#markSharedLeases(worker)
+    await waitAtMost(clock, linkLimits.overdueMs, Promise.allSettled(renewals))
+    isOverdue = true
+    answerIfUnderstood()
+  }
+
+  /** Renews the leases that a hello names, and settles those of the worker that it leaves out. */
+  async resume(worker: ConnectedWorker, held: readonly HeldTask[]): Promise<Resumption> {
+    const { clock, links, shardOf } = this.#options
+    const { reconnects, answersInquiries, ttlMs } = worker.info
+    if (reconnects && answersInquiries) worker.doubts.keepUntil(clock.monotonicMs() + ttlMs)
+    const byShard = Map.groupBy(held, ({ key }) => shardOf(key))
+    const unrenewedShards: RaftGroupId[] = []
+    const resumptions = links().map(async (link) => {
+      const own = byShard.get(link.group) ?? []
+      const hasAnswered = await this.#resumeAt(worker, link, own)
+      if (!hasAnswered && own.length > 0) unrenewedShards.push(link.group)
+    })
+    await Promise.all(resumptions)
+    return { lost: held.filter((lease) => !worker.holds(lease)), unrenewedShards }
+  }
+
+  /** Returns whether the shard has answered. */
+  async #resumeAt(
+    worker: ConnectedWorker,
+    link: ShardLink,
+    held: readonly HeldTask[],
+  ): Promise<boolean> {
+    const { clock } = this.#options
+    const shard = link.group
+    worker.doubts.raise(shard, 'inherited')
+    const renewal = link.touch(buildRenewal(worker))
+    const session =
+      held.length > 0 && !worker.info.renewsByShard
+        ? await renewal
+        : await waitAtMost(clock, linkLimits.pollMs, renewal).catch(() => undefined)
+    if (session === undefined) {
+      // The worker is believed until the shard is back. Of a task's leases, only the last can stand.
+      for (const lease of held.toSorted((a, b) => a.token - b.token))
+        worker.hold({ ...lease, shard })
+      return false
+    }
+    // The worker has given up on this hello, so its list of leases is out of date (WORKER-10).
+    if (worker.isClosed) return true
+    const standing = session.isGood ? session.leases : []
+    const tokens = new Map(standing.map(({ key, token }) => [key, token]))
+    for (const { key, token } of held)
+      if (tokens.get(key) === token) worker.hold({ key, token, shard })
+    const unknown = standing.filter((lease) => !worker.holds(lease))
+    if (unknown.length === 0) worker.doubts.settle(shard, clock.monotonicMs())
+    else if (worker.info.answersInquiries) void inquire(worker, link, unknown)
+    else for (const lease of unknown) this.#endLease(link, lease, 'mayHaveRun')
+    return true
+  }
+
+  async #renewAt(worker: ConnectedWorker, link: ShardLink): Promise<void> {
+    const { clock, onLost } = this.#options
+    const shard = link.group
+    const before = [...worker.leases.values()].filter((lease) => lease.shard === shard)
+    const { isGood, leases } = await link.touch(buildRenewal(worker))
+    if (worker.isClosed) return
+    if (!isGood) for (const lease of before) if (worker.holds(lease)) onLost(worker, lease)
+    const unknown = isGood ? leases.filter((lease) => !worker.holds(lease)) : []
+    // The doubt lasts until a renewal no longer lists the lease, since its release may be lost.
+    if (unknown.length === 0) {
+      if (!isGood || !link.isLeasing) worker.doubts.settle(shard, clock.monotonicMs())
+    } else if (worker.info.answersInquiries) void inquire(worker, link, unknown)
+    else {
+      for (const lease of unknown) {
+        const verdict = worker.doubts.judge(shard, lease)
+        if (verdict !== 'undecided' && !link.isLeasing) this.#endLease(link, lease, verdict)
+      }
+    }
+  }
+
+  #endLease(link: ShardLink, { key, token }: HeldTask, as: 'neverBegun' | 'mayHaveRun'): void {
+    const nowMs = this.#options.clock.wallMs()
+    const report =
+      as === 'mayHaveRun'
+        ? buildLostLeaseReport(nowMs)
+        : buildNotStartedReport(nowMs, 'the grant was confirmed too late')
+    link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
+  }
+
+  /** Tells the shard of a task that began alone that it now has neighbours (ATTEMPT-8). */
+  #markSharedLeases(worker: ConnectedWorker): void {
+    if (!worker.runsAtLeast(2)) return
+    for (const lease of worker.leases.values()) {
+      if (lease.isShared === true || lease.isReporting) continue
+      lease.isShared = true
+      const touch = { key: lease.key, token: lease.token, started: false, isShared: true }
+      const marking = this.#options.link(lease.shard).touch({ type: 'touch', touch })
+      marking.catch(() => (lease.isShared = false))
+    }
+  }
+}
+
+/**
+ * Asks the worker to report on leases that this node does not know. The lease call in flight may be
+ * about to deliver some of them. The worker would release such a task and then run it, so the
+ * question waits for that call (WORKER-13).
+ */
+async function inquire(
+  worker: ConnectedWorker,
+  link: ShardLink,
+  unknown: readonly HeldTask[],
+): Promise<void> {
+  await link.grantsDelivered
+  const leases = unknown
+    .filter((lease) => !worker.holds(lease))
+    .map(({ key, token }) => ({ taskId: idOf(key), leaseToken: String(token) }))
+  if (leases.length > 0) worker.stream.send({ inquiry: { shard: link.group, leases } })
+}
