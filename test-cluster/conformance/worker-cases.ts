@@ -116,11 +116,11 @@ export const workerCases: readonly Case[] = [
     },
   },
   {
-    name: 'leases: a task whose assignment is lost does not wait for its lease to expire',
+    name: 'leases: a task whose assignment is lost runs at once, and loses no attempt',
     async run(s) {
       s.script.next('assignment', cut)
       await s.finish(await startRunningTask(s), done)
-      assert.equal((await s.ended('a')).state, 'COMPLETED')
+      await assertDoneOnce(s)
     },
   },
   {

@@ -36,9 +36,11 @@ export function workersHere({
 }: WorkerGateway): ListedWorker[] {
   const connected = [...workers.values()].map((worker) => {
     const { info, credits, leases, lastMessageWallMs, isDraining, overdueCount } = worker
-    const { sessionId: _1, ttlMs: _2, reportsStops: _3, reportsTimeouts: _4, ...listed } = info
+    const { namespace, workerId, queues, handlers, capacity, labels } = info
+    const { clientVersion, address, connectedAtMs } = info
+    const listed = { namespace, workerId, queues, handlers, capacity, labels, clientVersion }
     const state = { inFlightCount: leases.size, seenAtMs: lastMessageWallMs, draining: isDraining }
-    return { ...listed, ...state, credits, overdueCount, nodeId }
+    return { ...listed, ...state, address, connectedAtMs, credits, overdueCount, nodeId }
   })
   const unknown = { capacity: 0, credits: 0, clientVersion: '', draining: false }
   const polling = pollers.list().map((poller) => ({ ...unknown, ...poller, polls: true, nodeId }))
