@@ -33,7 +33,7 @@ export interface StreamEvents {
    */
   readonly overdueCount: () => number
   /**
-   * Called when the leases outside `unrenewedShards` have been renewed until `ttlMs` after `sentMs`.
+   * Called when the leases outside `unrenewedShards` are renewed until `ttlMs` after `sentMs`.
    * It returns false if a lease was left out that another node might still save.
    */
   readonly onRenewed: (sentMs: number, ttlMs: number, unrenewedShards: number[]) => boolean

@@ -1,5 +1,5 @@
 // Keeps apart the tasks that may be crashing their workers. From its second crash on, a task loses
-// an attempt each time. If the retries ran side by side, the healthy tasks would become dead letters
+// an attempt each time. If the retries ran side by side, healthy tasks would become dead letters
 // together with the one that crashes. A suspect is a task that has just paid for a lost worker.
 //   CLIENT-31. A suspect that has lost two workers in a row, or is in its last attempt, does not
 //       run in one process with another suspect. Whichever comes later is snoozed.

@@ -121,7 +121,7 @@ async function poll(
   try {
     const nowMs = clock.monotonicMs()
     const isShort = !wanted.isNext && wanted.untilMs - nowMs < announcedWithinMs
-    // A retry finds tasks whose timeouts are running, so it does not wait for a slow shard's offers.
+    // A retry finds tasks whose timeouts are running, so it waits for no slow shard's offers.
     const known = isShort && pool.isReady ? await findEarlierLeases(gateway, wanted) : []
     if (known.length > 0) return known
     if (isShort || !pool.isReady) {

@@ -97,7 +97,7 @@ export class WorkerSessions {
         ? await renewal
         : await waitAtMost(clock, linkLimits.pollMs, renewal).catch(() => undefined)
     if (session === undefined) {
-      // The worker is believed until the shard is back. Of a task's leases, only the last can stand.
+      // The worker is believed until the shard is back. Only a task's last lease can stand.
       for (const lease of held.toSorted((a, b) => a.token - b.token))
         worker.hold({ ...lease, shard })
       return false

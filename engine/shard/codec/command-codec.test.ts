@@ -47,7 +47,7 @@ test('fields that a newer build added at the end are ignored', () => {
       const least: Partial<Record<Command['type'], number>> = {
         CreateTask: 8,
         CancelTask: 6,
-        GrantLeases: 6,
+        GrantLeases: 7,
         UpdateTask: 6,
         RetryTask: 8,
         DeleteTask: 8,

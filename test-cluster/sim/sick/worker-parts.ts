@@ -26,7 +26,7 @@ export const workerParts: Readonly<Record<string, SickPart>> = {
     return { problem, hasHealthyPath: (taskId) => shardOfTask(taskId) !== sick }
   },
   "a worker's connection hangs in one or both directions": (run) => {
-    for (const end of run.prng.pick([['node'], ['worker'], ['node', 'worker']] as const))
+    for (const end of run.prng.pick([['node', 'worker'], ['worker'], ['node']] as const))
       run.stream?.deafEnds.add(end)
     return expectSingleRuns(run)
   },

@@ -31,7 +31,7 @@ interface Options {
   /** By default the worker accepts every handler. */
   readonly handlers?: string[]
   readonly capacity: number
-  /** Makes the worker speak as one of 0.8.0, which neither renews by shard nor answers inquiries. */
+  /** Makes the worker act as one of 0.8.0, which neither renews by shard nor answers inquiries. */
   readonly isOlder?: boolean
   readonly openStream: (listener: StreamListener) => VirtualStream
   readonly handler: (lease: HeldLease) => Promise<void>
