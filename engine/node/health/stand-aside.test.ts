@@ -105,3 +105,11 @@ test('a peer without vitals is no evidence, but still relieves a stalling disk',
   assert.equal(findBadLink(old, [1, 2, 3]) ?? findSlowDisk(old, disk), undefined)
   assert.equal(findSlowDisk(old, { ...disk, isStalling: true })?.severity, 'MILD')
 })
+
+test('a node whose disk stalls stands aside even while another one rests', () => {
+  const f = new Fixture()
+  f.headcount.peersAside = 1
+  const comparison = compareWith(hearing({ node: 1 }), { ...hearing({ node: 2 }), writeMs: 1_200 })
+  const stall = findSlowDisk(comparison, { isStalling: true, isHanging: false, medianMs: 1 })
+  assert.equal(f.show(stall, 200), true)
+})

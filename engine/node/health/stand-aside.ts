@@ -28,6 +28,8 @@ export interface Symptom {
    * because the peers do no better.
    */
   readonly severity: 'GRAVE' | 'MILD' | 'SHARED'
+  /** If true, a MILD symptom counts even while other nodes stand aside or rest (ASIDE-4). */
+  readonly ignoresCap?: boolean
   readonly logFields?: Readonly<Record<string, unknown>>
 }
 
@@ -151,7 +153,9 @@ function decideAside(
   if (current?.severity === 'GRAVE') return true
   if (headcount.isLastResort) return false
   const isBelowCap = 2 * (headcount.peersAside + 1) <= headcount.nodes
-  return ailment.isAside || (current?.severity === 'MILD' && isBelowCap)
+  return (
+    ailment.isAside || (current?.severity === 'MILD' && (isBelowCap || current.ignoresCap === true))
+  )
 }
 
 function describeSymptom({ text, remedy }: Symptom, isAside: boolean): string {

@@ -82,7 +82,9 @@ export function findSlowDisk(comparison: Comparison, disk: DiskFacts): Symptom |
     comparison,
     (peer) => own.writeMs > 2 * oddFactor * (peer?.writeMs ?? 0),
   )
-  return { ...words, patienceMs: 0, severity: isOdd || isThrottled ? 'MILD' : 'SHARED' }
+  // Nothing commits during a stall, so it cannot wait for the end of another node's rest.
+  const severity = isOdd || isThrottled ? 'MILD' : 'SHARED'
+  return { ...words, patienceMs: 0, severity, ignoresCap: isOdd }
 }
 
 /** Relies on the peers' measurements, because a throttled process pings only while it runs. */
