@@ -55,7 +55,7 @@ async function buildPrograms(t: TestContext): Promise<Program[] | undefined> {
 }
 
 function startWorker(t: TestContext, { name, command, project: { cwd, env } }: Program): void {
-  const [file = '', ...args] = [...command, 'work', name]
+  const [file, ...args] = [...command, 'work', name]
   const worker = spawn(file, args, { cwd, env, stdio: ['ignore', 'ignore', 'inherit'] })
   const ended = once(worker, 'exit')
   t.after(async () => {
