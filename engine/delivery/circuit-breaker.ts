@@ -14,7 +14,7 @@
 import { assert } from '#base/assert'
 import { Circuit, circuitLimits, type OpenState } from './circuit.ts'
 import { type RecentTroubles, routeLimits, SuspectRoutes } from './suspect-routes.ts'
-import type { TaskRoutes } from './task-routes.ts'
+import { retriesSuffix, type TaskRoutes } from './task-routes.ts'
 
 /** The health signal that an attempt's outcome gives about its host. */
 export type HostSignal =
@@ -334,6 +334,10 @@ export class CircuitBreakers {
     // The route may have become suspect while the attempt ran.
     const own = suspects.circuitOf(route)
     if (own !== permit.circuit) own.recordResponse(false, count)
+    // An answered retry shows that its route is back, even while that route's own probe hangs.
+    if (route.endsWith(retriesSuffix)) {
+      suspects.circuitOf(route.slice(0, -retriesSuffix.length)).recordResponse(false, count)
+    }
     // The wider circuits may have no tasks left that could close them by a probe of their own.
     const dueByMs = permit.isProbe ? nowMs : nowMs - circuitLimits.pauseMsMax
     for (const name of [...routes.names, '']) {
