@@ -5,6 +5,7 @@ import { amounts, type ScheduleCase, timetable } from '../options.ts'
 import {
   countAt,
   hasRun,
+  jitterOf,
   losesNode,
   type ManualPromise,
   describeRun,
@@ -16,6 +17,11 @@ type ScheduleHistory = History<ScheduleCase>
 
 const concurrentRunLimit = (c: ScheduleCase): number => c.maxConcurrentRuns || 1
 const isOverlap = ({ reason }: Run): boolean => reason === 'OVERLAP' || reason === 'BUFFER_FULL'
+
+/** A run that still waits for its jitter when a pause begins is an occurrence of that pause. */
+function mayWaitForJitterAt(c: ScheduleCase, { due }: Run, { from }: Span): boolean {
+  return due <= from && from < due + jitterOf(c)
+}
 
 /** Returns the periods in which the schedule paused itself after consecutive failures. */
 function findAutomaticPauses({ c, runs, end }: ScheduleHistory): Span[] {
@@ -90,7 +96,8 @@ export const schedulePromises: readonly ManualPromise[] = [
       const piled = findCatchUpRuns(h)
       for (const run of h.runs) {
         const reason = run.reason.startsWith('CATCHUP') ? run.reason : ''
-        const isNear = run.due > event.from - slack && run.due < event.until
+        const isWithdrawn = c.event.includes('catch up') && mayWaitForJitterAt(c, run, event)
+        const isNear = isWithdrawn || (run.due > event.from - slack && run.due < event.until)
         const text = `${describeRun(run)} is ${run.state} (${run.reason})`
         if (!piled.includes(run))
           yield [reason === '' || isNear || findAutomaticPauses(h).length > 0, text]
@@ -113,7 +120,10 @@ export const schedulePromises: readonly ManualPromise[] = [
       // that have both kinds of pause.
       const isPlain = asked.length === 0 || own.length === 0
       for (const run of isPlain ? h.runs : []) {
-        const isPaused = countAt([...own, ...(c.event === 'pause' ? asked : [])], run.due) > 0
+        const pauses = [...own, ...(c.event === 'pause' ? asked : [])]
+        const isWithdrawn =
+          run.reason === 'PAUSED' && pauses.some((pause) => mayWaitForJitterAt(c, run, pause))
+        const isPaused = isWithdrawn || countAt(pauses, run.due) > 0
         const isUnclear = losesNode(c) && run.due > event.from && run.due < event.until + 5
         const text = `${describeRun(run)} is ${run.state} (${run.reason})`
         if (!isUnclear) yield [isPaused === (run.reason === 'PAUSED'), text]
