@@ -101,8 +101,8 @@ export function clearFields(page: Page, kept: readonly string[]): Promise<void> 
 }
 
 const web = join(import.meta.dirname, '..', '..', 'web')
-/** These files send POST requests that change nothing. */
-const readers = ['api.ts', 'schedules/times-preview.ts']
+/** These files send POST requests that change nothing, or whose callers show the command. */
+const readers = ['api.ts', 'second-pause.ts', 'schedules/times-preview.ts']
 
 /**
  * Asserts that every source file that changes something also shows a command. The types `Form` and
@@ -112,7 +112,7 @@ export function assertCallersHaveCommands(): void {
   const names = globSync('**/*.ts', { cwd: web }).filter((name) => !name.endsWith('.test.ts'))
   const sources = names.map((name) => ({ name, text: readFileSync(join(web, name), 'utf8') }))
   const callers = sources.filter(({ text }) =>
-    /(?<![.\w])(?:post|patch|remove|invoke)[<(]/.test(text),
+    /(?<![.\w])(?:post|patch|remove|invoke|sendPause)[<(]/.test(text),
   )
   assert.ok(callers.length > 20, `${callers.length} files make changes`)
   const silent = callers.filter(({ text }) => !/\bcommand(?:Line\(|:|\(|,| \})/.test(text))
