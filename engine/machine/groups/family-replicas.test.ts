@@ -19,6 +19,7 @@ import {
   playRandomly,
   type World,
 } from '../testing/replica-pair.ts'
+import { readTaskOrBufferedRun } from '../schedules/buffered-runs.ts'
 
 const seeds = listSeeds(80)
 
@@ -96,6 +97,9 @@ function checkMember({ seen, log }: World, tasks: Tasks, task: TaskRecord): void
 function checkRemovals({ seen, leader }: World, tasks: Tasks, entry: Entry): void {
   for (const [key, was] of seen) {
     if (tasks.has(key)) continue
+    // A pause moves a run that waits for its jitter into its schedule's buffer (SCHEDULE-19).
+    const isUntriedRun = was.origin !== undefined && was.attemptCount === 0
+    if (isUntriedRun && readTaskOrBufferedRun(leader.machine, key)?.state === 'PENDING') continue
     const isDeleted = entry.batch.commands.some(
       (command, at) =>
         command.type === 'DeleteTask' && command.key === key && entry.outcomes[at]?.ok,
