@@ -87,7 +87,7 @@ test('the index links to every page, and the README to the index', () => {
       .filter((path) => wanted.test(path) && path !== from && !hasMoved(path))
       .filter((path) => !linked.some(({ target }) => target === path))
   }
-  assert.deepEqual(unlinked('docs/README.md', /^docs\/(?!internals\/decisions)/), [])
+  assert.deepEqual(unlinked('docs/README.md', /^docs\//), [])
   assert.deepEqual(unlinked('README.md', /^docs\/README/), [])
 })
 

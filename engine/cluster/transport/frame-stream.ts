@@ -11,7 +11,7 @@
 // responses. Releases up to 0.5.0 accept no calls, and ignore all but the first byte.
 //
 // Other peer traffic uses gRPC, where a frame would take two or three turns of each event loop
-// instead of one (docs/internals/decisions/0024-raft-frames-have-connections.md).
+// instead of one (docs/internals/design/replication.md).
 
 import type { Socket } from 'node:net'
 import { crc32 } from 'node:zlib'

@@ -1,5 +1,5 @@
 // Loads a broker's driver at its first use. The client libraries are optional packages, which a
-// node may not have (docs/internals/decisions, number 16).
+// node may not have (docs/internals/design/delivery.md).
 
 import type { BrokerKind } from '#engine/catalog/broker-kinds'
 import { codeOf } from './driver-support.ts'

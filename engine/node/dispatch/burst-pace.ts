@@ -4,7 +4,7 @@
 //
 // Batches are not made smaller, because a log entry has a fixed cost on every replica, and smaller
 // entries would make a busy node busier. The reasons are in
-// docs/internals/decisions/0055-calls-come-first-in-a-peak.md.
+// docs/internals/design/dispatch.md.
 //   NODE-7. While clients are calling, one step of the scheduler loop grants at most one batch of
 //       leases, and advances half as many schedules. After a full batch of either kind, the next
 //       step waits until the batch is applied, but never longer than `batchWaitMsMax`.
