@@ -38,7 +38,7 @@ const restartAdvice =
   'that it affects are rebuilt from the other nodes.'
 const replaceAdvice =
   'A restart cannot fix this. Move the whole data directory away and start the node with an ' +
-  'empty one: the other nodes fill it (docs/operate/recovery.md, "A node that lost its data").'
+  'empty one: the other nodes fill it (docs/operate/restore.md, "A node that lost its data").'
 
 export interface DamageLocation {
   readonly key?: Uint8Array | undefined

@@ -6,7 +6,7 @@ import { isDiskFull, getErrorMessage } from './files.ts'
 const rebuild =
   'This node can no longer vouch for what it has acknowledged, so it must not vote. Move the' +
   ' whole data directory away, check the disk, and start the node with an empty one under the' +
-  ' same id (docs/operate/recovery.md, "A node that lost its data").'
+  ' same id (docs/operate/restore.md, "A node that lost its data").'
 
 /** The log on disk is not what was written. Never thrown for a tail that a crash may have torn. */
 export class WalDamageError extends Error {

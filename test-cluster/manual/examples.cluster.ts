@@ -40,7 +40,7 @@ const sharing = [
   [...inDocs('operate', 'problems', 'sizing'), 'docs/quickstart.md'],
   inDocs('operate', 'monitoring', 'troubleshooting'),
   inDocs('operate', 'notifications', 'backup', 'security', 'tracing'),
-  inDocs('operate', 'recovery', 'scale'),
+  inDocs('operate', 'restore', 'scale'),
   [
     ...inDocs('reference', 'methods'),
     ...inDocs('operate', 'access'),

@@ -36,7 +36,7 @@ const concurrentReadsMax = 16
 const kind = 'OPERATION_KIND_BACKUP'
 const restoreIsOfflineMessage =
   'a backup is restored before the new cluster starts, by "schedctl backup restore" on each ' +
-  'of its nodes (docs/operate/backup.md, "Restore"): a running cluster has its own history'
+  'of its nodes (docs/operate/restore.md, "Restore"): a running cluster has its own history'
 
 export const backupMethods: Methods<'ClusterService', ClusterContext> = {
   RestoreBackup: () => Promise.reject(new SchedulerError('BACKUP_FAILED', restoreIsOfflineMessage)),

@@ -1,6 +1,6 @@
 // Checks a shard's consistency by comparing its replicas' state hashes (`digest` in the API) at a
 // log index that all have applied. A replica whose hash differs is damaged, and
-// docs/operate/recovery.md describes the repair.
+// docs/operate/restore.md describes the repair.
 
 import type { StateHashAnswer } from '#engine/cluster/node-calls'
 import type { Output } from '#engine/kernel/wire-types'

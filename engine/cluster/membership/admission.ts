@@ -96,7 +96,7 @@ export interface AdmissionOptions {
 
 const noOtherCopyAdvice =
   'It does not start, since no other node has its data: with one replica of a shard nothing ' +
-  'can be rebuilt. Give it its old data directory back (docs/operate/recovery.md, ' +
+  'can be rebuilt. Give it its old data directory back (docs/operate/restore.md, ' +
   '"A node that lost its data")'
 
 /**
@@ -176,7 +176,7 @@ function describeSilence({ peers, callers }: AdmissionOptions): string {
   return (
     'the data directory was empty, and this node waits for a call from its cluster instead of ' +
     'founding a second one. If it was the only node, stop it, and mount its disk or restore a ' +
-    'backup (docs/operate/recovery.md, "A node that lost its data")'
+    'backup (docs/operate/restore.md, "A node that lost its data")'
   )
 }
 

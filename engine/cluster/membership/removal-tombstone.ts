@@ -52,7 +52,7 @@ export function replacedError(self: NodeId): DataLossError {
     `this data directory of node ${self} has been retired: the cluster continued without it, ` +
       'and will never accept it again. It does no harm, and can be deleted; start the node ' +
       'with the directory that replaced it, or with an empty one ' +
-      '(docs/operate/recovery.md, "A node that lost its data")',
+      '(docs/operate/restore.md, "A node that lost its data")',
     { isFinal: true },
   )
 }

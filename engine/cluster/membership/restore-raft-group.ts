@@ -26,7 +26,7 @@ export class DataLossError extends Error {
 
 const remedy =
   'No other node has its data: with one replica of each shard nothing can be rebuilt. Give the ' +
-  'node its files back as they were when it stopped (docs/operate/recovery.md, ' +
+  'node its files back as they were when it stopped (docs/operate/restore.md, ' +
   '"A node with damaged data")'
 
 /** Creates the error for damaged replicas that no peer can rebuild (NODE-1). */
