@@ -117,7 +117,7 @@ const printedLinks = [
   'operate/access.md',
   'operate/backup.md#restore',
   'operate/containers.md',
-  'operate/install.md',
+  'operate/install.md#restore-a-backup',
   'operate/recovery.md#a-node-that-lost-its-data',
   'operate/recovery.md#a-node-with-damaged-data',
   'operate/restore.md',

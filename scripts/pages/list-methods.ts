@@ -38,7 +38,7 @@ export const methodsPage: GeneratedPage = {
 const head = `
 # API methods
 
-Every call of \`sched.v1\`, with its REST path, the [role](../operate/access.md#roles) that it needs
+Every call of \`sched.v1\`, with its REST path, its required [role](../operate/security.md#roles)
 and an example. [API conventions](api.md) apply to all of them, and the linked \`.proto\` files
 describe every field. An example is a request line and a JSON body; curl sends it like this:
 

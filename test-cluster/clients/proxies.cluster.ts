@@ -18,7 +18,7 @@ import { serverFor } from '../servers/server-for.ts'
 import { buildGoDriver, findPythonDriver } from './drivers.ts'
 import { createScratchFolder } from './programs.ts'
 
-const page = join(import.meta.dirname, '../../docs/operate/load-balancers.md')
+const page = join(import.meta.dirname, '../../docs/operate/install.md')
 const keys = createScratchFolder()
 const authorityFile = join(keys, 'authority.pem')
 const apiKey = 'root'.repeat(10)

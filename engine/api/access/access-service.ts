@@ -254,4 +254,4 @@ function assertMayGrant(caller: Caller, grants: readonly Grant[]): void {
 
 const notConfigured =
   'access control is off, so this cluster has no API keys: to turn it on, name a file in ' +
-  'access.rootKeyFile of all nodes (docs/operate/access.md)'
+  'access.rootKeyFile of all nodes (docs/operate/security.md)'

@@ -53,7 +53,7 @@ export class OwnNames {
       return undefined
     return (
       `this node does not know itself as ${name}: if the name is yours, add it to admin.names in ` +
-      'the configuration of the nodes, or use their address (docs/operate/access.md)'
+      'the configuration of the nodes, or use their address (docs/operate/security.md)'
     )
   }
 

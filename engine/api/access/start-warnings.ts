@@ -14,7 +14,7 @@ export interface StartWarning {
 const exposed: Readonly<Record<Exposure, StartWarning>> = {
   noAccessControl: {
     message: 'whoever reaches a port of this node may do everything',
-    why: 'there is no section "access" (docs/operate/access.md)',
+    why: 'there is no section "access" (docs/operate/security.md)',
   },
   plainClients: {
     message: 'keys and payloads can cross the network unencrypted',

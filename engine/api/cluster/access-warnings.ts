@@ -19,7 +19,7 @@ export interface NodeAccess {
   readonly exposures?: readonly Exposure[] | undefined
 }
 
-const accessAdvice = 'docs/operate/access.md says how to change it'
+const accessAdvice = 'docs/operate/security.md says how to change it'
 const tlsAdvice = 'require TLS (docs/operate/security.md), or set "insecure: true"'
 const withoutTls = [
   ['plainClients', 'keys and payloads can cross the network unencrypted'],

@@ -125,7 +125,7 @@ export class Sessions {
 
   get #provider(): IdentityProvider {
     if (this.#options.provider !== undefined) return this.#options.provider
-    const message = 'this node has no identity provider: set access.oidc (docs/operate/access.md)'
+    const message = 'this node has no identity provider: set access.oidc (docs/operate/security.md)'
     throw new SchedulerError('NOT_CONFIGURED', message)
   }
 }
