@@ -22,24 +22,14 @@ const imported =
  */
 const sharing = [
   inDocs('guides', ...imported.split(' ').map((source) => `import-${source}`)),
-  inDocs(
-    'guides',
-    'resource-files',
-    'migrate',
-    'calendars',
-    'brokers',
-    'logins',
-    'history',
-    'commands',
-  ),
+  inDocs('guides', 'resource-files', 'migrate', 'calendars', 'brokers', 'logins', 'commands'),
   inDocs('guides', 'job-workers', 'python-values', 'python-testing', 'testing'),
   inDocs('guides', 'tasks', 'groups', 'schedules'),
   inDocs('guides', 'from-celery', 'python-workers'),
   inDocs('guides', 'exactly-once', 'outbox'),
   [...inDocs('guides', 'webhooks'), ...inDocs('reference', 'sdk'), 'README.md'],
   [...inDocs('operate', 'problems'), 'docs/quickstart.md'],
-  inDocs('operate', 'monitoring', 'troubleshooting'),
-  inDocs('operate', 'notifications', 'backup', 'tracing'),
+  [...inDocs('guides', 'dashboard'), ...inDocs('operate', 'monitoring', 'runbooks', 'backup')],
   inDocs('operate', 'restore', 'scale'),
   [
     ...inDocs('reference', 'methods'),

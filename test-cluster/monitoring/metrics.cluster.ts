@@ -153,7 +153,8 @@ test('promtool accepts the configuration, and the rules behave over long times',
 })
 
 test('each alert has a runbook, and each runbook an alert', () => {
-  const sections = read('docs/operate/runbooks.md').match(/(?<=^## ).*/gm) ?? []
+  const [, alerts = ''] = read('docs/operate/runbooks.md').split('\n## Alerts\n')
+  const sections = alerts.match(/(?<=^### ).*/gm) ?? []
   assert.deepEqual(
     sections,
     rules.map(({ alert }) => alert),
