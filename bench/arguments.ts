@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type Release, recordedVersions } from '../test-cluster/released/released-program.ts'
 import { scenes } from './everyday/scenes.ts'
+import type { ScenarioOptions } from './scenario.ts'
 import { syncDelayMs } from './slow-fsync.ts'
 
 /** A folder with schedd's sources and installed packages. It serves to measure one change. */
@@ -15,7 +16,7 @@ export interface Checkout {
   readonly folder: string
 }
 
-export interface BenchArguments {
+export interface BenchArguments extends Pick<ScenarioOptions, 'stored' | 'disk' | 'bulk'> {
   readonly names: readonly string[]
   readonly nodes: number
   readonly tasks: number | undefined
@@ -74,8 +75,17 @@ const comparableWithVersions = [
   'pollers-1000',
   'limits',
   'sustained',
+  'aged-midnight',
+  'aged-start',
+  'aged-backlog',
   ...sceneNames,
 ]
+
+const ownersOfFlags = new Map<'cold' | 'kill' | 'bulk', readonly string[]>([
+  ['cold', ['midnight']],
+  ['kill', ['midnight', 'aged-midnight']],
+  ['bulk', ['aged-midnight']],
+])
 
 export const usage = `npm run bench -- [name…] [options]
 npm run bench -- everyday [scene…] [options]
@@ -97,7 +107,10 @@ is also a name: ${sceneNames.join(', ')}
                      and prints the ratios; for ${comparableWithVersions.join(', ')}
   --in-turn          with --against: the versions take turns, so each has the machine to itself
   --cold             midnight: the nodes have delivered nothing since they started
-  --kill             midnight: kills a node for good when half of the tasks have arrived
+  --kill             midnight: kills a node when half of the tasks have arrived; a lone one restarts
+  --stored N         aged-…: the tasks in the store
+  --disk KIND        aged-…: warm (default), cold, or cloud, which imitates a cloud's disk
+  --bulk             aged-midnight: beside a bulk deletion
   --smoke            skips warm-ups and most waits, to check that a scenario works
   --no-batch         single: every createTask travels alone
   --archive          with continuous, encrypted backup to a local S3 server
@@ -125,14 +138,16 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (values.paired && !values.archive) throw new UsageError('--paired: goes with --archive')
   const peers = values.peers ? peerIds : values.peer
   const names = positionals.map((name) => (name === 'herd' ? 'burst' : name)) // released name
-  for (const flag of ['cold', 'kill'] as const) {
-    if (values[flag] && names.join() !== 'midnight') {
-      throw new UsageError(`--${flag}: is for "midnight" alone`)
+  for (const [flag, owners] of ownersOfFlags) {
+    if (values[flag] && !owners.includes(names.join())) {
+      throw new UsageError(`--${flag}: is for "${owners.join('" or "')}" alone`)
     }
   }
-  if (values.kill && (nodes < 3 || peers.length > 0)) {
-    throw new UsageError('--kill: needs at least 3 nodes, and no peers')
-  }
+  if (values.kill && peers.length > 0) throw new UsageError('--kill: cannot be combined with peers')
+  const disk = (['warm', 'cold', 'cloud'] as const).find((kind) => kind === values.disk)
+  if (disk === undefined) throw new UsageError('--disk: must be warm, cold or cloud')
+  const isAged = names.some((name) => name.startsWith('aged-'))
+  if (isAged && nodes > 3) throw new UsageError('--nodes: an aged store needs 1 or 3')
   if (values.against !== undefined && peers.length > 0) {
     throw new UsageError('--against: cannot be combined with peers')
   }
@@ -150,11 +165,11 @@ export function parseArguments(args: readonly string[]): BenchArguments {
       )
     }
   }
-  if (values.against !== undefined && !values['in-turn'] && names.some(isScene)) {
-    throw new UsageError('--against: an everyday scene also needs --in-turn')
+  if (values.against !== undefined && !values['in-turn'] && (isAged || names.some(isScene))) {
+    throw new UsageError('--against: an everyday scene or an aged store also needs --in-turn')
   }
   const parseCount = (
-    name: 'tasks' | 'rate' | 'pending' | 'minutes' | 'producers',
+    name: 'tasks' | 'rate' | 'pending' | 'minutes' | 'producers' | 'stored',
   ): number | undefined => {
     const text = values[name]
     return text === undefined ? undefined : parsePositiveInteger(`--${name}`, text)
@@ -165,6 +180,9 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     cold: values.cold,
     smoke: values.smoke,
     kill: values.kill,
+    bulk: values.bulk,
+    disk,
+    stored: parseCount('stored'),
     against: values.against === undefined ? undefined : findVersion(values.against, names),
     names,
     nodes,
@@ -206,6 +224,9 @@ function parseOptions(args: readonly string[]) {
         'in-turn': { type: 'boolean', default: false },
         cold: { type: 'boolean', default: false },
         smoke: { type: 'boolean', default: false },
+        stored: { type: 'string' },
+        disk: { type: 'string', default: 'warm' },
+        bulk: { type: 'boolean', default: false },
         kill: { type: 'boolean', default: false },
         batch: { type: 'boolean', default: true },
         archive: { type: 'boolean', default: false },

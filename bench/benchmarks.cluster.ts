@@ -10,6 +10,8 @@ import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { orSkip } from '../test-cluster/servers/missing-tool.ts'
+import { agedMidnight } from './aged/midnight.ts'
+import { agedBacklog } from './aged/restarts.ts'
 import { parseArguments } from './arguments.ts'
 import { Barrier } from './barrier.ts'
 import { microBenches, scenarios } from './catalog.ts'
@@ -27,7 +29,11 @@ const first = [queries, singleSchedules]
  */
 const leftOut = ['python-enqueue', 'python-backlog', 'kafka-failover']
 const onSharedNode = [...new Set([...first, ...scenarios])].filter(
-  (scenario) => scenario !== failover && scenario !== schedules && !leftOut.includes(scenario.name),
+  (scenario) =>
+    scenario !== failover &&
+    scenario !== schedules &&
+    !leftOut.includes(scenario.name) &&
+    !scenario.name.startsWith('aged-'),
 )
 
 describe('the benchmarks', { concurrency: true }, () => {
@@ -52,7 +58,7 @@ describe('the benchmarks', { concurrency: true }, () => {
   test('the command reports on the other benchmarks', async (t) => {
     const file = join(temporaryDirectory(t), 'result.json')
     for (const [nodes, benchmarks] of [
-      [1, [...microBenches, schedules]],
+      [1, [...microBenches, schedules, agedMidnight, agedBacklog]],
       [3, [failover]],
     ] as const) {
       const names = benchmarks.map(({ name }) => name)
@@ -61,6 +67,9 @@ describe('the benchmarks', { concurrency: true }, () => {
         ...names,
         '--smoke',
         '--tasks=100',
+        '--stored=1000',
+        '--disk=cloud',
+        `--directory=${temporaryDirectory(t)}`,
         `--nodes=${nodes}`,
         `--json=${file}`,
       ]

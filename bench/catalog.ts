@@ -1,5 +1,7 @@
 // Lists the scenarios and micro benchmarks that `npm run bench` can run.
 
+import { agedMidnight } from './aged/midnight.ts'
+import { agedBacklog, agedStart } from './aged/restarts.ts'
 import { bareGrpc } from './everyday/bare-grpc.ts'
 import { sceneScenarios } from './everyday/scenes.ts'
 import { lifeBench, pendingBench, scatteredBench } from './life.ts'
@@ -46,6 +48,9 @@ export const scenarios: readonly Scenario[] = [
   schedules,
   reads,
   queries,
+  agedMidnight,
+  agedStart,
+  agedBacklog,
 ]
 
 /** The scenarios that can also run on other schedulers, for comparison. */

@@ -208,7 +208,10 @@ async function runTogether(
   options: BenchArguments,
   position: number,
 ): Promise<Outcome[]> {
-  const opening = sides.map((side) => Lab.open({ ...side, smoke: options.smoke }))
+  const opening = sides.map((side) => {
+    const nodeArguments = [...(scenario.nodeArguments ?? []), ...(side.nodeArguments ?? [])]
+    return Lab.open({ ...side, nodeArguments, smoke: options.smoke })
+  })
   try {
     const labs = await Promise.all(opening)
     const earlier = scenario.drivesBothVersions === true ? labs[1] : undefined
@@ -294,6 +297,8 @@ function formatTitle({ name, summary }: Scenario, options: BenchArguments): stri
   if (options.inTurn) parts.push('the versions in turn')
   if (options.smoke) parts.push('as a smoke run')
   if (options.cold) parts.push('on cold nodes')
+  if (name.startsWith('aged-')) parts.push(`with a ${options.disk} disk`)
+  if (options.bulk) parts.push('beside a bulk deletion')
   if (options.kill) parts.push('one node killed')
   const durability = describeDurability(options.nodes)
   return `${name}: ${parts.join(', ')} [${options.nodes} nodes, ${durability}]`

@@ -93,7 +93,7 @@ export function restCaller(lab: Lab, retryForMs = 0): Caller {
   const { hookUrl } = lab
   let turn = 0
   const send = async (path: string, body: string): Promise<{ status: number; text: string }> => {
-    const nodes = lab.runningNodes
+    const nodes = lab.cluster.nodes.length === 1 ? lab.cluster.nodes : lab.runningNodes
     const url = `http://${nodes[turn++ % nodes.length]?.admin}/v1/namespaces/default/${path}`
     const headers = { 'content-type': 'application/json' }
     try {

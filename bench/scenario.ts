@@ -29,6 +29,14 @@ export interface ScenarioOptions {
   readonly smoke: boolean
   /** Kills a node in the middle of the peak. */
   readonly kill: boolean
+  /** Overrides the number of tasks in an aged store. */
+  readonly stored: number | undefined
+  /** Whether an aged store is in the page cache, only on the disk, or on an imitated cloud disk. */
+  readonly disk: 'warm' | 'cold' | 'cloud'
+  /** Runs a bulk deletion beside the peak. */
+  readonly bulk: boolean
+  /** The folder in which aged stores are kept. */
+  readonly directory: string
   /**
    * With `--against`, the scenario runs twice at the same time. Both runs meet here before they
    * measure, and again before their checks, which would disturb the one that is still measuring.
@@ -59,6 +67,8 @@ export interface Scenario {
   readonly summary: string
   /** A long scenario runs only if it is named on the command line. */
   readonly isLong?: boolean
+  /** The Node.js arguments that its nodes need, in every version. */
+  readonly nodeArguments?: readonly string[]
   /** If this is set, `--against` runs the scenario only once, and gives it both clusters. */
   readonly drivesBothVersions?: boolean
   run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult>

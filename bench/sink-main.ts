@@ -8,13 +8,15 @@
 // - /latest?from=MS returns the longest delay among the tasks that were due at or after MS.
 // - /period?from=MS&until=MS returns the number and the p99 delay of the arrivals in that period.
 // - /exactness?prefix=P&count=N&named=5&suffix=S counts lost and duplicated ids.
-// - /slow?ms=100 opens another port and returns its URL. From then on all responses take that long.
+// - /slow?ms=100&port=0 opens another port and returns its URL. All later responses take that long.
+// - /shift?ms=N makes the sink's clock run that far ahead.
 
 import {
   type Answer,
   type ReceivedRequest,
   startReceiver,
 } from '../test-cluster/receiver/receiver.ts'
+import { shiftClock } from './aged/shifted-clock.ts'
 import { computePercentiles } from './distribution.ts'
 import { IdBitmap } from './id-bitmap.ts'
 
@@ -36,9 +38,13 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
       receiver.clear()
       json({})
       return true
+    case '/shift':
+      shiftClock(Number(parameters.get('ms')))
+      json({})
+      return true
     case '/slow':
       slowAnswer = { delayMs: Number(parameters.get('ms')) }
-      void receiver.listenOnExtraPort().then((url) => json({ url }))
+      void receiver.listenOnExtraPort(Number(parameters.get('port'))).then((url) => json({ url }))
       return true
     case '/latest': {
       const fromMs = Number(parameters.get('from'))
@@ -55,7 +61,8 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
     case '/exactness': {
       const suffixes = parameters.getAll('suffix')
       const bitmap = new IdBitmap(parameters.get('prefix') ?? '', count, suffixes)
-      for (const arrival of receiver.arrivals) bitmap.mark(arrival.taskId)
+      // The ids of an aged store begin with a random part.
+      for (const { taskId } of receiver.arrivals) bitmap.mark(taskId.replace(/^[\da-f]{16}_/, ''))
       json(bitmap.exactness(Number(parameters.get('named'))))
       return true
     }

@@ -88,11 +88,17 @@ export class Sink {
   }
 
   /**
-   * Opens `count` more ports and returns their URLs. From now on, every response takes `answerMs`.
+   * Opens that many free ports, or the given ones, and returns their URLs. From now on, every
+   * response takes `answerMs`.
    */
-  async slowHosts(count: number, answerMs: number): Promise<string[]> {
-    const asked = Array.from({ length: count }, () => this.ask(`slow?ms=${answerMs}`))
+  async slowHosts(hosts: number | readonly number[], answerMs: number): Promise<string[]> {
+    const ports = typeof hosts === 'number' ? Array.from({ length: hosts }, () => 0) : hosts
+    const asked = ports.map((port) => this.ask(`slow?ms=${answerMs}&port=${port}`))
     return (await Promise.all(asked)).map((host) => `${(host as { url: string }).url}hook`)
+  }
+
+  async shiftClock(ms: number): Promise<void> {
+    await this.ask(`shift?ms=${ms}`)
   }
 
   async clear(): Promise<void> {

@@ -4,7 +4,7 @@
 
 import { bucketCalls } from '../call-timeline.ts'
 import type { CostMeter, Costs } from '../cost-meter.ts'
-import { checkDeliveries } from '../delivered.ts'
+import { checkDeliveries, type DueIds } from '../delivered.ts'
 import { type Figure, latencyFigures, computePercentiles } from '../distribution.ts'
 import type { Exactness } from '../id-bitmap.ts'
 import { Lab, pause } from '../lab.ts'
@@ -20,10 +20,10 @@ import {
 } from '../scenario.ts'
 import { type DueTask, runSuffix, type Subject } from '../subject.ts'
 
-const countDefault = 200_000
+export const countDefault = 200_000
 const scheduleShare = 0.15
-const hostCount = 8
-const answerMs = 100
+export const hostCount = 8
+export const answerMs = 100
 const probePace = { perSecond: 25, cancelEvery: 1 }
 /**
  * The relative size of the small scenes that warm up the code and predict the registration time.
@@ -48,7 +48,8 @@ export const midnight: ComparedScenario = {
   summary: 'tasks and schedules (15 %) due at once, to 8 receivers of 100 ms; 50 calls/s beside',
   columns: ['dispatch delay p99', 'first delivery after', 'drain', 'creation p99', 'cancel p99'],
   lessIsBetter: true,
-  run,
+  run: async (subject, options) =>
+    measureMidnight(subject, options, await prepare(subject, options)),
 }
 
 interface MidnightSetup {
@@ -57,14 +58,19 @@ interface MidnightSetup {
   readonly count: number
   readonly dueMs: number
   readonly urls: readonly string[]
+  /** The nodes have other work all the time, so the run ends with the last delivery. */
+  readonly neverRests?: boolean
 }
 
-async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
-  const scene = await prepare(subject, options)
+export async function measureMidnight(
+  subject: Subject,
+  options: ScenarioOptions,
+  scene: MidnightSetup,
+): Promise<ScenarioResult> {
   const readyBeforeMs = scene.dueMs - Date.now()
   console.log(`  midnight is ready, and due in ${Math.round(readyBeforeMs / 1_000)} s`)
   const probe = createProbe(subject, 'probe-', options)
-  await pause(readyBeforeMs - 1_000)
+  await pause(Math.max(0, readyBeforeMs - 1_000))
   const leadership = options.kill ? undefined : await watchLeadership(subject)
   const meter = await subject.startMeter()
   const probing = probe.run()
@@ -73,7 +79,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   try {
     if (options.kill && subject instanceof Lab) costs = await drainWithKill(subject, scene, meter)
     else costs = await subject.sink.waitForArrivals(scene.count, timeoutMs).then(() => meter.lap())
-    await awaitPostponedWork(subject, probe, timeoutMs)
+    if (scene.neverRests !== true) await awaitPostponedWork(subject, probe, timeoutMs)
   } finally {
     probe.stop()
     await probing
@@ -115,6 +121,7 @@ async function drainWithKill(lab: Lab, scene: MidnightSetup, meter: CostMeter): 
   const costs = await meter.lap()
   meter.stop()
   await lab.cluster.process(1).kill()
+  if (lab.cluster.nodes.length === 1) await lab.cluster.start()
   // Attempts that were under way are repeated, so the number of arrivals alone does not tell
   // whether every task has come.
   let awaited = scene.count
@@ -173,16 +180,8 @@ async function prepare(subject: Subject, options: ScenarioOptions): Promise<Midn
   await subject.restart()
 
   if (!options.cold) {
-    const warmUp = await planScene(coldMs + quietBeforeMs, 'warm-', sampleShare)
-    const probe = createProbe(subject, 'warm-probe-', options)
-    const probing = probe.run()
-    try {
-      await registerScene(subject, warmUp)
-      await subject.sink.waitForArrivals(warmUp.count, scene.dueMs - Date.now())
-    } finally {
-      probe.stop()
-      await probing
-    }
+    const small = await planScene(coldMs + quietBeforeMs, 'warm-', sampleShare)
+    await warmUp(subject, options, small, scene.dueMs)
   }
   if ((await barrier.agreeOnMax(Date.now())) > scene.dueMs - quietBeforeMs) {
     throw new Error('the scene was not ready before it was due: the machine has become slower')
@@ -191,7 +190,25 @@ async function prepare(subject: Subject, options: ScenarioOptions): Promise<Midn
   return scene
 }
 
-function splitScene({ prefix, count }: MidnightSetup) {
+/** Runs a small scene, so that the nodes have compiled their code. */
+export async function warmUp(
+  subject: Subject,
+  options: ScenarioOptions,
+  scene: MidnightSetup,
+  untilMs: number,
+): Promise<void> {
+  const probe = createProbe(subject, 'warm-probe-', options)
+  const probing = probe.run()
+  try {
+    await registerScene(subject, scene)
+    await subject.sink.waitForArrivals(scene.count, untilMs - Date.now())
+  } finally {
+    probe.stop()
+    await probing
+  }
+}
+
+export function splitScene({ prefix, count }: DueIds): Record<'schedules' | 'tasks', DueIds> {
   const schedules = Math.round(count * scheduleShare)
   return {
     schedules: { prefix: `${prefix}daily-`, count: schedules },

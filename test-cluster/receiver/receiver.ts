@@ -53,11 +53,11 @@ export class Receiver {
   }
 
   /** Listens on an additional port, which a sender treats as another host, and returns its URL. */
-  async listenOnExtraPort(): Promise<string> {
+  async listenOnExtraPort(port = 0): Promise<string> {
     const { host = '127.0.0.1' } = this.options
     const server = createServer({ noDelay: true }, (socket) => this.accept(socket))
     this.furtherServers.push(server)
-    await once(server.listen(0, host, 4_096), 'listening')
+    await once(server.listen(port, host, 4_096), 'listening')
     return `http://${host}:${(server.address() as AddressInfo).port}/`
   }
 

@@ -1,0 +1,156 @@
+// Restarts killed nodes that have an aged store or a large backlog, and measures how soon they work
+// again and how much memory they keep.
+
+import { Worker } from '#sdk'
+import type { Figure } from '../distribution.ts'
+import { type Lab, pause } from '../lab.ts'
+import {
+  describeFaults,
+  type Scenario,
+  type ScenarioOptions,
+  type ScenarioResult,
+} from '../scenario.ts'
+import { countDefault, splitScene } from '../scenarios/midnight.ts'
+import { AgedLab, agedNodeArguments } from './aged-lab.ts'
+import { backlogHandler, backlogQueue, dayMs, shardCount, stoppedMs } from './shape.ts'
+
+const common = { isLong: true, nodeArguments: agedNodeArguments }
+
+export const agedStart: Scenario = {
+  ...common,
+  name: 'aged-start',
+  summary: 'a start with an aged store, after a kill',
+  async run(lab, options) {
+    const { tasks: midnight = countDefault, stored: history = 3_000_000 } = options
+    using aged = await AgedLab.prepare(lab, { history, midnight, backlog: 0 }, options)
+    // No task expires at this time, so that all can be counted.
+    const figures = await timeStart(lab, await aged.start(stoppedMs - dayMs))
+    figures.push(...(await measureMemory(lab, aged)))
+    const expected =
+      history + splitScene({ prefix: '', count: midnight }).tasks.count + freshJobCount
+    return await buildResult(lab, figures, expected, (await lab.client.countTasks({})).count)
+  },
+}
+
+export const agedBacklog: Scenario = {
+  ...common,
+  name: 'aged-backlog',
+  summary: 'a start with due jobs that no worker has taken, twenty for each customer key',
+  run: runBacklog,
+}
+
+/** So many jobs reach all shards, or nearly all. */
+const freshJobCount = 6 * shardCount
+const drainedMax = 50_000
+
+async function runBacklog(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> {
+  const { stored: backlog = 2_000_000 } = options
+  using aged = await AgedLab.prepare(lab, { history: 0, midnight: 0, backlog }, options)
+  const figures: Figure[] = []
+  if (!options.smoke) {
+    // The nodes have never seen this backlog, as after an upgrade or a restore.
+    const firstMs = await aged.start()
+    const first = await timeStart(lab, firstMs, 'first-')
+    await waitUntilIdle(lab)
+    first.push({ name: 'idle after', value: performance.now() - firstMs, unit: 'ms' })
+    first.push(...(await measureMemory(lab, aged)))
+    figures.push(...first.map((one) => ({ ...one, name: `first start: ${one.name}` })))
+    await lab.cluster.killAll()
+  }
+  const beganMs = await aged.start(Math.max(stoppedMs, Date.now()))
+  figures.push(...(await timeStart(lab, beganMs)))
+  if (!options.smoke) await waitUntilIdle(lab)
+  const { count } = await lab.client.countTasks({ queues: [backlogQueue], states: ['READY'] })
+  figures.push(...(await measureMemory(lab, aged)))
+  const drained = Math.min(backlog, drainedMax)
+  const fromMs = performance.now()
+  const value = (drained * 1_000) / ((await runJobs(lab, backlogQueue, drained)) - fromMs)
+  figures.push({ name: 'drain', value, unit: 'jobs/s' })
+  return await buildResult(lab, figures, backlog, count)
+}
+
+async function timeStart(lab: Lab, beganMs: number, prefix = 'fresh-'): Promise<Figure[]> {
+  const readyMs = performance.now() - beganMs
+  // The lab's client may still be waiting to reconnect.
+  const client = lab.newClient()
+  const ids = Array.from({ length: freshJobCount }, (_, i) => `${prefix}${i}`)
+  await Promise.all(
+    ids.map((taskId) => client.createTask({ taskId, worker: { handler: backlogHandler } })),
+  )
+  const startedMs = (await runJobs(lab, 'default', freshJobCount)) - beganMs
+  return [
+    { name: 'ready after', value: readyMs, unit: 'ms' },
+    {
+      name: 'fresh jobs have started after',
+      value: startedMs,
+      unit: 'ms',
+      bar: { atMost: 30_000 },
+    },
+  ]
+}
+
+/** Returns the time at which the last of `count` jobs started. */
+async function runJobs(lab: Lab, queue: string, count: number): Promise<number> {
+  const done = Promise.withResolvers<number>()
+  let left = count
+  const handle = (): void => {
+    if (--left === 0) done.resolve(performance.now())
+  }
+  const { endpoints, processes } = lab.cluster
+  for (const node of processes)
+    void node.ended().then(() => done.reject(new Error(node.lastLines())))
+  const worker = new Worker({
+    endpoints,
+    queues: [queue],
+    concurrency: 200,
+    handlers: { [backlogHandler]: handle },
+  })
+  try {
+    const [atMs] = await Promise.all([done.promise, worker.start()])
+    return atMs
+  } finally {
+    await worker.stop()
+  }
+}
+
+/** Waits for five seconds in which no node uses more than 15 % of a core. */
+async function waitUntilIdle(lab: Lab): Promise<void> {
+  for (;;) {
+    const before = lab.cpuMs()
+    await pause(5_000)
+    if (lab.cpuMs().every((ms, node) => ms - (before[node] ?? 0) <= 750)) return
+  }
+}
+
+async function measureMemory(lab: Lab, aged: AgedLab): Promise<Figure[]> {
+  const readings = await aged.readNodes()
+  const bytes = {
+    'live heap': Math.max(...readings.map(({ heapBytes }) => heapBytes)),
+    'live buffers': Math.max(...readings.map(({ bufferBytes }) => bufferBytes)),
+    'memory without mapped files': lab.ownMemoryBytes(),
+  }
+  return Object.entries(bytes).map(([name, value]) => ({
+    name,
+    value: value / 2 ** 20,
+    unit: 'MiB',
+  }))
+}
+
+async function buildResult(
+  lab: Lab,
+  figures: readonly Figure[],
+  expected: number,
+  counted: number,
+): Promise<ScenarioResult> {
+  const costs = await (await lab.startMeter()).lap()
+  const [lost, strangers] = [Math.max(0, expected - counted), Math.max(0, counted - expected)]
+  const exactness = { expected, lost, strangers, duplicates: 0, firstLost: [] }
+  return {
+    figures,
+    tasks: 0,
+    costs,
+    costsAtRest: costs,
+    exactness,
+    faults: describeFaults(exactness),
+  }
+}
