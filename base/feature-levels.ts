@@ -178,6 +178,8 @@ export const shardsSince = {
   ownUserAgent: 13,
   /** A schedule's cron expressions may have `W` and `LW`. */
   nearestWeekdays: 13,
+  /** Replicas write state format 4, which lists tasks by their end (INDEX-5). */
+  stateFormat4: 13,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -12,22 +12,29 @@ const bytesPerRead = 40 << 10
 /** A generous guess that sizes a short scan's reads. If it is too low, the scan reads again. */
 const bytesPerEntry = 64
 
-/** Yields the entries in `range` in batches. `range.limitRows` counts entries, not stored rows. */
+type ValueFilter = (value: Uint8Array) => boolean
+
+/**
+ * Yields the entries in `range` in batches. `range.limitRows` counts entries, not stored rows.
+ * Entries that `isWanted` rejects are not counted, and cost far less than those that are returned.
+ */
 export async function* scanIndex(
   source: Pick<ReadView, 'scan'>,
   range: ScanRange,
+  isWanted?: ValueFilter,
 ): AsyncGenerator<readonly Row[]> {
   const { from, limitRows = Number.POSITIVE_INFINITY, reverse = false } = range
   if (compareBytes(from, range.until) >= 0) return
   const keyBytes = getEntryKeyLength(from)
   const direction = reverse ? -1 : 1
+  // Allow for one block at each end whose rows are read but not returned.
+  const rowsMax = isWanted === undefined ? limitRows + 2 * blockSize : Number.POSITIVE_INFINITY
   const stored: ScanRange = {
     from,
     until: extendPastBlock(range.until, keyBytes),
     reverse,
-    bytesPerRead: Math.min(bytesPerRead, (limitRows + 2 * blockSize) * bytesPerEntry),
-    // Allow for one block at each end whose rows are read but not returned.
-    ...(range.limitRows === undefined ? {} : { limitRows: limitRows + 2 * blockSize }),
+    bytesPerRead: Math.min(bytesPerRead, rowsMax * bytesPerEntry),
+    ...(Number.isFinite(rowsMax) && { limitRows: rowsMax }),
   }
   // Unless the end was moved past a block, the store returns no row beyond the range.
   const isExact = stored.until === range.until
@@ -39,9 +46,10 @@ export async function* scanIndex(
       // There are enough entries even without the last block, which may be incomplete.
       if (entries.length >= left + blockSize) break
       if (isPageKey(row.key, keyBytes)) {
-        addEntries(entries, row, range)
+        addEntries(entries, row, range, isWanted)
         hasPages = true
-      } else if (isExact || compareBytes(row.key, range.until) < 0) entries.push(row)
+      } else if (isWanted?.(row.value) === false) continue
+      else if (isExact || compareBytes(row.key, range.until) < 0) entries.push(row)
     }
     if (hasPages) entries.sort((a, b) => direction * compareBytes(a.key, b.key))
     // Hold back the last block: the next read may bring entries that sort between its entries.
@@ -62,12 +70,17 @@ function extendPastBlock(until: Uint8Array, keyBytes: number): Uint8Array {
   return Buffer.concat([toPageKey(until.subarray(0, keyBytes)), Buffer.of(0)])
 }
 
-function addEntries(entries: Row[], page: Row, { from, until }: ScanRange): void {
+function addEntries(
+  entries: Row[],
+  page: Row,
+  { from, until }: ScanRange,
+  isWanted?: ValueFilter,
+): void {
   const isInside = (key: Uint8Array): boolean =>
     compareBytes(key, from) >= 0 && compareBytes(key, until) < 0
   const isWhole = isInside(toEntryKey(page.key, 0)) && isInside(page.key)
   for (const [place, value] of decodePage(page.value).entries()) {
-    if (value === undefined) continue
+    if (value === undefined || isWanted?.(value) === false) continue
     const key = toEntryKey(page.key, place)
     if (isWhole || isInside(key)) entries.push({ key, value })
   }

@@ -16,7 +16,7 @@ type Bounds = Partial<Record<keyof Counts, number>>
 const bounds = {
   burst: { logSyncs: 0.74, logBytes: 970, rows: 9.7, reads: 4, messages: 2.3, rounds: 2.4 },
   trickle: { logSyncs: 10, logBytes: 2_330, rows: 15.3, messages: 24, rounds: 32 },
-  cron: { logSyncs: 1.7, logBytes: 1_080, rows: 13.6, messages: 70, rounds: 8.2 },
+  cron: { logSyncs: 1.7, logBytes: 1_080, rows: 15.1, messages: 70, rounds: 8.2 },
   // Only the leader reads ahead, so each follower reads a task once, and a run twice.
   storedTask: { logBytes: 255, rows: 7.5, reads: 2.9 },
   storedRun: { logBytes: 595, rows: 21.6, reads: 7.8 },

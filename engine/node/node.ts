@@ -296,6 +296,7 @@ export class SchedNode implements NodeParts {
   readonly level = (): number => this.startedMetadata?.clusterLevel ?? oldestLevel
   readonly allows = (feature: ShardFeature): boolean => allowsAt(this.level(), feature)
   readonly stateFormat = (): StateFormat => {
+    if (this.allows('stateFormat4')) return 4
     if (this.allows('stateFormat3')) return 3
     return this.allows('packedState') ? 2 : 1
   }

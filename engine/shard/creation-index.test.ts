@@ -129,7 +129,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
     await driven.follow(tasks.log)
     const namespace = prng.pick(namespaces)
     const found = await newestOf(driven, namespace)
-    const expected = lacksEntries(driven.replica.durable) ? undefined : tasks.newest(namespace)
+    const expected = lacksEntries(driven.replica.durable, 3) ? undefined : tasks.newest(namespace)
     assert.ok(found?.join() === expected?.join(), `${what}: the list`)
   }
   for (const driven of pair) {
@@ -146,7 +146,7 @@ async function finish(driven: DrivenReplica): Promise<number> {
   driven.stateFormat = 3
   await driven.replica.flush()
   let stepCount = 0
-  for (; lacksEntries(driven.replica.durable); stepCount += 1) {
+  for (; lacksEntries(driven.replica.durable, 3); stepCount += 1) {
     assert.ok(stepCount < 20, 'the backfill comes to an end')
     await driven.replica.backfill()
   }

@@ -25,6 +25,7 @@ const unindexedQueue = 'default'
 const cachedTermsMax = 2_000
 
 const createdTerm = createTermFunction('created')
+const endedTerm = createTermFunction('ended')
 const blockedTerm = createTermFunction('blocked')
 
 export const indexTermOf = {
@@ -49,6 +50,8 @@ export const indexTermOf = {
   blocked: (namespace: string): number => blockedTerm(namespace, ''),
   /** Every task of a namespace (creation-index.ts). */
   created: (namespace: string): number => createdTerm(namespace, ''),
+  /** The number from which the terms of the end index are derived (end-index.ts). */
+  ended: (namespace: string): number => endedTerm(namespace, ''),
 } as const
 
 export function isQueueIndexed(queue: string): boolean {

@@ -24,7 +24,7 @@ import {
   type StoredMeta,
 } from './codec/record-codec.ts'
 import { DeadLetterWriter } from './dead-letter-index.ts'
-import { indexChange } from './task-index.ts'
+import { indexChange, indexEnd } from './task-index.ts'
 
 /** A shard's state: the store holds the flushed records, the machine the newer changes. */
 export interface TaskSource {
@@ -91,6 +91,7 @@ interface Flush {
   readonly overflow: LargeWrite | undefined
   readonly group: RaftGroupId
   readonly format: StateFormat
+  readonly stored: StoredMeta
   readonly due: IndexWriter
   readonly terms: IndexWriter
   readonly dead: DeadLetterWriter
@@ -114,7 +115,7 @@ export async function encodeChanges(
   const dead = new DeadLetterWriter(store, group, format)
   const maySplit = (stored.shard.level ?? 0) >= shardsSince.largeWrites
   const overflow = maySplit ? new LargeWrite(store, group, batch) : undefined
-  const to = { batch, overflow, group, format, due, terms, dead }
+  const to = { batch, overflow, group, format, stored, due, terms, dead }
   const freshCount = Math.max(1, changes.length - options.deferredCount)
   const turnsMax = flushTurnsMax * (1 + options.deferredCount / freshCount)
   const perTurn = Math.max(changesPerTurn, Math.ceil(changes.length / turnsMax))
@@ -172,6 +173,7 @@ function encodeRecord(to: Flush, change: RecordChange): void {
   if (change.type === 'task') {
     const { record } = change
     indexChange(terms, change, format)
+    indexEnd(terms, change, to.stored)
     dead.change(change)
     const value = record && (format === 1 ? encodeTask(record) : packTask(record))
     writeRow(to, keys.lendTaskKey(group, key), value)

@@ -5,8 +5,9 @@
 
 import { isBlocked, namespaceOf, type RecordChange } from '#machine'
 import type { IndexWriter } from '#storage'
-import type { StateFormat } from './codec/record-codec.ts'
+import type { StateFormat, StoredMeta } from './codec/record-codec.ts'
 import { creationIndexFormat } from './creation-index.ts'
+import { addEndEntry, computeEndTerm, endIndexFormat } from './end-index.ts'
 import { indexTermOf, computeStateTerms, computeIndexTerms } from './index-terms.ts'
 
 type TaskChange = Extract<RecordChange, { type: 'task' }>
@@ -37,4 +38,21 @@ export function indexChange(index: IndexWriter, change: TaskChange, format: Stat
     const existed = isSame && had.includes(term)
     if (!existed) index.add(term, record?.number ?? 0, key)
   }
+}
+
+/** Maintains the task's entry in the end index, unless the backfill will add it later (INDEX-5). */
+export function indexEnd(
+  index: IndexWriter,
+  { key, stored, record }: TaskChange,
+  { format, backfill }: StoredMeta,
+): void {
+  if ((format ?? 1) < endIndexFormat || (backfill !== undefined && key > backfill.afterKey)) return
+  const wasMs = stored?.endedAtMs ?? 0
+  const isSameEnd = wasMs === (record?.endedAtMs ?? 0)
+  if (isSameEnd && (wasMs === 0 || stored?.number === record?.number)) return
+  const namespace = namespaceOf(key)
+  if (stored !== undefined && wasMs !== 0) {
+    index.remove(computeEndTerm(namespace, wasMs), stored.number)
+  }
+  if (record !== undefined) addEndEntry(index, namespace, record)
 }

@@ -15,6 +15,7 @@ import {
   latestStateFormat,
   type StateFormat,
 } from '#engine/shard/codec/record-codec'
+import { computeEndTerm, readEndedKey, toHourStartMs } from '#engine/shard/end-index'
 import { indexTermOf } from '#engine/shard/index-terms'
 import { EntryCoder } from '#engine/shard/entry-coder'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
@@ -167,7 +168,9 @@ export class DrivenReplica {
       for await (const page of scanIndex(this.store, range)) rows.push(...page.map(text))
     }
     for await (const page of scanIndex(this.store, keys.indexEntriesRange(soloRaftGroup))) {
-      rows.push(...page.filter((entry) => !isCreationIndexRow(entry)).map(text))
+      rows.push(
+        ...page.filter((entry) => !isCreationIndexRow(entry) && !isEndIndexRow(entry)).map(text),
+      )
     }
     return rows
   }
@@ -176,6 +179,12 @@ export class DrivenReplica {
 export function isCreationIndexRow({ key, value }: Row): boolean {
   const namespace = namespaceOf(keys.decodeLeaseValue(value))
   return keys.tryParseIndexEntry(key)?.term === indexTermOf.created(namespace)
+}
+
+export function isEndIndexRow({ key, value }: Row): boolean {
+  const found = keys.tryParseIndexEntry(key)?.term ?? 0
+  const [namespace = ''] = readEndedKey(value).split('/')
+  return found === computeEndTerm(namespace, toHourStartMs(found))
 }
 
 function toFirstFormat({ key, value }: Row): Row {

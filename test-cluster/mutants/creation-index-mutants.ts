@@ -34,7 +34,7 @@ export const creationIndexMutants: readonly Mutant[] = [
     id: 'half-built-index-is-read',
     rule,
     file,
-    find: ' && backfill === undefined\n',
+    find: ' && (backfill?.belowNumber ?? 0) === 0\n',
     replace: '\n',
     effect: 'during the backfill, lists leave out tasks without saying so',
   },

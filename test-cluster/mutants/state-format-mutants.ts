@@ -87,7 +87,7 @@ export const stateFormatMutants: readonly Mutant[] = [
     id: 'format-forgotten',
     rule: 'FORMAT-1',
     file: 'engine/shard/creation-index.ts',
-    find: 'allowed > before ? allowed : before',
+    find: 'allowed > before && backfill === undefined ? allowed : before',
     replace: 'allowed',
     effect: 'an older build opens a state with pages, and misreads it',
   },

@@ -71,7 +71,7 @@ test('tasks of 0.3.0 are listed newest first after the finalization and a kill -
   cluster.process(1).start()
   assert.notEqual(await within(deadlineMs, 'the end of 0.3.0', cluster.process(1).ended()), 0)
   // It fails on the catalog first, if that has been flushed since the finalization.
-  assert.match(cluster.process(1).lastLines(), /records is not iterable|the state has format 3/)
+  assert.match(cluster.process(1).lastLines(), /records is not iterable|the state has format \d/)
   program = join(import.meta.dirname, '../..')
   await restart()
   assert.deepEqual(await newestIds(client), ids)

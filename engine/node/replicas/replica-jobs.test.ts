@@ -36,5 +36,9 @@ test('a backfill stops for a peak, and goes on after it', async (t) => {
   clock.pass(peakLimits.windowMs)
   assert.equal(job.isEnabled?.(), true)
   await job.run()
-  assert.equal(lacksEntries(replica.durable), false)
+  assert.equal(lacksEntries(replica.durable, creationIndexFormat), false)
+  assert.equal(job.isEnabled?.(), false)
+
+  driven.stateFormat = 4
+  assert.equal(job.isEnabled?.(), true, 'the next format has another index')
 })

@@ -1,6 +1,6 @@
 // The background jobs that maintain a node's replicas. They load upcoming timers into the timing
 // wheels, read records ahead of their due time, flush changed records, let followers catch up after
-// a load peak, and backfill the index of tasks by creation time.
+// a load peak, and backfill the indexes of tasks by creation and end time.
 
 import { getHeapStatistics } from 'node:v8'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
@@ -59,8 +59,8 @@ export function createCatchUpJob({ background }: Node, shards: Shards): Backgrou
 }
 
 /**
- * Creates the job that adds tasks to the creation index if they were stored before that index
- * existed (shard/creation-index.ts).
+ * Creates the job that adds tasks to the creation index and the end index if they were stored
+ * before those existed (shard/creation-index.ts).
  */
 export function createBackfillJob(
   node: Node,
@@ -68,7 +68,8 @@ export function createBackfillJob(
 ): BackgroundJob {
   const { background } = node
   const name = 'backfill the creation index'
-  const findLacking = () => [...shards.values()].filter((one) => lacksEntries(one.replica.durable))
+  const findLacking = () =>
+    [...shards.values()].filter((one) => lacksEntries(one.replica.durable, node.stateFormat()))
   const run = async (): Promise<void> => {
     for (let turn = 0; ; turn += 1) {
       await background.nextSlice()

@@ -91,8 +91,8 @@ test('FORMAT-1: a build fails at the meta row of a format that it does not know'
   assert.throws(() => packr.unpack(bytes), /end of buffer not reached/, 'as 0.2.0 reads it')
   const indexing = { ...meta, format: 3, backfill: { belowNumber: 7, afterKey: 'a/b' } } as const
   assert.deepEqual(decodeMeta(encodeMeta(indexing)), indexing)
-  bytes[0] = 4
-  assert.throws(() => decodeMeta(bytes), /format 4, .* upgrade this node/)
+  bytes[0] = 5
+  assert.throws(() => decodeMeta(bytes), /format 5, .* upgrade this node/)
 
   const atLevel = (level: number): StoredMeta => ({ ...meta, shard: { ...meta.shard, level } })
   assert.equal(encodeMeta(atLevel(12))[0], meta.format, '0.8.0 can read it')

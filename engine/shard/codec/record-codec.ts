@@ -22,11 +22,11 @@ import { requests, task } from './task-layout.ts'
 /**
  * In format 1, task records are msgpack and each index entry is a row. From format 2 on, newly
  * written task records are packed, and several index entries may share a row (a page). From format
- * 3 on, event rows are packed too, and flushes maintain the creation index. Rows in older formats
- * stay readable.
+ * 3 on, event rows are packed too, and flushes maintain the creation index. Format 4 adds the end
+ * index. Rows in older formats stay readable.
  */
-export type StateFormat = 1 | 2 | 3
-export const latestStateFormat = 3
+export type StateFormat = 1 | 2 | 3 | 4
+export const latestStateFormat = 4
 
 /**
  * The lowest first byte of a msgpack array. A smaller first byte is the number of a state format.
@@ -97,7 +97,10 @@ export interface StoredMeta {
   readonly payloadBytes?: readonly (readonly [namespace: string, bytes: number])[]
   /** The state format, which defaults to 1 and never decreases (FORMAT-1). */
   readonly format?: Exclude<StateFormat, 1>
-  /** The tasks that the creation index still lacks: below this number, and after this key. */
+  /**
+   * The end index still lacks the tasks after this key, and the creation index lacks those of them
+   * that are below this number.
+   */
   readonly backfill?: { readonly belowNumber: number; readonly afterKey: string }
 }
 
@@ -162,7 +165,8 @@ export function encodeMeta({ shard, format, ...rest }: StoredMeta): Uint8Array {
 export function decodeMeta(stored: Uint8Array): StoredMeta {
   const [first = firstArrayByte] = stored
   if (first >= firstLevelByte && first <= latestLevel) return decodeMeta(stored.subarray(1))
-  if (first === 2 || first === 3) return { ...decodeMeta(stored.subarray(1)), format: first }
+  if (first === 2 || first === 3 || first === 4)
+    return { ...decodeMeta(stored.subarray(1)), format: first }
   if (first < firstArrayByte) {
     const [what, known] =
       first < firstLevelByte ? ['format', latestStateFormat] : ['feature level', latestLevel]

@@ -6,6 +6,7 @@
 import { countedStates, keyPrefix, type Machine, noSession, type VisibleTaskState } from '#machine'
 import { hasCreationIndex } from '../creation-index.ts'
 import { indexTermOf } from '../index-terms.ts'
+import { chooseEndPeriod, readEndedEntries } from './ended-tasks.ts'
 import type { TaskFilter } from './task-filter.ts'
 import { type AccessPath, planTaskQuery } from './task-plan.ts'
 import {
@@ -125,6 +126,11 @@ async function chooseEntryReader(
   // missed: it would have no lease, and not be indexed under its new state yet.
   const leases = plan.some(({ type }) => type === 'leases') ? leasedEntries(machine) : []
   await written(query.before === 0)
+  const period = await chooseEndPeriod(source, query, plan)
+  if (period !== undefined) {
+    return (until, limit) =>
+      readEndedEntries(source, period, { from: 0, until, limit, reverse: true })
+  }
   const terms = plan.flatMap((path) => (path.type === 'term' ? [path.term] : []))
   return createMergedReader(source, terms, leases)
 }

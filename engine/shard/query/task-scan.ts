@@ -33,7 +33,10 @@ export interface FoundTasks {
 }
 
 /** The key prefix that all matches share. */
-function buildKeyPrefix({ namespace, filter }: TaskQuery): string {
+export function buildKeyPrefix({
+  namespace,
+  filter,
+}: Pick<TaskQuery, 'namespace' | 'filter'>): string {
   const { scheduleId, idPrefix = '' } = filter
   const ofSchedule = scheduleId === undefined ? '' : `${scheduleId}@`
   // If the two prefixes contradict each other, the filter rejects every task anyway.

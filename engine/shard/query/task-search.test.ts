@@ -22,6 +22,7 @@ import { keys, scanIndex } from '#storage'
 import { commandToFields } from '../codec/command-codec.ts'
 import { decodeTask } from '../codec/record-codec.ts'
 import { encodeSpec } from '../codec/task-spec.ts'
+import { computeEndTerm } from '../end-index.ts'
 import { indexTermOf, computeIndexTerms } from '../index-terms.ts'
 import { DueCounter } from './due-counter.ts'
 import { causeId } from './failure-cause.ts'
@@ -151,6 +152,7 @@ function anyFilter(prng: Prng, nowMs: number): TaskFilter {
     () => ({ scheduleTime: prng.pick([bounds, { fromMs: nowMs }, { untilMs: nowMs }]) }),
     () => ({ idPrefix: prng.pick(['t1', 't39', 'x']) }),
     () => ({ attemptCountMin: 1 }),
+    () => ({ endTime: { fromMs: nowMs - prng.range(0, 150_000) } }),
     () => ({ createTime: { fromMs: nowMs - 150_000, untilMs: nowMs - prng.range(0, 80_000) } }),
   ]
   const filter = prng.pick(parts)()
@@ -270,7 +272,8 @@ async function play(t: TestContext, seed: number): Promise<void> {
   for await (const page of scanIndex(shard.store, keys.indexEntriesRange(soloRaftGroup))) {
     for (const { key, value } of page) {
       const entry = keys.tryParseIndexEntry(key)
-      actual.push(`${entry?.term} ${entry?.number} ${keys.decodeLeaseValue(value)}`)
+      const taskKey = /shop.*/.exec(keys.decodeLeaseValue(value))?.[0]
+      actual.push(`${entry?.term} ${entry?.number} ${taskKey}`)
     }
   }
   for await (const page of shard.store.scan(keys.taskRange(soloRaftGroup))) {
@@ -279,6 +282,7 @@ async function play(t: TestContext, seed: number): Promise<void> {
       const terms = [
         ...computeIndexTerms(namespaceOf(task.key), task),
         indexTermOf.created(namespaceOf(task.key)),
+        ...(task.endedAtMs > 0 ? [computeEndTerm(namespaceOf(task.key), task.endedAtMs)] : []),
       ]
       expected.push(...terms.map((term) => `${term} ${task.number} ${task.key}`))
     }

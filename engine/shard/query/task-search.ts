@@ -2,10 +2,13 @@
 // A task that changes state between two pages may be missed or repeated; any other appears once.
 
 import { SchedulerError } from '#engine/kernel/errors'
+import { invalid } from '#engine/kernel/violations'
 import { keyPrefix, noSession } from '#machine'
 import { keys, type Row, scanIndex } from '#storage'
 import { decodeDueRow } from '../codec/due-codec.ts'
 import { hasCreationIndex } from '../creation-index.ts'
+import { indexTermOf } from '../index-terms.ts'
+import { chooseEndPeriod, type EndPeriod, findEndPeriod, readEndedEntries } from './ended-tasks.ts'
 import { type AccessPath, planTaskQuery } from './task-plan.ts'
 import {
   type FoundTasks,
@@ -14,6 +17,7 @@ import {
   type TaskQuery,
   type TaskSource,
 } from './task-scan.ts'
+import { numberCeiling } from './term-entries.ts'
 
 /**
  * Waits until the indexes, which cover only flushed records, are recent enough. For a first page,
@@ -24,6 +28,8 @@ export type WaitForFlush = (isFirst: boolean) => Promise<void>
 
 /** The maximum number of index entries that are read at a time. */
 const readSizeMax = 500
+/** In the cursor of a search by end time, this precedes a task number. No task id begins so. */
+const endedCursorPrefix = '/ended/'
 
 /**
  * Reads one page of matching tasks. A cursor has the form `path~row`: the position in the plan, and
@@ -35,14 +41,13 @@ export async function searchTasks(
   written: WaitForFlush,
 ): Promise<FoundTasks> {
   const plan = planTaskQuery(query.namespace, query.filter, source.machine.clockMs)
+  if (query.filter.endTime !== undefined) {
+    const found = await searchByEnd(source, query, plan, written)
+    if (found !== undefined) return found
+  }
   if (plan[0]?.type === 'keys') return await scanTasks(source, query)
   await written(query.after === '')
-  // A backfill of the creation index may still be under way, and the list would then lack tasks.
-  if (query.filter.keepsKeyOrder === true && !hasCreationIndex(source)) {
-    if (source.machine.counts().some(({ namespace }) => namespace === query.namespace)) {
-      throw new SchedulerError('OVERLOADED', 'the index of creation times is still being built')
-    }
-  }
+  if (query.filter.keepsKeyOrder === true) requireCreationIndex(source, query)
   const [, firstPath = '0', firstRow = ''] = /^(.*?)~(.*)$/.exec(query.after) ?? []
   const search = new IndexSearch(source, query)
   const { tasks } = search.page
@@ -51,6 +56,44 @@ export async function searchTasks(
     if (last !== undefined) return { tasks, next: `${at}~${last}`, scanned: search.page.scanned }
   }
   return { tasks, next: undefined, scanned: search.page.scanned }
+}
+
+/** A backfill of the creation index may still be under way, and a list would then lack tasks. */
+function requireCreationIndex(source: TaskSource, query: TaskQuery): void {
+  if (hasCreationIndex(source)) return
+  if (source.machine.counts().some(({ namespace }) => namespace === query.namespace)) {
+    throw new SchedulerError('OVERLOADED', 'the index of creation times is still being built')
+  }
+}
+
+/**
+ * Reads one page through the end index, or returns undefined if the search follows `plan` instead.
+ * The first page decides that, and its cursor binds the later ones.
+ */
+async function searchByEnd(
+  source: TaskSource,
+  query: TaskQuery,
+  plan: readonly AccessPath[],
+  written: WaitForFlush,
+): Promise<FoundTasks | undefined> {
+  const isFirst = query.after === ''
+  if (!isFirst && !query.after.startsWith(endedCursorPrefix)) return undefined
+  const after = query.after.slice(endedCursorPrefix.length)
+  if (!/^\d{0,15}$/.test(after)) throw invalid('page_token', 'is damaged; start again without it')
+  await written(isFirst)
+  const period = await (isFirst
+    ? chooseEndPeriod(source, query, plan)
+    : findEndPeriod(source, query))
+  if (period === undefined && isFirst) return undefined
+  const search = new IndexSearch(source, query)
+  let last: string | undefined
+  if (period === undefined) {
+    // A new leader may still be building its end index. The creation index has the same order.
+    requireCreationIndex(source, query)
+    last = await search.walk({ type: 'term', term: indexTermOf.created(query.namespace) }, after)
+  } else last = await search.walkEnded(period, after)
+  const { tasks, scanned } = search.page
+  return { tasks, scanned, next: last === undefined ? undefined : `${endedCursorPrefix}${last}` }
 }
 
 type DuePath = Extract<AccessPath, { type: 'due' }>
@@ -93,6 +136,20 @@ class IndexSearch {
         return await this.walkWorkers(after)
       case 'keys':
         throw new Error('a scan of keys is a plan of its own')
+    }
+  }
+
+  async walkEnded(period: EndPeriod, after: string): Promise<string | undefined> {
+    let from = after === '' ? 0 : Number(after) + 1
+    for (;;) {
+      const range = { from, until: numberCeiling, limit: this.readSize, reverse: false }
+      const entries = await readEndedEntries(this.source, period, range)
+      for (const { key, number } of entries) {
+        from = number + 1
+        this.take(key, number)
+        if (this.page.isFull) return String(number)
+      }
+      if (entries.length < range.limit) return undefined
     }
   }
 
