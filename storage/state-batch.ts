@@ -1,6 +1,6 @@
 // Atomic write batches of the state store, the checksummed value format, and the size limits.
 //   STORAGE-7. No value is returned unless its checksum (over version, key and payload) matches.
-//       LevelDB itself returns flipped bits silently (docs/internals/storage-layout-state.md).
+//       LevelDB itself returns flipped bits silently (docs/internals/storage-layout.md).
 //
 //   value = version u8 (1), crc u32 (crc32 of key and payload, started with the version), payload
 

@@ -1,5 +1,5 @@
 // Pins the byte format of the write-ahead log, which every later release must be able to read. The
-// example is the one in docs/internals/storage-layout-wal.md. Regenerate it by hand, and only for a
+// example is the one in docs/internals/storage-layout.md. Regenerate it by hand, and only for a
 // new format version.
 
 import assert from 'node:assert/strict'
@@ -24,7 +24,7 @@ import {
 import { readPart, type WalPart } from './wal-parts.ts'
 import { openWal } from './wal.ts'
 
-const layoutDocument = new URL('../docs/internals/storage-layout-wal.md', import.meta.url)
+const layoutDocument = new URL('../docs/internals/storage-layout.md', import.meta.url)
 
 /** A fresh log, and one round: group 3 accepts an entry and its vote of term 2. */
 async function workedExample(): Promise<SimulatedDisk> {

@@ -1,4 +1,4 @@
-// The format of the write-ahead log. A test compares it with docs/internals/storage-layout-wal.md.
+// The format of the write-ahead log. A test compares it with docs/internals/storage-layout.md.
 //
 //   segment  = header, checkpoint frame, frames …, zeros (preallocated)
 //   frame    = one write: head (32 bytes), parts …, trail; valid as a whole or not at all (WAL-2)

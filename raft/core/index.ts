@@ -32,7 +32,7 @@
 //
 // To read the code, start at raft.ts, then terms.ts and the table in handlers.ts. Comments cite
 // sections of the extended Raft paper ("paper 5.3") and of Ongaro's thesis ("thesis 9.6").
-// PITFALL-n is a class of bugs known from other Raft systems (docs/internals/raft-conformance.md).
+// PITFALL-n is a class of bugs known from other Raft systems (raft/core/conformance.md).
 
 export { defaultRaftConfig, type RaftConfig } from './config.ts'
 export { checkInvariants } from './invariants.ts'

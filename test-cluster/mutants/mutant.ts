@@ -5,7 +5,7 @@ export interface Mutant {
   readonly id: string
   /**
    * The rule that the mutant breaks. This is an invariant from the head of a file, or a class of
-   * bugs known from other systems (docs/internals/mutation-tests.md).
+   * bugs known from other systems (docs/internals/testing.md).
    */
   readonly rule: string
   readonly file: string

@@ -6,8 +6,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 
-const root = join(import.meta.dirname, '..')
-const page = readFileSync(join(import.meta.dirname, 'internals/raft-conformance.md'), 'utf8')
+const root = join(import.meta.dirname, '../..')
+const page = readFileSync(join(import.meta.dirname, 'conformance.md'), 'utf8')
 
 const interaction = `async_storage_writes async_storage_writes_append_aba_race campaign
   campaign_learner_must_vote checkquorum confchange_disable_validation confchange_v1_add_single
