@@ -1,4 +1,4 @@
-// A naive model of families and digests, written from docs/reference/groups.md. A family is a task
+// A naive model of families and digests, written from docs/guides/groups.md. A family is a task
 // with all its descendants, and a digest is a task that collects many events.
 //
 // The model shares no code with the state machine, and has no counters or timers. Instead, `settle`

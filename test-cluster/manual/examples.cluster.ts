@@ -22,7 +22,7 @@ const imported =
  */
 const sharing = [
   inDocs('guides', ...imported.split(' ').map((source) => `import-${source}`)),
-  inDocs('guides', 'resource-files', 'migrate', 'calendars', 'brokers', 'logins', 'commands'),
+  inDocs('guides', 'resource-files', 'migrate', 'brokers', 'logins', 'commands'),
   inDocs('guides', 'job-workers', 'python-values', 'python-testing', 'testing'),
   inDocs('guides', 'tasks', 'groups', 'schedules'),
   inDocs('guides', 'from-celery', 'python-workers'),
@@ -36,7 +36,7 @@ const sharing = [
     ...inDocs('operate', 'security'),
     ...inDocs('guides', 'first-job'),
   ],
-  ['sdk/README.md', ...inDocs('reference', 'openapi', 'groups')],
+  ['sdk/README.md', ...inDocs('reference', 'openapi')],
 ]
 
 /** PAGE selects a single page, and prints its transcript. */

@@ -88,7 +88,7 @@ export const schedulePromises: readonly ManualPromise[] = [
   {
     name: 'catch-up',
     cites: [
-      'docs/reference/schedules.md',
+      'docs/guides/schedules.md',
       'occurrences that have piled up, missed or only late, wait',
     ],
     judge: onlyForSchedules(function* (h) {
