@@ -40,10 +40,17 @@ export interface Manifest {
   readonly tables: Map<number, TableInfo>
 }
 
-/** Checks the directory before it is opened. `data: false` skips the data blocks of tables. */
+interface CheckOptions {
+  /** If false, the data blocks of tables are skipped. */
+  readonly data: boolean
+  /** Chooses the tables to check, which are taken one by one. The default is all. */
+  readonly select?: (tables: readonly ListedTable[]) => Promise<Iterator<ListedTable, void>>
+}
+
+/** Checks the directory before it is opened. */
 export async function checkStateFiles(
   directory: string,
-  options: { readonly data: boolean },
+  options: CheckOptions,
 ): Promise<CheckReport> {
   const names = await listDirectory(directory)
   const current = await readIfPresent(join(directory, 'CURRENT'))
@@ -80,18 +87,28 @@ export async function checkTablesOnline(
 ): Promise<CheckReport> {
   const manifest = await currentManifest(directory)
   let bytes = 0
-  for (const [number, { size }] of manifest.tables) {
-    try {
-      await checkAllBlocks(await readTableFile(directory, { number, size }))
-      bytes += size
-      await pace(size)
-    } catch (error) {
-      const now = await currentManifest(directory)
-      // A compaction may have deleted the table meanwhile.
-      if (now.tables.has(number)) throw error
-    }
+  for (const table of listTables(manifest)) {
+    if (!(await checkLiveTable(directory, table))) continue
+    bytes += table.size
+    await pace(table.size)
   }
   return { tables: manifest.tables.size, bytes }
+}
+
+/** Returns false if a compaction has deleted the table meanwhile, or was still writing it. */
+export async function checkLiveTable(
+  directory: string,
+  table: ListedTable,
+  buffer?: SpareBuffer,
+): Promise<boolean> {
+  try {
+    await checkAllBlocks(await readTableFile(directory, table, buffer))
+    return true
+  } catch (error) {
+    const now = await currentManifest(directory)
+    if (now.tables.get(table.number)?.size === table.size) throw error
+    return false
+  }
 }
 
 /** Checks the write logs while they are written. A torn tail is not damage. */
@@ -237,22 +254,30 @@ function checkSequence(
 async function checkTables(
   directory: string,
   manifest: Manifest,
-  options: { readonly data: boolean },
+  options: CheckOptions,
 ): Promise<CheckReport> {
-  const tables = [...manifest.tables].map(([number, { size }]) => ({ number, size }))
+  const all = listTables(manifest)
+  const tables = (await options.select?.(all)) ?? all.values()
   const buffers = [new SpareBuffer(), new SpareBuffer()] as const
-  let coming = readAhead(directory, tables[0], buffers[0])
-  for (const i of tables.keys()) {
+  const report = { tables: 0, bytes: 0 }
+  const readNext = (): Promise<TableFile | undefined> =>
+    readAhead(directory, tables.next().value ?? undefined, buffers[report.tables % 2 === 0 ? 0 : 1])
+  for (let coming = readNext(); ; ) {
     const table = await coming
-    if (table === undefined) break
-    coming = readAhead(directory, tables[i + 1], buffers[i % 2 === 0 ? 1 : 0])
+    if (table === undefined) return report
+    report.tables += 1
+    report.bytes += table.bytes.length
+    coming = readNext()
     if (options.data) await checkAllBlocks(table)
     else checkStructure(table)
   }
-  return { tables: tables.length, bytes: tables.reduce((sum, { size }) => sum + size, 0) }
 }
 
-interface ListedTable {
+export function listTables({ tables }: Manifest): ListedTable[] {
+  return [...tables].map(([number, { size }]) => ({ number, size }))
+}
+
+export interface ListedTable {
   readonly number: number
   readonly size: number
 }
@@ -305,7 +330,7 @@ async function checkAllBlocks(table: TableFile): Promise<void> {
 }
 
 /** Reused for the next table, because faulting in fresh pages costs as much as the read. */
-class SpareBuffer {
+export class SpareBuffer {
   private bytes = Buffer.alloc(0)
 
   /** Returns `length` bytes, and invalidates the previous result. */

@@ -23,6 +23,7 @@ import {
   resumeQuarantine,
 } from './state-quarantine.ts'
 import { examineState, saveState } from './state-salvage.ts'
+import type { VerificationLimits, VerifiedTables } from './verified-tables.ts'
 
 export interface StateStoreOptions {
   /** The backup copy of the node metadata (node-metadata.ts). */
@@ -37,6 +38,10 @@ export interface StateStoreOptions {
   readonly maxFileBytes?: number
   /** `structure` skips data blocks, so that tests can open a damaged store. */
   readonly verify?: 'full' | 'structure'
+  /** Tests lower these limits, so that a small store is treated like a large one. */
+  readonly verification?: VerificationLimits
+  /** The memory of the machine or container. By default it counts as small. */
+  readonly memoryBytes?: number
 }
 
 /**
@@ -53,10 +58,11 @@ const refusal = 'LevelDB refuses it: '
 export async function openDatabase(
   directory: string,
   options: StateStoreOptions,
+  verified: VerifiedTables,
 ): Promise<Database> {
   await assertUnlocked(directory)
   await resumeQuarantine(directory)
-  await salvageIfDamaged(directory, options)
+  await salvageIfDamaged(directory, options, verified)
   try {
     return await openChecked(directory, options)
   } catch (error) {
@@ -64,7 +70,7 @@ export async function openDatabase(
     if (!(failure instanceof StateDamageError)) throw error
     noteSuspicion(directory, `${refusal}${failure.what}`)
   }
-  await salvageIfDamaged(directory, options)
+  await salvageIfDamaged(directory, options, verified)
   return await openChecked(directory, options)
 }
 
@@ -82,11 +88,17 @@ async function openChecked(directory: string, options: StateStoreOptions): Promi
 }
 
 /** Checks the files. A damaged state is moved aside, and its intact Raft groups are copied back. */
-async function salvageIfDamaged(directory: string, options: StateStoreOptions): Promise<void> {
+async function salvageIfDamaged(
+  directory: string,
+  options: StateStoreOptions,
+  verified: VerifiedTables,
+): Promise<void> {
   const suspicion = await readSuspicion(directory)
   // After a corrupt value was read, every block is checked.
   const data = options.verify !== 'structure' || suspicion !== undefined
-  const problem = await catchDamage(checkStateFiles(directory, { data }))
+  const problem = await catchDamage(
+    data ? verified.checkAtStart(suspicion !== undefined) : checkStateFiles(directory, { data }),
+  )
   if (problem === undefined && suspicion === undefined) return
   const { metadataCopyFile } = options
   const hasPast =
@@ -98,6 +110,8 @@ async function salvageIfDamaged(directory: string, options: StateStoreOptions): 
   const totalLoss = suspicion?.startsWith(refusal) === true ? suspicion : undefined
   const findings = await examineState(directory, backup, totalLoss)
   if (problem === undefined && findings.isIntact) return forgetSuspicion(directory)
+  // The salvaged state numbers its tables anew.
+  verified.forgetAll()
   const fresh = createDatabase(await beginSalvage(directory), options)
   try {
     await fresh.open()
@@ -121,6 +135,18 @@ async function catchDamage(check: Promise<unknown>): Promise<StateDamageError | 
   }
 }
 
+/**
+ * A read from a table that is not open must first load that table's index and filter. LevelDB's
+ * default of 1,000 open tables covers only 16 GB, so we let them take an eighth of the memory.
+ * Descriptors cannot run out because of this. LevelDB maps the first 1,000 tables, holds at most a
+ * fifth of the process's descriptors for further ones, and reopens the rest for each read.
+ */
+function chooseOpenTablesMax(memoryBytes: number): number {
+  // In the benchmarks' aged stores, the index and the filter each take about 1 % of a table.
+  const bytesPerOpenTable = 320 << 10
+  return Math.max(1_000, Math.floor(memoryBytes / 8 / bytesPerOpenTable))
+}
+
 function createDatabase(directory: string, options: StateStoreOptions): Database {
   const sizes = options.space?.sizes ?? chooseFileSizes(Infinity)
   const writeBufferBytes = sizes.largeWriteBufferBytes ?? sizes.writeBufferBytes
@@ -131,6 +157,7 @@ function createDatabase(directory: string, options: StateStoreOptions): Database
     compression: options.compression ?? true,
     writeBufferSize: options.writeBufferBytes ?? Math.round(writeBufferBytes * share),
     cacheSize: 32 * 1024 * 1024,
+    maxOpenFiles: chooseOpenTablesMax(options.memoryBytes ?? 0),
     blockSize: 8 * 1024,
     maxFileSize: options.maxFileBytes ?? sizes.tableBytes,
   })

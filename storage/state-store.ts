@@ -14,6 +14,7 @@ import type { RaftGroupId } from '#base/brand'
 import { pause, systemClock } from '#base/clock'
 import { Scratch } from '#base/scratch'
 import type { DamagedRaftGroup } from '#raft/host/ports'
+import { isLost } from './files.ts'
 import { HeldFiles } from './held-files.ts'
 import {
   countsKey,
@@ -33,7 +34,7 @@ import {
   type StateBatch,
   stateLimits,
 } from './state-batch.ts'
-import { type CheckReport, checkTablesOnline } from './state-check.ts'
+import type { CheckReport } from './state-check.ts'
 import { StateCompactor } from './state-compactor.ts'
 import { countsAfter, decodeCounts, encodeCounts } from './state-counts.ts'
 import {
@@ -51,6 +52,7 @@ import {
   generationEntry,
   readGeneration,
 } from './state-salvage.ts'
+import { VerifiedTables } from './verified-tables.ts'
 
 export { type StateBatch, stateLimits } from './state-batch.ts'
 
@@ -99,6 +101,8 @@ export interface StateStore {
   eraseRaftGroup(group: RaftGroupId): Promise<void>
   /** Reads every live table file and checks every block; fails the store if one is damaged. */
   scrub(options?: ScrubOptions): Promise<CheckReport>
+  /** Makes the next start check every table (STORAGE-40). A store in memory has none. */
+  distrustTables?(): void
   /** Frees the space of deleted rows. Only the store of a node on a real disk has one. */
   readonly compactor?: StateCompactor | undefined
   /** The first failure, after which every call throws and the node has to stop (STORAGE-8). */
@@ -109,6 +113,8 @@ export interface StateStore {
 export interface ScrubOptions {
   /** Throttles the scrub, to leave the disk to other work. */
   readonly bytesPerSecondMax?: number
+  /** Checks only as many unverified tables as keeps the next start short. */
+  readonly onlyNew?: boolean
 }
 
 /**
@@ -137,8 +143,9 @@ export async function openStateStore(
 const openHere = new Set<string>()
 
 async function open(directory: string, options: StateStoreOptions): Promise<StateStore> {
-  const db = await openDatabase(directory, options)
-  const store = new LevelStateStore(db, directory, options)
+  const verified = new VerifiedTables(directory, options.verification)
+  const db = await openDatabase(directory, options, verified)
+  const store = new LevelStateStore(db, directory, verified, options)
   try {
     await store.start()
     return store
@@ -154,6 +161,7 @@ class LevelStateStore implements StateStore {
   failure: StateFailure | undefined
   readonly compactor: StateCompactor | undefined
   private readonly heldFiles: HeldFiles | undefined
+  private readonly verified: VerifiedTables
   private readonly db: Database
   private readonly directory: string
   private readonly metadataCopyFile: string | undefined
@@ -167,8 +175,14 @@ class LevelStateStore implements StateStore {
   private viewsOpen = 0
   private isClosed = false
 
-  constructor(db: Database, directory: string, { metadataCopyFile, space }: StateStoreOptions) {
+  constructor(
+    db: Database,
+    directory: string,
+    verified: VerifiedTables,
+    { metadataCopyFile, space }: StateStoreOptions,
+  ) {
     this.db = db
+    this.verified = verified
     this.directory = directory
     this.metadataCopyFile = metadataCopyFile
     this.heldFiles = space && new HeldFiles(directory, space.disk)
@@ -300,23 +314,29 @@ class LevelStateStore implements StateStore {
     await this.write(last)
   }
 
-  async scrub({ bytesPerSecondMax }: ScrubOptions = {}): Promise<CheckReport> {
+  async scrub({ bytesPerSecondMax, onlyNew }: ScrubOptions = {}): Promise<CheckReport> {
     this.throwIfFailed()
     const rate = bytesPerSecondMax ?? Number.POSITIVE_INFINITY
+    const pace = async (bytes: number): Promise<void> => {
+      this.throwIfFailed()
+      if (this.isClosed) throw new Error('the store was closed while it was scrubbed')
+      await pause(systemClock, (bytes / rate) * 1000)
+    }
     try {
-      return await checkTablesOnline(this.directory, async (bytes) => {
-        this.throwIfFailed()
-        if (this.isClosed) throw new Error('the store was closed while it was scrubbed')
-        await pause(systemClock, (bytes / rate) * 1000)
-      })
+      return await (onlyNew === true ? this.verified.checkNew(pace) : this.verified.scrub(pace))
     } catch (error) {
       throw this.fail(error)
     }
   }
 
+  distrustTables(): void {
+    this.verified.distrust()
+  }
+
   async close(): Promise<void> {
     this.isClosed = true
     await this.lastWrite
+    await this.verified.close()
     await this.heldFiles?.close()
     await this.db.close()
     openHere.delete(this.directory)
@@ -428,6 +448,8 @@ class LevelStateStore implements StateStore {
   /** Remembers a failure of the disk (STORAGE-8); anything else is our bug and passes through. */
   private fail(error: unknown, key?: Uint8Array): unknown {
     const failure = toStateFailure(error, { directory: this.directory, key })
+    // An unreadable sector leaves no suspicion, but the next start has to find it too.
+    if (failure?.code === 'DISK_FAILED' || isLost(error)) this.distrustTables()
     if (this.failure === undefined && failure instanceof StateDamageError) {
       noteSuspicion(this.directory, failure.what)
     }

@@ -239,8 +239,8 @@ export const peakMutants: readonly Mutant[] = [
     id: 'scrub-in-peak',
     rule: 'PEAK-1',
     file: 'engine/node/health/scrub.ts',
-    find: 'waitsForPeak: true',
-    replace: 'waitsForPeak: false',
+    find: "'scrub', waitsForPeak: true",
+    replace: "'scrub', waitsForPeak: false",
     effect: 'a scrub takes the disk from late tasks',
   },
   {
