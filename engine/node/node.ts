@@ -59,6 +59,7 @@ import type { NodeEvent } from './process/node-events.ts'
 import { listNodeJobs } from './wiring/node-jobs.ts'
 import { ReplicaManager } from './replicas/replica-manager.ts'
 import { introduceIfSameRestore } from './wiring/restored-start.ts'
+import { areShardsAnswering } from './health/readiness.ts'
 import { Scrubber } from './health/scrub.ts'
 import { type NodeParts, ShardSet } from './replicas/shard-set.ts'
 import { SpaceReclaimer } from './replicas/space-reclaimer.ts'
@@ -449,9 +450,10 @@ export class SchedNode implements NodeParts {
     )
   }
 
-  /** A node becomes ready once, when it first knows a leader for each of its shards. */
-  announceIfReady(): void {
+  /** A node becomes ready once, when each of its shards has first answered a call. */
+  async announceIfReady(): Promise<void> {
     if (this.ready || !this.shards.areLed(this.topology)) return
+    if (!(await areShardsAnswering(this)) || this.failed || this.isShuttingDown) return
     this.ready = true
     this.emit({ type: 'ready' })
   }

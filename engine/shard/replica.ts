@@ -200,7 +200,7 @@ export class ShardReplica implements StateMachine {
     this.treatFailureAsFatal(this.loadAhead())
   }
 
-  /** A state restored from a backup has no payload sums, so its tasks are scanned once. */
+  /** A state that an older build restored has no payload sums, so its tasks are scanned once. */
   private async countPayloadBytes(): Promise<void> {
     if (this.stored.shard.taskCount === 0 || this.stored.payloadBytes !== undefined) return
     let payloadBytes: NamespaceBytes = []

@@ -37,6 +37,7 @@ import {
   noBackupsWarning,
 } from './backup-health.ts'
 import { type DiskWarning, formatDiskWarning, listDiskWarnings } from './disk-warnings.ts'
+import { formatMemoryWarning, listMemoryWarnings, type MemoryWarning } from './memory-warnings.ts'
 import { placementWarnings } from './machine-rule.ts'
 
 /**
@@ -62,6 +63,8 @@ export interface ClusterView {
   readonly backupProblems: readonly BackupWarning[]
   /** The nodes that are short of disk space. They are in `warnings` too. */
   readonly disks: readonly DiskWarning[]
+  /** The nodes that are short of memory. They are in `warnings` too. */
+  readonly memory: readonly MemoryWarning[]
 }
 
 export async function viewCluster(node: ApiNode): Promise<ClusterView> {
@@ -77,8 +80,10 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
     }),
   )
   const disks = listDiskWarnings(reports)
+  const memory = listMemoryWarnings(reports)
   const warnings = [
     ...disks.map(formatDiskWarning),
+    ...memory.map(formatMemoryWarning),
     ...collectWarnings(node, reports, raftGroups),
     ...placementWarnings(state),
     ...ofAccess,
@@ -96,6 +101,7 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
     warnings,
     accessWarnings: ofAccess,
     disks,
+    memory,
     ...backups,
   }
 }

@@ -7,9 +7,11 @@ import { hash53 } from '#engine/kernel/hash'
 import { formatBackupWarning } from '../cluster/backup-health.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { formatDiskWarning } from '../cluster/disk-warnings.ts'
+import { formatMemoryWarning } from '../cluster/memory-warnings.ts'
 import { lateDefaultMs } from '../forecast/prediction.ts'
 import { findBackupProblems } from './backup-problems.ts'
 import { findDiskProblems } from './disk-problems.ts'
+import { findMemoryProblems } from './memory-problems.ts'
 import {
   formatCount,
   formatNames,
@@ -89,12 +91,14 @@ export function findHealthProblems(view: ClusterView): Problem[] {
   const listedApart = new Set([
     ...view.backupProblems.map(formatBackupWarning),
     ...view.disks.map(formatDiskWarning),
+    ...view.memory.map(formatMemoryWarning),
   ])
   const warnings = view.warnings.filter((warning) => !listedApart.has(warning))
   return [
     ...findNodeProblems({ ...view, warnings }),
     ...findBackupProblems(view.backupProblems),
     ...findDiskProblems(view.disks),
+    ...findMemoryProblems(view.memory),
   ]
 }
 

@@ -2,8 +2,8 @@
 // a wire format.
 
 import { readdir, stat, statfs } from 'node:fs/promises'
-import { join } from 'node:path'
 import { type NodeId, nodeOf, memberNumberOf } from '#base/brand'
+import { systemClock } from '#base/clock'
 import { toVolume } from '#base/volume'
 import type { Exposure } from '#engine/kernel/exposures'
 import type { LocalShard } from '#engine/scheduler/local-shard'
@@ -24,9 +24,24 @@ export interface DiskReport {
   readonly quarantinedCount?: number
 }
 
+/** The use of one kind of memory, without garbage and the page cache. */
+export interface MemoryUse {
+  readonly kind: 'heap' | 'container' | 'machine'
+  readonly usedBytes: number
+  readonly limitBytes: number
+  /** How much of a container's or machine's `usedBytes` the node's own process takes. */
+  readonly ownBytes?: number
+}
+
+export interface MemoryShortage extends MemoryUse {
+  readonly isCritical: boolean
+}
+
 export interface NodeReport extends DiskReport {
   readonly startedMs: number
   readonly memoryBytes: number
+  /** Version 0.8.0 omits it. */
+  readonly memoryShortages?: readonly MemoryShortage[]
   /** True if the disk is too full for new work. Older builds omit it. */
   readonly isDiskFull?: boolean
   /** True if the node is full and stores no more entries of its shards (SPACE-8). */
@@ -190,16 +205,39 @@ export function clockLagMs({ clockMs, dueMs }: ShardReport, wallMs: number): num
   return dueMs === undefined ? 0 : Math.max(0, wallMs - Math.max(clockMs, dueMs))
 }
 
+/**
+ * The sizes of the finished tables that the last measurement saw. A large store has thousands, and
+ * asking for them all at each status call would queue ahead of the log's writes in the thread pool.
+ */
+let settledTables: ReadonlyMap<string, number> = new Map()
+/** A table that LevelDB has not written to for this long is finished, and never changes again. */
+const settledAfterMs = 60_000
+
+async function measureFile(path: string, settled: Map<string, number>): Promise<number> {
+  const known = settledTables.get(path)
+  if (known !== undefined) {
+    settled.set(path, known)
+    return known
+  }
+  // A compaction or the reclaiming of a log segment may delete a file meanwhile.
+  const file = await stat(path).catch(() => undefined)
+  if (file === undefined) return 0
+  const isOld = systemClock.wallMs() - file.mtimeMs > settledAfterMs
+  if (isOld && path.endsWith('.ldb')) settled.set(path, file.size)
+  return file.size
+}
+
 /** Measures the file system's free space, and the size of all files below `path`. */
 export async function measureDisk(path: string): Promise<DiskReport> {
   const { freeBytes } = toVolume(await statfs(path))
   const entries = await readdir(path, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile())
-  // A compaction or the reclaiming of a log segment may delete a file meanwhile.
-  const stats = files.map((file) =>
-    stat(join(file.parentPath, file.name)).catch(() => ({ size: 0 })),
+  const settled = new Map<string, number>()
+  const sizes = await Promise.all(
+    files.map((file) => measureFile(`${file.parentPath}/${file.name}`, settled)),
   )
-  const diskUsedBytes = (await Promise.all(stats)).reduce((sum, { size }) => sum + size, 0)
+  settledTables = settled
+  const diskUsedBytes = sizes.reduce((sum, size) => sum + size, 0)
   const quarantinedCount = entries.filter(({ name }) => isQuarantined(name)).length
   return { diskFreeBytes: freeBytes, diskUsedBytes, quarantinedCount }
 }

@@ -417,8 +417,7 @@ function buildRestoredShardMeta(
   { index, term, membership }: SnapshotMeta,
   { expireUntilMs, stoppedMs = 0 }: RestoreRequest,
 ): Uint8Array {
-  // Drop the stored totals of payload sizes. The node recomputes them at startup.
-  const { shard: old, payloadBytes: _, ...kept } = decodeMeta(stored)
+  const { shard: old, ...kept } = decodeMeta(stored)
   const shard = expireUntilMs === undefined ? old : mixCutoffIntoHash(old, expireUntilMs)
   const lostPeriod = { belowNumber: old.nextNumber, untilMs: stoppedMs }
   const restored = { ...shard, appliedIndex: index, appliedTerm: term, lostPeriod }

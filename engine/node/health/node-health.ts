@@ -19,6 +19,7 @@ import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import type { Host, RaftGroupHandle } from '#raft/host'
 import { measureClockSkew } from './clock-health.ts'
 import { DiskHealth } from './disk-health.ts'
+import { MemoryWatch } from './memory-watch.ts'
 import { hasLeader, isMajorityAlive, outageAfterMs } from './outage-watch.ts'
 import { asideLimits, type Headcount, StandAside } from './stand-aside.ts'
 import {
@@ -56,6 +57,7 @@ interface Node {
 
 export class NodeHealth {
   readonly disk: DiskHealth
+  readonly memory: MemoryWatch
   readonly aside: StandAside
   /** True if this node misses shards that another node may reach, so that callers should leave. */
   isCutOff = false
@@ -72,6 +74,7 @@ export class NodeHealth {
     const { electionTicks, tickMs } = node.config.timing
     this.#node = node
     this.disk = new DiskHealth(node.clock, (electionTicks * tickMs) / 2)
+    this.memory = new MemoryWatch(node.warn)
     this.aside = new StandAside(node.warn)
   }
 

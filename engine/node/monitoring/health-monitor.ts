@@ -8,6 +8,8 @@ import type { Timer } from '#base/clock'
 import { metadataGroupId, getWantedMembers } from '#engine/cluster/metadata/topology'
 import { retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { RaftGroupHandle } from '#raft/host'
+import { adviseOnReadAhead } from '../health/device-read-ahead.ts'
+import { readMemoryBytes } from '../process/heap.ts'
 import { logEvent } from '../process/log.ts'
 import {
   listAddressDifferences,
@@ -62,7 +64,19 @@ export class HealthMonitor {
         this.node.metadata.isCurrent && this.node.config.cluster.addressesFrom === 'file',
       run: () => this.storeChangedAddresses().catch(retryAtNextRun),
     })
+    this.node.background.add({
+      name: "check the disk's read-ahead",
+      everyMs: 24 * 3_600_000,
+      run: () => this.checkReadAhead().catch(retryAtNextRun),
+    })
     this.checkHealth(onChange)
+  }
+
+  private async checkReadAhead(): Promise<void> {
+    const { environment, files, warn } = this.node
+    const advice = await adviseOnReadAhead(files.state)
+    if (advice === undefined) return
+    if ((await environment.measure(files)).diskUsedBytes > readMemoryBytes()) warn(advice, {})
   }
 
   /** This has its own timer, because it must report a fatal error, which ends background jobs. */

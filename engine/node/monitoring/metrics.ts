@@ -147,7 +147,7 @@ function addProcess(page: MetricsPage, node: SchedNode): void {
   page.gauge('schedd_node_info', 'Always 1; the labels identify the node', [[identity, 1]])
   page.gauge(
     'schedd_ready',
-    '1 from when all its shards first had a leader until it stops',
+    '1 from when all its shards first answered a call until it stops',
     Number(node.isReady),
   )
   page.gauge(
@@ -158,6 +158,22 @@ function addProcess(page: MetricsPage, node: SchedNode): void {
   page.counter('process_cpu_seconds_total', 'User and system CPU time', (user + system) / 1e6)
   page.gauge('process_resident_memory_bytes', 'Resident memory', rss)
   page.gauge('schedd_memory_heap_bytes', 'JavaScript heap in use', heapUsed)
+  const { memory } = node.health
+  page.gauge(
+    'schedd_memory_used_bytes',
+    'Memory in use in the heap, container or machine, without garbage and page cache',
+    memory.latest.map(({ kind, usedBytes }) => [{ kind }, usedBytes]),
+  )
+  page.gauge(
+    'schedd_memory_limit_bytes',
+    'Size of the heap, container or machine',
+    memory.latest.map(({ kind, limitBytes }) => [{ kind }, limitBytes]),
+  )
+  page.gauge(
+    'schedd_memory_short',
+    '1 while a shortage of memory is listed as a problem',
+    Number(memory.listShortages().length > 0),
+  )
 }
 
 /**

@@ -10,7 +10,7 @@ import type { RandomInt } from '#base/prng'
 import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
-import { measureDisk, type DiskReport } from '#engine/cluster/metadata/node-status'
+import { measureDisk, type DiskReport, type MemoryUse } from '#engine/cluster/metadata/node-status'
 import {
   type PeerNetwork,
   PeerTransport,
@@ -39,6 +39,7 @@ import {
 } from '#storage'
 import { type HeapGoal, readMemoryBytes, setHeapGoal } from './heap.ts'
 import { memberFilePath } from './member-file.ts'
+import { measureMemory } from './memory-use.ts'
 
 export interface NodeSecrets extends SecretSource {
   readonly reportTokens: ReportTokens
@@ -76,6 +77,8 @@ export interface NodeEnvironment {
   watchEventLoop?(): () => number
   /** Tunes the process's garbage collector. If it is absent, the collector is left alone. */
   setHeapGoal?(goal: HeapGoal): void
+  /** If this is absent, memory never runs short. */
+  readonly measureMemory?: () => Promise<MemoryUse[]>
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>
@@ -114,12 +117,14 @@ export const realEnvironment: NodeEnvironment = {
     }
   },
   setHeapGoal,
+  measureMemory,
   openDirectory: openDataDirectory,
   dataDisk: (path) => new DataDisk(path),
   openState: async ({ path, state, metadataCopyFile, nodeId }) => {
     const disk = new DataDisk(path)
-    const space = { disk, sizes: await disk.chooseFileSizes(readMemoryBytes()) }
-    return await openStateStore(state, { metadataCopyFile, node: nodeId, space })
+    const memoryBytes = readMemoryBytes()
+    const space = { disk, sizes: await disk.chooseFileSizes(memoryBytes) }
+    return await openStateStore(state, { metadataCopyFile, node: nodeId, space, memoryBytes })
   },
   openLog: async ({ path, wal }) => {
     const { segmentBytes } = await new DataDisk(path).chooseFileSizes()

@@ -121,6 +121,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
   return {
     startedMs: node.startedMs,
     memoryBytes: process.memoryUsage.rss(),
+    memoryShortages: health.memory.listShortages(),
     ...disk,
     isDiskFull: node.diskSpace.isFull,
     isWithdrawn: node.withdrawal.isWithdrawn,

@@ -8,6 +8,7 @@ import type { Propose } from '#engine/cluster/metadata/metadata-machine'
 import { createRecoveryReportJob } from '#engine/cluster/recovery/recovery-order'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { LeaderWork } from './metadata-wiring.ts'
+import { createNewTablesJob } from '../health/scrub.ts'
 import { createHeapJob } from '../process/heap-job.ts'
 import type { ReplicaManager } from '../replicas/replica-manager.ts'
 import { createRestoreReportJob } from './restored-start.ts'
@@ -19,7 +20,8 @@ interface Node extends NodeParts {
   readonly replicas: ReplicaManager
   readonly members: MembershipDriver
   readonly propose: Propose
-  announceIfReady(): void
+  readonly isReady: boolean
+  announceIfReady(): Promise<void>
 }
 
 export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[] {
@@ -49,11 +51,17 @@ export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[
     ...node.withdrawal.backgroundJobs(),
     ...node.reclaimer.backgroundJobs(),
     ...node.scrubber.backgroundJobs(),
+    createNewTablesJob(store),
     { name: 'forget old detours', everyMs: 1_000, run: () => node.executor.sweep() },
     { name: 'drop abandoned relays', everyMs: 1_000, run: () => node.relays.sweep() },
     ...node.health.backgroundJobs(),
+    ...node.health.memory.backgroundJobs(node.environment.measureMemory),
     ...node.leaderships.backgroundJobs(),
     createHeapJob(node.background, node.environment),
-    { name: 'announce readiness', run: () => node.announceIfReady() },
+    {
+      name: 'announce readiness',
+      isEnabled: () => !node.isReady,
+      run: () => node.announceIfReady(),
+    },
   ]
 }
