@@ -33,6 +33,7 @@ export async function* scanIndex(
     from,
     until: extendPastBlock(range.until, keyBytes),
     reverse,
+    priority: range.priority,
     bytesPerRead: Math.min(bytesPerRead, rowsMax * bytesPerEntry),
     ...(Number.isFinite(rowsMax) && { limitRows: rowsMax }),
   }

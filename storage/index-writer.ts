@@ -39,6 +39,8 @@ interface Block {
   /** The mask of removed entries, with one bit for each position in the block. */
   removed: number
   readonly added: NewEntry[]
+  /** The stored page, if it has been loaded. */
+  page: Uint8Array | undefined
 }
 
 const noHead = new Uint8Array(0)
@@ -77,6 +79,17 @@ export class IndexWriter {
     return this.pageBytes >= pageBytesPerBatchMax
   }
 
+  /** Reads the pages that the next `blocksMax` blocks need, so that writing them does not block. */
+  async loadPages(store: Pick<StateStore, 'getMany'>, blocksMax: number): Promise<void> {
+    if (this.writtenCount === 0) this.blocks.sort(compareBlocks)
+    const blocks = this.blocks
+      .slice(this.writtenCount, this.writtenCount + blocksMax)
+      .filter((block) => block.page === undefined && (block.removed !== 0 || this.isDense(block)))
+    const pageKeys = blocks.map((block) => toPageKey(this.keyOf(block, 0)))
+    const pages = await store.getMany(pageKeys, 'soon')
+    for (const [at, block] of blocks.entries()) block.page = pages[at] ?? noPage
+  }
+
   /** Writes up to `blocksMax` more blocks, until `isFull`. Call it after the last change. */
   writeTo(batch: StateBatch, blocksMax: number): void {
     for (let left = blocksMax; left > 0 && this.blocksLeft > 0 && !this.isFull; left -= 1) {
@@ -104,7 +117,7 @@ export class IndexWriter {
     if (byPrefix === undefined) this.blocksAt.set(firstNumber, (byPrefix = new Map()))
     this.last = byPrefix.get(prefix)
     if (this.last === undefined) {
-      this.last = { prefix, firstNumber, removed: 0, added: [] }
+      this.last = { prefix, firstNumber, removed: 0, added: [], page: undefined }
       byPrefix.set(prefix, this.last)
       this.blocks.push(this.last)
     }
@@ -118,12 +131,22 @@ export class IndexWriter {
     return this.blocks[this.writtenCount - 1] as Block
   }
 
+  private isDense({ added }: Block): boolean {
+    return this.options.makesPages && added.length >= pageEntriesMin
+  }
+
+  private takePage(block: Block, pageKey: Uint8Array): Uint8Array {
+    const { page } = block
+    block.page = undefined
+    return page ?? this.options.store.get(pageKey) ?? noPage
+  }
+
   private writeBlock(batch: StateBatch, block: Block): void {
     const { removed, added } = block
-    const isDense = this.options.makesPages && added.length >= pageEntriesMin
+    const isDense = this.isDense(block)
     if (!isDense && removed === 0) return this.writeRows(batch, block)
     const pageKey = toPageKey(this.keyOf(block, 0))
-    const stored = this.options.store.get(pageKey) ?? noPage
+    const stored = this.takePage(block, pageKey)
     if (stored === noPage && !isDense) return this.writeRows(batch, block)
     const gone = removed & readPlaceMask(stored)
     // A removed entry that is not in the page must have a row of its own (PAGE-1).
@@ -137,7 +160,7 @@ export class IndexWriter {
   private moveRemovedToRows(batch: StateBatch, block: Block): void {
     if (block.removed === 0) return
     const pageKey = toPageKey(this.keyOf(block, 0))
-    const stored = this.options.store.get(pageKey) ?? noPage
+    const stored = this.takePage(block, pageKey)
     const moved = block.removed & readPlaceMask(stored)
     if (moved === 0) return
     for (const [place, value] of decodePage(stored).entries()) {

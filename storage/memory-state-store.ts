@@ -6,7 +6,7 @@ import type { RaftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
 import { installKey, type KeyRange, raftGroupRange, stagedRange } from './keys.ts'
 import { type StateBatch, stateLimits } from './state-batch.ts'
-import type { ReadView, Row, ScanRange, StateStore } from './state-store.ts'
+import type { ReadView, Row, ScanRange, StateStore, Values } from './state-store.ts'
 
 interface Change {
   readonly key: Uint8Array
@@ -70,6 +70,7 @@ export class SortedRows {
 export class MemoryStateStore implements StateStore {
   damagedRaftGroups: StateStore['damagedRaftGroups'] = []
   failure: StateStore['failure']
+  isCold = false
   private readonly rows: SortedRows
   private viewsOpen = 0
 
@@ -80,6 +81,11 @@ export class MemoryStateStore implements StateStore {
   get(key: Uint8Array): Uint8Array | undefined {
     this.throwIfFailed()
     return this.readValue(this.rows.current, key)
+  }
+
+  async getMany(keys: readonly Uint8Array[]): Promise<Values> {
+    this.throwIfFailed()
+    return keys.map((key) => this.readValue(this.rows.current, key))
   }
 
   batch(): StateBatch {
@@ -102,6 +108,7 @@ export class MemoryStateStore implements StateStore {
     const { current, views } = this.rows
     const view: ReadView = {
       get: (key) => this.readValue(current, key),
+      getMany: async (keys) => keys.map((key) => this.readValue(current, key)),
       scan: (range) => this.readPages(selectRows(current, range)),
       close: async () => {
         if (views.delete(view)) this.viewsOpen -= 1

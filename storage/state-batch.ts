@@ -22,6 +22,8 @@ export const stateLimits = {
    */
   writesQueuedMax: 4_096,
   pageRowsMax: 1_000,
+  /** A search of a cold store reads small pages, so that more urgent reads get between them. */
+  coldPageRowsMax: 128,
   /** Rows per page when a whole range is copied or sent; `pageBytesMax` still applies. */
   wholePageRowsMax: 8_000,
   pageBytesMax: 1024 * 1024,

@@ -15,6 +15,7 @@ import { pause, systemClock } from '#base/clock'
 import { Scratch } from '#base/scratch'
 import type { DamagedRaftGroup } from '#raft/host/ports'
 import { isLost } from './files.ts'
+import { type BlockingReadCounts, BlockingReads } from './blocking-reads.ts'
 import { HeldFiles } from './held-files.ts'
 import {
   countsKey,
@@ -27,6 +28,7 @@ import {
   stagedRange,
 } from './keys.ts'
 import { readMetadataCopy, writeMetadataCopy } from './node-metadata.ts'
+import { type ReadPriority, ReadQueue, splitIntoReads } from './read-queue.ts'
 import {
   type Database,
   LevelBatch,
@@ -61,7 +63,12 @@ export interface Row {
   readonly value: Uint8Array
 }
 
+/** The payloads of some keys, in their order. A key without a row has undefined. */
+export type Values = (Uint8Array | undefined)[]
+
 export interface ScanRange extends KeyRange {
+  /** The default is `scan` for a range that `isWhole`, and otherwise `urgent`. */
+  readonly priority?: ReadPriority | undefined
   readonly limitRows?: number
   readonly reverse?: boolean
   /**
@@ -76,6 +83,7 @@ export interface ScanRange extends KeyRange {
 
 export interface ReadView {
   get(key: Uint8Array): Uint8Array | undefined
+  getMany(keys: readonly Uint8Array[], priority: ReadPriority): Promise<Values>
   scan(range: ScanRange): AsyncIterable<readonly Row[]>
   close(): Promise<void>
 }
@@ -83,6 +91,11 @@ export interface ReadView {
 export interface StateStore {
   /** The payload, if present. Throws StateDamageError on a checksum mismatch (STORAGE-7). */
   get(key: Uint8Array): Uint8Array | undefined
+  /** Reads rows in parallel and off the main thread. Each may reflect writes that end meanwhile. */
+  getMany(keys: readonly Uint8Array[], priority: ReadPriority): Promise<Values>
+  /** Whether {@link get} has lately waited for the disk, so that callers should read beforehand. */
+  readonly isCold: boolean
+  readonly blockingReads?: BlockingReadCounts
   /** Creates an empty batch. Always pass it to {@link write}: an abandoned batch leaks memory. */
   batch(): StateBatch
   /** Writes a batch atomically, and resolves when it is on disk (STORAGE-5). Do not reuse it. */
@@ -160,6 +173,8 @@ async function open(directory: string, options: StateStoreOptions): Promise<Stat
 class LevelStateStore implements StateStore {
   failure: StateFailure | undefined
   readonly compactor: StateCompactor | undefined
+  readonly blockingReads = new BlockingReads(systemClock)
+  private readonly reads = new ReadQueue()
   private readonly heldFiles: HeldFiles | undefined
   private readonly verified: VerifiedTables
   private readonly db: Database
@@ -238,6 +253,14 @@ class LevelStateStore implements StateStore {
     return this.getAt(key)
   }
 
+  getMany(keys: readonly Uint8Array[], priority: ReadPriority): Promise<Values> {
+    return this.getManyAt(keys, priority)
+  }
+
+  get isCold(): boolean {
+    return this.blockingReads.isCold
+  }
+
   batch(): StateBatch {
     this.throwIfFailed()
     return new LevelBatch(this.db, this.scratch)
@@ -265,6 +288,7 @@ class LevelStateStore implements StateStore {
     let open = true
     return {
       get: (key) => this.getAt(key, snapshot),
+      getMany: (keys, priority) => this.getManyAt(keys, priority, snapshot),
       scan: (range) => this.readPages(range, snapshot),
       close: async () => {
         if (!open) return
@@ -345,11 +369,30 @@ class LevelStateStore implements StateStore {
   private getAt(key: Uint8Array, snapshot?: Snapshot): Uint8Array | undefined {
     this.throwIfFailed()
     try {
+      const fromMs = systemClock.monotonicMs()
       const stored =
         snapshot === undefined ? this.db.getSync(key) : this.db.getSync(key, { snapshot })
+      this.blockingReads.note(systemClock.monotonicMs() - fromMs, stored?.length ?? 0)
       return stored === undefined ? undefined : decodeStoredValue(key, stored)
     } catch (error) {
       throw this.fail(error, key)
+    }
+  }
+
+  private async getManyAt(
+    keys: readonly Uint8Array[],
+    priority: ReadPriority,
+    snapshot?: Snapshot,
+  ): Promise<Values> {
+    this.throwIfFailed()
+    try {
+      const reads = splitIntoReads(keys).map((some) =>
+        this.reads.run(priority, () => this.db.getMany(some, { snapshot })),
+      )
+      const stored: Values = (await Promise.all(reads)).flat()
+      return stored.map((value, at) => value && decodeStoredValue(keys[at] as Uint8Array, value))
+    } catch (error) {
+      throw this.fail(error)
     }
   }
 
@@ -415,11 +458,15 @@ class LevelStateStore implements StateStore {
     }
     if (snapshot !== undefined) options.snapshot = snapshot
     const iterator = this.db.iterator<Uint8Array, Uint8Array>(options)
-    const { pageRowsMax, wholePageRowsMax } = stateLimits
-    const rowsMax = range.isWhole === true ? wholePageRowsMax : pageRowsMax
+    const { pageRowsMax, coldPageRowsMax, wholePageRowsMax } = stateLimits
+    const { isWhole = false, priority = isWhole ? 'scan' : 'urgent' } = range
+    const partRowsMax = priority === 'scan' && this.isCold ? coldPageRowsMax : pageRowsMax
+    const rowsMax = isWhole ? wholePageRowsMax : partRowsMax
     try {
       for (let rows = Math.max(1, range.firstPageRows ?? rowsMax); ; rows *= 2) {
-        const page = await this.nextPage(iterator, Math.min(rows, rowsMax))
+        const page = await this.reads.run(priority, () =>
+          this.nextPage(iterator, Math.min(rows, rowsMax)),
+        )
         if (page.length === 0) return
         yield page
       }

@@ -7,6 +7,8 @@
 
 const variable = 'GLIBC_TUNABLES'
 const settings = 'glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1'
+/** libuv too reads the size of its pool only once. Half of it may wait for the disk (READ-1). */
+const poolThreads = 16
 
 /**
  * glibc reads its tunables only at startup, so this re-executes the process with them set. Does
@@ -16,6 +18,7 @@ export function restartWithTunedMalloc(): void {
   const { execPath, execArgv, argv, env, platform } = process
   if (platform !== 'linux' || env[variable] !== undefined) return
   process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)], {
+    UV_THREADPOOL_SIZE: String(poolThreads),
     ...env,
     [variable]: settings,
   })

@@ -15,6 +15,7 @@ import type {
   Machine,
   MachineObserver,
   ReadAhead,
+  RecordLoader,
   RecordReader,
   RevokedLease,
 } from './machine.ts'
@@ -38,13 +39,16 @@ import * as behind from './store/write-behind.ts'
 
 export interface MachineOptions {
   readonly records: RecordReader
+  readonly loader?: RecordLoader
   readonly meta: ShardMeta
   /** Lower limits, for tests only. All replicas of a shard must use the same limits. */
   readonly bounds?: Partial<Bounds>
 }
 
-export function createMachine({ records, meta, bounds }: MachineOptions): Machine {
-  return new ShardMachine(createState(records, meta, { ...limits, ...bounds }))
+export function createMachine({ records, loader, meta, bounds }: MachineOptions): Machine {
+  const state = createState(records, meta, { ...limits, ...bounds })
+  state.loader = loader
+  return new ShardMachine(state)
 }
 
 /**

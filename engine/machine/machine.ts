@@ -32,6 +32,17 @@ export interface RecordReader {
   readReservation(key: string): ReservationRecord | undefined
 }
 
+export type RecordType = RecordChange['type']
+
+/** Lets the leader leave due work in its lane until the records have come from the disk. */
+export interface RecordLoader {
+  /** Whether reads are slow at present. If they are not, `wouldBlock` is always false. */
+  readonly isCold: boolean
+  wouldBlock(type: RecordType, key: string): boolean
+  /** Starts to load a record and those that follow it. The leader is woken when it has arrived. */
+  request(type: RecordType, first: string, listNext: () => readonly string[]): void
+}
+
 /** The writes that a flush has to make for one key. */
 export interface Change<R, P, T extends string> {
   readonly type: T
@@ -97,6 +108,10 @@ export interface ReadAhead {
   unpinBefore(round: number): void
   /** An estimate of the heap that pinned records take. */
   pinnedBytes(): number
+  /** Whether the machine knows the record, or its absence, without asking its `RecordReader`. */
+  isInMemory(type: RecordType, key: string): boolean
+  /** Reads from `records` what applying these batches is likely to read. */
+  visitNeeds(batches: readonly CommandBatch[], records: RecordReader): void
 }
 
 export interface Machine {

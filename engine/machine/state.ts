@@ -25,6 +25,7 @@ import type { limits } from './limits.ts'
 import type {
   DueRow,
   MachineObserver,
+  RecordLoader,
   RecordReader,
   RevokedLease,
   StoredTaskPart,
@@ -95,6 +96,7 @@ export interface State extends QueueState {
   /** The list that receives the task transitions of the current entry, if the caller wants them. */
   transitions: TaskTransition[] | undefined
   observer: MachineObserver | undefined
+  loader: RecordLoader | undefined
   /**
    * The proposer's wall clock in the entry being applied. The next two fields are the entry's
    * remaining work budget.
@@ -177,6 +179,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     measurements: [],
     transitions: undefined,
     observer: undefined,
+    loader: undefined,
     atMs: 0,
     expiriesLeft: 0,
     leasesLostLeft: 0,

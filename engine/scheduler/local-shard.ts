@@ -381,7 +381,8 @@ export class LocalShard implements ShardHandlers {
   }
 
   private get source(): TaskSource {
-    return { group: this.group, store: this.options.store, machine: this.replica.machine }
+    const { machine, rows } = this.replica
+    return { group: this.group, store: this.options.store, machine, rows }
   }
 
   /**

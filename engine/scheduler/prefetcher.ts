@@ -1,5 +1,6 @@
-// Reads tasks and schedules from disk shortly before they are due, so that deliveries do not wait
-// for the disk when many are due at once. Each record is pinned, which keeps it in the cache. For a
+// Decodes tasks and schedules shortly before they are due, which leaves the CPU to deliveries when
+// many are due at once. Their rows are usually in memory by then (shard/due-row-reader.ts). Each
+// record is pinned, which keeps it in the machine's cache. For a
 // schedule, the prefetcher also prepares the next step: the decision which run to create and when
 // the schedule is due again. Followers do not prefetch, because only a shard's leader starts tasks.
 //   AHEAD-3. Pinning stops at the node's memory budget, and every pin is eventually released.
@@ -11,6 +12,7 @@ import {
   backgroundLimits,
   type BackgroundScheduler,
 } from '#engine/kernel/background/scheduler'
+import type { RowCache } from '#engine/shard/row-cache'
 import type { DueRow, Machine } from '#machine'
 import type { PreparedSteps } from './schedules/prepared-steps.ts'
 
@@ -30,6 +32,7 @@ export const prefetchLimits = {
 
 export interface PrefetchedShard {
   readonly machine: Machine
+  readonly rows?: RowCache
   readonly isLeader: boolean
 }
 
@@ -46,6 +49,8 @@ interface Progress {
   readonly untilMs: number
   /** The timers before `untilMs` that remain to be read. */
   timers: Iterator<DueRow, void> | undefined
+  /** The timers that were put aside because their rows were on disk. The next slice pins them. */
+  readonly loading: DueRow[]
 }
 
 export class Prefetcher implements BackgroundJob {
@@ -75,9 +80,21 @@ export class Prefetcher implements BackgroundJob {
       if (!isLeader || before?.timers !== undefined) continue
       const fromMs = Math.max(before?.untilMs ?? 0, nowMs)
       const untilMs = Math.min(nowMs + aheadMs, machine.loadedUntilMs)
-      this.progress.set(machine, { untilMs, timers: machine.ahead.timers(fromMs, untilMs) })
+      this.progress.set(machine, {
+        untilMs,
+        timers: machine.ahead.timers(fromMs, untilMs),
+        loading: [],
+      })
     }
-    while (!background.isStopped && this.runSlice()) await background.nextSlice()
+    while (!background.isStopped) {
+      const hasMore = this.runSlice()
+      const loads = shards().flatMap(
+        ({ machine, rows }) => rows?.loadAhead(this.progress.get(machine)?.loading ?? []) ?? [],
+      )
+      if (loads.length > 0) await Promise.all(loads)
+      else if (!hasMore) return
+      await background.nextSlice()
+    }
   }
 
   /** Pins records for one time slice. Returns true if work and memory budget both remain. */
@@ -86,16 +103,22 @@ export class Prefetcher implements BackgroundJob {
     const [nowMs, endMs] = [clock.wallMs(), clock.monotonicMs() + backgroundLimits.sliceMs]
     let timersLeft: number = prefetchLimits.sliceTimersMax
     let roomBytes = bytesMax - this.pinnedBytes
-    for (const { machine, isLeader } of shards()) {
+    for (const { machine, rows, isLeader } of shards()) {
       const progress = this.progress.get(machine)
       if (!isLeader || progress === undefined) continue
-      while (progress.timers !== undefined) {
+      let loadedCount = progress.loading.length
+      while (progress.timers !== undefined || loadedCount > 0) {
         if (roomBytes <= 0) return false
         if ((timersLeft -= 1) < 0 || clock.monotonicMs() >= endMs) return true
-        const { done, value: timer } = progress.timers.next()
-        if (done === true) progress.timers = undefined
+        const isLoaded = (loadedCount -= 1) >= 0
+        const timer = isLoaded ? progress.loading.shift() : progress.timers?.next().value
+        if (timer === undefined) progress.timers = undefined
         // Skip timers that are already due. The scheduler reads those, in its own order.
-        if (done === true || timer.dueMs <= nowMs) continue
+        if (timer === undefined || timer.dueMs <= nowMs) continue
+        if (!isLoaded && rows?.wouldBlock(timer.kind === 'FIRE' ? 'task' : 'schedule', timer.key)) {
+          progress.loading.push(timer)
+          continue
+        }
         roomBytes += machine.ahead.pinnedBytes()
         const schedule = machine.ahead.pin(timer, this.round)
         roomBytes -= machine.ahead.pinnedBytes()

@@ -9,6 +9,8 @@ import { type CommandFields, decodeBatch, encodeBatch } from './codec/command-co
 import { packedEntryFormat, packEntry, unpackEntry } from './codec/packed-entry.ts'
 
 export class EntryCoder {
+  /** Called with the commands of each packed entry that this node is about to propose. */
+  onEncoded: (batch: CommandBatch) => void = () => {}
   readonly #allowsPacked: () => boolean
   /**
    * The decoded batch of each payload that has not been applied yet. The map is weak, because a
@@ -28,6 +30,7 @@ export class EntryCoder {
     if (!this.#allowsPacked()) return encodeBatch(atMs, commands)
     const { payload, batch } = packEntry(atMs, commands)
     this.#known.set(payload, batch)
+    this.onEncoded(batch)
     return payload
   }
 
@@ -36,6 +39,13 @@ export class EntryCoder {
     const known = this.#known.get(payload)
     this.#known.delete(payload)
     return known ?? (payload[0] === packedEntryFormat ? unpackEntry(payload) : decodeBatch(payload))
+  }
+
+  /** Decodes an entry that will be applied later. */
+  peek(entry: Entry): CommandBatch {
+    const batch = this.decode(entry)
+    this.putBack(entry, batch)
+    return batch
   }
 
   /** Keeps the batch of an entry that has to wait before it is applied. */

@@ -14,7 +14,6 @@ import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import {
-  createMachine,
   emptyShardMeta,
   type Machine,
   type MachineEvent,
@@ -39,14 +38,16 @@ import { StateHashRing } from './state-hash-ring.ts'
 import { DueIndexLoader } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
 import { EntryCoder } from './entry-coder.ts'
+import { EntryLoader } from './entry-loader.ts'
 import { EntrySummary } from './entry-summary.ts'
 import { EventLog } from './event-log.ts'
 import { FlushPolicy } from './flush-policy.ts'
 import { FlushScheduler } from './flush-scheduler.ts'
 import { type NamespaceBytes, updatePayloadBytes } from './payload-bytes.ts'
 import { QueueRateTracker } from './queue-rates.ts'
+import { RowCache } from './row-cache.ts'
 import { installStream, openShardSnapshot, stageStream } from './shard-snapshot.ts'
-import { encodeChanges, recordReader } from './state-rows.ts'
+import { encodeChanges } from './state-rows.ts'
 import type { TaskTracer } from './task-tracer.ts'
 
 /** The number of due timers that a leader moves to the ready lanes after each applied entry. */
@@ -105,6 +106,8 @@ export class ShardReplica implements StateMachine {
    */
   ledTerm: Term | undefined
   private current!: Machine
+  private rowCache!: RowCache
+  private entryLoader!: EntryLoader
   private window!: DueIndexLoader
   private stored!: StoredMeta
   private handle: RaftGroupHandle | undefined
@@ -156,6 +159,10 @@ export class ShardReplica implements StateMachine {
     return this.current
   }
 
+  get rows(): RowCache {
+    return this.rowCache
+  }
+
   get appliedIndex(): LogIndex {
     return this.current.appliedIndex as LogIndex
   }
@@ -176,10 +183,12 @@ export class ShardReplica implements StateMachine {
       bytes === undefined ? { shard: emptyShardMeta, membership: bootstrap } : decodeMeta(bytes)
     this.term = this.stored.shard.appliedTerm as Term
     await this.countPayloadBytes()
-    this.current = createMachine({
-      records: recordReader(this.store, this.group),
-      meta: this.stored.shard,
-    })
+    const { store, group } = this
+    const onArrival = (): void => this.onApplied()
+    this.rowCache = new RowCache({ store, group, meta: this.stored.shard, onArrival })
+    this.current = this.rowCache.machine
+    this.entryLoader = new EntryLoader(this.rowCache, this.entries, this.resumeSoon)
+    this.entries.onEncoded = (batch) => this.entryLoader.anticipate(batch)
     for await (const page of this.store.scan(keys.leaseRange(this.group))) {
       for (const row of page) {
         const key = keys.decodeLeaseValue(row.value)
@@ -232,6 +241,7 @@ export class ShardReplica implements StateMachine {
         this.flushScheduler.onceFreed(this.resumeSoon)
         break
       }
+      if (this.entryLoader.holdsBack(entries, taken, this.handle?.isLeader === true)) break
       const batch = this.entries.decode(entry)
       const needed = this.current.loadNeeded(batch)
       if (needed !== undefined) {
@@ -387,7 +397,7 @@ export class ShardReplica implements StateMachine {
     this.flushPolicy.release()
     if (machine !== this.current) return
     for (const listener of this.listeners) listener.flushed?.(flush.changes)
-    machine.changesWritten()
+    this.rowCache.confirmFlush(flush.changes)
     this.eventLog.flushed()
     this.stored = stored
     this.flushCount += 1
@@ -454,6 +464,7 @@ export class ShardReplica implements StateMachine {
 
   async installSnapshot(meta: SnapshotMeta): Promise<void> {
     this.window.close()
+    this.rowCache.close()
     while (this.flushing !== undefined) await this.awaitUrgently(this.flushing)
     await installStream(this.store, this.group, meta)
     // The entries that the snapshot covers were never counted here, so the statistics start now.
@@ -478,6 +489,7 @@ export class ShardReplica implements StateMachine {
     this.flushPolicy.reset()
     this.flushPolicy.release()
     this.window.close()
+    this.rowCache.close()
     while (this.flushing !== undefined) await this.flushing
   }
 }

@@ -24,6 +24,7 @@ import {
   type StoredMeta,
 } from './codec/record-codec.ts'
 import { DeadLetterWriter } from './dead-letter-index.ts'
+import type { RowCache } from './row-cache.ts'
 import { indexChange, indexEnd } from './task-index.ts'
 
 /** A shard's state: the store holds the flushed records, the machine the newer changes. */
@@ -31,6 +32,8 @@ export interface TaskSource {
   readonly group: RaftGroupId
   readonly store: StateStore
   readonly machine: Machine
+  /** Loads records for the machine. Without it, they are read when they are needed. */
+  readonly rows?: RowCache
 }
 
 export function recordReader(store: StateStore, raftGroup: RaftGroupId): RecordReader {
@@ -128,12 +131,15 @@ export async function encodeChanges(
   }
   for (const writer of [due, terms, to.dead.index]) {
     const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.blocksLeft / turnsMax))
+    if (store.isCold) await writer.loadPages(store, blocksPerTurn)
     writer.writeTo(batch, blocksPerTurn)
     while (writer.blocksLeft > 0 && !writer.isFull) {
       await nextSlice(blocksPerTurn)
+      if (store.isCold) await writer.loadPages(store, blocksPerTurn)
       writer.writeTo(batch, blocksPerTurn)
     }
     while (writer.blocksLeft > 0) {
+      if (store.isCold) await writer.loadPages(store, blocksPerTurn)
       const earlier = store.batch()
       writer.writeAsRows(batch, earlier, blocksPerTurn)
       await store.write(earlier)

@@ -51,6 +51,13 @@ export class Applier {
     else this.#lazy.add(group)
   }
 
+  /** Continues after the state machine has had to wait. A backlog stays postponed (HOST-11). */
+  resume(group: RaftGroup): void {
+    if (!this.hasBacklog(group)) {
+      if (group.applySlice() && !group.isAwaited) this.#due.add(group)
+    } else if (group.applyQueue.bytes > (this.#shares.get(group) ?? 0)) this.#due.add(group)
+  }
+
   tick(): void {
     this.#tickCount += 1
     for (const group of this.#lazy) {

@@ -118,7 +118,7 @@ export class Host {
     const group = new RaftGroup({ ...options, nowMs, retainedBytes: this.retainedBytes })
     this.groups.set(options.id, group)
     group.machine.attach(() => {
-      group.applySlice()
+      this.runner.applier.resume(group)
       this.runner.wake(group)
     })
     this.runner.wake(group)

@@ -102,24 +102,36 @@ export interface FaultyStateOptions {
   readonly rows: StateRows
   /** Takes as long as a synced write, and rejects if the disk fails. */
   readonly sync: () => Promise<void>
+  /** Takes as long as a read from the disk. If it is given, the store is cold. */
+  readonly seek?: (() => Promise<void>) | undefined
 }
 
 export class FaultyStateStore extends MemoryStateStore {
   private readonly disk: StateRows
   private readonly sync: () => Promise<void>
+  private readonly seek: FaultyStateOptions['seek']
   private lastWrite: Promise<void> = Promise.resolve()
   private inFlight: StateBatch | undefined
 
-  constructor({ rows, sync }: FaultyStateOptions) {
+  constructor({ rows, sync, seek }: FaultyStateOptions) {
     super(rows)
     this.disk = rows
     this.damagedRaftGroups = rows.damagedRaftGroups
     this.sync = sync
+    this.seek = seek
+    this.isCold = seek !== undefined
   }
 
   override get(key: Uint8Array): Uint8Array | undefined {
     this.disk.readCount += 1
     return super.get(key)
+  }
+
+  /** Reads first and waits afterwards, so that a write can outdate the values on their way. */
+  override async getMany(keys: readonly Uint8Array[]): ReturnType<StateStore['getMany']> {
+    const values = await super.getMany(keys)
+    if (keys.length > 0) await this.seek?.()
+    return values
   }
 
   override write(batch: StateBatch): Promise<void> {

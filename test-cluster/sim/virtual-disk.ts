@@ -43,6 +43,8 @@ export function chooseLogRot(seed: number, earlierCount: number): RotKind {
 export interface DiskSpeed {
   readonly writeMs: number
   readonly syncMs: number
+  /** The duration of a read of the state store. By default all rows are in the page cache. */
+  readonly readMs?: number
 }
 
 export interface DiskProcess {
@@ -109,7 +111,9 @@ export class VirtualDisk {
 
   openState(process: DiskProcess): FaultyStateStore {
     if (this.rows.isSuspect || this.coin()) this.rows.moveToQuarantine()
+    const { readMs } = this.speed
     this.store = new FaultyStateStore({
+      seek: readMs === undefined ? undefined : () => this.takeTime(process, readMs),
       rows: this.rows,
       sync: async () => {
         await this.takeTime(process, this.speed.writeMs + this.speed.syncMs)

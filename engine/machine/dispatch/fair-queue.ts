@@ -60,6 +60,13 @@ class RoundRobin<M extends Member> {
     else this.#ring.push(member)
   }
 
+  /** Lists up to `limit` members in the order of their turns. */
+  listNext(limit: number): M[] {
+    const members: M[] = []
+    for (const member of this.#ring) if (member.live > 0 && members.push(member) >= limit) break
+    return members
+  }
+
   leave(): void {
     this.#live -= 1
   }
@@ -143,6 +150,19 @@ export class FairQueue {
   /** Returns the key that `take` would remove next. */
   first(): string | undefined {
     return this.#firstFlow()?.keys.first()
+  }
+
+  /** Guesses the next `count` keys that will be taken. It ignores the weights. */
+  listNext(count: number): string[] {
+    const groups = this.#turns.listNext(count)
+    return groups.flatMap((group) => {
+      const flows = group.turns.listNext(count / groups.length)
+      const perFlow = Math.ceil(count / groups.length / flows.length)
+      return flows.flatMap((flow) => {
+        const waiting = Iterator.from(flow.keys).filter((key) => this.#where.get(key) === flow)
+        return waiting.take(perFlow).toArray()
+      })
+    })
   }
 
   /** Takes the first key. The caller must delete it from `where`, then call `recordRemoval`. */

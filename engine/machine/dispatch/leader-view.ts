@@ -27,6 +27,8 @@ import type { TimingWheel } from '../timers/timing-wheel.ts'
 
 /** Timers due within this time are checked first, so that stale ones do not wake the leader. */
 const checkAheadMs = 1_000
+/** When the first record of a lane is on disk, this many are loaded. */
+const recordsPerLoad = 128
 
 export function nextDueMs(state: State, withRemovals: boolean): number | undefined {
   const first = findNextTimerMs(state, state.timers.fire)
@@ -84,7 +86,7 @@ export function takeReady(
   while (taken.length < limit) {
     // The lanes are listed anew each time, because taking may move a task to its proper lane.
     const lane = onlyLane ?? lanesInUse(state)[0]
-    if (lane === undefined) break
+    if (lane === undefined || requestIfOnDisk(state, 'task', lane)) break
     takeFromLane(state, { lane, limit, asOfMs }, taken)
     if (onlyLane !== undefined) break
   }
@@ -98,8 +100,26 @@ export function lanesInUse(state: State, waitList?: string): number[] {
 }
 
 export function peekLane(state: State, lane: number, waitList?: string): TaskRecord | undefined {
+  // The caller cannot wait for this record, but the following ones will be there in time.
+  requestIfOnDisk(state, 'task', lane, waitList)
   const key = state.ready.peek(lane, waitList)
   return key === undefined ? undefined : state.tasks.read(key)
+}
+
+/** Returns whether a lane's first record is still on disk, and starts to load its front if so. */
+function requestIfOnDisk(
+  state: State,
+  type: 'task' | 'schedule',
+  lane: number,
+  waitList?: string,
+): boolean {
+  const { loader } = state
+  if (loader?.isCold !== true) return false
+  const lanes = type === 'task' ? state.ready : state.dueSchedules
+  const key = lanes.peek(lane, waitList)
+  if (key === undefined || !loader.wouldBlock(type, key)) return false
+  loader.request(type, key, lanes.listNext.bind(lanes, lane, recordsPerLoad, waitList))
+  return true
 }
 
 function takeFromLane(
@@ -107,7 +127,7 @@ function takeFromLane(
   { lane, limit, asOfMs }: { lane: number; limit: number; asOfMs: number },
   taken: TaskRecord[],
 ): void {
-  while (taken.length < limit) {
+  while (taken.length < limit && !requestIfOnDisk(state, 'task', lane)) {
     const key = state.ready.take(lane)
     if (key === undefined) return
     const task = state.tasks.read(key)
@@ -202,7 +222,7 @@ export function takeDueSchedules(
   asOfMs = state.clockMs,
 ): ScheduleRecord[] {
   const taken: ScheduleRecord[] = []
-  while (taken.length < limit) {
+  while (taken.length < limit && !requestIfOnDisk(state, 'schedule', 0)) {
     const key = state.dueSchedules.take(0)
     if (key === undefined) return taken
     const schedule = state.schedules.read(key)

@@ -85,6 +85,11 @@ export class ReadyLanes {
     return this.#lanesOf(waitList)?.queue(lane).first()
   }
 
+  /** Guesses the next `count` keys that will leave a lane. */
+  listNext(lane: number, count: number, waitList = ''): string[] {
+    return this.#lanesOf(waitList)?.queue(lane).listNext(count) ?? []
+  }
+
   /** Takes the first key of a lane, or returns undefined if the lane is empty. */
   take(lane: number): string | undefined {
     const key = this.#lanes.queue(lane).take()

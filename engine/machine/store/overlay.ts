@@ -130,6 +130,10 @@ export class Overlay<
     return this.#slots.get(key)?.record
   }
 
+  isInMemory(key: string): boolean {
+    return this.#slots.has(key)
+  }
+
   /** Whether the record, or its removal, is newer than the store. */
   isChanged(key: string): boolean {
     const slot = this.#slots.get(key)

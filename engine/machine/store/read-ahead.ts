@@ -7,6 +7,7 @@ import { Slab } from '#base/slab'
 import type { DueRow, ReadAhead } from '../machine.ts'
 import { occurrenceKey } from '../schedules/occurrence-name.ts'
 import { releaseRow } from './cache-admission.ts'
+import { visitNeeds } from './entry-needs.ts'
 import type { ScheduleRecord } from '../records/schedule-records.ts'
 import type { State } from '../state.ts'
 
@@ -18,7 +19,10 @@ const scheduleHeapBytes = 1_900
 export function createReadAhead(state: State): ReadAhead {
   const { tasks, schedules, timers } = state
   const slab = new Slab()
+  const overlays = { task: tasks, schedule: schedules, reservation: state.reservations }
   return {
+    isInMemory: (type, key) => overlays[type].isInMemory(key),
+    visitNeeds: (batches, records) => visitNeeds(state, batches, records),
     timers: (fromMs, untilMs) => timers.fire.between(fromMs, untilMs),
     pin: (row, round) => pin(state, row, round, slab),
     pinnedBytes: () => tasks.pinnedBytes + schedules.pinnedBytes,

@@ -7,6 +7,7 @@ import {
   raftGroupReport,
 } from '#engine/cluster/metadata/node-status'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
+import { rowBudgetOf } from '#engine/shard/row-budget'
 import type { MetricsPage, Sample } from './metrics-page.ts'
 import { hasLeader } from '../health/outage-watch.ts'
 import type { NodeParts } from '../replicas/shard-set.ts'
@@ -18,6 +19,7 @@ export function addRaftMetrics(page: MetricsPage, node: NodeParts): void {
   addShards(page, node)
   addHost(page, node)
   addStorage(page, node)
+  addReads(page, node)
   addPeers(page, node)
 }
 
@@ -122,6 +124,33 @@ function addHost(page: MetricsPage, node: NodeParts): void {
     sent.dropped,
   )
   page.counter('schedd_raft_sent_bytes_total', 'Bytes of the frames sent', sent.bytes)
+}
+
+function addReads(page: MetricsPage, { store }: NodeParts): void {
+  const { fastCount = 0, slowCount = 0, totalMs = 0 } = store.blockingReads ?? {}
+  page.counter(
+    'schedd_state_blocking_reads_total',
+    'Rows that the main thread read itself, by whether it waited for the disk',
+    [
+      [{ waited: 'false' }, fastCount],
+      [{ waited: 'true' }, slowCount],
+    ],
+  )
+  page.counter(
+    'schedd_state_blocked_seconds_total',
+    'Time that the main thread spent reading rows',
+    totalMs / 1_000,
+  )
+  page.gauge(
+    'schedd_state_cold',
+    '1 while rows come from the disk, so that the node reads them on other threads',
+    Number(store.isCold),
+  )
+  page.gauge(
+    'schedd_read_ahead_row_bytes',
+    'Memory of the rows that were read on other threads',
+    rowBudgetOf(store).bytes,
+  )
 }
 
 function addStorage(page: MetricsPage, node: NodeParts): void {

@@ -9,7 +9,9 @@ import { Prefetcher, prefetchLimits } from '#engine/scheduler/prefetcher'
 import { preparedStepsOf } from '#engine/scheduler/schedules/prepared-steps'
 import type { ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import { creationIndexFormat, lacksEntries } from '#engine/shard/creation-index'
+import { DueRowReader } from '#engine/shard/due-row-reader'
 import { flushRecordsMax } from '#engine/shard/flush-policy'
+import { rowBudgetOf } from '#engine/shard/row-budget'
 import type { NodeContext } from './node-context.ts'
 
 type Node = Pick<NodeContext, 'background' | 'clock' | 'stateFormat'>
@@ -87,6 +89,18 @@ export function createBackfillJob(
   return { name, isEnabled, run }
 }
 
+export function createDueRowReader(
+  { background, store }: Pick<NodeContext, 'background' | 'store'>,
+  shards: Shards,
+): BackgroundJob {
+  return new DueRowReader({
+    background,
+    store,
+    budget: rowBudgetOf(store),
+    shards: () => [...shards.values()].map(({ replica }) => replica),
+  })
+}
+
 export function createPrefetcher(node: Node, shards: Shards, cache: ScheduleCache): Prefetcher {
   const { bytesMax, heapShare } = prefetchLimits
   return new Prefetcher({
@@ -99,6 +113,10 @@ export function createPrefetcher(node: Node, shards: Shards, cache: ScheduleCach
         // Skip a replica that is installing a snapshot, because the store's rows do not match its
         // state machine then.
         .filter(({ handle }) => handle.appliedMeta() !== undefined)
-        .map(({ replica, handle }) => ({ machine: replica.machine, isLeader: handle.isLeader })),
+        .map(({ replica, handle }) => ({
+          machine: replica.machine,
+          rows: replica.rows,
+          isLeader: handle.isLeader,
+        })),
   })
 }

@@ -38,6 +38,7 @@ import { NodeExecutor } from '../dispatch/node-executor.ts'
 import {
   createBackfillJob,
   createCatchUpJob,
+  createDueRowReader,
   createFlushJob,
   createLoadJob,
   createPrefetcher,
@@ -481,6 +482,7 @@ export class ShardSet {
       { name: 'sweep leases', everyMs: sweepIntervalMs, run: () => this.sweepLeases() },
       { name: 'drive sessions', run: () => this.driveSessions() },
       createLoadJob(options, locals),
+      createDueRowReader(this.options, this.locals),
       this.prefetcher,
       this.backpressure,
       createFlushJob(options, locals),
