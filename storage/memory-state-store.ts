@@ -106,9 +106,13 @@ export class MemoryStateStore implements StateStore {
     assert(this.viewsOpen < stateLimits.viewsOpenMax, 'views stay within viewsOpenMax')
     this.viewsOpen += 1
     const { current, views } = this.rows
+    const isCold = (): boolean => this.isCold
     const view: ReadView = {
       get: (key) => this.readValue(current, key),
       getMany: async (keys) => keys.map((key) => this.readValue(current, key)),
+      get isCold() {
+        return isCold()
+      },
       scan: (range) => this.readPages(selectRows(current, range)),
       close: async () => {
         if (views.delete(view)) this.viewsOpen -= 1

@@ -45,6 +45,8 @@ function dyingStore(store: StateStore, writesLeft: { count: number }): StateStor
       return store.failure
     },
     get: (key) => store.get(key),
+    getMany: (keys, priority) => store.getMany(keys, priority),
+    isCold: false,
     batch: () => store.batch(),
     write,
     scan: (range, view) => store.scan(range, view),

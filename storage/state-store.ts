@@ -84,6 +84,7 @@ export interface ScanRange extends KeyRange {
 export interface ReadView {
   get(key: Uint8Array): Uint8Array | undefined
   getMany(keys: readonly Uint8Array[], priority: ReadPriority): Promise<Values>
+  readonly isCold: boolean
   scan(range: ScanRange): AsyncIterable<readonly Row[]>
   close(): Promise<void>
 }
@@ -286,9 +287,13 @@ class LevelStateStore implements StateStore {
     this.viewsOpen += 1
     const snapshot = this.db.snapshot()
     let open = true
+    const isCold = (): boolean => this.isCold
     return {
       get: (key) => this.getAt(key, snapshot),
       getMany: (keys, priority) => this.getManyAt(keys, priority, snapshot),
+      get isCold() {
+        return isCold()
+      },
       scan: (range) => this.readPages(range, snapshot),
       close: async () => {
         if (!open) return

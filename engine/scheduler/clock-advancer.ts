@@ -84,11 +84,7 @@ export class ClockAdvancer {
     startCount: number,
   ): WorkPlan | undefined {
     const { machine } = this.#options.replica
-    const removalsMax = computeRemovalLimit(
-      this.#options.replica,
-      Math.max(nowMs ?? 0, machine.clockMs),
-      startCount,
-    )
+    const removalsMax = this.#chooseRemovalLimit(Math.max(nowMs ?? 0, machine.clockMs), startCount)
     const paced = {
       type: 'AdvanceClock',
       ...(removalsMax !== undefined && { removalsMax }),
@@ -132,6 +128,12 @@ export class ClockAdvancer {
     const waitMs = Math.max(dueMs - (nowMs ?? dueMs - 50), earliestMs - startedMs, 1)
     this.#options.wakeAt(this.#options.clock.wallMs() + waitMs)
     return plan
+  }
+
+  #chooseRemovalLimit(clockMs: number, startCount: number): number | undefined {
+    const { replica } = this.#options
+    const limit = computeRemovalLimit(replica, clockMs, startCount)
+    return limit && !replica.prepareRemovals(clockMs, limit) ? 0 : limit
   }
 
   /**

@@ -21,9 +21,16 @@ import { searchTasks } from '#engine/shard/query/task-search'
 import { type Usage, measureShardUsage } from '#engine/shard/query/usage'
 import { type EventsRequest, readEvents } from '#engine/shard/read-events'
 import type { ShardReplica } from '#engine/shard/replica'
+import { loadEntries } from '#engine/shard/query/loaded-pages'
 import { readTaskViews } from '#engine/shard/task-view'
 import { TaskWaits } from '#engine/shard/task-waits'
-import { type DueOfQueue, childKey, joinKey } from '#machine'
+import {
+  type DueOfQueue,
+  childKey,
+  joinKey,
+  readTaskOrBufferedRun,
+  type RecordReader,
+} from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
 import {
@@ -180,6 +187,9 @@ export class LocalShard implements ShardHandlers {
   }
 
   async read(request: ReadRequest, timeoutMs: number): Promise<WriteAnswer> {
+    // Loading comes first, because a snapshot could replace the state while it takes its time.
+    const loading = this.replica.rows.gather((records) => visitRead(records, request), 'urgent')
+    if (loading !== undefined) await loading
     await this.prepareRead(request, timeoutMs)
     if (request.wait !== undefined) await this.waits.waitUntil(request.wait)
     const { machine } = this.replica
@@ -395,6 +405,10 @@ export class LocalShard implements ShardHandlers {
     if (backwards || after === undefined) await this.readIndex(timeoutMs)
     else this.assertIsLeader()
     const found = await readEvents(this.replica.events, this.options.clock, request)
+    await loadEntries(
+      this.source,
+      found.events.filter(({ state }) => state !== undefined),
+    )
     const { machine } = this.replica
     const tasks = found.events.map(({ key, state }) =>
       state === undefined ? undefined : machine.readTask(key),
@@ -450,6 +464,15 @@ export class LocalShard implements ShardHandlers {
     const { schedules, nextAfterId } = await scanSchedules(this.source, request)
     return { tasks: [], schedules, nextAfterId, clockMs: this.replica.machine.clockMs }
   }
+}
+
+function visitRead(
+  records: RecordReader,
+  { tasks, schedules, dedupeKeys = [] }: ReadRequest,
+): void {
+  const holders = dedupeKeys.flatMap((key) => records.readReservation(key)?.task ?? [])
+  for (const key of [...tasks, ...holders]) readTaskOrBufferedRun(records, key)
+  for (const key of schedules) records.readSchedule(key)
 }
 
 function buildReadError(handle: RaftGroupHandle, reason: string, leader: number): SchedulerError {

@@ -1,8 +1,8 @@
 // Decodes tasks and schedules shortly before they are due, which leaves the CPU to deliveries when
 // many are due at once. Their rows are usually in memory by then (shard/due-row-reader.ts). Each
-// record is pinned, which keeps it in the machine's cache. For a
-// schedule, the prefetcher also prepares the next step: the decision which run to create and when
-// the schedule is due again. Followers do not prefetch, because only a shard's leader starts tasks.
+// record is pinned, which keeps it in the machine's cache. For a schedule, the prefetcher also
+// prepares the next step: the decision which run to create and when the schedule is due again.
+// Followers do not prefetch, because only a shard's leader starts tasks.
 //   AHEAD-3. Pinning stops at the node's memory budget, and every pin is eventually released.
 //       Records that were not pinned are read when they are due.
 

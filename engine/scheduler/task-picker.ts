@@ -2,7 +2,7 @@
 // the offers of all shards, so its orders say which priority and fairness key each task comes from.
 
 import type { Holds } from '#engine/catalog/holds'
-import { isTooLateToStart, joinKey, type Machine, type Turns } from '#machine'
+import { isTooLateToStart, joinKey, type Machine, type RecordLoader, type Turns } from '#machine'
 import type { ShardLimits } from './limits/shard-limits.ts'
 import type { MissedStarts } from './missed-starts.ts'
 import { unreadableLimits, type UnreadableTasks } from './unreadable-tasks.ts'
@@ -16,6 +16,7 @@ const looksMax = 1_000
 
 export interface TaskPickerOptions {
   readonly machine: Machine
+  readonly rows?: RecordLoader | undefined
   readonly limits: Pick<ShardLimits, 'waiting' | 'permits'>
   readonly holds: Pick<Holds, 'pausedScopeOf'>
   readonly starts: Pick<MissedStarts, 'note'>
@@ -63,8 +64,10 @@ export class TaskPicker {
       const oldest = isByTurn ? this.#findHead(order, { ...pick, key: head.key }) : head
       const task = oldest?.line.tasks.first()
       if (task === undefined) return undefined
-      const record = machine.readTask(task.key)
-      if (record === undefined || isTooLateToStart(record, asOfMs, machine.level)) {
+      // A record that is on disk is loaded once its task is reserved, and checked before the grant.
+      const isOnDisk = this.#options.rows?.wouldBlock('task', task.key) === true
+      const record = isOnDisk ? undefined : machine.readTask(task.key)
+      if (record === undefined ? !isOnDisk : isTooLateToStart(record, asOfMs, machine.level)) {
         // The task stays on its wait list until MissedStarts ends it.
         if (record !== undefined) this.#options.starts.note(record)
         limits.waiting.remove(task.key)
@@ -81,7 +84,7 @@ export class TaskPicker {
       if (task.bytes > (pick?.bytesMax ?? Infinity)) return undefined
       limits.waiting.reserve(task, head?.line)
       const mayPass = this.#kept.length < unreadableLimits.passedOverMax
-      if (mayPass && unreadable.isKeptFrom(order.version, record, asOfMs)) {
+      if (mayPass && record && unreadable.isKeptFrom(order.version, record, asOfMs)) {
         this.#kept.push(task)
         continue
       }

@@ -7,6 +7,7 @@
 import type { Holds } from '#engine/catalog/holds'
 import { overloaded } from '#engine/kernel/errors'
 import { commandToFields } from '#engine/shard/codec/command-codec'
+import type { RowCache } from '#engine/shard/row-cache'
 import { readTaskView } from '#engine/shard/task-view'
 import {
   type Command,
@@ -65,6 +66,7 @@ export const workLimits = {
 export interface WorkerMatcherOptions extends LeaderContext {
   readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>
   readonly limits: ShardLimits
+  readonly rows?: () => RowCache
   /**
    * Holds back the tasks of a concurrency key (such as one customer's tasks) after an attempt with
    * that key has signalled overload. If this is absent, such signals do not delay other tasks.
@@ -191,13 +193,18 @@ export class WorkerMatcher {
       await this.enqueue(this.steps, undefined, timeoutMs)
     const bytesMax = Math.min(request.bytesMax ?? Infinity, workLimits.answerBytesMax)
     const parts = { machine: machine(), limits, holds, unreadable, turns, starts: this.starts }
-    const picker = new TaskPicker({ ...parts, asOfMs: this.asOfMs, bytesMax })
+    const rows = this.options.rows?.()
+    const picker = new TaskPicker({ ...parts, rows, asOfMs: this.asOfMs, bytesMax })
     announcer.isPassingOver = true
     const reservations = orders.map((order) => ({ order, tasks: picker.reserve(order) }))
     announcer.isPassingOver = false
     for (const { order, tasks } of reservations) {
       const mayBePoll = order.isPoll === true || order.picks === undefined
       if (mayBePoll && tasks[0] !== undefined) announcer.notePolled(tasks[0].line.queue, order)
+    }
+    if (rows?.isCold === true) {
+      const keys = reservations.flatMap((one) => one.tasks.map(({ key }) => key))
+      await rows.loadTasks(keys, 'soon')
     }
     const tasks = await this.leaseReserved(reservations, timeoutMs)
     const { passedOver } = picker

@@ -1,8 +1,8 @@
 // Reads the rows of tasks and schedules into the row caches before they are due, on leaders and
 // followers. A cloud's disk needs more than a minute for 200,000 rows, which is longer than the
 // timing wheel looks ahead. So this job counts the timers of the next minutes in the due index, and
-// starts as early as their number requires. It misses timers that are set after the count, but their
-// rows have just been written and are still in the kernel's page cache.
+// starts as early as their number requires. It misses timers that are set after the count, but
+// their rows have just been written and are still in the kernel's page cache.
 
 import type { RaftGroupId } from '#base/brand'
 import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/background/scheduler'
@@ -20,7 +20,7 @@ export const dueRowLimits = {
   bucketMs: 5_000,
   /** The plan assumes half of what a small cloud disk can do. */
   rowsPerSecond: 1_500,
-  /** Reading should end this long before the due time, when the leader begins to decode the rows. */
+  /** Reading should end this long before the due time, before the leader decodes the rows. */
   marginMs: 45_000,
   /** Each shard reads for this many timers at a time. */
   timersPerLoad: 128,

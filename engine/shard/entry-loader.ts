@@ -17,6 +17,7 @@ export class EntryLoader {
   readonly #resume: () => void
   #isLoading = false
   #loadedIndex = 0
+  #removals: Loading
 
   constructor(rows: RowCache, coder: EntryCoder, resume: () => void) {
     this.#rows = rows
@@ -24,9 +25,23 @@ export class EntryLoader {
     this.#resume = resume
   }
 
-  /** Starts to load for an entry that is being proposed, so that reading overlaps with its commit. */
+  /** Loads for an entry that is being proposed, so that reading overlaps with its commit. */
   anticipate(batch: CommandBatch): void {
     if (this.#rows.isCold) void this.#load([batch], 'urgent')
+  }
+
+  /**
+   * Returns whether the next `removalsMax` expired tasks are in memory. If not, it loads them and
+   * then calls `wake`. Removals can wait, but an entry that had to read them would hold up others.
+   */
+  prepareRemovals(clockMs: number, removalsMax: number, wake: () => void): boolean {
+    if (!this.#rows.isCold) return true
+    const advance = { type: 'AdvanceClock', clockMs, removalsMax, sparesSessions: false } as const
+    this.#removals ??= this.#load([{ atMs: 0, commands: [advance] }], 'scan')?.then(() => {
+      this.#removals = undefined
+      wake()
+    })
+    return this.#removals === undefined
   }
 
   /** Returns whether the entry at position `at` must wait. If so, `resume` is called later. */

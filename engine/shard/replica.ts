@@ -286,6 +286,11 @@ export class ShardReplica implements StateMachine {
     })
   }
 
+  /** Returns whether an entry could remove this many tasks without waiting for the disk. */
+  prepareRemovals(clockMs: number, count: number): boolean {
+    return this.entryLoader.prepareRemovals(clockMs, count, this.onApplied)
+  }
+
   /** Loads the next window of the timing wheel, if the current one is about to run out. */
   loadAhead(): Promise<void> | undefined {
     return this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs()))

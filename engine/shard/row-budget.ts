@@ -1,6 +1,6 @@
 // Bounds the memory of the rows that all row caches of a node hold (row-cache.ts).
-//   READ-5. Rows that are read on demand displace only each other. Rows that are read ahead of their
-//       due time displace nothing, because the oldest of them are needed first. Their reader stops
+//   READ-5. Rows that are read on demand displace only each other. Rows that are read ahead
+//       displace nothing, because the oldest of them are needed first. Their reader stops
 //       at the budget instead.
 
 import { getHeapStatistics } from 'node:v8'

@@ -27,7 +27,7 @@ import { keys, type ReadPriority, readPriorities, splitIntoReads, type StateStor
 import { decodeReservation, decodeSchedule, decodeTask } from './codec/record-codec.ts'
 import { type CachedRow, type RowBudget, rowBudgetOf } from './row-budget.ts'
 
-/** The longest chain of records that `gather` follows, such as a dedupe key, its task, its parent. */
+/** The longest chain of records that `gather` follows, as from a task to its ancestors. */
 const roundsMax = 6
 
 const keyBuilders = {
@@ -131,7 +131,7 @@ export class RowCache implements RecordLoader {
   }
 
   /**
-   * Loads the records that `visit` reads, if the store is cold. A record that is still on disk looks
+   * Loads the records that `visit` reads, if the store is cold. A record that is on disk looks
    * absent to it. It is called again once those have arrived, because they may name others.
    */
   gather(visit: (records: RecordReader) => void, priority: ReadPriority, round = 1): Loading {

@@ -74,7 +74,7 @@ export interface SimulationPlan {
   }
   /** The log bytes that each Raft group retains. With few, a returning replica needs a snapshot. */
   readonly retainedBytes: number
-  readonly disk: { readonly writeMs: number; readonly syncMs: number }
+  readonly disk: { readonly writeMs: number; readonly syncMs: number; readonly readMs?: number }
   readonly networkFaults: NetworkFaults
   readonly codecEvery: number
   /** The maximum offset of a healthy wall clock. */
@@ -183,7 +183,11 @@ export function drawPlan(seed: number): SimulationPlan {
       sealedSegmentsMax: prng.pick([1, 2, 4]),
     },
     retainedBytes: prng.pick([0, 0, 2_048, 1 << 20]),
-    disk: { writeMs: prng.pick([0.02, 0.1]), syncMs: prng.pick([0.1, 0.5, 2, 10]) },
+    disk: {
+      writeMs: prng.pick([0.02, 0.1]),
+      syncMs: prng.pick([0.1, 0.5, 2, 10]),
+      ...(seed % coldRuns === 2 && { readMs: seed % 2 === 0 ? 0.5 : 8 }),
+    },
     networkFaults: isCalm ? calmNetwork(prng) : drawNetworkFaults(prng),
     codecEvery: prng.pick([1, 8, 8, 32]),
     clockOffsetMsMax: prng.pick([0, 0, 2, 20]),
@@ -205,6 +209,9 @@ export function drawPlan(seed: number): SimulationPlan {
     safetyMs: prng.pick([8_000, 15_000, 15_000, 30_000]),
   }
 }
+
+/** In one run of this many, the state store is cold, so that entries and grants wait for reads. */
+const coldRuns = 7
 
 /**
  * Returns the choices for a node's concurrency. Fairness tests need few slots, limit tests many.

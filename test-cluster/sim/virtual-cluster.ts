@@ -12,7 +12,7 @@ import { drawPlan } from './plan.ts'
 import { runEvents } from './run.ts'
 import { roundTripRequest } from './simulation.ts'
 import { Trace } from './trace.ts'
-import { VirtualDisk } from './virtual-disk.ts'
+import { type DiskSpeed, VirtualDisk } from './virtual-disk.ts'
 import { type MachineContext, VirtualMachine } from './virtual-machine.ts'
 import { VirtualNetwork } from './virtual-network.ts'
 
@@ -35,7 +35,7 @@ export interface Settings {
   readonly zones?: number
   /** The backup location. Without one, the cluster makes no backups. */
   readonly location?: MachineContext['location']
-  readonly disk?: { readonly writeMs: number; readonly syncMs: number }
+  readonly disk?: DiskSpeed
 }
 
 export class VirtualCluster {

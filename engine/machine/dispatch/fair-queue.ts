@@ -159,8 +159,11 @@ export class FairQueue {
       const flows = group.turns.listNext(count / groups.length)
       const perFlow = Math.ceil(count / groups.length / flows.length)
       return flows.flatMap((flow) => {
-        const waiting = Iterator.from(flow.keys).filter((key) => this.#where.get(key) === flow)
-        return waiting.take(perFlow).toArray()
+        const keys: string[] = []
+        for (const key of flow.keys) {
+          if (this.#where.get(key) === flow && keys.push(key) >= perFlow) break
+        }
+        return keys
       })
     })
   }

@@ -345,6 +345,7 @@ export class ShardSet {
       machine,
       clock,
       holds: this.holds,
+      rows: () => replica.rows,
       random: this.jitter,
       ...of,
     })

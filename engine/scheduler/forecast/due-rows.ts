@@ -4,15 +4,15 @@
 
 import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
-import { decodeTask } from '#engine/shard/codec/record-codec'
 import { indexTermOf } from '#engine/shard/index-terms'
-import { splitKey, timerKinds } from '#machine'
+import { readFromView } from '#engine/shard/query/loaded-pages'
+import { siblingKey, splitKey, timerKinds } from '#machine'
 import { keys, type ReadView, scanIndex, visitDueEntries } from '#storage'
 import { type Pacer, workCosts } from './pacer.ts'
 import type { Span } from '#engine/kernel/time-span'
 
 export interface ScanContext {
-  readonly view: Pick<ReadView, 'get' | 'scan'>
+  readonly view: Omit<ReadView, 'close'>
   readonly group: RaftGroupId
   readonly pacer: Pacer
 }
@@ -28,28 +28,29 @@ export interface DueTask {
  * until its rows are counted.
  */
 const bytesPerRead = 32 << 10
+const priority = 'scan'
 const fireKind = timerKinds.indexOf('FIRE')
 
 /**
- * Visits the waiting tasks that are due in the span. After each read it calls `shouldContinue`, and
+ * Visits the waiting tasks that are due in the span. After each read it calls `afterRead`, and
  * stops if that returns false.
  */
 export async function visitDueTasks(
   { view, group, pacer }: ScanContext,
   span: Span,
   visit: (task: DueTask) => void,
-  shouldContinue: () => boolean,
+  afterRead: () => Promise<boolean>,
 ): Promise<void> {
   const visitEntry = (dueMs: number, number: number, value: Uint8Array): void => {
     const { kind, key } = keys.decodeDueValue(value)
     if (kind === fireKind) visit({ key, number, dueMs })
   }
-  for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead })) {
+  for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead, priority })) {
     for (const row of rows) {
       const entryCount = visitDueEntries(row, visitEntry)
       if (pacer.spend(workCosts.row + entryCount * workCosts.entry)) await pacer.waitForNextSlice()
     }
-    if (!shouldContinue()) return
+    if (!(await afterRead())) return
   }
 }
 
@@ -60,7 +61,7 @@ export async function hasAtMostTimers(
   timerCount: number,
 ): Promise<boolean> {
   let left = timerCount
-  for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead })) {
+  for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead, priority })) {
     for (const row of rows) left -= visitDueEntries(row, () => {})
     if (pacer.spend(rows.length * workCosts.row)) await pacer.waitForNextSlice()
     if (left < 0) return false
@@ -77,7 +78,7 @@ export async function readQueueMembers(
   for (const queue of queues) {
     const { namespace, id } = splitKey(queue)
     const range = keys.indexTermRange(group, indexTermOf.queue(namespace, id))
-    for await (const rows of scanIndex(view, range)) {
+    for await (const rows of scanIndex(view, { ...range, priority })) {
       for (const { key } of rows) {
         members.set(defined(keys.tryParseIndexEntry(key), 'a term has index entries').number, queue)
       }
@@ -105,8 +106,15 @@ export async function hasBlockedTasks(
   return false
 }
 
-export function readTaskQueue({ view, group, pacer }: ScanContext, key: string): string {
-  pacer.spend(workCosts.taskRecord)
-  const bytes = view.get(keys.taskKey(group, key))
-  return decodeTask(defined(bytes, 'a row of the due index has a task')).definition.queue
+/** Reads the records of these tasks, and calls `visit` with each task's `namespace/queue`. */
+export async function visitTaskQueues(
+  { view, group, pacer }: ScanContext,
+  tasks: readonly DueTask[],
+  visit: (task: DueTask, queue: string) => void,
+): Promise<void> {
+  for await (const [task, record] of readFromView(view, group, tasks)) {
+    const { queue } = defined(record, 'a row of the due index has a task').definition
+    visit(task, siblingKey(task.key, queue))
+    if (pacer.spend(workCosts.taskRecord)) await pacer.waitForNextSlice()
+  }
 }

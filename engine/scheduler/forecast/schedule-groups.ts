@@ -82,7 +82,7 @@ export async function groupSchedules(
   const decoded = new Map<string, StoredSchedule>()
   const ids = new Set(whatIf?.scheduleIds)
   const range = keys.scheduleRange(shard, { prefix: namespace === '' ? '' : keyPrefix(namespace) })
-  for await (const page of store.scan(range)) {
+  for await (const page of store.scan({ ...range, priority: 'scan' })) {
     for (const row of page) {
       if (pacer.spend(workCosts.schedule)) await pacer.waitForNextSlice()
       found.scheduleCount += 1

@@ -21,9 +21,9 @@ import {
   type DueTask,
   hasAtMostTimers,
   readQueueMembers,
-  readTaskQueue,
   type ScanContext,
   visitDueTasks,
+  visitTaskQueues,
 } from './due-rows.ts'
 import type { Pacer } from './pacer.ts'
 import {
@@ -201,6 +201,7 @@ export class TaskHistogram {
     const isSampling = this.#sampledSpans.at(-1)?.fromMs === span.fromMs
     let namespace = '/'
     let candidates: readonly string[] = []
+    const unknown: DueTask[] = []
     const count = ({ key, number, dueMs }: DueTask): void => {
       if (!key.startsWith(namespace)) {
         namespace = siblingKey(key, '')
@@ -208,11 +209,16 @@ export class TaskHistogram {
       }
       const known = members.get(number) ?? (candidates.length === 1 ? candidates[0] : undefined)
       if (known !== undefined) this.counts.add(known, dueMs, 1)
-      else if (!isSampling) this.counts.add(namespace + readTaskQueue(reading, key), dueMs, 1)
-      else if (!this.sampled.isSampled(number)) this.sampled.add(namespace, undefined, dueMs, 1)
-      else this.sampled.add(namespace, namespace + readTaskQueue(reading, key), dueMs, 1)
+      else if (!isSampling || this.sampled.isSampled(number)) unknown.push({ key, number, dueMs })
+      else this.sampled.add(namespace, undefined, dueMs, 1)
     }
-    await visitDueTasks(reading, span, count, () => this.isValid)
+    await visitDueTasks(reading, span, count, async () => {
+      await visitTaskQueues(reading, unknown.splice(0), ({ key, dueMs }, queue) => {
+        if (isSampling) this.sampled.add(siblingKey(key, ''), queue, dueMs, 1)
+        else this.counts.add(queue, dueMs, 1)
+      })
+      return this.isValid
+    })
   }
 }
 

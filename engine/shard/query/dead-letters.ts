@@ -5,6 +5,7 @@ import { keys, scanIndex } from '#storage'
 import { deadQueueHash } from '../dead-letter-index.ts'
 import { TaskPage, type TaskQuery, type TaskSource } from './task-scan.ts'
 import type { WaitForFlush } from './task-search.ts'
+import { decodeTaskKey, withTasksLoaded } from './loaded-pages.ts'
 
 /** A position among a shard's dead letters: later ends come first, then lower numbers. */
 export interface DeadCursor {
@@ -42,7 +43,8 @@ export async function findDeadLetters(
     deadQueueHash(namespace, queue),
     from ?? buildStartCursor(untilMs),
   )
-  for await (const rows of scanIndex(store, { ...range, limitRows: scanMax + 1 })) {
+  const pages = scanIndex(store, { ...range, limitRows: scanMax + 1 })
+  for await (const rows of withTasksLoaded(source, pages, decodeTaskKey)) {
     for (const row of rows) {
       const key = keys.parseKey(row.key)
       if (key?.type !== 'dead') continue

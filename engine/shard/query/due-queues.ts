@@ -6,9 +6,9 @@ import type { RaftGroupId } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
 import { countedStates, type DueCounts, joinKey, type QueueCounts, type TaskState } from '#machine'
 import { keys, type ReadView, scanIndex } from '#storage'
-import { decodeTask } from '../codec/record-codec.ts'
 import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
 import { ReadBudget } from './read-budget.ts'
+import { readFromView } from './loaded-pages.ts'
 
 /** The costs of reading a record and of beginning a scan, as multiples of one index entry. */
 const costs = { record: 10, scan: 300 } as const
@@ -74,11 +74,12 @@ async function countFromRecords(
   timers: readonly DueTimer[],
 ): Promise<readonly DueTimer[]> {
   const budget = new ReadBudget(recordsShare)
-  for (const [at, { key }] of timers.entries()) {
-    if (budget.isSpent) return timers.slice(at)
-    if ((at + 1) % recordsPerTurn === 0) await nextTurn(clock)
-    const bytes = view.get(keys.taskKey(group, key))
-    if (bytes !== undefined) dueCounts.track(budget.charge(decodeTask(bytes, key)), 1)
+  let count = 0
+  for await (const [, task] of readFromView(view, group, timers)) {
+    if (task !== undefined) dueCounts.track(budget.charge(task), 1)
+    count += 1
+    if (budget.isSpent) return timers.slice(count)
+    if (count % recordsPerTurn === 0) await nextTurn(clock)
   }
   return []
 }

@@ -23,6 +23,7 @@ import type { TaskSource } from './task-scan.ts'
 import type { WaitForFlush } from './task-search.ts'
 import { readEntriesBefore, numberCeiling } from './term-entries.ts'
 import { ReadBudget } from './read-budget.ts'
+import { loadEntries } from './loaded-pages.ts'
 
 /** The maximum number of groups in one answer. The smallest groups are left out. */
 export const failureGroupsMax = 200
@@ -146,6 +147,7 @@ async function visitState(
   let before = numberCeiling
   for (let scanned = 0; scanned < scanMax; scanned += limit) {
     const entries = await readEntriesBefore(source, term, { before, limit })
+    await loadEntries(source, entries)
     for (const { key, number } of entries) {
       if (budget.isSpent) return false
       before = number

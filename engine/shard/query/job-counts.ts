@@ -9,6 +9,7 @@ import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
 import type { TaskSource } from './task-scan.ts'
 import { type IndexEntry, numberCeiling, readEntriesBefore } from './term-entries.ts'
 import { ReadBudget } from './read-budget.ts'
+import { withTasksLoaded } from './loaded-pages.ts'
 
 /** The number of records that are read in one turn of the event loop. */
 const readSizeMax = 250
@@ -111,6 +112,9 @@ class CountingPass {
     }
   }
 
+  readonly #findKeyToRead = ({ key }: { readonly key: string }): string | undefined =>
+    !this.#budget.isSpent && key.startsWith(keyPrefix(this.#namespace)) ? key : undefined
+
   #count(task: TaskRecord): void {
     const { queue, extra } = task.definition
     const counts = extra?.handler ? this.#findCounts(extra.handler, queue) : undefined
@@ -124,13 +128,17 @@ class CountingPass {
   /** Reads the newest tasks of an index term. Returns false if it stopped at a limit. */
   async readTerm(term: number, scanMax: number, share: number = 1): Promise<boolean> {
     const budget = new ReadBudget(share)
+    const visitWithinBudget = (entry: { key: string; number: number }): boolean => {
+      if (budget.isSpent) return false
+      budget.charge(this.visit(entry))
+      return true
+    }
     let before = numberCeiling
     for (let left = scanMax; left > 0; left -= readSizeMax) {
       const limit = Math.min(left, readSizeMax)
       const entries = await readEntriesBefore(this.#source, term, { before, limit })
-      for (const entry of entries) {
-        if (budget.isSpent) return false
-        budget.charge(this.visit(entry))
+      for await (const some of withTasksLoaded(this.#source, [entries], this.#findKeyToRead)) {
+        if (!some.every(visitWithinBudget)) return false
       }
       if (entries.length < limit) return true
       before = entries.at(-1)?.number ?? 0
@@ -145,7 +153,10 @@ class CountingPass {
     let count = 0
     for await (const rows of scanIndex(store, { ...range, limitRows: scanMax })) {
       count += rows.length
-      for (const row of rows.map(decodeDueRow)) if (row.kind === 'FIRE') this.visit(row)
+      const timers = rows.map(decodeDueRow).filter(({ kind }) => kind === 'FIRE')
+      for await (const some of withTasksLoaded(this.#source, [timers], this.#findKeyToRead)) {
+        for (const timer of some) this.visit(timer)
+      }
     }
     return count < scanMax && !this.#budget.isSpent
   }

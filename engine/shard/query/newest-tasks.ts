@@ -18,6 +18,7 @@ import {
 } from './task-scan.ts'
 import { searchTasks, type WaitForFlush } from './task-search.ts'
 import { readEntriesBefore, type IndexEntry, numberCeiling } from './term-entries.ts'
+import { loadEntries } from './loaded-pages.ts'
 
 /**
  * A task's creation time is its leader's wall clock, so times ascend with numbers except around a
@@ -58,7 +59,7 @@ export async function findNewest(
   if (entries === undefined) return { tasks: [], next: null, isUnordered: true }
   const { fromMs = 0, untilMs } = query.filter.createTime ?? {}
   const page = new TaskPage(machine, query)
-  let before = query.before || (await seek(machine, entries, untilMs))
+  let before = query.before || (await seek(source, entries, untilMs))
   let createdAtMs = Number.MAX_SAFE_INTEGER
   const finish = (next: NewestTasks['next']): NewestTasks => ({
     tasks: page.tasks,
@@ -68,6 +69,7 @@ export async function findNewest(
   for (;;) {
     const found = await entries(before, Math.min(query.limit + page.scanned + 1, readSizeMax))
     if (found.length === 0) return finish(null)
+    await loadEntries(source, found)
     for (const { key, number } of found) {
       if (page.isFull) return finish({ before, createdAtMs })
       page.scanned += 1
@@ -83,14 +85,15 @@ export async function findNewest(
 }
 
 /** Finds by binary search a task number from which on all tasks were created after `untilMs`. */
-async function seek(machine: Machine, entries: EntryReader, untilMs?: number): Promise<number> {
+async function seek(source: TaskSource, entries: EntryReader, untilMs?: number): Promise<number> {
   if (untilMs === undefined) return numberCeiling
   const [newest] = await entries(numberCeiling, 1)
   let [low, high] = [0, (newest?.number ?? 0) + 1]
   while (high - low > 1) {
     const middle = Math.ceil((low + high) / 2)
     const [entry] = await entries(middle, 1)
-    const task = entry && machine.readTask(entry.key)
+    if (entry !== undefined) await loadEntries(source, [entry])
+    const task = entry && source.machine.readTask(entry.key)
     const isLater =
       task?.number === entry?.number && (task?.createdAtMs ?? 0) >= untilMs + clockSkewMsMax
     if (isLater && entry !== undefined) high = entry.number

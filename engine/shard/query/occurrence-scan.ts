@@ -36,6 +36,7 @@ export async function readOccurrencePage(
   source: TaskSource,
   query: OccurrenceQuery,
 ): Promise<OccurrencePage> {
+  await source.rows?.load('schedule', [query.scheduleKey], 'urgent')
   const { tasks, isCut } = await scanOccurrences(source, query)
   const schedule = source.machine.readSchedule(query.scheduleKey)
   const nextAfterId = isCut ? String(tasks.at(-1)?.origin?.nominalMs ?? 0) : undefined

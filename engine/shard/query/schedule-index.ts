@@ -89,6 +89,8 @@ export class ScheduleIndex {
   /** Searches the schedules as of the last flush. */
   async search(source: TaskSource, query: ScheduleSearch): Promise<FoundSchedules> {
     const { counts, first } = select(await this.loadRows(source), query)
+    const pageKeys = first.slice(0, query.limit).map(({ key }) => key)
+    await source.rows?.load('schedule', pageKeys, 'scan')
     const found = first.slice(0, query.limit).flatMap((position) => {
       const schedule = source.machine.readSchedule(position.key)
       return schedule === undefined ? [] : [{ position, schedule }]
@@ -118,7 +120,8 @@ export class ScheduleIndex {
 
   private async read({ store, group }: TaskSource, rows: Rows): Promise<void> {
     try {
-      for await (const page of store.scan(keys.scheduleRange(group, { prefix: '' }))) {
+      const range = keys.scheduleRange(group, { prefix: '' })
+      for await (const page of store.scan({ ...range, priority: 'scan' })) {
         const schedules = page.map(({ value }) => decodeSchedule(value))
         // Keep any row that a flush has set meanwhile, because it is newer than the scan's view.
         const missing = schedules.filter(({ key }) => !rows.byKey.has(key))

@@ -26,7 +26,7 @@ export async function scanSchedules(
   // The scan may need more than `limit` rows, because a schedule that was deleted since the flush
   // still has one. A page that is not full would be taken for the last.
   const range = { ...keys.scheduleRange(group, bounds), firstPageRows: limit }
-  for await (const page of store.scan(range)) {
+  for await (const page of store.scan({ ...range, priority: 'scan' })) {
     for (const row of page) {
       const { key } = decodeSchedule(row.value)
       const schedule = machine.readSchedule(key)
@@ -47,6 +47,6 @@ export async function countSchedules(
 ): Promise<number> {
   let count = 0
   const range = keys.scheduleRange(group, { prefix: keyPrefix(namespace) })
-  for await (const page of store.scan(range)) count += page.length
+  for await (const page of store.scan({ ...range, priority: 'scan' })) count += page.length
   return count
 }

@@ -73,7 +73,7 @@ export async function scanTasks(source: TaskSource, query: TaskQuery): Promise<F
   }
   const range = keys.taskRange(group, query.after === '' ? { prefix } : { prefix, after: from })
   const bounds = { limitRows: query.scanMax, firstPageRows: query.limit }
-  for await (const rows of store.scan({ ...range, ...bounds })) {
+  for await (const rows of store.scan({ ...range, ...bounds, priority: 'scan' })) {
     for (const row of rows) {
       const key = parseTaskKey(row.key)
       takeDirty(key)

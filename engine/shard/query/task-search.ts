@@ -18,6 +18,7 @@ import {
   type TaskSource,
 } from './task-scan.ts'
 import { numberCeiling } from './term-entries.ts'
+import { decodeTaskKey, loadEntries, withTasksLoaded } from './loaded-pages.ts'
 
 /**
  * Waits until the indexes, which cover only flushed records, are recent enough. For a first page,
@@ -144,6 +145,7 @@ class IndexSearch {
     for (;;) {
       const range = { from, until: numberCeiling, limit: this.readSize, reverse: false }
       const entries = await readEndedEntries(this.source, period, range)
+      await loadEntries(this.source, entries)
       for (const { key, number } of entries) {
         from = number + 1
         this.take(key, number)
@@ -168,7 +170,8 @@ class IndexSearch {
         this.take(keys.decodeLeaseValue(row.value), key.number, path)
         return this.page.isFull
       }
-      for await (const page of scanIndex(store, { ...range, limitRows })) {
+      const pages = scanIndex(store, { ...range, limitRows, priority: 'scan' })
+      for await (const page of withTasksLoaded(this.source, pages, decodeTaskKey)) {
         if (page.some(fills)) return String(from - 1)
       }
       if (rows < limitRows) return undefined
@@ -206,11 +209,17 @@ class IndexSearch {
         else this.page.scanned += 1
         return this.page.isFull
       }
-      for await (const page of scanIndex(store, { ...range, limitRows })) {
+      const pages = scanIndex(store, { ...range, limitRows, priority: 'scan' })
+      for await (const page of withTasksLoaded(this.source, pages, this.findWaitingKey)) {
         if (page.some(fills) && row !== undefined) return `${row.dueMs}.${row.number}`
       }
       if (rows < limitRows) return undefined
     }
+  }
+
+  private readonly findWaitingKey = (row: Row): string | undefined => {
+    const { kind, key } = decodeDueRow(row)
+    return kind === 'FIRE' && key.startsWith(this.prefix) ? key : undefined
   }
 
   private async walkWorkers(after: string): Promise<string | undefined> {

@@ -11,6 +11,7 @@ import { readEntriesBefore, numberCeiling } from '../query/term-entries.ts'
 import { lastFailure } from '../task-view.ts'
 import { hasFailedWaiting, namespaceOf, siblingKey, splitKey, type TaskRecord } from '#machine'
 import { keys, scanIndex } from '#storage'
+import { decodeTaskKey, loadEntries, withTasksLoaded } from '../query/loaded-pages.ts'
 
 export const sampleLimits = {
   /** The maximum number of queues that one refresh reads. The oldest samples are renewed first. */
@@ -119,7 +120,8 @@ async function readDeadLetterSamples(source: TaskSource, queue: string): Promise
   const range = keys.deadRange(source.group, deadQueueHash(namespace, id))
   const findFirstDeadLetter = async (reverse: boolean): Promise<TaskRecord | undefined> => {
     // Read several rows, since a row may be out of date or belong to a queue with the same hash.
-    for await (const rows of scanIndex(source.store, { ...range, reverse, limitRows: 10 })) {
+    const pages = scanIndex(source.store, { ...range, reverse, limitRows: 10 })
+    for await (const rows of withTasksLoaded(source, pages, decodeTaskKey)) {
       for (const row of rows) {
         const task = source.machine.peekTask(keys.decodeLeaseValue(row.value))
         const isOwn = task !== undefined && siblingKey(task.key, task.definition.queue) === queue
@@ -140,7 +142,9 @@ async function readRetryingSamples(
   const term = indexTermOf.state(namespace, 'RETRYING')
   const bounds = { before: numberCeiling, limit: sampleLimits.retryingMax }
   const latest = new Map<string, QueueSamples>()
-  for (const { key } of await readEntriesBefore(source, term, bounds)) {
+  const entries = await readEntriesBefore(source, term, bounds)
+  await loadEntries(source, entries)
+  for (const { key } of entries) {
     const task = source.machine.peekTask(key)
     const sample = task?.state === 'RETRYING' ? buildFailureSample(task) : undefined
     if (task === undefined || sample === undefined) continue

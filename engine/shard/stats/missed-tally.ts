@@ -14,6 +14,7 @@ import {
   type TaskRecord,
   taskStates,
 } from '#machine'
+import { loadEntries } from '../query/loaded-pages.ts'
 
 const hourMs = 3_600_000
 
@@ -127,6 +128,7 @@ export class MissedTally {
     let [before, endedMs] = [numberCeiling, 0]
     for (let readCount = 0; readCount < missedLimits.readsMax; readCount += pageSize) {
       const entries = await readEntriesBefore(source, term, { before, limit: pageSize })
+      await loadEntries(source, entries)
       for (const { key, number } of entries) {
         before = number
         const task = source.machine.peekTask(key)

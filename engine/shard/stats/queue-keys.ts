@@ -6,6 +6,7 @@ import type { TaskSource } from '../query/task-scan.ts'
 import { keyPrefix } from '#machine'
 import { keys, scanIndex } from '#storage'
 import { ReadBudget } from '../query/read-budget.ts'
+import { decodeTaskKey, withTasksLoaded } from '../query/loaded-pages.ts'
 
 /** The maximum number of tasks scanned per shard. Beyond it, the result is marked incomplete. */
 export const keyedTasksMax = 50_000
@@ -42,18 +43,22 @@ export interface QueueKeys {
 }
 
 export async function countQueueKeys(
-  { machine, store, group }: TaskSource,
+  source: TaskSource,
   query: QueueKeysQuery,
   written: () => Promise<void>,
 ): Promise<QueueKeys> {
   // The index covers only flushed records.
   await written()
+  const { machine, store, group } = source
   const { namespace, queue } = query
   const counts = new Map<string, KeyCounts>()
   const range = keys.indexTermRange(group, indexTermOf.keyed(namespace, queue), 0)
   const budget = new ReadBudget()
   let looked = 0
-  for await (const page of scanIndex(store, { ...range, limitRows: keyedTasksMax })) {
+  const pages = scanIndex(store, { ...range, limitRows: keyedTasksMax })
+  for await (const page of withTasksLoaded(source, pages, (row) =>
+    budget.isSpent ? undefined : decodeTaskKey(row),
+  )) {
     looked += page.length
     for (const row of page) {
       if (budget.isSpent) break

@@ -25,6 +25,7 @@ import {
 } from '#machine'
 import { apiLimits } from '#proto'
 import { keys, scanIndex } from '#storage'
+import { decodeTaskKey, withTasksLoaded } from '../query/loaded-pages.ts'
 
 export const retainedLimits = {
   /** The maximum number of scopes that a shard lists in one response. */
@@ -191,7 +192,8 @@ export class RetainedScan {
     const { rowsMax: limitRows, rememberedMax } = retainedLimits
     const range = keys.indexTermRange(group, term, this.cursors.get(term) ?? 0)
     let [first, last, rows] = [undefined as number | undefined, 0, 0]
-    for await (const page of scanIndex(store, { ...range, limitRows })) {
+    const pages = scanIndex(store, { ...range, limitRows })
+    for await (const page of withTasksLoaded(source, pages, decodeTaskKey)) {
       for (const row of page) {
         const key = keys.tryParseIndexEntry(row.key)
         if (key === undefined) continue
@@ -229,7 +231,8 @@ async function findOldestDeadLetters(
   const { store, group } = source
   const range = keys.deadRange(group, deadQueueHash(scope.namespace, scope.id))
   const found: RetainedTask[] = []
-  for await (const page of scanIndex(store, { ...range, reverse: true, limitRows: limit })) {
+  const pages = scanIndex(store, { ...range, reverse: true, limitRows: limit })
+  for await (const page of withTasksLoaded(source, pages, decodeTaskKey)) {
     for (const row of page) {
       const task = readFinishedTask(source, row.value, scope)
       if (task?.state === 'FAILED' && isRemovable(source, task)) found.push(toRetainedTask(task))
@@ -255,7 +258,7 @@ async function findOldestRuns(
   const oldest: RetainedTask[] = []
   // The scan counts every run, so subtract the unfinished ones in advance.
   let count = -(machine.readSchedule(scheduleKey)?.life?.runningCount ?? 0)
-  for await (const page of store.scan({ from, until })) {
+  for await (const page of store.scan({ from, until, priority: 'scan' })) {
     for (const row of page) {
       const key = keys.parseKey(row.key)
       if (key?.type !== 'task' || parseScheduleKeyOfRun(key.key) !== scheduleKey) continue
