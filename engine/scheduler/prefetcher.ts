@@ -13,7 +13,7 @@ import {
   type BackgroundScheduler,
 } from '#engine/kernel/background/scheduler'
 import type { RowCache } from '#engine/shard/row-cache'
-import type { DueRow, Machine } from '#machine'
+import { type DueRow, type Machine, occurrenceKey } from '#machine'
 import type { PreparedSteps } from './schedules/prepared-steps.ts'
 
 export const prefetchLimits = {
@@ -115,7 +115,7 @@ export class Prefetcher implements BackgroundJob {
         if (timer === undefined) progress.timers = undefined
         // Skip timers that are already due. The scheduler reads those, in its own order.
         if (timer === undefined || timer.dueMs <= nowMs) continue
-        if (!isLoaded && rows?.wouldBlock(timer.kind === 'FIRE' ? 'task' : 'schedule', timer.key)) {
+        if (!isLoaded && rows?.isCold === true && isOnDisk(rows, timer)) {
           progress.loading.push(timer)
           continue
         }
@@ -127,4 +127,9 @@ export class Prefetcher implements BackgroundJob {
     }
     return false
   }
+}
+
+function isOnDisk(rows: RowCache, { kind, key, dueMs }: DueRow): boolean {
+  if (kind === 'FIRE') return rows.wouldBlock('task', key)
+  return rows.wouldBlock('schedule', key) || rows.wouldBlock('task', occurrenceKey(key, dueMs))
 }

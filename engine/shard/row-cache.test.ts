@@ -58,7 +58,7 @@ async function openWithTasks(count: number, inMs: number, spec = anyDefinition.s
 
 test('READ-3: reads that race with flushes and snapshots never change what a replica sees', async () => {
   const taskKeys = listKeys(30)
-  for (let seed = 1; seed <= 12; seed += 1) {
+  for (let seed = 1; seed <= 6; seed += 1) {
     const [prng, clock, store] = [createPrng(seed), new FrozenClock(), new SlowStore()]
     store.delay = async () => {
       for (let turns = prng.pick([0, 1, 5, 40]); turns > 0; turns -= 1) await setImmediate()

@@ -6,8 +6,8 @@ import { test } from 'node:test'
 import { rowBudgetOf } from '#engine/shard/row-budget'
 import { playScene, type Scene, webhookTo } from './scene.ts'
 
-const options = { shards: 2, disk: { writeMs: 0.1, syncMs: 1, readMs: 4 } }
-const count = 300
+const options = { shards: 1, disk: { writeMs: 0.1, syncMs: 1, readMs: 4 } }
+const count = 150
 const seconds = (value: number) => ({ seconds: String(value) })
 
 /** Restarts all nodes after their last flush, so that no record is in memory. */
@@ -38,14 +38,14 @@ test('a peak of tasks and schedules is read ahead on every replica, and removed 
     for (const schedule of schedules) await scene.call('CreateSchedule', { schedule })
     await forgetRecords(scene)
     const peak = async (): Promise<void> => {
-      await scene.pass(10)
+      await scene.pass(4)
       for (const { process } of scene.cluster.machines) {
         assert.ok(rowBudgetOf(process?.node?.store ?? assert.fail()).bytes > count * 350)
       }
       await scene.awaitArrivals('t-', count)
       await scene.awaitArrivals('s', schedules.length)
     }
-    assert.ok((await countBlockingReads(scene, peak)) <= schedules.length)
+    assert.equal(await countBlockingReads(scene, peak), 0)
     assert.equal(await countBlockingReads(scene, () => scene.pass(60)), 0)
     assert.equal((await scene.call('CountTasks', { filter: { taskIdPrefix: 't-' } })).count, '0')
   }))

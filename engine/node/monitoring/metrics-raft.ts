@@ -19,7 +19,6 @@ export function addRaftMetrics(page: MetricsPage, node: NodeParts): void {
   addShards(page, node)
   addHost(page, node)
   addStorage(page, node)
-  addReads(page, node)
   addPeers(page, node)
 }
 
@@ -170,6 +169,7 @@ function addStorage(page: MetricsPage, node: NodeParts): void {
     'Records that wait to be written to the state store',
     replicas.reduce((sum, { machine }) => sum + machine.dirtyCount, 0),
   )
+  addReads(page, node)
   page.gauge(
     'schedd_read_ahead_bytes',
     'Estimated heap of the records that were read ahead of their due time',
