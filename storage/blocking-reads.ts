@@ -16,11 +16,14 @@ export const coldLimits = {
   /** This many fast reads cancel a slow one, which may only have lost the CPU to another thread. */
   fastReadsPerSlow: 32,
   coldForMs: 300_000,
+  /** While no read has been slow lately, only one in this many is timed. */
+  readsPerSample: 7,
 } as const
 
 export interface BlockingReadCounts {
   readonly fastCount: number
   readonly slowCount: number
+  /** The duration of the slow reads. */
   readonly totalMs: number
 }
 
@@ -40,15 +43,22 @@ export class BlockingReads implements BlockingReadCounts {
     return this.#coldUntilMs !== undefined && this.#clock.monotonicMs() < this.#coldUntilMs
   }
 
-  note(tookMs: number, valueBytes: number): void {
+  /** Call this before a read, and pass the result to `end`. */
+  begin(): number | undefined {
+    const isSample = this.fastCount % coldLimits.readsPerSample === 0
+    return isSample || this.#evidence > 0 || this.isCold ? this.#clock.monotonicMs() : undefined
+  }
+
+  end(fromMs: number | undefined, valueBytes: number): void {
     const { slowMs, slowMsPerByte, slowReadsMin, fastReadsPerSlow, coldForMs } = coldLimits
-    this.totalMs += tookMs
-    if (tookMs < slowMs + valueBytes * slowMsPerByte) {
+    const tookMs = fromMs === undefined ? 0 : this.#clock.monotonicMs() - fromMs
+    if (tookMs === 0 || tookMs < slowMs + valueBytes * slowMsPerByte) {
       this.fastCount += 1
       if (this.#evidence > 0) this.#evidence -= 1
       return
     }
     this.slowCount += 1
+    this.totalMs += tookMs
     this.#evidence += fastReadsPerSlow
     if (this.#evidence < slowReadsMin * fastReadsPerSlow) return
     this.#evidence = 0

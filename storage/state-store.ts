@@ -374,10 +374,10 @@ class LevelStateStore implements StateStore {
   private getAt(key: Uint8Array, snapshot?: Snapshot): Uint8Array | undefined {
     this.throwIfFailed()
     try {
-      const fromMs = systemClock.monotonicMs()
+      const fromMs = this.blockingReads.begin()
       const stored =
         snapshot === undefined ? this.db.getSync(key) : this.db.getSync(key, { snapshot })
-      this.blockingReads.note(systemClock.monotonicMs() - fromMs, stored?.length ?? 0)
+      this.blockingReads.end(fromMs, stored?.length ?? 0)
       return stored === undefined ? undefined : decodeStoredValue(key, stored)
     } catch (error) {
       throw this.fail(error, key)

@@ -137,7 +137,7 @@ function addReads(page: MetricsPage, { store }: NodeParts): void {
   )
   page.counter(
     'schedd_state_blocked_seconds_total',
-    'Time that the main thread spent reading rows',
+    'Time that the main thread waited for the disk to read rows',
     totalMs / 1_000,
   )
   page.gauge(
