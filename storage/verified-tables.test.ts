@@ -1,5 +1,6 @@
 // Tests which tables a start checks. A failure means that a start takes longer as the store grows,
 // or that a node serves a table which it had reason to check (STORAGE-40).
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { copyFileSync, renameSync, rmSync, statSync, truncateSync, utimesSync } from 'node:fs'

@@ -25,7 +25,7 @@ import {
 import { StateDamageError } from './state-errors.ts'
 
 export interface VerificationLimits {
-  /** A start checks verified tables again until it has spent this long on tables. */
+  /** A start checks verified tables again until it has spent this long on all checks. */
   readonly startMs: number
   readonly trustedMs: number
   /**
@@ -46,6 +46,8 @@ export const verificationLimits: VerificationLimits = {
 
 /** A long check saves its progress after this many tables. */
 const tablesPerSave = 32
+/** More calls of `stat` at once would hold up the log's writes in the thread pool. */
+const inspectedAtOnce = 32
 
 /** The list is stored as a JSON array of these. */
 interface VerifiedTable extends ListedTable {
@@ -80,10 +82,11 @@ export class VerifiedTables {
   async checkAtStart(isSuspect: boolean): Promise<CheckReport> {
     this.#tables = new Map(isSuspect ? [] : this.#load().map((table) => [table.number, table]))
     const taken: VerifiedTable[] = []
+    const untilMs = this.#clock.monotonicMs() + this.#limits.startMs
     try {
       const report = await checkStateFiles(this.#directory, {
         data: true,
-        select: async (all) => this.#takeForStart(await this.#sortByNeed(all), taken),
+        select: async (all) => this.#takeForStart(await this.#sortByNeed(all), taken, untilMs),
       })
       for (const table of taken) this.#markVerified(table)
       await this.#save()
@@ -135,8 +138,11 @@ export class VerifiedTables {
     await this.#saving
   }
 
-  *#takeForStart(tables: VerifiedTable[], taken: VerifiedTable[]): Generator<ListedTable> {
-    const untilMs = this.#clock.monotonicMs() + this.#limits.startMs
+  *#takeForStart(
+    tables: VerifiedTable[],
+    taken: VerifiedTable[],
+    untilMs: number,
+  ): Generator<ListedTable> {
     for (const table of tables) {
       if (table.verifiedMs > 0 && this.#clock.monotonicMs() >= untilMs) return
       taken.push(table)
@@ -150,9 +156,12 @@ export class VerifiedTables {
    */
   async #sortByNeed(tables: readonly ListedTable[]): Promise<VerifiedTable[]> {
     const found: VerifiedTable[] = []
-    for (const { number, size } of tables) {
+    const inspect = async ({ number, size }: ListedTable): Promise<VerifiedTable> => {
       const table = await this.#inspect(number)
-      found.push(table.size === size ? table : { ...table, size, verifiedMs: 0 })
+      return table.size === size ? table : { ...table, size, verifiedMs: 0 }
+    }
+    for (let at = 0; at < tables.length; at += inspectedAtOnce) {
+      found.push(...(await Promise.all(tables.slice(at, at + inspectedAtOnce).map(inspect))))
     }
     return found.sort((a, b) => a.verifiedMs - b.verifiedMs || b.number - a.number)
   }
