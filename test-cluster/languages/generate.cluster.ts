@@ -1,5 +1,5 @@
 // Tests generating gRPC clients in other languages. A failure means that the commands of
-// docs/reference/grpc.md give a user code that does not compile or cannot call a node; or code that
+// docs/reference/api.md give a user code that does not compile or cannot call a node; or code that
 // was generated from the last release no longer can. Plugins and libraries come from Debian.
 // Neither it nor conda-forge has protobuf for C#.
 
@@ -19,7 +19,7 @@ import { orSkip } from '../servers/missing-tool.ts'
 import { withColdCache } from '../servers/tool-cache.ts'
 
 const proto = join(import.meta.dirname, '../../proto')
-const page = fs.readFileSync(join(import.meta.dirname, '../../docs/reference/grpc.md'), 'utf8')
+const page = fs.readFileSync(join(import.meta.dirname, '../../docs/reference/api.md'), 'utf8')
 const javaLibraries = ['grpc', 'protobuf', 'netty', 'guava', 'perfmark', 'google-common-protos']
 const packages = [
   ...['protobuf-compiler', 'libprotobuf-dev'],

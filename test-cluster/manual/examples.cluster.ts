@@ -22,11 +22,10 @@ const imported =
  */
 const sharing = [
   inDocs('guides', ...imported.split(' ').map((source) => `import-${source}`)),
-  inDocs('guides', 'resource-files', 'migrate', 'brokers', 'logins', 'commands'),
+  inDocs('guides', 'resource-files', 'migrate', 'brokers', 'commands'),
   inDocs('guides', 'job-workers', 'python-values', 'python-testing', 'testing'),
   inDocs('guides', 'tasks', 'groups', 'schedules'),
   inDocs('guides', 'from-celery', 'python-workers'),
-  inDocs('guides', 'exactly-once', 'outbox'),
   [...inDocs('guides', 'webhooks'), ...inDocs('reference', 'sdk'), 'README.md'],
   [...inDocs('operate', 'problems'), 'docs/quickstart.md'],
   [...inDocs('guides', 'dashboard'), ...inDocs('operate', 'monitoring', 'runbooks', 'backup')],
@@ -36,7 +35,7 @@ const sharing = [
     ...inDocs('operate', 'security'),
     ...inDocs('guides', 'first-job'),
   ],
-  ['sdk/README.md', ...inDocs('reference', 'openapi')],
+  ['sdk/README.md', ...inDocs('reference', 'api')],
 ]
 
 /** PAGE selects a single page, and prints its transcript. */

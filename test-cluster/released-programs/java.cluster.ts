@@ -25,7 +25,7 @@ const libraryArtifacts = [
   'io.gsonfire:gson-fire:1.9.0',
 ]
 const operations = ['CreateTask', 'GetTask', 'UpdateTask', 'BulkCancelTasks']
-const page = readFileSync(join(checkout, 'docs/reference/openapi.md'), 'utf8')
+const page = readFileSync(join(checkout, 'docs/reference/api.md'), 'utf8')
 const options = page.match(/(?<=^\| `)\w+=\w+/gm) ?? []
 
 type Tools = Readonly<Record<'java' | 'javac' | 'generator' | 'libraries', string>>

@@ -1,4 +1,4 @@
-// Runs a node that has no permanent AWS key, as docs/guides/logins.md describes. A failure means
+// Runs a node that has no permanent AWS key, as docs/guides/brokers.md describes. A failure means
 // that backups or messages cannot use a role, or that a tenant can borrow the node's.
 
 import assert from 'node:assert/strict'
