@@ -55,8 +55,8 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | Timeout of a wait | {groupTimeoutMsMin} to {groupTimeoutMsMax}; no child may be due later |
 | Digest | {machine/limits#collectedEventsMax} events and {machine/limits#collectedBytesMax} |
 
-If a handler [leaves more nested groups open](../guides/groups.md#names-and-repetitions) than that, the
-others fail at their timeout.
+If a handler [leaves more nested groups open](../guides/groups.md#names-and-repetitions)
+than that, the others fail at their timeout.
 
 ## Retries
 
