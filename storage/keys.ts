@@ -23,6 +23,7 @@
 //   0xffff    | 'b'     |                       | batch count per Raft group (state-counts.ts)
 //   0xffff    | 'i'     | group u16             | snapshot install marker of a Raft group
 //   0xffff    | 'n'     | name utf-8            | node metadata
+//   0xffff    | 'q'     | group u16, and more   | a replica's backlog index (backlog-keys.ts)
 
 import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
@@ -319,6 +320,15 @@ export function dueRangeAfter(
     from: dueKey(group, after.dueMs, after.number + 1),
     until: buildDueBound(group, untilMs),
   }
+}
+
+/** Timers due before `untilMs`, starting with the given one. */
+export function dueRangeFrom(
+  group: RaftGroupId,
+  from: { readonly dueMs: number; readonly number: number },
+  untilMs: number,
+): KeyRange {
+  return { from: dueKey(group, from.dueMs, from.number), until: buildDueBound(group, untilMs) }
 }
 
 /** Timers due in `[fromMs, untilMs)`, oldest first. */

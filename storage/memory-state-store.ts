@@ -4,6 +4,7 @@
 import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
+import { backlogRange } from './backlog-keys.ts'
 import { installKey, type KeyRange, raftGroupRange, stagedRange } from './keys.ts'
 import { type StateBatch, stateLimits } from './state-batch.ts'
 import type { ReadView, Row, ScanRange, StateStore, Values } from './state-store.ts'
@@ -141,6 +142,7 @@ export class MemoryStateStore implements StateStore {
     const batch = this.batch()
     batch.del(installKey(group))
     await this.write(batch)
+    await this.clear(backlogRange(group))
     await this.clear(stagedRange(group))
     await this.clear(raftGroupRange(group))
   }

@@ -16,6 +16,7 @@ import { Scratch } from '#base/scratch'
 import type { DamagedRaftGroup } from '#raft/host/ports'
 import { isLost } from './files.ts'
 import { type BlockingReadCounts, BlockingReads } from './blocking-reads.ts'
+import { backlogRange } from './backlog-keys.ts'
 import { HeldFiles } from './held-files.ts'
 import {
   countsKey,
@@ -335,6 +336,7 @@ class LevelStateStore implements StateStore {
     batch.del(installKey(group))
     await this.write(batch)
     const damaged = damagedEntry(group)
+    await this.clear(backlogRange(group))
     await this.clear(stagedRange(group))
     await this.clear(raftGroupRange(group))
     if (!this.metadata.has(damaged)) return

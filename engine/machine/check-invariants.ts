@@ -101,7 +101,7 @@ function checkTimers(state: State): void {
     if (turn !== undefined && (turn.isBetween || isLoaded)) {
       assert(state.order.has(row), 'ORDER-8: a due or retrying task is in the order', () => row)
     }
-    if (!isLoaded) continue
+    if (!isLoaded || state.timers.mayBeOnDisk(row)) continue
     const collected = row.kind === 'FIRE' ? state.ready : state.dueSchedules
     const isSet =
       row.kind === 'FIRE' || row.kind === 'SCHEDULE'

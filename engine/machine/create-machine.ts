@@ -14,6 +14,7 @@ import type {
   LeasedTask,
   Machine,
   MachineObserver,
+  Paging,
   ReadAhead,
   RecordLoader,
   RecordReader,
@@ -21,6 +22,7 @@ import type {
 } from './machine.ts'
 import type { Measurement } from './effects/measurements.ts'
 import { restoreHolder, findTaskAhead } from './dispatch/ordering-waits.ts'
+import { createPaging } from './store/paging.ts'
 import { createReadAhead } from './store/read-ahead.ts'
 import type { DueCounts } from './records/due-counts.ts'
 import type {
@@ -58,9 +60,11 @@ export function createMachine({ records, loader, meta, bounds }: MachineOptions)
 class ShardMachine implements Machine {
   readonly #state: State
   readonly ahead: ReadAhead
+  readonly paging: Paging
 
   constructor(state: State) {
     this.#state = state
+    this.paging = createPaging(state)
     this.ahead = createReadAhead(state)
   }
 

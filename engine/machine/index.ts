@@ -14,7 +14,7 @@ export { type DigestRoom, measureRoom, placeEvent } from './tasks/digest-command
 export type * from './command.ts'
 export { createMachine } from './create-machine.ts'
 export { TaskCounts } from './records/counts.ts'
-export type { DueCounts, DueOfQueue } from './records/due-counts.ts'
+export { DueCounts, type DueOfQueue } from './records/due-counts.ts'
 export { mix } from './state-hash.ts'
 export { findAttemptDueMs, hasEarlierContent } from './attempts/attempt-facts.ts'
 export { findDecidingAttempt, findUncountedSuccess, isKnownDone } from './attempts/late-success.ts'
@@ -56,6 +56,7 @@ export {
   stateAt,
   waitDeadlineMs,
   scheduleDueMs,
+  timerOfTask,
   buildInitialTask,
 } from './tasks/task-rules.ts'
 export * from './qualified-name.ts'
@@ -71,3 +72,5 @@ export {
   listWaitingForJitter,
 } from './schedules/jittered-runs.ts'
 export { buildBucketKey } from './dispatch/stored-buckets.ts'
+export * from './timers/positions.ts'
+export { dueTaskBytes, estimateDueBytes, mayWaitOnDisk } from './store/paging.ts'

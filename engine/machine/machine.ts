@@ -22,8 +22,10 @@ import type { ScheduleRecord } from './records/schedule-records.ts'
 import type { VisibleTaskState } from './records/states.ts'
 import type { TaskTransition } from './effects/transitions.ts'
 import type { DueRow, StoredTaskPart } from './records/rows.ts'
+import type { Paging } from './store/paging-types.ts'
 
 export * from './records/rows.ts'
+export type * from './store/paging-types.ts'
 
 /** Reads records from disk, ignoring the overlay. A missing record is returned as undefined. */
 export interface RecordReader {
@@ -274,6 +276,7 @@ export interface Machine {
   addLoaded(rows: readonly DueRow[]): void
   endLoad(): void
   readonly ahead: ReadAhead
+  readonly paging: Paging
   /**
    * Registers, after a restart, a task that holds a lease or that blocks its ordering key between
    * two attempts.

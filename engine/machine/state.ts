@@ -23,6 +23,7 @@ import { LeaseIndex } from './attempts/leases.ts'
 import { isRuleActive } from './level.ts'
 import type { limits } from './limits.ts'
 import type {
+  BacklogGate,
   DueRow,
   MachineObserver,
   RecordLoader,
@@ -97,6 +98,8 @@ export interface State extends QueueState {
   transitions: TaskTransition[] | undefined
   observer: MachineObserver | undefined
   loader: RecordLoader | undefined
+  /** This is set on a leader that has a backlog on disk. */
+  gate: BacklogGate | undefined
   /**
    * The proposer's wall clock in the entry being applied. The next two fields are the entry's
    * remaining work budget.
@@ -180,6 +183,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     transitions: undefined,
     observer: undefined,
     loader: undefined,
+    gate: undefined,
     atMs: 0,
     expiriesLeft: 0,
     leasesLostLeft: 0,
@@ -278,6 +282,8 @@ export function changeTask(
   // If the task was held back on a wait list, the change may have removed the reason. Requeue it,
   // so that the leader decides again.
   else if (state.ready.unhold(task.key)) enqueueTask(state.ready, task)
+  // The same goes for a task that waits on disk.
+  else if (state.timers.mayBeOnDisk(timer) && !state.ready.has(task.key)) state.timers.set(timer)
   if (timer !== was) {
     state.order.remove(was)
     setTimer(state, timer)
@@ -436,6 +442,7 @@ export function withdrawTask(state: State, task: TaskRecord): void {
 function eraseTask(state: State, task: TaskRecord): void {
   // On a Raft follower, a stale timer may have enqueued the task after it ended.
   state.ready.forget(task.key)
+  state.timers.forgetRemoval(task.number)
   state.tasks.remove(task)
   state.taskCount -= 1
   state.counts.remove(task, task.definition.queue, task.state)

@@ -136,6 +136,8 @@ export class LeaderScheduler {
   /** Plans and proposes the next entry. It is cheap when there is nothing to do. */
   pump(): void {
     if (!this.active || this.inFlight !== undefined) return
+    // Clients can go on creating tasks as long as no entry of ours waits ahead of theirs.
+    if (this.options.replica.isSearchingTimers) return
     this.grants.begin(this.term)
     const startedMs = this.options.clock.monotonicMs()
     const oldSessions = this.reconcile ? this.planOldSessions() : undefined

@@ -138,7 +138,7 @@ export class LocalShard implements ShardHandlers {
   private readonly forecaster: ShardForecaster
   private readonly scheduleIndex: ScheduleIndex
   private readonly retainedScan: RetainedScan | undefined
-  private readonly reasons: WaitReasons
+  readonly reasons: WaitReasons
 
   constructor(options: LocalShardOptions) {
     const { handle, replica, clock, bounds } = options

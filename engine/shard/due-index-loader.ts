@@ -1,22 +1,55 @@
-// Loads timers from the due index on disk into the timing wheel, for a window of time ahead of the
-// clock. Memory use therefore depends on how many tasks are due soon, and not on how many are
-// stored.
+// Loads timers from the due index on disk into the timing wheels, for a window of time ahead of the
+// clock. If the window holds more tasks or removals than the memory budget allows, the rest are
+// noted as "unread spans", and are loaded in pieces as room becomes free. Unread tasks that fall
+// due before then go to the backlog index instead (backlog/backlog.ts).
 
+import type { Clock } from '#base/clock'
+import {
+  type DuePosition,
+  type DueRow,
+  dueTaskBytes,
+  estimateDueBytes,
+  limits,
+  mayWaitOnDisk,
+  positionAfter,
+  trimSpans,
+  type UnreadSpan,
+} from '#machine'
 import { keys, scanIndex } from '#storage'
+import type { BacklogIndex } from './backlog/backlog-index.ts'
 import { decodeDueRow } from './codec/due-codec.ts'
 import type { TaskSource } from './state-rows.ts'
 
 /** How far ahead of the clock the wheel is filled at least, and in which steps. */
 export const windowAheadMs = 60_000
 export const windowStepMs = 60_000
+/** The number of rows that one piece of an unread span covers. */
+const pieceRows = 2_048
+/** A task is "recent" if it fell due within this time, while the node was down. */
+const recentMs = 300_000
+/** The first load of a smaller shard ends within a second. */
+const largeShardTasks = 20_000
+/** This many removals are kept loaded, so that entries rarely wait for them (WHEEL-8). */
+const removalsAhead = 4 * limits.expiriesPerEntryMax
+
+interface LoaderSource extends TaskSource {
+  readonly index: BacklogIndex
+  readonly bytesMax: () => number
+  readonly clock: Clock
+}
 
 export class DueIndexLoader {
-  private readonly source: TaskSource
+  private readonly source: LoaderSource
   private loading: Promise<void> | undefined
   private closed = false
 
-  constructor(source: TaskSource) {
+  constructor(source: LoaderSource) {
     this.source = source
+    const { frontier, removalsFromMs: dueMs } = source.index.stamp
+    // The first load begins at the frontier, and would miss the overdue removals before it.
+    if (!source.index.exists || dueMs > frontier.dueMs) return
+    const span = { from: { dueMs, number: 0 }, untilMs: frontier.dueMs + 1 }
+    source.machine.paging.unreadRemovals.spans.push(span)
   }
 
   /** Starts a load if the window is about to run out. Returns the load in progress. */
@@ -27,7 +60,7 @@ export class DueIndexLoader {
     return this.loading
   }
 
-  /** Resolves once everything due before `untilMs` is in the wheel. */
+  /** Resolves once everything due before `untilMs` is in the wheel or in an unread span. */
   async ensure(untilMs: number): Promise<void> {
     while (!this.closed && this.source.machine.loadedUntilMs < untilMs) {
       this.loading ??= this.load(untilMs + windowStepMs)
@@ -36,27 +69,130 @@ export class DueIndexLoader {
     await this.loading
   }
 
+  /** True during the first load of a large shard, which may have to pass over a whole backlog. */
+  get isSearching(): boolean {
+    const { loadedUntilMs, taskCount } = this.source.machine
+    return loadedUntilMs === 0 && taskCount >= largeShardTasks
+  }
+
   close(): void {
     this.closed = true
   }
 
-  private async load(untilMs: number): Promise<void> {
+  /** Returns a time before which no task is to be removed. */
+  findFirstRemovalMs(): number {
+    const { paging, loadedUntilMs } = this.source.machine
+    const { removalWheel, unreadRemovals } = paging
+    const unloadedMs = Math.max(loadedUntilMs, this.source.index.stamp.frontier.dueMs)
+    return Math.min(removalWheel.nextDueMs() ?? Infinity, unreadRemovals.fromMs, unloadedMs)
+  }
+
+  /** Returns the kind of unread timers for which there is room now, if any. */
+  choosePiece(): 'FIRE' | 'RETENTION' | undefined {
+    const { paging, clockMs, loadedUntilMs } = this.source.machine
+    if (this.closed || loadedUntilMs === 0) return undefined
+    const fromMs = paging.unreadTasks[0]?.from.dueMs ?? 0
+    if (fromMs > clockMs) {
+      // A wheel that is full of later timers must not keep out those that come next.
+      const isNext = fromMs < (paging.fireWheel.nextDueMs() ?? Infinity)
+      if (isNext || paging.estimateWheelBytes() < this.source.bytesMax()) return 'FIRE'
+    }
+    const { spans, valid } = paging.unreadRemovals
+    return spans.length > 0 && valid.size < removalsAhead ? 'RETENTION' : undefined
+  }
+
+  /** Loads the beginning of the first unread span. No flush may run at the same time. */
+  async loadPiece(kind: 'FIRE' | 'RETENTION'): Promise<void> {
     const { store, group, machine } = this.source
-    const fromMs = machine.loadedUntilMs
+    const spans = kind === 'FIRE' ? machine.paging.unreadTasks : machine.paging.unreadRemovals.spans
+    if (spans[0] === undefined || this.closed) return
+    const { from, untilMs } = spans[0]
+    const range = { ...keys.dueRangeFrom(group, from, untilMs), limitRows: pieceRows }
+    const rows: DueRow[] = []
+    for await (const page of scanIndex(store, range)) rows.push(...page.map(decodeDueRow))
+    for (const row of rows) {
+      if (kind === 'FIRE' ? mayWaitOnDisk(row) : row.kind === kind) machine.paging.addUnread(row)
+    }
+    const last = rows[pieceRows - 1]
+    trimSpans(spans, last === undefined ? { dueMs: untilMs, number: 0 } : positionAfter(last))
+  }
+
+  private async load(untilMs: number): Promise<void> {
+    const { store, group, machine, index } = this.source
+    const isFirst = machine.loadedUntilMs === 0
+    const from = isFirst ? index.stamp.frontier : { dueMs: machine.loadedUntilMs, number: 0 }
     // Open the read view in the same turn in which the window grows. Any timer that is set later
     // goes to the wheel directly, so none is missed.
     machine.beginLoad(untilMs)
     const view = store.view()
-    const range = keys.dueRange(group, { fromMs, untilMs })
+    const range = keys.dueRangeFrom(group, from, untilMs)
+    const { overdue, recent, upcoming, removals } = this.divideBudget()
+    const nowMs = this.source.clock.wallMs()
+    const recentFromMs = Math.max(machine.clockMs + 1, nowMs - recentMs)
+    const overdueRows: DueRow[] = []
+    const fits = (row: DueRow): boolean => {
+      if (row.kind === 'RETENTION') return removals.take(row, dueTaskBytes.light)
+      if (!mayWaitOnDisk(row)) return true
+      if (row.dueMs >= nowMs) return upcoming.take(row, estimateDueBytes(row))
+      if (row.dueMs >= recentFromMs) return recent.take(row, estimateDueBytes(row))
+      if (overdue.take(row, estimateDueBytes(row))) overdueRows.push(row)
+      return false
+    }
     try {
+      if (isFirst && index.exists) {
+        for await (const rows of index.readTimers(view)) this.add(rows)
+      }
       for await (const page of scanIndex(view, range)) {
         if (this.closed) return
-        machine.addLoaded(page.map(decodeDueRow))
+        machine.addLoaded(page.map(decodeDueRow).filter(fits))
       }
-      if (!this.closed) machine.endLoad()
+      if (this.closed) return
+      // If the overdue tasks do not all fit, all are sorted. Queuing some first would be wasted.
+      const [backlog] = overdue.unread
+      if (backlog === undefined) machine.addLoaded(overdueRows)
+      else backlog.from = overdueRows[0] ?? backlog.from
+      machine.paging.unreadTasks.push(...overdue.unread, ...recent.unread, ...upcoming.unread)
+      machine.paging.unreadRemovals.spans.push(...removals.unread)
+      machine.endLoad()
     } finally {
       this.loading = undefined
       await view.close()
     }
+  }
+
+  private add(rows: readonly DueRow[]): void {
+    if (!this.closed) this.source.machine.addLoaded(rows)
+  }
+
+  /** Recent and upcoming tasks have their own allowances, so that a backlog cannot delay them. */
+  private divideBudget(): Record<'overdue' | 'recent' | 'upcoming' | 'removals', Allowance> {
+    const { paging } = this.source.machine
+    const bytesMax = this.source.bytesMax()
+    const taskBytes = Math.max(bytesMax - paging.estimateWheelBytes(), bytesMax / 4)
+    return {
+      overdue: new Allowance(taskBytes),
+      recent: new Allowance(taskBytes),
+      upcoming: new Allowance(taskBytes),
+      removals: new Allowance(bytesMax - paging.removalWheel.size * dueTaskBytes.light),
+    }
+  }
+}
+
+/** Accepts timers, in the order of the due index, until their bytes are used up. */
+class Allowance {
+  /** The span of the timers that were refused, if there are any. */
+  readonly unread: UnreadSpan[] = []
+  private bytesLeft: number
+
+  constructor(bytes: number) {
+    this.bytesLeft = bytes
+  }
+
+  take(row: DuePosition, bytes: number): boolean {
+    this.bytesLeft -= bytes
+    if (this.bytesLeft >= 0) return true
+    const span = (this.unread[0] ??= { from: row, untilMs: 0 })
+    span.untilMs = row.dueMs + 1
+    return false
   }
 }

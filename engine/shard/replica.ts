@@ -14,6 +14,7 @@ import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import {
+  type CommandBatch,
   emptyShardMeta,
   type Machine,
   type MachineEvent,
@@ -26,6 +27,9 @@ import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { keys, stagedChunks, type StateBatch, type StateStore, undoLargeWrite } from '#storage'
+import { Backlog, type BacklogBudget, unlimitedBudget } from './backlog/backlog.ts'
+import { BacklogIndex } from './backlog/backlog-index.ts'
+import type { IndexUpdate } from './backlog/index-update.ts'
 import {
   decodeMeta,
   decodeTask,
@@ -71,6 +75,8 @@ export interface ReplicaOptions {
   readonly tracer?: TaskTracer | undefined
   /** Returns the newest state format that a finalized upgrade allows. The default is 1. */
   readonly stateFormat?: () => StateFormat
+  /** Whoever sets this must call `backlog.tick` and `pageOnce`. By default there is no limit. */
+  readonly backlogBudget?: () => BacklogBudget
 }
 
 export interface ApplyListener {
@@ -101,6 +107,8 @@ export class ShardReplica implements StateMachine {
   readonly flushPolicy: FlushPolicy
   private readonly tracer: TaskTracer | undefined
   private readonly stateFormat: () => StateFormat
+  private readonly backlogBudget: () => BacklogBudget
+  backlog!: Backlog
   /**
    * The last term in which this process was the leader. Only a term's leader traces its entries.
    */
@@ -136,6 +144,7 @@ export class ShardReplica implements StateMachine {
     this.onFatal = options.onFatal
     this.tracer = options.tracer
     this.stateFormat = options.stateFormat ?? (() => 1)
+    this.backlogBudget = options.backlogBudget ?? (() => unlimitedBudget)
     this.flushScheduler = options.flushScheduler ?? new FlushScheduler()
     this.background = options.background ?? new BackgroundScheduler(this.clock, this.onFatal)
     // Flushes also wait while a follower has a backlog of unapplied entries, because the job that
@@ -183,6 +192,7 @@ export class ShardReplica implements StateMachine {
       bytes === undefined ? { shard: emptyShardMeta, membership: bootstrap } : decodeMeta(bytes)
     this.term = this.stored.shard.appliedTerm as Term
     await this.countPayloadBytes()
+    const index = await BacklogIndex.open(this.store, this.group, this.stored.shard)
     const { store, group } = this
     const onArrival = (): void => this.onApplied()
     this.rowCache = new RowCache({ store, group, meta: this.stored.shard, onArrival })
@@ -201,10 +211,22 @@ export class ShardReplica implements StateMachine {
     // A restored state can be compared at once, without waiting for the next entry.
     if (appliedIndex > 0) this.stateHashes.note(appliedIndex, this.current.stateHash)
     this.eventLog = await EventLog.open(this.store, this.group, appliedIndex)
-    this.window = new DueIndexLoader({
-      store: this.store,
-      group: this.group,
-      machine: this.current,
+    this.startPaging(index)
+  }
+
+  private startPaging(index: BacklogIndex): void {
+    const { store, group, clock, onFatal, machine, rows, backlogBudget: budget } = this
+    const bytesMax = (): number => budget().bytesMax
+    this.window = new DueIndexLoader({ store, group, machine, index, clock, bytesMax })
+    this.backlog = new Backlog({
+      index,
+      machine,
+      clock,
+      budget,
+      onFatal,
+      loadTasks: (taskKeys) => rows.loadTasks(taskKeys, 'soon'),
+      isLeader: () => this.handle?.isLeader === true,
+      onQueued: () => this.onApplied(),
     })
     this.treatFailureAsFatal(this.loadAhead())
   }
@@ -243,10 +265,10 @@ export class ShardReplica implements StateMachine {
       }
       if (this.entryLoader.holdsBack(entries, taken, this.handle?.isLeader === true)) break
       const batch = this.entries.decode(entry)
-      const needed = this.current.loadNeeded(batch)
-      if (needed !== undefined) {
+      const loading = this.loadTimersFor(batch)
+      if (loading !== undefined) {
         this.entries.putBack(entry, batch)
-        this.treatFailureAsFatal(this.window.ensure(needed).then(() => this.resume()))
+        this.treatFailureAsFatal(loading.then(() => this.resume()))
         break
       }
       const { index, term } = entry
@@ -271,12 +293,44 @@ export class ShardReplica implements StateMachine {
     }
     const touched = this.current.takeTouched()
     if (touched.length > 0) for (const listener of this.listeners) listener.touched?.(touched)
+    this.backlog.follow()
     this.onApplied()
     if (this.flushPolicy.isFull(this.current)) {
       // Flush in a later turn, because the Raft host has to record the applied index first.
       this.clock.soon(() => this.flushIfFull())
     }
     return taken
+  }
+
+  /** Starts to load timers that the entry needs. Returns undefined if it can be applied now. */
+  private loadTimersFor(batch: CommandBatch): Promise<void> | undefined {
+    const { machine, window } = this
+    const needed = machine.loadNeeded(batch)
+    if (needed !== undefined) return window.ensure(needed)
+    const isShort = (): boolean => machine.paging.unreadRemovals.isShortFor(batch, machine.clockMs)
+    if (!isShort()) return undefined
+    const load = async (): Promise<void> => (isShort() ? window.loadPiece('RETENTION') : undefined)
+    return this.awaitUrgently(this.excludeFlushes(load))
+  }
+
+  /** Whether an entry that advances the clock would hold up the log for long. */
+  get isSearchingTimers(): boolean {
+    return this.window.isSearching
+  }
+
+  /** Loads some unread timers or sorts some due tasks. Returns undefined if neither is needed. */
+  pageOnce(): Promise<void> | undefined {
+    const { window } = this
+    if (this.handle?.appliedMeta() === undefined) return undefined
+    const kind = window.choosePiece()
+    if (kind === undefined) return this.backlog.isSorting ? this.flush() : undefined
+    return this.excludeFlushes(() => window.loadPiece(kind)).then(() => this.onApplied())
+  }
+
+  private async excludeFlushes(act: () => Promise<void>): Promise<void> {
+    while (this.flushing !== undefined) await this.flushing
+    this.flushing = act().finally(() => (this.flushing = undefined))
+    await this.flushing
   }
 
   /** Resumes in a later turn, so that the flush that has freed the memory can finish first. */
@@ -387,21 +441,29 @@ export class ShardReplica implements StateMachine {
   }
 
   private async flushNow(handle: RaftGroupHandle, onDurable: () => void): Promise<void> {
+    const preparing = this.backlog.prepareUpdate()
+    const update = preparing && (await preparing)
     const turn = this.flushScheduler.begin()
     if (turn !== undefined) await turn
     const machine = this.current
-    const flush = await this.encodeFlush(handle).finally(() => this.flushScheduler.end())
+    const flush = await this.encodeFlush(handle, update).finally(() => this.flushScheduler.end())
     if (flush === undefined) return
-    const { batch, stored, applied } = flush
+    const { batch, stored, applied, changes } = flush
+    // This waits for reads, so it comes after the flush has let the node's next one begin.
+    if (update !== undefined) {
+      await update.encode(batch, { meta: stored.shard, changes }, () => nextTurn(this.clock))
+    }
     // A timer is recognized as stale only while its record is in memory, which ends with this
     // flush. Without this pass a follower would keep a timer for every task that ever ran.
-    while (!handle.isLeader && machine.collectDue(collectPerTurnMax) === collectPerTurnMax) {
+    const collects = (): boolean => !handle.isLeader || (update?.added.size ?? 0) > 0
+    while (collects() && machine.collectDue(collectPerTurnMax) === collectPerTurnMax) {
       await nextTurn(this.clock)
     }
     await this.store.write(batch)
     this.flushPolicy.release()
     if (machine !== this.current) return
     for (const listener of this.listeners) listener.flushed?.(flush.changes)
+    if (update !== undefined) this.backlog.commit(update)
     this.rowCache.confirmFlush(flush.changes)
     this.eventLog.flushed()
     this.stored = stored
@@ -411,12 +473,16 @@ export class ShardReplica implements StateMachine {
   }
 
   /** Encodes the unflushed changes as a batch. Returns undefined if nothing may be written now. */
-  private async encodeFlush(handle: RaftGroupHandle): Promise<EncodedFlush | undefined> {
+  private async encodeFlush(
+    handle: RaftGroupHandle,
+    update: IndexUpdate | undefined,
+  ): Promise<EncodedFlush | undefined> {
     const machine = this.current
     const applied = handle.appliedMeta()
     // A snapshot is being installed: the outgoing machine's changes must not overwrite it.
     if (applied === undefined) return undefined
     const set = machine.takeChanges()
+    update?.noteFirstRemoval(this.window.findFirstRemovalMs())
     assert(applied.index === set.meta.appliedIndex, 'a flush is cut between rounds', () => ({
       raft: applied.index,
       machine: set.meta.appliedIndex,
@@ -469,6 +535,7 @@ export class ShardReplica implements StateMachine {
 
   async installSnapshot(meta: SnapshotMeta): Promise<void> {
     this.window.close()
+    this.backlog.close()
     this.rowCache.close()
     while (this.flushing !== undefined) await this.awaitUrgently(this.flushing)
     await installStream(this.store, this.group, meta)
@@ -494,6 +561,7 @@ export class ShardReplica implements StateMachine {
     this.flushPolicy.reset()
     this.flushPolicy.release()
     this.window.close()
+    this.backlog.close()
     this.rowCache.close()
     while (this.flushing !== undefined) await this.flushing
   }

@@ -6,6 +6,7 @@ import { defined } from '#base/assert'
 import type { LogIndex, Term } from '#base/brand'
 import type { Prng } from '#base/prng'
 import { createPlainSchedule, fireOccurrence } from '#engine/machine/testing/plain-schedule'
+import { type BacklogBudget, unlimitedBudget } from '#engine/shard/backlog/backlog'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
   decodeMeta,
@@ -36,6 +37,7 @@ export class DrivenReplica {
   /** The storage format that the replica writes. In a cluster, the finalized version sets it. */
   stateFormat: StateFormat = latestStateFormat
   isLeader = false
+  backlogBudget: BacklogBudget = unlimitedBudget
   /** True while a snapshot is installed. As in the real Raft host, that prevents flushes. */
   private installing = false
   /** Fails `follow` after a fatal error, when the data that it waits for will never be loaded. */
@@ -70,6 +72,7 @@ export class DrivenReplica {
         this.failWait(error)
       },
       stateFormat: () => this.stateFormat,
+      backlogBudget: () => this.backlogBudget,
     })
     const handle: Pick<RaftGroupHandle, 'appliedMeta' | 'flushed'> = {
       appliedMeta: () => {

@@ -47,7 +47,7 @@ export const countingMutants: readonly Mutant[] = [
     id: 'follower-keeps-stale-timers',
     rule: 'LANES-1',
     file: 'engine/shard/replica.ts',
-    find: 'while (!handle.isLeader && ',
+    find: 'while (collects() && ',
     replace: 'while (false && ',
     effect: 'the timing wheel of a follower grows without bound',
   },

@@ -109,8 +109,8 @@ export const shardMutants: readonly Mutant[] = [
     id: 'window-loads-too-little',
     rule: 'S-02',
     file: 'engine/shard/due-index-loader.ts',
-    find: 'const range = keys.dueRange(group, { fromMs, untilMs })',
-    replace: 'const range = keys.dueRange(group, { fromMs, untilMs: untilMs - 1_000 })',
+    find: 'const range = keys.dueRangeFrom(group, from, untilMs)',
+    replace: 'const range = keys.dueRangeFrom(group, from, untilMs - 1_000)',
     effect: 'tasks at the end of each window never fire',
   },
   {

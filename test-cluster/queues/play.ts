@@ -27,13 +27,16 @@ const timing = { tickMs: 100, electionTicks: 6, heartbeatTicks: 1 }
 const webhook = { connectionsPerOrigin: 1_000 }
 /** Attempts and polled leases outlast every run, so an expiry cannot hide a lost lease. */
 const tenMinutes = duration(600_000)
+/** In every other seed, all but the first few tasks of each line wait on disk. */
+const tinyBudget = { bytesMax: 0, frontTasksMax: 10_000, frontLengthMax: 4 }
 
 export async function play(setup: Setup): Promise<History> {
   const tasks = listTasks(setup).map((task) => ({ ...task, createdMs: Infinity }))
   const history: History = { tasks, starts: [], pauses: [], outages: [], electionsMs: [] }
   const { nodes, shards } = setup
   const answer = (url: string) => ({ delayMs: Number(url.split('/').at(-1)) })
-  await playScene({ nodes, shards, timing, webhook, answer }, (scene) =>
+  const backlog = setup.seed % 2 === 0 ? tinyBudget : undefined
+  await playScene({ nodes, shards, timing, webhook, answer, backlog }, (scene) =>
     new Player(scene, setup, history).run(),
   )
   history.starts.sort((a, b) => a.fromMs - b.fromMs)

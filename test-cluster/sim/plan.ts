@@ -8,6 +8,7 @@
 
 import { createPrng, type Prng } from '#base/prng'
 import type { PlacedNode } from '#engine/cluster/metadata/topology'
+import type { BacklogBudget } from '#engine/shard/backlog/backlog'
 import { describeWork, drawWork, type WorkPlan } from './plan-work.ts'
 import type { Manner } from './receivers.ts'
 import type { NetworkFaults } from './virtual-network.ts'
@@ -100,6 +101,8 @@ export interface SimulationPlan {
   readonly extra: ExtraKind | ''
   /** Whether the nodes are in a peak for most of the time (peaks.ts). */
   readonly hasPeaks: boolean
+  /** A budget so small that due tasks wait on disk. Without one, they all stay in memory. */
+  readonly backlog?: BacklogBudget | undefined
   readonly work: WorkPlan
   /** The duration of the safety phase, in which faults happen and clients create work. */
   readonly safetyMs: number
@@ -118,6 +121,8 @@ const starvedRuns = 5
 const stallRuns = 8
 /** One in this many runs has peaks. They are slow, so the quick tests' seeds have none. */
 const peakRuns = 5
+/** Two in this many runs keep their due tasks on disk. */
+const backlogRuns = 5
 /**
  * One in this many runs has workers. The seed's remainder decides, so other seeds are unaffected.
  */
@@ -168,6 +173,10 @@ export function drawPlan(seed: number): SimulationPlan {
   return {
     seed,
     nodes,
+    backlog:
+      seed % backlogRuns < 2
+        ? { bytesMax: 0, frontTasksMax: judgesTimes ? 400 : 8, frontLengthMax: 4 }
+        : undefined,
     shards: prng.pick([1, 1, 2, 3]),
     replicationFactor,
     replaceAfterMs: hasSpares ? (replaceMs[seed % replaceMs.length] ?? 0) : 0,

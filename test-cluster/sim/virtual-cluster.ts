@@ -36,6 +36,7 @@ export interface Settings {
   /** The backup location. Without one, the cluster makes no backups. */
   readonly location?: MachineContext['location']
   readonly disk?: DiskSpeed
+  readonly backlog?: MachineContext['plan']['backlog']
 }
 
 export class VirtualCluster {
@@ -137,12 +138,12 @@ export class VirtualCluster {
   private buildMachineContext(
     executor: MachineContext['executor'],
     shards: number,
-    { replicationFactor, webhook = {}, timing = slowTicks, zones, location }: Settings,
+    { replicationFactor, webhook = {}, timing = slowTicks, zones, location, backlog }: Settings,
   ): MachineContext {
     const { queue, machines, violations, network, prng } = this
     const log = { segmentBytesMax: 1 << 20, growthBytes: 0, sealedSegmentsMax: 4 }
     return {
-      plan: { ...drawPlan(0), log },
+      plan: { ...drawPlan(0), log, backlog },
       queue,
       executor,
       location,

@@ -330,6 +330,7 @@ export class VirtualProcess {
   private environment(): NodeEnvironment {
     const { machine, sim } = this
     const { prng, disk } = machine
+    const { backlog } = sim.plan
     const clock = processClock(
       machine.clock,
       (delayMs, act) => this.schedule(delayMs, act),
@@ -340,6 +341,7 @@ export class VirtualProcess {
       clock,
       random,
       ...(sim.location && { backups: sim.location.seenBy(this) }),
+      ...(backlog && { backlogBudget: () => backlog }),
       watchEventLoop: () => () => machine.utilization,
       openDirectory: (request) => this.openDirectory(request),
       openState: async () => disk.openState(this),

@@ -24,6 +24,7 @@ import {
   workLane,
 } from '../tasks/task-rules.ts'
 import type { TimingWheel } from '../timers/timing-wheel.ts'
+import { backlogWaitList } from './wait-list.ts'
 
 /** Timers due within this time are checked first, so that stale ones do not wake the leader. */
 const checkAheadMs = 1_000
@@ -38,12 +39,23 @@ export function nextDueMs(state: State, withRemovals: boolean): number | undefin
   const removal = withRemovals ? nextRemovalMs(state) : Infinity
   // A task blocked by its ordering key is still due, so the clock must reach its time.
   const aside = state.order.lastDueMs > state.clockMs ? state.order.lastDueMs : Infinity
-  const dueMs = Math.min(fire, expiry, removal, aside, state.sessions.earliestExpiryMs())
+  const onDisk = findNextOnDiskMs(state)
+  const dueMs = Math.min(fire, expiry, removal, aside, onDisk, state.sessions.earliestExpiryMs())
   return dueMs === Infinity ? undefined : dueMs
 }
 
 export function nextRemovalMs(state: State): number {
-  return findNextTimerMs(state, state.timers.removal)
+  return Math.min(findNextTimerMs(state, state.timers.removal), state.timers.unreadRemovals.fromMs)
+}
+
+/** Returns the next time that the clock must reach for the sake of a task that is on disk. */
+function findNextOnDiskMs({ timers, gate, clockMs }: State): number {
+  const unreadMs = timers.unreadTasks[0]?.from.dueMs ?? 0
+  const deadlineMs = gate?.nextDeadlineMs ?? 0
+  return Math.min(
+    unreadMs > clockMs ? unreadMs : Infinity,
+    deadlineMs > clockMs ? deadlineMs : Infinity,
+  )
 }
 
 function findNextTimerMs(state: State, wheel: TimingWheel): number {
@@ -141,6 +153,8 @@ function takeFromLane(
       enqueueTask(state.ready, task)
     } else if (isOutOfTurn(state, task, asOfMs)) {
       holdForTurn(state, task)
+    } else if (state.gate?.holdsBack(task) === true) {
+      holdForTurn(state, task, backlogWaitList)
     } else {
       taken.push(task)
     }
@@ -184,6 +198,7 @@ export function takeTask(state: State, key: string, asOfMs: number): TaskRecord 
   const task = state.tasks.read(key)
   if (task === undefined || !isReady(task, asOfMs)) dropHeld(state, key, task)
   else if (isOutOfTurn(state, task, asOfMs)) holdForTurn(state, task)
+  else if (state.gate?.holdsBack(task) === true) holdForTurn(state, task, backlogWaitList)
   else return task
   return undefined
 }

@@ -16,6 +16,10 @@ export class Order {
   /** The latest due time of any task that was parked behind another. */
   lastDueMs = 0
 
+  get keyCount(): number {
+    return this.#waiting.size
+  }
+
   /** Inserts a task's timer. Adding the same timer again changes nothing. */
   add(row: DueRow): void {
     if (!hasTurn(row)) return

@@ -74,8 +74,12 @@ export function enqueueInOrder(state: QueueState, row: DueRow, asOfMs: number): 
 }
 
 /** Parks a task that the leader took from the ready queue and then found to be blocked. */
-export function holdForTurn(state: QueueState, task: TaskRecord): void {
-  state.ready.hold(task.key, orderWaitList, computeHeldPosition(task))
+export function holdForTurn(
+  state: QueueState,
+  task: TaskRecord,
+  waitList: string = orderWaitList,
+): void {
+  state.ready.hold(task.key, waitList, computeHeldPosition(task))
   state.order.lastDueMs = Math.max(state.order.lastDueMs, task.nextAttemptAtMs)
 }
 

@@ -49,6 +49,8 @@ export class ReadyLanes {
   weightOf: (among: string, key: string) => number = () => 0
   /** Called for each key that leaves a wait list. */
   onUnhold: (key: string) => void = () => {}
+  /** Called for each key that is dequeued by `leave` or `forget`. */
+  onLeave: ((key: string) => void) | undefined
   /** Called for each task's timer that is taken from the timing wheel. */
   onCollect: ((key: string, dueMs: number) => void) | undefined
 
@@ -60,6 +62,16 @@ export class ReadyLanes {
   /** The number of ready keys. */
   get size(): number {
     return this.#ready.size
+  }
+
+  /** The number of keys on all wait lists. */
+  get heldSize(): number {
+    return this.#held.size
+  }
+
+  /** Counts the ready keys without a fairness key, apart from those of the last lane. */
+  countUnkeyedBelow(lastLane: number): number {
+    return this.#lanes.sizeOf(noShare.among) - this.#lanes.queue(lastLane).sizeOf(noShare.among)
   }
 
   has(key: string): boolean {
@@ -214,6 +226,7 @@ export class ReadyLanes {
   leave(key: string): void {
     leave(this.#ready, key)
     this.unhold(key)
+    this.onLeave?.(key)
   }
 
   /** Removes a key entirely. */

@@ -15,6 +15,8 @@ export type WaitList =
   | WorkerWaitList
   /** An earlier task with the same ordering key has not ended. */
   | { readonly type: 'order' }
+  /** Earlier tasks of the same kind wait on disk (BACKLOG-5). */
+  | { readonly type: 'backlog' }
   /** A change of the task has not been written to the backup's log archive yet (ARCHIVE-11). */
   | { readonly type: 'archive'; readonly untilMs: number }
 
@@ -43,9 +45,12 @@ const prefixes: Readonly<Record<Exclude<WaitListType, 'pause'>, string>> = {
   throttle: 'throttle|',
   work: 'work|',
   order: 'order|',
+  backlog: 'backlog|',
   archive: 'archive|',
 }
 const prefixedTypes = Object.keys(prefixes) as (keyof typeof prefixes)[]
+
+export const backlogWaitList: string = prefixes.backlog
 
 export function waitListKey(list: WaitList): string {
   switch (list.type) {
@@ -59,7 +64,8 @@ export function waitListKey(list: WaitList): string {
     case 'work':
       return `${prefixes.work}${list.queue}/${list.handler}/${list.priority}`
     case 'order':
-      return prefixes.order
+    case 'backlog':
+      return prefixes[list.type]
     case 'archive':
       return prefixes.archive + list.untilMs
   }
@@ -91,6 +97,7 @@ export function parseWaitList(key: string): WaitList {
       return { type, queue: rest.slice(0, queueEnd), handler, priority }
     }
     case 'order':
+    case 'backlog':
       return { type }
     case 'archive':
       return { type, untilMs: Number(rest) }

@@ -1,7 +1,8 @@
 // Counts a shard's due tasks by queue. A task becomes due by the clock alone, without a change to
 // its record, so the counts cover only the due times before `untilMs`. Whoever needs newer counts
 // moves that bound, and adds the tasks that it has passed (engine/shard/query/due-counter.ts). A
-// replica that nobody asks therefore counts nothing. The counts are neither stored nor replicated.
+// replica that nobody asks therefore counts nothing. The counts are not replicated. A backlog
+// index stores its own, which save that scan for the tasks that it lists.
 //   COUNT-2. Once those tasks have been added, every READY task that was due before `untilMs` is
 //       counted once, under its queue, stored state and due time as they are now.
 
@@ -11,6 +12,8 @@ import type { TaskRecord } from './records.ts'
 
 /** Due times are grouped in spans of this length, so that finding the oldest does not visit all. */
 const spanMs = 10_000
+/** A queue's due times are rounded down if there are more than this many different ones. */
+const timesMax = 2_048
 
 export interface DueOfQueue {
   /** The number of first attempts that are due. */
@@ -26,10 +29,16 @@ interface Counter {
   retrying: number
   /** The number of tasks for each span, and for each millisecond within it. None is zero. */
   readonly spans: Map<number, Map<number, number>>
+  timeCount: number
+  /** The times before `roundedUntilMs` are rounded down to a multiple of `stepMs`. */
+  roundedUntilMs: number
+  stepMs: number
 }
 
 export class DueCounts {
   untilMs = 0
+  /** True while the tasks that the bound has passed are being added. */
+  isScanning = false
   /** A count is negative for a moment if a task starts before the scan has added it. */
   readonly #byQueue = new Map<string, Counter>()
 
@@ -44,19 +53,20 @@ export class DueCounts {
   adjust(queue: string, dueMs: number, isRetry: boolean, by: 1 | -1): void {
     let counter = this.#byQueue.get(queue)
     if (counter === undefined) {
-      counter = { pending: 0, retrying: 0, spans: new Map() }
+      counter = {
+        pending: 0,
+        retrying: 0,
+        spans: new Map(),
+        timeCount: 0,
+        roundedUntilMs: 0,
+        stepMs: 1,
+      }
       this.#byQueue.set(queue, counter)
     }
     if (isRetry) counter.retrying += by
     else counter.pending += by
-    const span = Math.floor(dueMs / spanMs)
-    const offsetMs = dueMs - span * spanMs
-    let times = counter.spans.get(span)
-    if (times === undefined) counter.spans.set(span, (times = new Map()))
-    const count = (times.get(offsetMs) ?? 0) + by
-    if (count === 0) times.delete(offsetMs)
-    else times.set(offsetMs, count)
-    if (times.size === 0) counter.spans.delete(span)
+    countTime(counter, dueMs, by)
+    if (counter.timeCount > timesMax) roundTimes(counter)
     if (counter.spans.size === 0 && counter.pending === 0) this.#byQueue.delete(queue)
   }
 
@@ -76,10 +86,71 @@ export class DueCounts {
     return new Map(Array.from(this.#byQueue.keys(), (queue) => [queue, this.read(queue)]))
   }
 
+  /** Returns all that is known of a queue, in the form that `restore` takes. */
+  save(queue: string): number[] | undefined {
+    const counter = this.#byQueue.get(queue)
+    if (counter === undefined) return undefined
+    const saved = [counter.pending, counter.retrying, counter.roundedUntilMs, counter.stepMs]
+    for (const { dueMs, count } of listTimes(counter)) saved.push(dueMs, count)
+    return saved
+  }
+
+  restore(queue: string, saved: readonly number[]): void {
+    const [pending = 0, retrying = 0, roundedUntilMs = 0, stepMs = 1] = saved
+    const counter = { pending, retrying, spans: new Map(), timeCount: 0, roundedUntilMs, stepMs }
+    for (let at = 4; at < saved.length; at += 2)
+      countTime(counter, saved[at] ?? 0, saved[at + 1] ?? 0)
+    this.#byQueue.set(queue, counter)
+  }
+
+  replaceWith(other: DueCounts, untilMs: number): void {
+    this.clear()
+    this.untilMs = untilMs
+    for (const queue of other.#byQueue.keys()) this.restore(queue, other.save(queue) ?? [])
+  }
+
   clear(): void {
     this.untilMs = 0
     this.#byQueue.clear()
   }
+}
+
+function countTime(counter: Counter, exactMs: number, by: number): void {
+  const dueMs = exactMs < counter.roundedUntilMs ? exactMs - (exactMs % counter.stepMs) : exactMs
+  const span = Math.floor(dueMs / spanMs)
+  const offsetMs = dueMs - span * spanMs
+  let times = counter.spans.get(span)
+  if (times === undefined) counter.spans.set(span, (times = new Map()))
+  const count = (times.get(offsetMs) ?? 0) + by
+  counter.timeCount -= times.size
+  if (count === 0) times.delete(offsetMs)
+  else times.set(offsetMs, count)
+  counter.timeCount += times.size
+  if (times.size === 0) counter.spans.delete(span)
+}
+
+/**
+ * Halves the number of different times. The counts stay exact, and the oldest time is too early by
+ * at most 0.2 % of the period in which the backlog has grown.
+ */
+function roundTimes(counter: Counter): void {
+  const times = listTimes(counter)
+  if (times.every(({ dueMs }) => dueMs >= counter.roundedUntilMs)) counter.stepMs = 1
+  counter.roundedUntilMs = Math.max(counter.roundedUntilMs, ...times.map(({ dueMs }) => dueMs + 1))
+  for (; ; counter.stepMs *= 2) {
+    counter.spans.clear()
+    counter.timeCount = 0
+    for (const { dueMs, count } of times) countTime(counter, dueMs, count)
+    if (counter.timeCount <= timesMax / 2) return
+  }
+}
+
+function listTimes({ spans }: Counter): { dueMs: number; count: number }[] {
+  const times: { dueMs: number; count: number }[] = []
+  for (const [span, offsets] of spans) {
+    offsets.forEach((count, offsetMs) => times.push({ dueMs: span * spanMs + offsetMs, count }))
+  }
+  return times
 }
 
 function findOldestMs({ spans }: Counter): number {

@@ -301,6 +301,11 @@ export class Overlay<
     return this.#dirty.concat(this.#frozen?.filter(({ dirty }) => dirty === undefined) ?? [])
   }
 
+  /** Returns the changes that the next flush will take. */
+  listDirty(): Change<R, P, T>[] {
+    return this.#dirty.flatMap(({ dirty }) => dirty ?? [])
+  }
+
   /** Returns every record in memory, for invariant checks. */
   inMemory(): R[] {
     return [...this.#slots.values()].flatMap(({ record }) => record ?? [])

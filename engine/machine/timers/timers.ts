@@ -4,16 +4,24 @@
 // handled when a log entry advances the clock: `removal` holds the RETENTION timers, which may be
 // postponed, and `expiry` holds the rest.
 //   WHEEL-6. Every record's timer that is due before `boundMs` is in a wheel or was popped, except
-//       for rows that a load in progress has not delivered yet.
+//       for rows that a load in progress has not delivered yet, and those that were left on disk
+//       to save memory (`mayBeOnDisk`).
 
 import { assert } from '#base/assert'
 import type { DueRow } from '../machine.ts'
+import { comparePositions, type DuePosition, firstPosition, type UnreadSpan } from './positions.ts'
 import { TimingWheel } from './timing-wheel.ts'
+import { UnreadRemovals } from './unread-removals.ts'
 
 export class Timers {
   readonly fire: TimingWheel = new TimingWheel()
   readonly expiry: TimingWheel = new TimingWheel()
   readonly removal: TimingWheel = new TimingWheel()
+  /** The parts of the window whose FIRE timers have not been loaded, in order. */
+  readonly unreadTasks: UnreadSpan[] = []
+  readonly unreadRemovals: UnreadRemovals = new UnreadRemovals()
+  /** The due tasks before this position are listed in the replica's backlog index. */
+  frontier: DuePosition = firstPosition
   #loadedUntilMs = 0
   #boundMs = 0
   readonly #sweepFrom: number
@@ -38,7 +46,22 @@ export class Timers {
 
   /** Adds a record's new timer, if it is due within the window. */
   set(row: DueRow): void {
+    this.forgetRemoval(row.number)
     if (row.dueMs < this.#boundMs) this.#wheelOf(row).insert(row)
+  }
+
+  /** Notes that a record's earlier timer is no longer valid (WHEEL-8). */
+  forgetRemoval(number: number): void {
+    const { valid } = this.unreadRemovals
+    if (valid.size > 0) valid.delete(number)
+  }
+
+  /** Whether a timer within the window may have been left on disk. */
+  mayBeOnDisk(row: DueRow): boolean {
+    if (row.kind === 'RETENTION') return row.dueMs >= this.unreadRemovals.fromMs
+    if (row.kind !== 'FIRE') return false
+    const unreadMs = this.unreadTasks[0]?.from.dueMs ?? Infinity
+    return row.dueMs >= unreadMs || comparePositions(row, this.frontier) < 0
   }
 
   beginLoad(untilMs: number): void {
@@ -74,6 +97,8 @@ export class Timers {
    * then by record number (WHEEL-5).
    */
   popExpired(clockMs: number, withRemovals: boolean): DueRow | undefined {
+    const { fromMs, valid } = this.unreadRemovals
+    assert(fromMs > clockMs || valid.size > 0, 'WHEEL-8: the next removal is loaded')
     const removal = withRemovals ? this.removal.peek(clockMs) : undefined
     if (removal === undefined) return this.expiry.pop(clockMs)
     const other = this.expiry.peek(clockMs) ?? removal

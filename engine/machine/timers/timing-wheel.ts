@@ -16,6 +16,7 @@
 
 import { assert } from '#base/assert'
 import { type DueExtra, type DueRow, type TimerKind, timerKinds } from '../machine.ts'
+import { workLane } from '../tasks/task-rules.ts'
 import { TimerHeap } from './timer-heap.ts'
 
 /**
@@ -33,7 +34,14 @@ const wordCount = 14
 
 const none = -1
 
+/** Whether the timer's task is for a worker or has a key. It then needs more memory once due. */
+export function isHeavyTimer({ priority, extra }: DueRow): boolean {
+  return priority === workLane || extra !== undefined
+}
+
 export class TimingWheel {
+  /** The number of timers for which `isHeavyTimer` holds. */
+  heavyCount = 0
   /**
    * Each timer takes 24 consecutive bytes, because its fields are used together. The first 16 are
    * two doubles: the due time and the record's number.
@@ -87,6 +95,7 @@ export class TimingWheel {
     this.#times[timer * 3 + 1] = row.number
     this.#links[timer * 6 + 5] = (row.priority << 3) | timerKinds.indexOf(row.kind)
     this.#key[timer] = row.key
+    if (isHeavyTimer(row)) this.heavyCount += 1
     if (row.extra !== undefined) this.#extra.set(timer, row.extra)
     this.#place(timer)
   }
@@ -350,7 +359,8 @@ export class TimingWheel {
 
   #release(timer: number): void {
     this.#key[timer] = ''
-    if (this.#extra.size > 0) this.#extra.delete(timer)
+    const hadExtra = this.#extra.size > 0 && this.#extra.delete(timer)
+    if (hadExtra || (this.#links[timer * 6 + 5] as number) >> 3 === workLane) this.heavyCount -= 1
     this.#setNext(timer, this.#free)
     this.#free = timer
     this.#count -= 1

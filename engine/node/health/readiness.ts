@@ -4,13 +4,14 @@
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { Router } from '#engine/cluster/router'
+import type { LocalShard } from '#engine/scheduler/local-shard'
 
 const answerMsMax = 2_000
 
 interface Node {
   readonly clock: Clock
   readonly router: Router
-  readonly shards: { readonly locals: ReadonlyMap<RaftGroupId, unknown> }
+  readonly shards: { readonly locals: ReadonlyMap<RaftGroupId, LocalShard> }
 }
 
 /**
@@ -18,6 +19,10 @@ interface Node {
  * the node's own replicas: a follower passes calls on even while it is far behind.
  */
 export async function areShardsAnswering({ clock, router, shards }: Node): Promise<boolean> {
+  for (const { handle, replica } of shards.locals.values()) {
+    // Such a leader answers reads, but cannot serve workers yet.
+    if (handle.isLeader && replica.isSearchingTimers) return false
+  }
   const deadlineMs = clock.monotonicMs() + answerMsMax
   const request = { tasks: [], schedules: [], stale: false }
   const answers = await Promise.allSettled(

@@ -95,6 +95,17 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
     'Due tasks that wait for an executor, in the shards led here',
     ready,
   )
+  const backlogs = Array.from(shards.locals.values(), ({ replica }) => replica.backlog)
+  page.gauge(
+    'schedd_backlog_disk_tasks',
+    'Due tasks that wait on disk, in all replicas on this node',
+    backlogs.reduce((total, { taskCount }) => total + taskCount, 0),
+  )
+  page.gauge(
+    'schedd_backlog_sorting_shards',
+    'Replicas on this node that are moving due tasks to disk',
+    backlogs.filter(({ isSorting }) => isSorting).length,
+  )
   page.gauge('schedd_leases', 'Attempts under way, in the shards led here', leases)
   page.gauge(
     'schedd_leases_elsewhere',

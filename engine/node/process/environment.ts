@@ -4,6 +4,7 @@
 import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { getHeapStatistics } from 'node:v8'
 import { performance } from 'node:perf_hooks'
 import { type Clock, systemClock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
@@ -24,6 +25,7 @@ import type { Warn } from '#engine/delivery/thread-crash'
 import type { Route } from '#engine/delivery/webhook/connector'
 import { WebhookThread } from '#engine/delivery/webhook/webhook-thread'
 import type { NodeConfig } from '#engine/kernel/config'
+import { type BacklogBudget, computeBacklogBudget } from '#engine/shard/backlog/backlog'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { LogStore } from '#raft/host/ports'
 import {
@@ -79,6 +81,8 @@ export interface NodeEnvironment {
   setHeapGoal?(goal: HeapGoal): void
   /** If this is absent, memory never runs short. */
   readonly measureMemory?: () => Promise<MemoryUse[]>
+  /** Returns the memory for the due tasks of each replica. If it is absent, there is no limit. */
+  backlogBudget?(replicaCount: number): BacklogBudget
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
   openLog(directory: DataDirectory): Promise<LogStore>
@@ -105,6 +109,10 @@ export interface NodeEnvironment {
   ): Executor
 }
 
+/** V8's limit includes up to 192 MiB for young objects, which is no room for waiting tasks. */
+const { heap_size_limit: heapLimit } = getHeapStatistics()
+const heapBytes = Math.max(heapLimit - (192 << 20), heapLimit / 4)
+
 export const realEnvironment: NodeEnvironment = {
   clock: systemClock,
   random: randomInt,
@@ -118,6 +126,7 @@ export const realEnvironment: NodeEnvironment = {
   },
   setHeapGoal,
   measureMemory,
+  backlogBudget: (replicaCount) => computeBacklogBudget(heapBytes, replicaCount),
   openDirectory: openDataDirectory,
   dataDisk: (path) => new DataDisk(path),
   openState: async ({ path, state, metadataCopyFile, nodeId }) => {

@@ -3,7 +3,9 @@
 // a load peak, and backfill the indexes of tasks by creation and end time.
 
 import { getHeapStatistics } from 'node:v8'
+import { nextTurn } from '#base/clock'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
+import { classifyWait } from '#engine/scheduler/backlog/task-hold'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import { Prefetcher, prefetchLimits } from '#engine/scheduler/prefetcher'
 import { preparedStepsOf } from '#engine/scheduler/schedules/prepared-steps'
@@ -30,6 +32,30 @@ export function createLoadJob({ background }: Node, shards: Shards): BackgroundJ
     }
   }
   return { name: 'load timing wheels', run }
+}
+
+/** Creates the jobs that keep due tasks and timers within their memory (shard/backlog/). */
+export function createBacklogJobs(
+  { background, clock }: Node,
+  shards: ReadonlyMap<unknown, Pick<LocalShard, 'replica' | 'reasons'>>,
+): BackgroundJob[] {
+  const check = (): void => {
+    for (const { replica, reasons } of shards.values()) {
+      const isPeak = (): boolean => replica.isPostponed
+      replica.backlog.tick((key) => classifyWait(replica.machine, key, reasons), isPeak)
+    }
+  }
+  const page = async (): Promise<void> => {
+    while (!background.isStopped) {
+      const steps = [...shards.values()].flatMap(({ replica }) => replica.pageOnce() ?? [])
+      if (steps.length === 0) return
+      await Promise.all([...steps, nextTurn(clock)])
+    }
+  }
+  return [
+    { name: 'check backlogs', run: check },
+    { name: 'page backlogs', run: page },
+  ]
 }
 
 export function createFlushJob({ background }: Node, shards: Shards): BackgroundJob {

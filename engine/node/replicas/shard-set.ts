@@ -23,6 +23,7 @@ import { isWorkerSession } from '#engine/scheduler/work-calls'
 import { chooseStepGapMsMax } from '#engine/scheduler/stall-watch'
 import { WorkStealingSource } from '#engine/scheduler/work-stealing'
 import { WorkerMatcher, type WorkerMatcherOptions } from '#engine/scheduler/worker-matcher'
+import { type BacklogBudget, unlimitedBudget } from '#engine/shard/backlog/backlog'
 import { FlushScheduler } from '#engine/shard/flush-scheduler'
 import { asMembership, ShardReplica } from '#engine/shard/replica'
 import type { RevokedLease, TaskRecord } from '#machine'
@@ -37,6 +38,7 @@ import { NodeLimits } from './node-limits.ts'
 import { NodeExecutor } from '../dispatch/node-executor.ts'
 import {
   createBackfillJob,
+  createBacklogJobs,
   createCatchUpJob,
   createDueRowReader,
   createFlushJob,
@@ -274,8 +276,15 @@ export class ShardSet {
       onFatal,
       flushScheduler,
       stateFormat,
+      backlogBudget: () => this.computeBacklogBudget(),
     }
     return ShardReplica.open({ ...parts, background, tracer: options.environment.tracer })
+  }
+
+  private computeBacklogBudget(): BacklogBudget {
+    const { environment, topology, self } = this.options
+    const placedCount = topology.placement.filter((nodes) => nodes.includes(self)).length
+    return environment.backlogBudget?.(Math.max(placedCount, this.locals.size)) ?? unlimitedBudget
   }
 
   private readonly agingMsOf = (namespace: string, queue: string): number =>
@@ -486,6 +495,7 @@ export class ShardSet {
       createDueRowReader(this.options, this.locals),
       this.prefetcher,
       this.backpressure,
+      ...createBacklogJobs(options, locals),
       createFlushJob(options, locals),
       createCatchUpJob(options, locals),
       createBackfillJob(options, locals),

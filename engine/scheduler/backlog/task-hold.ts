@@ -83,6 +83,7 @@ export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason
       return what === 'QUEUE' ? 'QUEUE_PAUSED' : 'KEY_PAUSED'
     }
     case 'limit':
+    case 'backlog':
       return undefined
   }
 }
@@ -99,7 +100,29 @@ export function countHeldByReason(machine: Machine, reasons: WaitReasons): Map<H
     // Tasks for workers stay on their wait list while a limit holds them back.
     if (wait.line.handler !== undefined) add('NO_WORKER', -wait.count)
   }
+  for (const { proxy, count } of machine.paging.listHidden()) {
+    add(findReason(machine, proxy, reasons), count)
+  }
   return found
+}
+
+function findReason(machine: Machine, key: string, reasons: WaitReasons): HoldReason | undefined {
+  const limit = reasons.limitWaitOf(key)
+  if (limit !== undefined) return toLimitReason(limit)
+  const waitList = machine.heldAt(key)
+  return waitList === undefined ? undefined : toHoldReason(waitList, reasons)
+}
+
+/** Returns whether a task waits for its own key or route, for its host, or for neither. */
+export function classifyWait(
+  machine: Machine,
+  key: string,
+  reasons: WaitReasons,
+): 'LINE' | 'HOST' | undefined {
+  const reason = findReason(machine, key, reasons) ?? ''
+  if (reason.startsWith('KEY_')) return 'LINE'
+  if (!reason.startsWith('HOST_') && reason !== 'CIRCUIT_OPEN') return undefined
+  return 'route' in parseWaitList(machine.heldAt(key) ?? '') ? 'LINE' : 'HOST'
 }
 
 /** Classifies `namespace/`, `namespace/queue`, `namespace/queue/key` and `namespace//host`. */
@@ -137,10 +160,7 @@ export function findHold(
   reasons: WaitReasons,
 ): TaskHold | undefined {
   if (machine.stateOf(task) !== 'READY') return undefined
-  const limit = reasons.limitWaitOf(task.key)
-  if (limit !== undefined) return { reason: toLimitReason(limit) }
-  const waitList = machine.heldAt(task.key)
-  const reason = waitList === undefined ? undefined : toHoldReason(waitList, reasons)
+  const reason = findReason(machine, machine.paging.findProxy(task), reasons)
   // Check the host even for a task in no wait list, because most of a busy host's backlog has not
   // been moved to its list yet.
   if (reason === undefined || reason === 'HOST_BUSY') {
@@ -159,7 +179,7 @@ export function findHoldWithDetails(
 ): TaskHold | undefined {
   const hold = findHold(machine, task, reasons)
   if (hold?.reason === 'ORDERING') return { ...hold, ahead: findTaskAhead(machine, task) }
-  const list = parseWaitList(machine.heldAt(task.key) ?? '')
+  const list = parseWaitList(machine.heldAt(machine.paging.findProxy(task)) ?? '')
   if (hold === undefined || list.type !== 'host') return hold
   return {
     ...hold,

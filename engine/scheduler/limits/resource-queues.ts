@@ -406,29 +406,29 @@ export class ResourceQueues {
   /** Lists the hosts that tasks of `queue` (`namespace/queue`) wait for. */
   listHostDelays(machine: Machine, queue: string, wallMs: number): HostDelay[] {
     const nowMs = this.monotonicMs()
-    const delays = machine.waitLists().flatMap((waitList): HostDelay[] => {
-      const list = this.parseOwnWaitList(waitList)
-      if (list?.queue !== queue) return []
-      const host = list.breaker
-      const wait = this.breakers.explainWait(host, nowMs, list.route)
-      if (wait === undefined) return []
-      const { reason, untilMs, sinceMs } = wait
-      const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
-      const openedMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
-      return [{ host, reason, nextTryMs, waiting: machine.heldCount(waitList), sinceMs: openedMs }]
-    })
+    const delays = [...machine.paging.countWaiting()].flatMap(
+      ([waitList, waiting]): HostDelay[] => {
+        const list = this.parseOwnWaitList(waitList)
+        if (list?.queue !== queue) return []
+        const host = list.breaker
+        const wait = this.breakers.explainWait(host, nowMs, list.route)
+        if (wait === undefined) return []
+        const { reason, untilMs, sinceMs } = wait
+        const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
+        const openedMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
+        return [{ host, reason, nextTryMs, waiting, sinceMs: openedMs }]
+      },
+    )
     return mergeHostDelays(delays)
   }
 
   /** Returns statistics for a namespace's hosts that had recent attempts or have waiting tasks. */
   listReceivers(machine: Machine, namespace: string, wallMs: number): ReceiverStats[] {
     const nowMs = this.monotonicMs()
-    const waitedFor = machine.waitLists().flatMap((waitList) => {
+    const waitedFor = [...machine.paging.countWaiting()].flatMap(([waitList, waitingCount]) => {
       const list = this.parseOwnWaitList(waitList)
       if (list === undefined || namespaceOf(list.queue) !== namespace) return []
-      return [
-        { ...emptyReceiverStats(idOf(list.breaker)), waitingCount: machine.heldCount(waitList) },
-      ]
+      return [{ ...emptyReceiverStats(idOf(list.breaker)), waitingCount }]
     })
     const open = new Map(this.breakers.openHosts(nowMs).map(({ host, wait }) => [host, wait]))
     const toWallMs = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))

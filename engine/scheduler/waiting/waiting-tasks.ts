@@ -52,6 +52,11 @@ export class TaskLine implements Line {
   offeredMax: number = Number.POSITIVE_INFINITY
   /** The fairness weight that the newest task asked for. */
   ownWeight = 1
+  /**
+   * When the line came back from the disk for another turn, or 0. It waits from then on. By their
+   * due times alone, the lines of an old backlog would always pass those of newer customers.
+   */
+  returnedMs = 0
   dueMs = 0
   countInRoom = 0
   servedMs = 0
@@ -153,6 +158,7 @@ export class WaitingTasks {
     if (line.memberCount === 0) this.#lines.set(name, line)
     line.memberCount += 1
     line.ownWeight = weight
+    line.returnedMs = this.#options.machine().paging.turnMsOf(key)
     const waiting = { key, number, dueMs, bytes: contentBytes(task), line, heapIndex: -1 }
     this.#options.machine().holdReady(key, waitList)
     this.#tasks.set(key, waiting)
@@ -203,7 +209,7 @@ export class WaitingTasks {
   update(line: TaskLine): void {
     const { queue, handler, tasks, countInRoom } = line
     const count = Math.min(tasks.size, line.offeredMax)
-    line.dueMs = tasks.first()?.dueMs ?? line.dueMs
+    line.dueMs = Math.max(tasks.first()?.dueMs ?? line.dueMs, line.returnedMs)
     if (handler !== undefined && count + countInRoom > 0) {
       const rooms = this.#rooms.get(queue) ?? new Map<string, WaitingRoom<TaskLine>>()
       const room = rooms.get(handler) ?? new WaitingRoom<TaskLine>()

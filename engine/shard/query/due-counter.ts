@@ -59,6 +59,7 @@ export class DueCounter {
     const unflushed = machine.listDirtyTasks()
     const queues = Map.groupBy(machine.counts(), ({ namespace }) => namespace)
     dueCounts.untilMs = span.untilMs
+    dueCounts.isScanning = true
     for (const { record: task } of unflushed) {
       if (task !== undefined && task.nextAttemptAtMs >= span.fromMs) dueCounts.track(task, 1)
     }
@@ -78,8 +79,11 @@ export class DueCounter {
         await countByQueue(context, timers, queues.get(namespace) ?? [])
       }
     }
+    // A scan of a backlog that is still being sorted is long, and must not hold up that work.
+    const priority = machine.paging.unreadTasks.length > 0 ? 'scan' : 'urgent'
+    const range = { ...keys.dueRange(group, span), bytesPerRead, priority } as const
     try {
-      for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead })) {
+      for await (const rows of view.scan(range)) {
         for (const row of rows) visitDueEntries(row, collect)
         if (batch.length >= batchSize) await countBatch()
       }
@@ -88,6 +92,7 @@ export class DueCounter {
       dueCounts.clear()
       throw error
     } finally {
+      dueCounts.isScanning = false
       await view.close()
     }
   }

@@ -1,0 +1,62 @@
+// The interfaces between the state machine and the code that keeps its backlog on disk
+// (engine/shard/backlog/, whose backlog.ts explains the terms).
+
+import type { DueCounts } from '../records/due-counts.ts'
+import type { TaskRecord } from '../records/records.ts'
+import type { DueRow } from '../records/rows.ts'
+import type { DuePosition, UnreadSpan } from '../timers/positions.ts'
+import type { UnreadRemovals } from '../timers/unread-removals.ts'
+
+/** Some tasks that wait on disk, for the same reason as the task `proxy`, which is in memory. */
+export interface HiddenTasks {
+  readonly proxy: string
+  readonly count: number
+}
+
+/** What the machine needs to know about the tasks that a leader has left on disk. */
+export interface BacklogGate {
+  /** The time that the clock must reach for one of them to expire, or Infinity. */
+  readonly nextDeadlineMs: number
+  /** Returns true if the task would overtake some of them. The gate then admits it later. */
+  holdsBack(task: TaskRecord): boolean
+  /** Called when a task is no longer queued. */
+  noteLeft(key: string): void
+  /** Returns when the task's line came back from the disk for another turn, or 0. */
+  turnMsOf(key: string): number
+  listHidden(): HiddenTasks[]
+  /** Returns the key of a task in memory that waits for the same reason. It may be its own. */
+  findProxy(task: TaskRecord): string
+}
+
+interface WheelView {
+  readonly size: number
+  nextDueMs(): number | undefined
+}
+
+export interface Paging extends Pick<BacklogGate, 'turnMsOf' | 'listHidden' | 'findProxy'> {
+  readonly unreadTasks: UnreadSpan[]
+  readonly unreadRemovals: UnreadRemovals
+  readonly fireWheel: WheelView
+  readonly removalWheel: WheelView
+  /** Estimates the heap that the tasks in the wheel will take once they are due. */
+  estimateWheelBytes(): number
+  /** Estimates the heap that the queued tasks take, or would take if this replica led. */
+  estimateQueuedBytes(): number
+  /** Adds a timer of an unread span. No flush may have ended since it was read. */
+  addUnread(row: DueRow): void
+  /** Counts the tasks of each wait list, with those that wait behind them on disk. */
+  countWaiting(): Map<string, number>
+  /** Takes the frontier, and the counts of the tasks before it, as of the latest flush. */
+  setFrontier(frontier: DuePosition, counts: DueCounts): void
+  setGate(gate: BacklogGate | undefined): void
+  /** Whether a record in memory shows that this timer is no longer its own. */
+  isStale(row: DueRow): boolean
+  /** Whether the task is ready, taken, or held by anything but the gate. */
+  isQueued(key: string): boolean
+  /** Returns the weight that an operator gave to a key of `namespace/queue`, or 0. */
+  weightOf(queue: string, key: string): number
+  /** Queues a due task, unless it is queued already. */
+  admit(task: TaskRecord): void
+  /** Dequeues a task, unless the leader has just taken it. */
+  evict(key: string): void
+}

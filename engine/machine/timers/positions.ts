@@ -1,0 +1,28 @@
+// Positions in the due index, which orders timers by due time and then by their record's number.
+
+export interface DuePosition {
+  readonly dueMs: number
+  readonly number: number
+}
+
+/** A part of the due index whose timers of one kind did not fit into memory. */
+export interface UnreadSpan {
+  from: DuePosition
+  untilMs: number
+}
+
+export const firstPosition: DuePosition = { dueMs: 0, number: 0 }
+
+export function comparePositions(a: DuePosition, b: DuePosition): number {
+  return a.dueMs - b.dueMs || a.number - b.number
+}
+
+export function positionAfter({ dueMs, number }: DuePosition): DuePosition {
+  return { dueMs, number: number + 1 }
+}
+
+/** Removes everything before `until` from a sorted list of spans. */
+export function trimSpans(spans: UnreadSpan[], until: DuePosition): void {
+  while (spans[0] !== undefined && spans[0].untilMs <= until.dueMs) spans.shift()
+  if (spans[0] !== undefined && comparePositions(spans[0].from, until) < 0) spans[0].from = until
+}

@@ -1,0 +1,383 @@
+// Feeds a leader's ready lanes from the backlog index. It refills the front of each open line when
+// half of it has gone, and fetches the tasks that have missed their deadlines so that they end.
+// An instance serves one leadership.
+//   BACKLOG-5. A task does not overtake those of its line that are on disk. It is "parked" on a wait
+//       list until they have been read, or until it is sorted into the index behind them.
+
+import {
+  type BacklogGate,
+  backlogWaitList,
+  buildDueExtra,
+  comparePositions,
+  type DuePosition,
+  type HiddenTasks,
+  isTooLateToStart,
+  type Machine,
+  mayWaitOnDisk,
+  siblingKey,
+  type TaskRecord,
+  timerOfTask,
+} from '#machine'
+import { type ListedTask, tables } from './backlog-index.ts'
+import { Front, type FrontReader } from './front.ts'
+import type { IndexEntry, IndexUpdate } from './index-update.ts'
+import { computePlace, type Place } from './placement.ts'
+import { Scout, waitsForRoute } from './scout.ts'
+import { type OpenLine, Section } from './section.ts'
+
+/** One step reads about this many tasks, from at most `linesPerStepMax` lines. */
+const tasksPerStepMax = 256
+const linesPerStepMax = 32
+/** A section with at most this many tasks takes too little memory to reduce the others' shares. */
+const smallSectionMax = 4
+
+/** Says whether a task waits for its own key or route, for its host, or for neither. */
+export type ClassifyWait = (key: string) => 'LINE' | 'HOST' | undefined
+
+export interface FeederOptions extends FrontReader {
+  readonly machine: Machine
+  readonly frontTasksMax: number
+  readonly frontLengthMax: number
+  /** Called when `step` has something to do. */
+  readonly wake: () => void
+}
+
+interface ParkedTask extends DuePosition {
+  readonly place: Place
+}
+
+export class Feeder implements BacklogGate {
+  readonly #options: FeederOptions
+  readonly #sections = new Map<number, Section>()
+  /** The line of each task that is in a front. */
+  readonly #lineOf = new Map<string, OpenLine>()
+  /** The lines that may need to be refilled or closed. */
+  readonly #pending = new Set<OpenLine>()
+  readonly #parked = new Map<string, ParkedTask>()
+  readonly #expired = new Front([tables.deadlines])
+  readonly #scouts = new Map<OpenLine, Scout>()
+  /** The scout of each task that one has queued. */
+  readonly #scoutOf = new Map<string, Scout>()
+  #mayUnpark = false
+  #isStopped = false
+
+  constructor(options: FeederOptions) {
+    this.#options = options
+    this.#followSections()
+  }
+
+  get frontCount(): number {
+    return this.#lineOf.size + this.#scoutOf.size
+  }
+
+  get hasParked(): boolean {
+    return this.#parked.size > 0
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#expired.unreadFrom?.dueMs ?? Infinity
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    for (const { lines } of this.#sections.values()) lines.forEach((line) => this.#close(line))
+    this.#options.machine.releaseHeld(backlogWaitList, Infinity)
+  }
+
+  // ---- called by the machine
+
+  holdsBack(task: TaskRecord): boolean {
+    const { key, number, nextAttemptAtMs: dueMs, definition } = task
+    if (this.#sections.size === 0 || definition.extra?.orderingKey !== undefined) return false
+    if (this.#lineOf.has(key) || this.#scoutOf.has(key) || this.#expired.keys.has(key)) return false
+    const parked = { dueMs, number, place: computePlace(key, definition) }
+    this.#parked.delete(key)
+    if (this.#mustWait(parked)) this.#parked.set(key, parked)
+    return this.#parked.has(key)
+  }
+
+  noteLeft(key: string): void {
+    this.#parked.delete(key)
+    this.#expired.keys.delete(key)
+    const line = this.#removeFromFront(key)
+    if (line !== undefined) line.goneCount += 1
+  }
+
+  turnMsOf(key: string): number {
+    return this.#lineOf.get(key)?.turnMs ?? 0
+  }
+
+  findProxy({ key, definition }: TaskRecord): string {
+    if (this.#options.machine.paging.isQueued(key)) return key
+    return this.#findProxyAt(computePlace(key, definition)) ?? key
+  }
+
+  listHidden(): HiddenTasks[] {
+    const counts = new Map<string, number>()
+    const add = (place: Omit<Place, 'target'>, count: number): void => {
+      const proxy = count > 0 ? this.#findProxyAt(place) : undefined
+      if (proxy !== undefined) counts.set(proxy, (counts.get(proxy) ?? 0) + count)
+    }
+    for (const [section, { lines, row }] of this.#sections) {
+      let closedCount = row.count
+      for (const [line, { count, goneCount, front }] of lines) {
+        closedCount -= count
+        if (front.unreadFrom) add({ section, line }, count - goneCount - front.keys.size)
+      }
+      add({ section, line: 0 }, closedCount)
+    }
+    for (const { place } of this.#parked.values()) add(place, 1)
+    return Array.from(counts, ([proxy, count]) => ({ proxy, count }))
+  }
+
+  // ---- called by the replica
+
+  /** Must be called in the turn in which the update is committed. */
+  noteFlushed(update: IndexUpdate): void {
+    this.#followSections()
+    for (const [id, row] of update.lines) {
+      const section = this.#sections.get(row.section)
+      const line = section?.lines.get(id)
+      section?.noteChanged(id, row)
+      if (line === undefined) {
+        if (row.isNew && section?.acceptsNewLine) section.openNew(id, row)
+      } else if (row.count === 0) this.#forget(line)
+      else [line.count, line.goneCount] = [row.count, 0]
+    }
+    for (const entry of update.listAdded()) this.#keepOrEvict(entry)
+    this.#mayUnpark = true
+  }
+
+  /** Rotates the blocked lines of crowded sections (BACKLOG-4). Call it about once a second. */
+  check(classifyWait: ClassifyWait): void {
+    for (const section of this.#sections.values()) {
+      const closing = section.checkBlocked(
+        ({
+          front: {
+            keys: [first],
+          },
+        }) => {
+          const wait = first === undefined ? undefined : classifyWait(first)
+          return wait === 'LINE' || (wait === 'HOST' && section.row.target === 0)
+        },
+      )
+      for (const line of closing) this.#close(line)
+      for (const line of section.lines.values()) {
+        this.#review(line)
+        this.#checkRoutes(line)
+      }
+    }
+  }
+
+  /** Does a bounded amount of reading. Returns false if there was nothing to do. */
+  async step(): Promise<boolean> {
+    const { clockMs } = this.#options.machine
+    const reads = this.#startRefills()
+    for (const section of this.#sections.values()) {
+      if (!section.wantsLines || reads.length >= 2 * linesPerStepMax) continue
+      const opening = section.openNext(clockMs)
+      reads.push(opening.then((lines) => lines.forEach((line) => this.#review(line))))
+    }
+    if (this.nextDeadlineMs <= clockMs && this.#expired.keys.size < tasksPerStepMax) {
+      const wanted = { count: tasksPerStepMax, untilMs: clockMs + 1 }
+      reads.push(this.#expired.read(this.#options, wanted, (task) => this.#admitExpired(task)))
+    }
+    for (const [line, scout] of this.#scouts) {
+      const read = scout.step(this.#options, (task) => this.#admitScouted(line, scout, task))
+      if (read !== undefined) reads.push(read)
+    }
+    await Promise.all(reads)
+    return (this.#mayUnpark && (await this.#unpark())) || reads.length > 0
+  }
+
+  // ---- fronts
+
+  #followSections(): void {
+    const { index, frontTasksMax, frontLengthMax } = this.#options
+    for (const [id, { lines }] of this.#sections) {
+      if (index.sections.has(id)) continue
+      lines.forEach((line) => this.#forget(line))
+      this.#sections.delete(id)
+    }
+    const large = [...index.sections.values()].filter(({ count }) => count > smallSectionMax)
+    for (const id of index.sections.keys()) {
+      const section = this.#sections.get(id) ?? new Section(id, index, frontLengthMax)
+      section.share = frontTasksMax / Math.max(1, large.length)
+      this.#sections.set(id, section)
+    }
+  }
+
+  /** A task that has entered the index stays queued only if it belongs to its line's front. */
+  #keepOrEvict({ timer, place, expiryMs }: IndexEntry): void {
+    const { paging } = this.#options.machine
+    const { key, number } = timer
+    const line = this.#sections.get(place.section)?.lines.get(place.line)
+    if (expiryMs !== undefined) this.#expired.noteLeftOnDisk({ dueMs: expiryMs, number })
+    // If the task has changed again since, it may be queued under a timer that the index lacks.
+    if (!paging.isStale(timer)) {
+      if (line?.front.keys.has(key) === true) return
+      const fits = line && !line.front.isUnread(timer) && line.section.measureRoom(line) > 0
+      if (fits && paging.isQueued(key)) return this.#addToFront(line, key)
+      paging.evict(key)
+    }
+    if (line === undefined) return
+    line.front.noteLeftOnDisk(timer)
+    this.#scouts.get(line)?.front.noteLeftOnDisk(timer)
+    this.#review(line)
+  }
+
+  /** Schedules a line for the next step, if its turn has ended or half of its front has gone. */
+  #review(line: OpenLine): void {
+    const { section, front } = line
+    const isLow = front.unreadFrom && section.measureRoom(line) >= Math.max(1, front.keys.size)
+    if (!isLow && !section.hasEndedTurn(line)) return
+    this.#pending.add(line)
+    this.#options.wake()
+  }
+
+  #startRefills(): Promise<void>[] {
+    const reads: Promise<void>[] = []
+    let taskCount = 0
+    for (const line of this.#pending) {
+      if (taskCount >= tasksPerStepMax || reads.length >= linesPerStepMax) break
+      this.#pending.delete(line)
+      if (!this.#isOpen(line)) continue
+      const count = Math.min(line.section.measureRoom(line), tasksPerStepMax)
+      if (line.section.hasEndedTurn(line)) this.#close(line)
+      else if (count > 0) {
+        taskCount += count
+        reads.push(this.#refill(line, count))
+      }
+    }
+    return reads
+  }
+
+  async #refill(line: OpenLine, count: number): Promise<void> {
+    await line.front.read(this.#options, { count }, (task) => this.#admit(line, task))
+    this.#mayUnpark ||= !line.section.isCrowded && line.front.unreadFrom === undefined
+    this.#review(line)
+  }
+
+  #admit(line: OpenLine, listed: ListedTask): boolean {
+    const { machine } = this.#options
+    const task = this.#readIfWanted(line, listed)
+    if (task === undefined) return false
+    const { fairnessKey = '', weight = 1 } = buildDueExtra(task) ?? {}
+    const queue = siblingKey(task.key, task.definition.queue)
+    line.weight = machine.paging.weightOf(queue, fairnessKey) || weight
+    this.#addToFront(line, task.key)
+    machine.paging.admit(task)
+    return true
+  }
+
+  #readIfWanted(line: OpenLine, listed: ListedTask): TaskRecord | undefined {
+    if (!this.#isOpen(line) || line.front.keys.has(listed.key)) return undefined
+    // The index does not know of the changes since the last flush.
+    const task = this.#options.machine.readTask(listed.key)
+    const timer = task && timerOfTask(task)
+    return timer && mayWaitOnDisk(timer) && comparePositions(timer, listed) === 0 ? task : undefined
+  }
+
+  #checkRoutes(line: OpenLine): void {
+    const { machine } = this.#options
+    const { front, section } = line
+    const keys = section.isCrowded || front.unreadFrom === undefined ? [] : [...front.keys]
+    if (!keys.some((key) => waitsForRoute(machine, key))) this.#scouts.delete(line)
+    else if (!this.#scouts.has(line)) this.#scouts.set(line, new Scout(front))
+  }
+
+  #admitScouted(line: OpenLine, scout: Scout, listed: ListedTask): boolean {
+    const task = this.#readIfWanted(line, listed)
+    if (task === undefined || this.#lineOf.has(task.key)) return false
+    this.#parked.delete(task.key)
+    this.#removeFromFront(task.key)
+    this.#scoutOf.set(task.key, scout)
+    scout.front.keys.add(task.key)
+    this.#options.machine.paging.admit(task)
+    return true
+  }
+
+  #admitExpired({ key }: ListedTask): boolean {
+    const { machine } = this.#options
+    const task = this.#isStopped ? undefined : machine.readTask(key)
+    if (task === undefined || !isTooLateToStart(task, machine.clockMs, machine.level)) return false
+    this.#parked.delete(key)
+    this.#expired.keys.add(key)
+    machine.paging.admit(task)
+    return true
+  }
+
+  #addToFront(line: OpenLine, key: string): void {
+    this.#parked.delete(key)
+    this.#removeFromFront(key)
+    this.#lineOf.set(key, line)
+    line.front.keys.add(key)
+    line.section.noteAdmitted(line)
+  }
+
+  #removeFromFront(key: string): OpenLine | undefined {
+    this.#scoutOf.get(key)?.front.keys.delete(key)
+    if (this.#scoutOf.delete(key)) this.#options.wake()
+    const line = this.#lineOf.get(key)
+    if (line === undefined) return undefined
+    this.#lineOf.delete(key)
+    line.front.keys.delete(key)
+    this.#review(line)
+    return line
+  }
+
+  #isOpen(line: OpenLine): boolean {
+    return !this.#isStopped && line.section.lines.get(line.id) === line
+  }
+
+  /** Leaves the line's tasks to the disk. It is read from its beginning when it is opened again. */
+  #close(line: OpenLine): void {
+    this.#forget(line)
+    for (const key of line.front.keys) this.#options.machine.paging.evict(key)
+  }
+
+  #forget(line: OpenLine): void {
+    line.section.remove(line)
+    this.#scouts.delete(line)
+    for (const key of line.front.keys) this.#lineOf.delete(key)
+  }
+
+  #findProxyAt(place: Omit<Place, 'target'>): string | undefined {
+    const lines = this.#sections.get(place.section)?.lines
+    const own = lines?.get(place.line)
+    for (const { front } of own === undefined ? (lines?.values() ?? []) : [own]) {
+      const [first] = front.keys
+      if (first !== undefined) return first
+    }
+    return undefined
+  }
+
+  // ---- parked tasks
+
+  #mustWait(task: ParkedTask): boolean {
+    const section = this.#sections.get(task.place.section)
+    if (section === undefined) return false
+    const line = section.lines.get(task.place.line)
+    if (line === undefined) return section.hasClosedLines
+    // More tasks of the line may lie in a part of the due index that has not been sorted yet.
+    const [unread] = this.#options.machine.paging.unreadTasks
+    if (unread !== undefined && comparePositions(task, unread.from) >= 0) return true
+    return section.isCrowded || (this.#scouts.get(line) ?? line).front.isUnread(task)
+  }
+
+  /** Queues some of the parked tasks that need not wait any longer, and returns whether it did. */
+  async #unpark(): Promise<boolean> {
+    const { machine, loadTasks } = this.#options
+    const keys: string[] = []
+    for (const [key, task] of this.#parked) {
+      if (keys.length < tasksPerStepMax && !this.#mustWait(task)) keys.push(key)
+    }
+    this.#mayUnpark = keys.length > 0
+    await loadTasks(keys)
+    for (const key of this.#isStopped ? [] : keys) {
+      const task = this.#parked.delete(key) ? machine.readTask(key) : undefined
+      if (task !== undefined) machine.paging.admit(task)
+    }
+    return keys.length > 0
+  }
+}

@@ -1,0 +1,37 @@
+// Looks past the front of a line that is stuck on a failing route. A line can span several routes,
+// such as the partitions of a Kafka topic or the URLs of one customer. The scout queues each later
+// task once, and evicts it again if its route is blocked too. The front still reads every task in
+// its own time, so a scout can be dropped at any moment.
+
+import { type Machine, parseWaitList } from '#machine'
+import type { ListedTask } from './backlog-index.ts'
+import type { Front, FrontReader } from './front.ts'
+
+const scoutedMax = 256
+
+export function waitsForRoute(machine: Machine, key: string): boolean {
+  const waitList = machine.heldAt(key)
+  return waitList !== undefined && 'route' in parseWaitList(waitList)
+}
+
+export class Scout {
+  readonly front: Front
+  readonly #length: number
+
+  constructor(stuck: Front) {
+    this.front = stuck.fork()
+    this.#length = Math.min(stuck.keys.size, scoutedMax)
+  }
+
+  /** Evicts the blocked tasks, and starts a read if there is room. */
+  step(
+    reader: FrontReader & { readonly machine: Machine },
+    admit: (task: ListedTask) => boolean,
+  ): Promise<void> | undefined {
+    const { machine } = reader
+    const { keys, unreadFrom } = this.front
+    for (const key of keys) if (waitsForRoute(machine, key)) machine.paging.evict(key)
+    if (unreadFrom === undefined || 2 * keys.size > this.#length) return undefined
+    return this.front.read(reader, { count: this.#length - keys.size }, admit)
+  }
+}

@@ -1,0 +1,172 @@
+// Decides which lines of one section are "open" on a leader, which means that their fronts are in
+// memory, and how long those fronts are. Normally all lines are open, so the scheduler sees the
+// first task of each and chooses as if everything were in memory.
+//
+// A section with too many lines for that is "crowded". Its lines are then opened in rounds, in
+// order of arrival, and each is closed again once it has had as many starts as its weight.
+//   BACKLOG-4. Every line is opened in each round. Lines that are blocked for a reason of their own,
+//       such as a paused key, are closed unserved, so they cannot keep the others out.
+
+import { type BacklogIndex, type LineRow, type SectionRow, tables } from './backlog-index.ts'
+import { Front } from './front.ts'
+
+/** A line gets at least this many places of its section's share, which limits the open lines. */
+const frontMin = 4
+/** The rotation of blocked lines may go on for days, so each check closes only this many. */
+const closedPerCheckMax = 64
+const noRow: SectionRow = { count: 0, lineCount: 0, target: 0 }
+
+export interface OpenLine {
+  readonly id: number
+  readonly section: Section
+  readonly front: Front
+  /** When the line was opened, if it had had a turn before. Otherwise this is 0. */
+  readonly turnMs: number
+  /** The number of its tasks in the index. */
+  count: number
+  /** The number of those that have left the front, but whose change is not flushed yet. */
+  goneCount: number
+  admittedCount: number
+  weight: number
+  wasBlocked: boolean
+}
+
+export class Section {
+  readonly lines: Map<number, OpenLine> = new Map()
+  /** The number of tasks that the section may have in memory. */
+  share = 0
+  /** The open lines that did not wait for their round. They take no place from those that do. */
+  readonly #outOfTurn = new Set<number>()
+  readonly #id: number
+  readonly #frontMax: number
+  readonly #index: BacklogIndex
+  /** If most open lines are blocked, the others compete with nobody and need not take turns. */
+  #isMostlyBlocked = false
+  /** A round covers the lines that existed when it began. Those before `newRank` have had one. */
+  #round = { nextRank: 0, newRank: 0, untilRank: 0 }
+  /** After a round that found nothing to start, the next waits for a flush or a check. */
+  #mayBeginRound = true
+  /** The lines that flushes have changed since `openNext` began to read. */
+  #changed: Map<number, LineRow> | undefined
+
+  constructor(id: number, index: BacklogIndex, frontMax: number) {
+    this.#frontMax = frontMax
+    this.#id = id
+    this.#index = index
+  }
+
+  get row(): SectionRow {
+    return this.#index.sections.get(this.#id) ?? noRow
+  }
+
+  get isCrowded(): boolean {
+    return this.row.lineCount > this.#linesMax
+  }
+
+  get hasClosedLines(): boolean {
+    return this.lines.size < this.row.lineCount
+  }
+
+  /** Whether a line that has just come into being may be opened without waiting for its round. */
+  get acceptsNewLine(): boolean {
+    return !this.#takesTurns && this.#outOfTurn.size < this.#linesMax
+  }
+
+  get wantsLines(): boolean {
+    const { nextRank, untilRank } = this.#round
+    if (!this.hasClosedLines || (nextRank >= untilRank && !this.#mayBeginRound)) return false
+    // A crowded section waits until a read is worthwhile.
+    const roomMin = this.isCrowded ? Math.min(closedPerCheckMax, this.#linesMax) / 4 : 1
+    return this.#freeCount >= roomMin
+  }
+
+  /** Returns how many more tasks the line's front may take now. */
+  measureRoom({ front, weight, admittedCount }: OpenLine): number {
+    const length = Math.floor(this.share / Math.max(1, this.row.lineCount))
+    const room = Math.min(Math.max(length, frontMin), this.#frontMax) - front.keys.size
+    return this.#takesTurns ? Math.min(room, weight - admittedCount) : room
+  }
+
+  /** Whether the line should make way for another. */
+  hasEndedTurn(line: OpenLine): boolean {
+    if (!this.isCrowded || line.front.keys.size > 0) return false
+    return line.front.unreadFrom === undefined || this.measureRoom(line) <= 0
+  }
+
+  noteAdmitted(line: OpenLine): void {
+    line.admittedCount += 1
+    this.#mayBeginRound = true
+  }
+
+  noteChanged(id: number, row: LineRow): void {
+    this.#changed?.set(id, row)
+    this.#mayBeginRound = true
+  }
+
+  /** Opens a line that has just come into being, and so has nothing to read. */
+  openNew(id: number, row: LineRow): void {
+    if (this.isCrowded) this.#outOfTurn.add(id)
+    this.#open(id, row, 0).front.unreadFrom = undefined
+  }
+
+  remove({ id }: OpenLine): void {
+    this.lines.delete(id)
+    this.#outOfTurn.delete(id)
+  }
+
+  #open(id: number, { rank, count }: LineRow, turnMs: number): OpenLine {
+    const front = new Front([tables.tasks, this.#id, rank])
+    const progress = { goneCount: 0, admittedCount: 0, weight: 1, wasBlocked: false }
+    const line = { id, section: this, front, turnMs, count, ...progress }
+    this.lines.set(id, line)
+    return line
+  }
+
+  /** Opens the next few lines of the round, and returns them. Calls must not overlap. */
+  async openNext(clockMs: number): Promise<OpenLine[]> {
+    if (this.#round.nextRank >= this.#round.untilRank) {
+      const untilRank = this.#index.stamp.nextRank
+      this.#round = { nextRank: 0, newRank: this.#round.untilRank, untilRank }
+      this.#mayBeginRound = false
+    }
+    const round = this.#round
+    const changed = (this.#changed = new Map())
+    const ranks = await this.#index.findLines(this.#id, round.nextRank)
+    const rows = await this.#index.readLines([...ranks.keys()])
+    this.#changed = undefined
+    if (ranks.size === 0) round.nextRank = round.untilRank
+    const opened: OpenLine[] = []
+    for (const [id, rank] of ranks) {
+      if (this.#freeCount <= 0) break
+      round.nextRank = rank + 1
+      if (rank >= round.untilRank) break
+      const row = changed.get(id) ?? rows.get(id)
+      if (row === undefined || row.count === 0 || this.lines.has(id)) continue
+      opened.push(this.#open(id, row, rank < round.newRank ? clockMs : 0))
+    }
+    return opened
+  }
+
+  /** Returns the lines to close, because they were blocked at this check and at the last. */
+  checkBlocked(isBlocked: (line: OpenLine) => boolean): OpenLine[] {
+    this.#mayBeginRound = true
+    const lines = this.isCrowded ? [...this.lines.values()] : []
+    const blocked = new Set(lines.filter(isBlocked))
+    const closing = [...blocked].filter(({ wasBlocked }) => wasBlocked)
+    for (const line of lines) line.wasBlocked = blocked.has(line)
+    this.#isMostlyBlocked = 2 * blocked.size > lines.length
+    return closing.slice(0, closedPerCheckMax)
+  }
+
+  get #linesMax(): number {
+    return Math.max(2, Math.floor(this.share / frontMin))
+  }
+
+  get #freeCount(): number {
+    return this.#linesMax - this.lines.size + this.#outOfTurn.size
+  }
+
+  get #takesTurns(): boolean {
+    return this.isCrowded && !this.#isMostlyBlocked
+  }
+}

@@ -1,0 +1,110 @@
+// Tests simulated clusters whose backlogs wait on disk. A failure means that such a backlog blocks
+// other tasks, is counted or explained wrongly, misses its deadlines, or is lost in a failover.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { connectionRefused, playScene, type Scene, webhookTo } from '../sim/scene.ts'
+import { duration } from '../sim/workload/wire.ts'
+
+const backlog = { bytesMax: 10_000, frontTasksMax: 40, frontLengthMax: 8 }
+
+/** Returns the largest number of due tasks that any replica has in memory. */
+function countInMemory({ cluster }: Scene): number {
+  const shards = cluster.machines.flatMap(({ process }) => [
+    ...(process?.node?.shards.locals.values() ?? []),
+  ])
+  const counts = shards.map(({ replica: { machine } }) =>
+    machine.waitLists().reduce((sum, list) => sum + machine.heldCount(list), machine.readyCount),
+  )
+  return Math.max(...counts)
+}
+
+test('a paused backlog is counted, explained and expired on disk, and survives failovers', async () => {
+  await playScene({ shards: 2, backlog }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
+    await scene.call('PauseQueue', { queueId: 'mail' })
+    await scene.createTasks('mail', 300, { queue: 'mail' })
+    await scene.createTasks('brief', 5, { queue: 'mail', startDeadline: duration(8_000) })
+    await scene.pass(6)
+    assert.equal(countInMemory(scene), backlog.frontLengthMax)
+    assert.equal(await scene.sumMetric(/reason="QUEUE_PAUSED"/i), 305)
+    const { task } = await scene.call('GetTask', { taskId: 'mail-299' })
+    assert.deepEqual(task?.blockedBy, ['BLOCK_REASON_QUEUE_PAUSED'])
+    await scene.pass(3)
+    assert.equal(
+      (await scene.call('GetTask', { taskId: 'brief-4' })).task?.state,
+      'TASK_STATE_EXPIRED',
+    )
+
+    await scene.call('CancelTask', { taskId: 'mail-200' })
+    await scene.killEachNode()
+    assert.equal((await scene.call('GetQueueStats', { queueId: 'mail' })).stats?.readyCount, '299')
+    await scene.call('ResumeQueue', { queueId: 'mail' })
+    assert.equal((await scene.awaitArrivals('mail', 299)).length, 299)
+  })
+})
+
+test('the backlog of a dead receiver does not delay another', async () => {
+  const answer = (url: string) => (url.includes('dead') ? connectionRefused : {})
+  await playScene({ nodes: 1, shards: 1, backlog, answer }, async (scene) => {
+    await scene.createTasks('dead', 400, (at) => ({
+      ...webhookTo('dead'),
+      concurrencyKey: `c${at}`,
+    }))
+    await scene.pass(10)
+    assert.ok(countInMemory(scene) <= backlog.frontTasksMax)
+    await scene.createTasks('fresh', 1)
+    await scene.pass(0.2)
+    assert.equal(scene.requests('fresh').length, 1)
+  })
+})
+
+test("a customer's failing URL does not block its other URL", async () => {
+  const answer = (url: string) => (url.endsWith('/1') ? { manner: 'hangs' as const } : {})
+  await playScene(
+    { nodes: 1, shards: 1, backlog, answer, webhook: { connectionsPerOrigin: 4 } },
+    async (scene) => {
+      await scene.createTasks('hook', 300, (at) => ({
+        ...webhookTo('app', `hooks/${at % 2}`),
+        fairness: { key: 'customer' },
+        attemptTimeout: duration(5_000),
+      }))
+      await scene.pass(40)
+      assert.equal(scene.requests().filter(({ url }) => url.endsWith('/0')).length, 150)
+    },
+  )
+})
+
+test('more limited keys than fit into memory do not keep out the keys behind them', async () => {
+  await playScene({ nodes: 1, shards: 1, backlog }, async (scene) => {
+    const defaultKeyLimit = { maxDispatchesPerSecond: 0.001, maxBurstSize: 1 }
+    const queue = { queueId: 'mail', slowStart: duration(0), defaultKeyLimit }
+    await scene.call('CreateQueue', { queue })
+    const ofKey = (name: string) => (at: number) => ({
+      queue: 'mail',
+      concurrencyKey: `${name}${at}`,
+    })
+    await scene.createTasks('first', 30, ofKey('spent'))
+    await scene.awaitArrivals('first', 30)
+    await scene.call('PauseQueue', { queueId: 'mail' })
+    await scene.createTasks('second', 30, ofKey('spent'))
+    await scene.createTasks('other', 30, ofKey('other'))
+    await scene.pass(2)
+    await scene.call('ResumeQueue', { queueId: 'mail' })
+    await scene.awaitArrivals('other', 30)
+    assert.equal(scene.requests('second').length, 0)
+  })
+})
+
+test('a new customer gets its turn among more customers than fit into memory', async () => {
+  await playScene({ nodes: 1, shards: 2, backlog }, async (scene) => {
+    const rateLimit = { maxDispatchesPerSecond: 50, maxBurstSize: 1 }
+    await scene.call('CreateQueue', { queue: { queueId: 'mail', rateLimit } })
+    await scene.createTasks('old', 900, (at) => ({ queue: 'mail', concurrencyKey: `c${at % 30}` }))
+    await scene.pass(2)
+    await scene.createTasks('new', 1, { queue: 'mail', concurrencyKey: 'new' })
+    await scene.awaitArrivals('new', 1)
+    assert.ok(scene.requests('old').length < 350, `${scene.requests('old').length} went first`)
+  })
+})
