@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { SchedulerClient } from './index.ts'
 import { resolveClientSettings } from './calls/options.ts'
 
-const page = readFileSync(new URL('../docs/reference/sdk.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../docs/guides/node.md', import.meta.url), 'utf8')
 const endpoints = ['127.0.0.1:9']
 
 /** The cells of the table whose first column has this heading. */
@@ -28,9 +28,9 @@ test('every call on the page exists', () => {
       assert.equal(typeof Reflect.get(owner as object, name), 'function', `${name} of ${cell}`)
     }
   }
-  for (const [calls] of rowsOf('call')) assertHas(client, calls)
-  for (const [owner, calls] of rowsOf('client')) {
-    assertHas(Reflect.get(client, namesIn(owner)[0] ?? ''), calls)
+  for (const [calls] of rowsOf('call of the client')) assertHas(client, calls)
+  for (const [owners, calls] of rowsOf('client')) {
+    for (const owner of namesIn(owners)) assertHas(Reflect.get(client, owner), calls)
   }
 })
 

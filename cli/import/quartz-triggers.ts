@@ -31,7 +31,7 @@ function parseCsvRows(written: string): Json[] {
   if (separator === undefined || !/trigger_name/i.test(header)) {
     refuse(
       "it is neither Quartz's XML nor a table whose first line names the column TRIGGER_NAME",
-      'export the query in docs/guides/import-quartz.md as CSV or JSON',
+      'export the query in docs/guides/migrate.md#quartz as CSV or JSON',
     )
   }
   const rows = parseCsv(text, separator)

@@ -54,7 +54,7 @@ const trigger = z.object({
 type Trigger = z.infer<typeof trigger>
 
 export function importQuartz(text: string, options: ImportOptions): Imported {
-  const tool = 'the query in docs/guides/import-quartz.md, or complete the XML'
+  const tool = 'the query in docs/guides/migrate.md#quartz, or complete the XML'
   const entries = readTriggers(text).map((row, at) =>
     translateEntry(labelEntry(row, ['trigger_name'], at), (notes) =>
       translateTrigger(validateShape(trigger, row, tool), options, notes),

@@ -1,4 +1,4 @@
-// Extracts the code blocks of the Go guide, and combines the blocks that consist only of statements
+// Extracts the code blocks of the manual, and combines the blocks that consist only of statements
 // into one program.
 
 export interface Block {
@@ -13,8 +13,8 @@ export interface Block {
 const blockPattern = new RegExp(
   [
     '(?<skipped><!-- not run: .*-->\\n)?',
-    '```(?<language>\\w+)\\n(?<code>[^]*?)^```\\n+',
-    '(?:<!-- run: (?<trigger>.*) -->\\n)?',
+    '^```(?<language>\\w+)\\n(?<code>[^]*?)^```\\n+',
+    '(?:<!-- meanwhile: (?<trigger>.*) -->\\n)?',
     '(?:<!-- output -->\\n```text\\n(?<output>[^]*?)^```)?',
   ].join(''),
   'gm',
@@ -23,6 +23,7 @@ const blockPattern = new RegExp(
 export function parseBlocks(page: string, language: string): Block[] {
   return [...page.matchAll(blockPattern)].flatMap(({ groups = {} }) => {
     const { skipped, code = '', trigger = '', output = '' } = groups
+    if (skipped !== undefined && !skipped.includes('only compiled')) return []
     return groups['language'] === language ? [{ code, isRun: !skipped, trigger, output }] : []
   })
 }

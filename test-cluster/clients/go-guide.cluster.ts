@@ -1,6 +1,5 @@
-// Tests the Go guide. A failure means that a reader of docs/guides/go.md cannot install the Go
-// client or gets other output than the page shows; or the example programs lose work when a node
-// dies.
+// Tests the manual's Go examples. A failure means that a reader cannot install the Go client or
+// gets other output than a page shows; or the example programs lose work when a node dies.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -14,13 +13,14 @@ import type { SchedulerClient } from '#sdk'
 import { offlineNamespaces } from '../chaos/programs.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
-import { findMissingLine, root } from '../manual/page.ts'
+import { findMissingLine, manualPages, root } from '../manual/page.ts'
 import { type Go, goFor } from '../servers/go.ts'
 import { writeTestServer } from '../servers/test-server.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { parseBlocks, buildProgram } from './go-blocks.ts'
 
-const guide = readFileSync(join(root, 'docs/guides/go.md'), 'utf8')
+const pages = manualPages().map((page) => readFileSync(join(root, page), 'utf8'))
+const guide = pages.join('\n')
 const secret = `whsec_${Buffer.alloc(32, 1).toString('base64')}`
 const waitMs = 90_000
 
@@ -61,7 +61,8 @@ test('a Go project', async (t) => {
     const commit = 'git -c user.name=test -c user.email=test@localhost commit -qm client'
     await toolchain.run(`git init -qb main; git add .; ${commit}`, join(scratch, 'repository'))
     mkdirSync(project.folder)
-    writeFileSync(join(project.folder, 'install.sh'), parseBlocks(guide, 'sh')[0]?.code ?? 'false')
+    const install = parseBlocks(guide, 'sh').find(({ code }) => code.includes('go get '))
+    writeFileSync(join(project.folder, 'install.sh'), install?.code ?? 'false')
     await toolchain.run(`go mod init app; ${offline.join(' ')} bash -e install.sh`, project.folder)
     assert.match(await toolchain.run('go list -m all', project.folder), /clients\/go v0\.0\.0-/)
   })
@@ -93,9 +94,12 @@ function start(t: TestContext, { go, folder }: Project, program: string, ...args
 
 async function runGuide(t: TestContext, project: Project): Promise<void> {
   const { go, folder, cluster } = project
-  const [port] = await freePorts(1)
+  const [healthPort, receiverPort] = await freePorts(2)
   const admin = cluster.nodes[0]?.admin ?? ''
-  const page = guide.replaceAll('127.0.0.1:7402', admin).replaceAll(':8080', `:${port}`)
+  const page = guide
+    .replaceAll('127.0.0.1:7402', admin)
+    .replaceAll(':8080', `:${healthPort}`)
+    .replaceAll(':8081', `:${receiverPort}`)
   // Whole files make up the application `shop`. The other blocks may use what these declare.
   const blocks = parseBlocks(page, 'go')
   const files = blocks.filter(({ code }) => code.startsWith('package '))
@@ -110,6 +114,8 @@ async function runGuide(t: TestContext, project: Project): Promise<void> {
   await go.run('go build -o bin/ ./shop ./rest', folder)
   assert.match(await go.run('go test -vet=off -v ./shop', folder), /--- PASS/)
   const shop = start(t, project, 'shop')
+  // A Go producer does not create its queue.
+  await eventually('the queue', () => project.client.queues.get('billing').then(() => true, String))
   const schedctl = `schedctl() { '${process.execPath}' '${join(root, 'cli/main.ts')}' "$@"; }`
   for (const [at, { isRun, trigger, output }] of snippets.entries()) {
     if (!isRun) continue

@@ -12,8 +12,6 @@ import { runPages } from './run-page.ts'
 
 const inDocs = (folder: string, ...names: string[]): string[] =>
   names.map((name) => `docs/${folder}/${name}.md`)
-const imported =
-  'crontab cloud-scheduler eventbridge github-actions kubernetes quartz vercel bullmq'
 
 /**
  * The pages of each list run in this order on one cluster, because starting it costs more than
@@ -21,20 +19,15 @@ const imported =
  * expect an empty cluster. Every other page gets a cluster of its own.
  */
 const sharing = [
-  inDocs('guides', ...imported.split(' ').map((source) => `import-${source}`)),
-  inDocs('guides', 'resource-files', 'migrate', 'brokers', 'commands'),
-  inDocs('guides', 'job-workers', 'python-values', 'python-testing', 'testing'),
+  inDocs('guides', 'from-bullmq', 'migrate', 'testing'),
+  inDocs('guides', 'resource-files', 'brokers', 'commands'),
+  inDocs('guides', 'jobs', 'workers', 'deploys'),
   inDocs('guides', 'tasks', 'groups', 'schedules'),
-  inDocs('guides', 'from-celery', 'python-workers'),
-  [...inDocs('guides', 'webhooks'), ...inDocs('reference', 'sdk'), 'README.md'],
-  [...inDocs('operate', 'problems'), 'docs/quickstart.md'],
+  inDocs('guides', 'python', 'from-celery'),
+  [...inDocs('guides', 'webhooks', 'node'), 'README.md'],
   [...inDocs('guides', 'dashboard'), ...inDocs('operate', 'monitoring', 'runbooks', 'backup')],
   inDocs('operate', 'restore', 'scale'),
-  [
-    ...inDocs('reference', 'methods'),
-    ...inDocs('operate', 'security'),
-    ...inDocs('guides', 'first-job'),
-  ],
+  [...inDocs('reference', 'methods'), ...inDocs('operate', 'security'), 'docs/quickstart.md'],
   ['sdk/README.md', ...inDocs('reference', 'api')],
 ]
 

@@ -31,6 +31,14 @@ test('markers apply to the next block only', () => {
   ])
 })
 
+test('an example in several languages shares its output, unless prose divides it', () => {
+  const rest = `${block('python', 'b')}${block('go', 'c')}<!-- output -->\n${block('text', 'd')}`
+  const listCode = (between: string): string[] =>
+    parsePage(block('js', 'a') + between + rest).steps.map(({ code }) => code)
+  assert.deepEqual(listCode(''), ['a', 'd', 'b', 'd'])
+  assert.deepEqual(listCode('Text\n'), ['a', 'b', 'd'])
+})
+
 test('what would hide an example is a problem', () => {
   const pages = [
     block('', 'a'),

@@ -68,10 +68,15 @@ export function parsePage(text: string): Page {
   const problems: string[] = []
   const parts = splitIntoParts(text)
   let markers: Part[] = []
+  let stepsBeforeProse = 0
   for (const part of parts) {
     const problem = findProblem(part, markers)
     if (problem !== undefined) problems.push(`${part.line}: ${problem}`)
-    if (part.type === 'block') steps.push(...buildSteps(part, markers))
+    if (part.type === 'prose') stepsBeforeProse = steps.length
+    if (part.type === 'block') {
+      const adjacent = [...steps.splice(stepsBeforeProse), ...buildSteps(part, markers)]
+      steps.push(...shareOutput(adjacent))
+    }
     if (part.type !== 'marker') markers = []
     else if (part.name === 'needs') needs.push(...(part.text.split(', ') as Need[]))
     else if (part.name === 'run') steps.push(...buildSteps({ ...part, name: 'sh' }, []))
@@ -81,6 +86,13 @@ export function parsePage(text: string): Page {
   return isRun ? { steps, needs, problems } : { steps: [], needs: [], problems: [] }
 }
 
+/** If one output follows the same example in TypeScript and Python, both must print it. */
+function shareOutput(adjacent: readonly Step[]): readonly Step[] {
+  const [first, second, output] = adjacent.slice(-3)
+  const isShared = first?.type === 'ts' && second?.type === 'python' && output?.type === 'output'
+  return isShared ? adjacent.toSpliced(-2, 0, output) : adjacent
+}
+
 function findProblem({ type, name, text }: Part, markers: readonly Part[]): string | undefined {
   if (type === 'prose') {
     if (markers.length > 0)
@@ -88,7 +100,8 @@ function findProblem({ type, name, text }: Part, markers: readonly Part[]): stri
     return name === 'indented' ? 'use a fenced block with a language' : undefined
   }
   if (type === 'block') {
-    const known = [...Object.keys(programs), 'yaml', ...shownOnly]
+    // Go blocks are no steps, because ../clients/go-guide.cluster.ts runs them.
+    const known = [...Object.keys(programs), 'go', 'yaml', ...shownOnly]
     if (known.includes(name) || markers.some((marker) => marker.name === 'not run'))
       return undefined
     return `give the block one of the languages ${known.join(', ')}`

@@ -67,7 +67,7 @@ async function assertBundlesRun(application: Application, endpoint: string): Pro
   const names = '{ application, job }'
   application.write('main.mjs', `import ${names} from '@schedd/client'${jobProgram}`)
   application.write('main.cjs', `const ${names} = require('@schedd/client')${jobProgram}`)
-  const guide = readFileSync(join(root, 'docs/guides/npm.md'), 'utf8')
+  const guide = readFileSync(join(root, 'docs/guides/install.md'), 'utf8')
   const banner = { js: /--banner:js="(.*)"/.exec(guide)?.[1] ?? '' }
   const bundles = [
     { entryPoints: ['main.mjs'], outfile: 'a.cjs', format: 'cjs' as const },

@@ -11,7 +11,7 @@ import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
 import { Application, canInstall, kill, type Started } from './application.ts'
 import { root, tarball, withBuild } from './built.ts'
 
-const page = readFileSync(join(root, 'docs/guides/frameworks.md'), 'utf8')
+const page = readFileSync(join(root, 'docs/guides/node.md'), 'utf8')
 const patient = { timeoutMs: 90_000, everyMs: 100 }
 
 function guideFile(name: string): string {
