@@ -361,7 +361,7 @@ class ShardMachine implements Machine {
   }
 
   endLoad(): void {
-    this.#state.timers.endLoad()
+    behind.endLoad(this.#state)
   }
 
   restoreHolder(task: TaskRecord): void {

@@ -112,6 +112,8 @@ export interface ReadAhead {
   pinnedBytes(): number
   /** Whether the machine knows the record, or its absence, without asking its `RecordReader`. */
   isInMemory(type: RecordType, key: string): boolean
+  /** Returns whether reading the task would block. If so, it is loaded, and the leader is woken. */
+  requestIfOnDisk(key: string): boolean
   /** Reads from `records` what applying these batches is likely to read. */
   visitNeeds(batches: readonly CommandBatch[], records: RecordReader): void
 }

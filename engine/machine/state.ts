@@ -117,6 +117,8 @@ export interface State extends QueueState {
   /** Keys of tasks that callers on this node watch, and those that changed. Not replicated. */
   readonly watched: Set<string>
   touched: string[]
+  /** While timers are being loaded, this includes every task that a flush has written meanwhile. */
+  flushedDuringLoad: Set<string> | undefined
 }
 
 export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bounds): State {
@@ -193,6 +195,7 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     revoked: [],
     watched: new Set(),
     touched: [],
+    flushedDuringLoad: undefined,
   }
 }
 

@@ -70,13 +70,19 @@ export class MissedStarts {
     if (asOfMs < this.earliestMs) return { keys: [], nextMs: this.earliestMs }
     const machine = this.options.machine()
     const keys: string[] = []
+    let loadingCount = 0
     let nextMs: number | undefined
     for (const [key, deadlineMs] of this.deadlines) {
       if (deadlineMs >= asOfMs) {
         nextMs = Math.min(nextMs ?? deadlineMs, deadlineMs)
         continue
       }
-      if (keys.length === missedPerEntryMax) return { keys, nextMs: asOfMs }
+      if (keys.length + loadingCount === missedPerEntryMax) return { keys, nextMs: asOfMs }
+      if (machine.ahead.requestIfOnDisk(key)) {
+        loadingCount += 1
+        nextMs = asOfMs
+        continue
+      }
       this.deadlines.delete(key)
       const task = machine.readTask(key)
       if (task !== undefined && isTooLateToStart(task, asOfMs, machine.level)) keys.push(key)

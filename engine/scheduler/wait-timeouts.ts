@@ -15,6 +15,7 @@ import {
   isTooOld,
   isWaitList,
   isTooLateToStart,
+  type DueRow,
   type TaskRecord,
   TimingWheel,
 } from '#machine'
@@ -63,13 +64,19 @@ export class WaitTimeouts {
     const { level } = this.options.machine()
     const ended: TaskRecord[] = []
     const notes: string[] = []
+    const loading: DueRow[] = []
     for (let examined = 1; examined <= endsPerEntryMax; examined += 1) {
       const row = this.wheel.pop(asOfMs)
       if (row === undefined) break
       if (examined === endsPerEntryMax) this.options.wakeAt(this.options.clock.wallMs() + 1)
-      const task = this.options.machine().readTask(row.key)
       const waitList = this.options.machine().heldAt(row.key)
-      if (task === undefined || waitList === undefined) continue
+      if (waitList === undefined) continue
+      if (this.options.machine().ahead.requestIfOnDisk(row.key)) {
+        loading.push(row)
+        continue
+      }
+      const task = this.options.machine().readTask(row.key)
+      if (task === undefined) continue
       const trouble = this.hosts.describeOpenBreaker(waitList)
       if (isTooLateToStart(task, asOfMs, level) || (trouble && isTooOld(task, asOfMs))) {
         ended.push(task)
@@ -84,6 +91,7 @@ export class WaitTimeouts {
       const recheckAtMs = Math.min(asOfMs + recheckMs, computeLatestStartMs(task, level) + 1)
       this.setTimer(task, endMs >= asOfMs ? endMs + 1 : recheckAtMs)
     }
+    for (const row of loading) this.wheel.insert(row)
     if (ended.length === 0) return undefined
     return {
       commands: [commandToFields({ type: 'EndWaits', keys: ended.map(({ key }) => key), notes })],

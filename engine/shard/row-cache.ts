@@ -64,6 +64,8 @@ export class RowCache implements RecordLoader {
     schedule: new Map(),
     reservation: new Map(),
   }
+  /** The reads whose end wakes the scheduler. */
+  readonly #awaitedReads = new WeakSet<object>()
   #isClosed = false
 
   constructor(options: RowCacheOptions) {
@@ -100,7 +102,10 @@ export class RowCache implements RecordLoader {
     if (this.#tables[type].get(first)?.read?.priority !== 'soon') {
       void this.load(type, [first, ...listNext()], 'soon')
     }
-    void this.#tables[type].get(first)?.read?.done.then(onArrival)
+    const read = this.#tables[type].get(first)?.read
+    if (read === undefined || this.#awaitedReads.has(read)) return
+    this.#awaitedReads.add(read)
+    void read.done.then(onArrival)
   }
 
   /** Loads these records if the store is cold. */

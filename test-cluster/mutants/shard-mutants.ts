@@ -156,4 +156,28 @@ export const shardMutants: readonly Mutant[] = [
     replace: '',
     effect: 'a list or an operation that goes on at a new leader misses acknowledged tasks',
   },
+  {
+    id: 'row-outlives-flush',
+    rule: 'READ-3',
+    file: 'engine/shard/row-cache.ts',
+    find: 'if (row !== undefined) this.#budget.drop(row)',
+    replace: '',
+    effect: 'a replica sees a record as it was before its last change',
+  },
+  {
+    id: 'row-arrives-after-flush',
+    rule: 'READ-3',
+    file: 'engine/shard/row-cache.ts',
+    find: 'if (row !== undefined) this.#budget.drop(row)',
+    replace: 'if (row !== undefined && row.read === undefined) this.#budget.drop(row)',
+    effect: 'a slow read brings back a record that a flush has replaced',
+  },
+  {
+    id: 'rows-without-budget',
+    rule: 'READ-5',
+    file: 'engine/shard/due-row-reader.ts',
+    find: 'budget.hasRoomAhead && ',
+    replace: '',
+    effect: 'the rows of a large peak fill the memory before it begins',
+  },
 ]

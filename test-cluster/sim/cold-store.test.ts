@@ -69,6 +69,32 @@ test('an old backlog of webhooks and jobs drains without blocking', () =>
     assert.equal(await countBlockingReads(scene, drain), 0)
   }))
 
+test('tasks with ordering keys are loaded and delivered without blocking', () =>
+  playScene(options, async (scene) => {
+    await scene.createTasks('t', 30, (at) => ({
+      taskId: '',
+      delay: seconds(135),
+      orderingKey: `k${at % 9}`,
+    }))
+    assert.equal(await countBlockingReads(scene, () => scene.awaitArrivals('', 30)), 0)
+  }))
+
+test('a backlog that exceeds the record cache expires without blocking', () =>
+  playScene({ ...options, nodes: 1 }, async (scene) => {
+    // Large payloads fill the machine's cache with few tasks.
+    const fields = { startDeadline: seconds(20), payload: { data: Buffer.alloc(100_000) } }
+    await scene.call('CreateQueue', { queue: { queueId: 'paused' } })
+    await scene.call('PauseQueue', { queueId: 'paused' })
+    for (const part of ['a', 'b', 'c']) {
+      await scene.createTasks(`hook-${part}`, 20, { ...fields, queue: 'paused' })
+      await scene.createTasks(`job-${part}`, 20, { ...fields, target: { worker: {} } })
+    }
+    await scene.pass(10)
+    assert.equal(await countBlockingReads(scene, () => scene.pass(15)), 0)
+    const filter = { states: ['TASK_STATE_EXPIRED' as const] }
+    assert.equal((await scene.call('CountTasks', { filter })).count, '120')
+  }))
+
 test('calls and bulk operations do not block', () =>
   playScene(options, async (scene) => {
     const later = { delay: seconds(3_000), labels: { team: 'a' } }

@@ -22,6 +22,11 @@ export function createReadAhead(state: State): ReadAhead {
   const overlays = { task: tasks, schedule: schedules, reservation: state.reservations }
   return {
     isInMemory: (type, key) => overlays[type].isInMemory(key),
+    requestIfOnDisk: (key) => {
+      if (state.loader?.wouldBlock('task', key) !== true) return false
+      state.loader.request('task', key, () => [])
+      return true
+    },
     visitNeeds: (batches, records) => visitNeeds(state, batches, records),
     timers: (fromMs, untilMs) => timers.fire.between(fromMs, untilMs),
     pin: (row, round) => pin(state, row, round, slab),

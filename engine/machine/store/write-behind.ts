@@ -39,6 +39,9 @@ export function takeChanges(state: State): ChangeSet {
 }
 
 export function changesWritten(state: State): void {
+  if (state.flushedDuringLoad !== undefined) {
+    for (const { key } of state.tasks.listChanged()) state.flushedDuringLoad.add(key)
+  }
   state.tasks.confirmFlush()
   state.schedules.confirmFlush()
   state.reservations.confirmFlush()
@@ -46,6 +49,7 @@ export function changesWritten(state: State): void {
 
 export function beginLoad(state: State, untilMs: number): void {
   state.timers.beginLoad(untilMs)
+  state.flushedDuringLoad = new Set()
   for (const task of state.tasks.changedRecords()) {
     const timer = timerOfTask(task)
     state.timers.load(timer)
@@ -66,11 +70,20 @@ export function addLoaded(state: State, rows: readonly DueRow[]): void {
     if (isContradicted(state, row)) continue
     state.timers.load(row)
     if (row.extra?.turn === undefined) continue
+    if (state.flushedDuringLoad?.has(row.key) === false) {
+      registerOrder(state, row)
+      continue
+    }
     // A flush since the start of the load may have made the row stale. A stale row would block its
     // ordering key forever, so check it against the record.
     const task = state.tasks.read(row.key)
     if (task !== undefined && isTimerOf(task, row)) registerOrder(state, row)
   }
+}
+
+export function endLoad(state: State): void {
+  state.timers.endLoad()
+  state.flushedDuringLoad = undefined
 }
 
 /**
