@@ -28,11 +28,13 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
   add(call: Call, timeoutMs: number): void {
     const { handle, clock, pump } = this.options
     if (!handle.isLeader) return call.reject(buildRedirectError(handle))
-    const timer = clock.after(timeoutMs, () => {
+    const expire = (): void => {
       this.drop((other) => other === call, `shard ${handle.id} did not process the call in time`)
-    })
-    this.waiting.push({ call, timer })
-    pump()
+    }
+    this.waiting.push({ call, timer: clock.after(Math.max(0, timeoutMs), expire) })
+    // A call may have used up its time while its records were read.
+    if (timeoutMs < 0) expire()
+    else pump()
   }
 
   /** Removes a call, by default the oldest. The caller must answer it. */

@@ -21,7 +21,6 @@ import { searchTasks } from '#engine/shard/query/task-search'
 import { type Usage, measureShardUsage } from '#engine/shard/query/usage'
 import { type EventsRequest, readEvents } from '#engine/shard/read-events'
 import type { ShardReplica } from '#engine/shard/replica'
-import { loadEntries } from '#engine/shard/query/loaded-pages'
 import { readTaskViews } from '#engine/shard/task-view'
 import { TaskWaits } from '#engine/shard/task-waits'
 import {
@@ -94,6 +93,9 @@ export interface DueNow {
   readonly held: ReadonlyMap<HoldReason, number>
 }
 
+/** Lookups are refused while this many wait for the disk, since log entries queue behind them. */
+const loadingKeysMax = 1_000
+
 const noReasons: WaitReasons = {
   limitWaitOf: () => undefined,
   limitWaits: () => [],
@@ -139,6 +141,7 @@ export class LocalShard implements ShardHandlers {
   private readonly scheduleIndex: ScheduleIndex
   private readonly retainedScan: RetainedScan | undefined
   readonly reasons: WaitReasons
+  private loadingKeyCount = 0
 
   constructor(options: LocalShardOptions) {
     const { handle, replica, clock, bounds } = options
@@ -188,8 +191,7 @@ export class LocalShard implements ShardHandlers {
 
   async read(request: ReadRequest, timeoutMs: number): Promise<WriteAnswer> {
     // Loading comes first, because a snapshot could replace the state while it takes its time.
-    const loading = this.replica.rows.gather((records) => visitRead(records, request), 'urgent')
-    if (loading !== undefined) await loading
+    if (this.replica.rows.isCold) await this.loadForRead(request)
     await this.prepareRead(request, timeoutMs)
     if (request.wait !== undefined) await this.waits.waitUntil(request.wait)
     const { machine } = this.replica
@@ -206,6 +208,17 @@ export class LocalShard implements ShardHandlers {
         ? { holds: tasks.map((task) => task && describe(machine, task, this.reasons)) }
         : {}),
     }
+  }
+
+  private async loadForRead(request: ReadRequest): Promise<void> {
+    if (this.loadingKeyCount >= loadingKeysMax) throw buildReadError(this.handle, 'tooManyReads', 0)
+    const loading = this.replica.rows.gather((records) => visitRead(records, request), 'urgent')
+    if (loading === undefined) return
+    const count =
+      request.tasks.length + request.schedules.length + (request.dedupeKeys?.length ?? 0)
+    this.loadingKeyCount += count
+    await loading
+    this.loadingKeyCount -= count
   }
 
   async list(request: ListRequest, timeoutMs: number): Promise<ListAnswer> {
@@ -405,10 +418,8 @@ export class LocalShard implements ShardHandlers {
     if (backwards || after === undefined) await this.readIndex(timeoutMs)
     else this.assertIsLeader()
     const found = await readEvents(this.replica.events, this.options.clock, request)
-    await loadEntries(
-      this.source,
-      found.events.filter(({ state }) => state !== undefined),
-    )
+    const taskKeys = found.events.filter(({ state }) => state !== undefined).map(({ key }) => key)
+    await this.replica.rows.loadTasks(taskKeys, 'soon')
     const { machine } = this.replica
     const tasks = found.events.map(({ key, state }) =>
       state === undefined ? undefined : machine.readTask(key),

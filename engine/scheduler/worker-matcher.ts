@@ -202,11 +202,14 @@ export class WorkerMatcher {
       const mayBePoll = order.isPoll === true || order.picks === undefined
       if (mayBePoll && tasks[0] !== undefined) announcer.notePolled(tasks[0].line.queue, order)
     }
+    let loadMs = 0
     if (rows?.isCold === true) {
+      const fromMs = this.options.clock.monotonicMs()
       const keys = reservations.flatMap((one) => one.tasks.map(({ key }) => key))
       await rows.loadTasks(keys, 'soon')
+      loadMs = this.options.clock.monotonicMs() - fromMs
     }
-    const tasks = await this.leaseReserved(reservations, timeoutMs)
+    const tasks = await this.leaseReserved(reservations, timeoutMs - loadMs)
     const { passedOver } = picker
     const waived = tasks.filter((task) => unreadable.mayIgnoreFields(task))
     // Older gateways take a short answer to mean that nothing else waits, unless it is marked.

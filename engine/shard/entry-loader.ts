@@ -8,8 +8,11 @@ import type { ReadPriority } from '#storage'
 import type { EntryCoder } from './entry-coder.ts'
 import type { Loading, RowCache } from './row-cache.ts'
 
-/** A replica that is behind loads for this many entries at once, so that their reads overlap. */
-const entriesPerLoadMax = 64
+/**
+ * A replica that is behind loads for several entries at once, so that their reads overlap. Their
+ * size limits that to some hundred rows, because grants and flushes queue behind them.
+ */
+const bytesPerLoadMax = 8 << 10
 
 export class EntryLoader {
   readonly #rows: RowCache
@@ -53,7 +56,7 @@ export class EntryLoader {
     const own = this.#load([this.#coder.peek(entry)], priority)
     if (own === undefined) return false
     this.#isLoading = true
-    const batches = entries.slice(at, at + entriesPerLoadMax).map((one) => this.#coder.peek(one))
+    const batches = this.#peekBatches(entries, at)
     // A leader has begun to load for its later entries when it proposed them.
     const later = batches.length > 1 ? this.#load(batches, 'soon') : undefined
     void Promise.all([own, isLeader ? undefined : later]).then(() => {
@@ -62,6 +65,16 @@ export class EntryLoader {
       this.#resume()
     })
     return true
+  }
+
+  #peekBatches(entries: readonly Entry[], from: number): CommandBatch[] {
+    const batches: CommandBatch[] = []
+    for (let at = from, bytes = 0; at < entries.length && bytes < bytesPerLoadMax; at += 1) {
+      const entry = entries[at] as Entry
+      batches.push(this.#coder.peek(entry))
+      bytes += entry.payload.length
+    }
+    return batches
   }
 
   #load(batches: readonly CommandBatch[], priority: ReadPriority): Loading {

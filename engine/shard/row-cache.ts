@@ -154,9 +154,10 @@ export class RowCache implements RecordLoader {
       readReservation: (key) =>
         has('reservation', key) ? machine.readReservation(key) : undefined,
     })
+    // If a row cannot be decoded, the caller's own read will report that.
     return this.#load(wanted, priority)
       ?.then(() => this.gather(visit, priority, round + 1))
-      .catch(() => this.close())
+      .catch(() => {})
   }
 
   /** Drops the rows that a flush has replaced, and tells the machine that it has ended (READ-3). */

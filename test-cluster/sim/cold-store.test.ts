@@ -82,7 +82,7 @@ test('tasks with ordering keys are loaded and delivered without blocking', () =>
 test('a backlog that exceeds the record cache expires without blocking', () =>
   playScene({ ...options, nodes: 1 }, async (scene) => {
     // Large payloads fill the machine's cache with few tasks.
-    const fields = { startDeadline: seconds(20), payload: { data: Buffer.alloc(100_000) } }
+    const fields = { startDeadline: seconds(20), payload: Buffer.alloc(100_000) }
     await scene.call('CreateQueue', { queue: { queueId: 'paused' } })
     await scene.call('PauseQueue', { queueId: 'paused' })
     for (const part of ['a', 'b', 'c']) {
