@@ -82,17 +82,17 @@ test('tasks with ordering keys are loaded and delivered without blocking', () =>
 test('a backlog that exceeds the record cache expires without blocking', () =>
   playScene({ ...options, nodes: 1 }, async (scene) => {
     // Large payloads fill the machine's cache with few tasks.
-    const fields = { startDeadline: seconds(20), payload: Buffer.alloc(100_000) }
+    const fields = { startDeadline: seconds(20), payload: Buffer.alloc(15_000) }
     await scene.call('CreateQueue', { queue: { queueId: 'paused' } })
     await scene.call('PauseQueue', { queueId: 'paused' })
     for (const part of ['a', 'b', 'c']) {
-      await scene.createTasks(`hook-${part}`, 20, { ...fields, queue: 'paused' })
-      await scene.createTasks(`job-${part}`, 20, { ...fields, target: { worker: {} } })
+      await scene.createTasks(`hook-${part}`, 70, { ...fields, queue: 'paused' })
+      await scene.createTasks(`job-${part}`, 70, { ...fields, target: { worker: {} } })
     }
     await scene.pass(10)
     assert.equal(await countBlockingReads(scene, () => scene.pass(15)), 0)
     const filter = { states: ['TASK_STATE_EXPIRED' as const] }
-    assert.equal((await scene.call('CountTasks', { filter })).count, '120')
+    assert.equal((await scene.call('CountTasks', { filter })).count, '420')
   }))
 
 test('calls and bulk operations do not block', () =>
