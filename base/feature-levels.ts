@@ -170,6 +170,12 @@ export const shardsSince = {
   payloadSearch: 13,
   /** A bulk operation copies finished tasks, to run them again (RERUN-1). */
   reruns: 13,
+  /** A received snapshot is staged as chunks instead of rows (storage/staged-rows.ts). */
+  stagedChunks: 13,
+  /** The parts of a backup are compressed. */
+  compressedBackups: 13,
+  /** The record of a backup or a move has its bytes and the time left. */
+  transferProgress: 13,
   /** Overrides and a bulk operation change the timeout and the retry policy of tasks. */
   policyChanges: 13,
   /** A coordinator stores the buckets of slow rates in its shard (LIMIT-22). */

@@ -2,6 +2,7 @@
 
 import { agedMidnight } from './aged/midnight.ts'
 import { agedBacklog, agedStart } from './aged/restarts.ts'
+import { agedTransfer } from './aged/transfer.ts'
 import { bareGrpc } from './everyday/bare-grpc.ts'
 import { sceneScenarios } from './everyday/scenes.ts'
 import { lifeBench, pendingBench, scatteredBench } from './life.ts'
@@ -51,6 +52,7 @@ export const scenarios: readonly Scenario[] = [
   agedMidnight,
   agedStart,
   agedBacklog,
+  agedTransfer,
 ]
 
 /** The scenarios that can also run on other schedulers, for comparison. */

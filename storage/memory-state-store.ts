@@ -186,8 +186,16 @@ function selectRows(rows: readonly Row[], range: ScanRange): Row[] {
 }
 
 function* splitIntoPages(rows: readonly Row[]): Generator<readonly Row[]> {
-  const { pageRowsMax } = stateLimits
-  for (let at = 0; at < rows.length; at += pageRowsMax) yield rows.slice(at, at + pageRowsMax)
+  let page: Row[] = []
+  let bytes = 0
+  for (const row of rows) {
+    bytes += row.key.length + row.value.length
+    if (page.push(row) < stateLimits.pageRowsMax && bytes <= stateLimits.pageBytesMax) continue
+    yield page
+    page = []
+    bytes = 0
+  }
+  if (page.length > 0) yield page
 }
 
 function hasKey(row: Row | undefined, key: Uint8Array): row is Row {

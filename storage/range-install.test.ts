@@ -16,6 +16,7 @@ import {
   stageRange,
 } from './range-install.ts'
 import { encodeRange } from './range-stream.ts'
+import { stagedChunkKey } from './staged-rows.ts'
 import { StateDamageError } from './state-errors.ts'
 import { openStateStore, type StateBatch, type StateStore } from './state-store.ts'
 import {
@@ -95,8 +96,9 @@ async function stage(
   store: StateStore,
   group: RaftGroupId,
   chunks: readonly Uint8Array[],
+  keepsChunks = false,
 ): Promise<boolean> {
-  const stream = { name: 'one', first: 0, chunks: streamOf(chunks) }
+  const stream = { name: 'one', first: 0, chunks: streamOf(chunks), keepsChunks }
   return (await stageRange(store, group, stream, small)).isWhole
 }
 
@@ -133,7 +135,12 @@ test('staged beside the live rows, then swapped in', async (t) => {
   await store.close()
 })
 
-test('a crash before any write leaves the old rows or all new ones (STORAGE-14, STORAGE-15)', async (t) => {
+test('a crash before any write leaves the old rows or all new ones (STORAGE-14, STORAGE-15)', (t) =>
+  crashAtEachWrite(t, false))
+
+test('the same holds for a snapshot that is staged as chunks', (t) => crashAtEachWrite(t, true))
+
+async function crashAtEachWrite(t: TestContext, keepsChunks: boolean): Promise<void> {
   // If this breaks, a node that dies during an install wakes up with a mixture of two states.
   const source = await sourceOf(t)
   const seen = { old: 0, new: 0 }
@@ -141,7 +148,7 @@ test('a crash before any write leaves the old rows or all new ones (STORAGE-14, 
     const directory = join(temporaryDirectory(t), 'state')
     const first = await receiver(directory)
     const old = await readAll(first, raftGroupRange(group1))
-    const isDone = await dieAt(first, { source, point })
+    const isDone = await dieAt(first, { source, point, keepsChunks })
     await first.close()
     // The recovery may die as well, once, at any point.
     const again = await openStateStore(directory)
@@ -157,7 +164,10 @@ test('a crash before any write leaves the old rows or all new ones (STORAGE-14, 
     seen[isNew ? 'new' : 'old'] += 1
     const remains = await readAll(store, stagedRange(group1))
     const isPartial = stagedChunks(store, group1, 'one') > 0
-    assert.ok(remains.length === (staged.length === 0 ? 0 : source.rows.length) || isPartial)
+    assert.ok(
+      remains.length ===
+        (staged.length === 0 ? 0 : source[keepsChunks ? 'chunks' : 'rows'].length) || isPartial,
+    )
     assert.equal(readStaged(store, group1)?.state, staged.length === 0 ? undefined : 'staged')
     assert.equal((await readAll(store, raftGroupRange(group2))).length, 1)
     // Whatever happened, the same snapshot can be staged and installed now.
@@ -167,18 +177,19 @@ test('a crash before any write leaves the old rows or all new ones (STORAGE-14, 
     await store.close()
     if (isDone) break
   }
-  assert.ok(seen.old >= 5, JSON.stringify(seen))
+  // A batch ends only between two chunks, and all rows of this snapshot are in one.
+  assert.ok(seen.old >= 3, JSON.stringify(seen))
   assert.ok(seen.new >= 10, JSON.stringify(seen))
-})
+}
 
 /** Stages and installs, with a crash at write number `point`. Returns true if it finished first. */
 async function dieAt(
   store: StateStore,
-  at: { readonly source: Source; readonly point: number },
+  at: { readonly source: Source; readonly point: number; readonly keepsChunks: boolean },
 ): Promise<boolean> {
   const dying = dyingStore(store, { count: at.point })
   try {
-    await stage(dying, group1, at.source.chunks)
+    await stage(dying, group1, at.source.chunks, at.keepsChunks)
     await installStaged(dying, group1, small)
     return true
   } catch (error) {
@@ -241,4 +252,18 @@ test('staged rows that changed on disk are never installed (STORAGE-14)', async 
   assert.deepEqual(await readAll(reopened, raftGroupRange(group1)), [])
   assert.deepEqual(await readAll(reopened, stagedRange(group1)), [])
   await reopened.close()
+})
+
+test('staged chunks of which one is lost are never installed (STORAGE-14)', async (t) => {
+  const source = await sourceOf(t)
+  for (const position of source.chunks.keys()) {
+    const store = await receiver(temporaryDirectory(t))
+    await stage(store, group1, source.chunks, true)
+    await store.clear({
+      from: stagedChunkKey(group1, position),
+      until: stagedChunkKey(group1, position + 1),
+    })
+    await assert.rejects(installStaged(store, group1, small), StateDamageError)
+    await store.close()
+  }
 })

@@ -24,22 +24,25 @@ import {
   allStagedRange,
   raftGroupRange,
   installKey,
-  liveKey,
   nodeMetadataKey,
   parseKey,
-  rowOfKey,
   stagedKey,
   stagedRange,
 } from './keys.ts'
-import { RangeReader, RangeStreamError, type ReaderPoint, RowSum } from './range-stream.ts'
+import { RangeReader, RangeStreamError, type ReaderPoint } from './range-stream.ts'
+import {
+  type BatchLimits,
+  type CopyListener,
+  copyStaged,
+  isStagedAsChunks,
+  RowWriter,
+  stagedChunkKey,
+} from './staged-rows.ts'
 import { StateDamageError } from './state-errors.ts'
 import { damagedEntry } from './state-salvage.ts'
-import type { Row, StateStore } from './state-store.ts'
+import type { StateStore } from './state-store.ts'
 
-export interface InstallOptions {
-  /** Rows and bytes of one synced batch: bounds memory and how long others wait for the disk. */
-  readonly rowsPerBatch: number
-  readonly bytesPerBatch: number
+export interface InstallOptions extends BatchLimits {
   /**
    * Chunks between two progress records: the most that a broken connection loses. Each record is a
    * synced batch, which on a busy node waits longer than it takes to write.
@@ -65,6 +68,8 @@ export interface StagedStream {
   readonly first: number
   /** The chunks in order. Iteration throws when the connection breaks. */
   readonly chunks: AsyncIterable<Uint8Array>
+  /** Whether a new stream is staged as chunks instead of rows (staged-rows.ts). */
+  readonly keepsChunks?: boolean
 }
 
 export interface Staging {
@@ -101,8 +106,10 @@ export async function stageRange(
   }
   const reader = new RangeReader(known?.point)
   const writer = new RowWriter(store, options)
+  // A resumed stream keeps the form in which it began.
+  const keepsChunks = known ? isStagedAsChunks(store, group) : stream.keepsChunks === true
   try {
-    await stageChunks(group, stream, reader, writer)
+    await stageChunks(group, { ...stream, keepsChunks }, { reader, writer }, options)
   } catch (error) {
     if (!(error instanceof RangeStreamError) || store.failure !== undefined) throw error
     await writer.flush()
@@ -121,28 +128,31 @@ export async function stageRange(
 async function stageChunks(
   group: RaftGroupId,
   stream: StagedStream,
-  reader: RangeReader,
-  writer: RowWriter,
+  { reader, writer }: { readonly reader: RangeReader; readonly writer: RowWriter },
+  options: InstallOptions,
 ): Promise<void> {
   let point: ReaderPoint | undefined
   let unnoted = 0
   const saveProgress = async (): Promise<void> => {
     if (point !== undefined)
-      writer.mark(installKey(group), encodePartialMarker(group, stream.name, point))
+      writer.put(installKey(group), encodePartialMarker(group, stream.name, point))
     unnoted = 0
     await writer.flush()
   }
   for await (const chunk of untilBroken(stream.chunks)) {
-    for (const { key, value } of reader.accept(chunk)) {
-      await writer.put(stagedKey(group, key), value)
-    }
+    if (stream.keepsChunks === true) {
+      const position = reader.point?.chunks ?? 0
+      reader.verify(chunk)
+      writer.put(stagedChunkKey(group, position), chunk)
+    } else reader.verify(chunk, (key, value) => writer.put(stagedKey(group, key), value))
     if (reader.header?.group !== group) throw new RangeStreamError('a stream of another group')
     const reached = reader.point
     // Never record the last chunk: a resumed stream needs it in order to end.
     const isGood = reader.end === undefined && (reached?.rest.length ?? 0) <= restBytesMax
     if (isGood) point = reached
     unnoted += 1
-    if (unnoted >= writer.options.chunksPerProgress) await saveProgress()
+    if (unnoted >= options.chunksPerProgress) await saveProgress()
+    else if (writer.isFull) await writer.startWrite()
   }
   await saveProgress()
 }
@@ -209,13 +219,14 @@ export async function installStaged(
   store: StateStore,
   group: RaftGroupId,
   options: InstallOptions = defaults,
+  onProgress?: CopyListener,
 ): Promise<StagedRange> {
   const staged = defined(readStaged(store, group), 'a snapshot was staged before it is installed')
   const installing: StagedRange = { ...staged, state: 'installing' }
   await writeMarker(store, installing)
   await store.clear(raftGroupRange(group))
-  const sum = await copyStaged(store, group, options)
-  if (sum.rows !== staged.rows || sum.checksum !== staged.checksum) {
+  const sum = await copyStaged(store, group, options, onProgress)
+  if (sum?.rows !== staged.rows || sum.checksum !== staged.checksum) {
     // The marker stays, so the next opening fails this check too and marks the replica damaged.
     throw new StateDamageError(`the staged snapshot of group ${group} changed on disk`)
   }
@@ -275,55 +286,6 @@ async function finishInstall(
 }
 
 // ------------------------------------------------------------------------------------------- rows
-
-async function copyStaged(
-  store: StateStore,
-  group: RaftGroupId,
-  options: InstallOptions,
-): Promise<RowSum> {
-  const writer = new RowWriter(store, options)
-  const sum = new RowSum()
-  for await (const page of store.scan({ ...stagedRange(group), isWhole: true })) {
-    for (const { key, value } of page) {
-      const row: Row = { key: rowOfKey(key), value }
-      sum.add(row)
-      await writer.put(liveKey(group, row.key), value)
-    }
-  }
-  await writer.flush()
-  return sum
-}
-
-/** Puts rows in bounded, synced batches. */
-class RowWriter {
-  private readonly store: StateStore
-  readonly options: InstallOptions
-  private batch: ReturnType<StateStore['batch']> | undefined
-
-  constructor(store: StateStore, options: InstallOptions) {
-    this.store = store
-    this.options = options
-  }
-
-  async put(key: Uint8Array, value: Uint8Array): Promise<void> {
-    this.batch ??= this.store.batch()
-    this.batch.put(key, value)
-    const { size, bytes } = this.batch
-    if (size >= this.options.rowsPerBatch || bytes >= this.options.bytesPerBatch) await this.flush()
-  }
-
-  /** Adds a marker to the current batch, so that it is written together with the rows before it. */
-  mark(key: Uint8Array, marker: Uint8Array): void {
-    this.batch ??= this.store.batch()
-    this.batch.put(key, marker)
-  }
-
-  async flush(): Promise<void> {
-    const { batch } = this
-    this.batch = undefined
-    if (batch !== undefined) await this.store.write(batch)
-  }
-}
 
 /** Deletes the staged rows of all Raft groups except those in `keep`. */
 async function clearLeftovers(store: StateStore, keep: ReadonlySet<number>): Promise<void> {

@@ -77,7 +77,14 @@ test('a stream goes on behind its last chunk, wherever it broke (STORAGE-25)', a
     for (let sent = 0; first < source.chunks.length; sent += 1) {
       assert.ok(sent < 20, 'it comes to an end')
       const chunks = broken(source, first, first + step)
-      const answer = await stageRange(store, group1, { name: 'one', first, chunks }, options)
+      // The wanted form changes at each break, as it does once when an upgrade is finalized.
+      const keepsChunks = (step + sent) % 2 === 1
+      const answer = await stageRange(
+        store,
+        group1,
+        { name: 'one', first, chunks, keepsChunks },
+        options,
+      )
       if (answer.isWhole) break
       assert.equal(answer.chunks, first + step, 'a break costs nothing that had come')
       assert.equal(readStaged(store, group1), undefined, 'a part is no snapshot')

@@ -14,8 +14,10 @@
 import { crc32 } from 'node:zlib'
 import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
+import { readOneAhead } from '#base/read-one-ahead'
+import { Scratch } from '#base/scratch'
 import { asBuffer } from './key-bytes.ts'
-import { raftGroupRange, keyBytesMax, rowOfKey } from './keys.ts'
+import { raftGroupRange, keyBytesMax } from './keys.ts'
 import { type ReadView, type Row, stateLimits } from './state-store.ts'
 
 export const chunkBytesMax = 256 * 1024
@@ -29,6 +31,8 @@ const crcBytes = 4
 const bodyBytesMax = chunkBytesMax - headBytes - crcBytes
 const rowHeadBytes = 6
 const headerBytes = 23
+/** The length of the Raft group's id, with which every key in the store begins. */
+const groupBytes = 2
 
 export interface RangeHeader {
   readonly group: RaftGroupId
@@ -61,26 +65,35 @@ export class RangeStreamError extends Error {
 
 // ------------------------------------------------------------------------------------------ writer
 
-/** Streams the Raft group's rows in `view`. The caller closes the view afterwards. */
+/**
+ * Streams the Raft group's rows in `view`. The caller closes the view afterwards. `onPage` is told
+ * from time to time which key the stream has reached.
+ */
 export async function* encodeRange(
   view: ReadView,
   header: RangeHeader,
+  onPage?: (lastKey: Uint8Array) => void,
 ): AsyncGenerator<Uint8Array, RangeEnd> {
   assert(header.meta.length <= metaBytesMax, 'snapshot meta stays within metaBytesMax')
   const chunks = new ChunkWriter()
   yield chunks.seal(types.header, encodeHeader(header))
-  const pending = new RowBuffer()
-  const sum = new RowSum()
-  for await (const page of view.scan({ ...raftGroupRange(header.group), isWhole: true })) {
-    for (const { key, value } of page) {
-      pending.add(sum.add({ key: rowOfKey(key), value }))
-      while (pending.bytes >= bodyBytesMax)
-        yield chunks.seal(types.rows, pending.take(bodyBytesMax))
+  const end = { rows: 0, checksum: 0 }
+  const scratch = new Scratch()
+  let rest: Buffer = Buffer.alloc(0)
+  const pages = view.scan({ ...raftGroupRange(header.group), isWhole: true })
+  for await (const page of readOneAhead(pages)) {
+    const framed = frameRows(page, scratch, rest)
+    end.rows += page.length
+    end.checksum = crc32(framed.subarray(rest.length), end.checksum)
+    for (rest = framed; rest.length >= bodyBytesMax; rest = rest.subarray(bodyBytesMax)) {
+      yield chunks.seal(types.rows, rest.subarray(0, bodyBytesMax))
     }
+    const last = page.at(-1)
+    if (last !== undefined) onPage?.(last.key)
   }
-  if (pending.bytes > 0) yield chunks.seal(types.rows, pending.take(pending.bytes))
-  yield chunks.seal(types.end, encodeEnd(sum))
-  return { rows: sum.rows, checksum: sum.checksum }
+  if (rest.length > 0) yield chunks.seal(types.rows, rest)
+  yield chunks.seal(types.end, encodeEnd(end))
+  return end
 }
 
 class ChunkWriter {
@@ -100,40 +113,31 @@ class ChunkWriter {
   }
 }
 
-/** Framed rows that wait for a chunk. */
-class RowBuffer {
-  bytes = 0
-  private parts: Uint8Array[] = []
-
-  add(parts: readonly Uint8Array[]): void {
-    for (const part of parts) {
-      this.parts.push(part)
-      this.bytes += part.length
-    }
+/**
+ * Encodes rows of the store as the stream carries them, after a copy of `before`. Most rows are so
+ * small that a buffer or a checksum call for each would cost more than their bytes.
+ */
+export function frameRows(
+  rows: readonly Row[],
+  scratch: Scratch,
+  before: Uint8Array = Buffer.alloc(0),
+): Buffer {
+  let length = before.length
+  for (const { key, value } of rows) length += rowHeadBytes + key.length - groupBytes + value.length
+  const framed = scratch.lend(length)
+  const numbers = new DataView(framed.buffer, framed.byteOffset, length)
+  framed.set(before)
+  let at = before.length
+  for (const { key, value } of rows) {
+    const keyBytes = key.length - groupBytes
+    // The key is copied whole, and the row's head then overwrites the Raft group's id.
+    framed.set(key, at + rowHeadBytes - groupBytes)
+    numbers.setUint16(at, keyBytes)
+    numbers.setUint32(at + 2, value.length)
+    framed.set(value, at + rowHeadBytes + keyBytes)
+    at += rowHeadBytes + keyBytes + value.length
   }
-
-  take(count: number): Uint8Array {
-    const all = Buffer.concat(this.parts)
-    this.parts = all.length > count ? [all.subarray(count)] : []
-    this.bytes = all.length - count
-    return all.subarray(0, count)
-  }
-}
-
-/** Row count and running checksum (STORAGE-13). */
-export class RowSum {
-  rows = 0
-  checksum = 0
-
-  /** Adds a row, whose key has no Raft group prefix, and returns its encoding in the stream. */
-  add(row: Row): readonly Uint8Array[] {
-    const head = Buffer.allocUnsafe(rowHeadBytes) // every byte is written below
-    head.writeUInt16BE(row.key.length, 0)
-    head.writeUInt32BE(row.value.length, 2)
-    this.checksum = crc32(row.value, crc32(row.key, crc32(head, this.checksum)))
-    this.rows += 1
-    return [head, row.key, row.value]
-  }
+  return framed
 }
 
 function encodeHeader(header: RangeHeader): Uint8Array {
@@ -147,7 +151,7 @@ function encodeHeader(header: RangeHeader): Uint8Array {
   return body
 }
 
-function encodeEnd(sum: RowSum): Uint8Array {
+function encodeEnd(sum: RangeEnd): Uint8Array {
   const body = Buffer.alloc(12)
   body.writeBigUInt64BE(BigInt(sum.rows), 0)
   body.writeUInt32BE(sum.checksum, 8)
@@ -155,6 +159,8 @@ function encodeEnd(sum: RowSum): Uint8Array {
 }
 
 // ------------------------------------------------------------------------------------------ reader
+
+type RowListener = (key: Uint8Array, value: Uint8Array) => void
 
 /** Turns chunks into rows; throws RangeStreamError at the first defect. */
 export class RangeReader {
@@ -164,7 +170,8 @@ export class RangeReader {
   private position = 0
   private crc = 0
   private rest: Buffer = Buffer.alloc(0)
-  private readonly sum = new RowSum()
+  private readonly scratch = new Scratch()
+  private readonly sum = { rows: 0, checksum: 0 }
 
   /** `from` resumes where an earlier reader of the same stream stopped. */
   constructor(from?: ReaderPoint) {
@@ -188,14 +195,22 @@ export class RangeReader {
    * Verifies a chunk and returns the rows that it completes. Their keys have no Raft group prefix.
    */
   accept(bytes: Uint8Array): readonly Row[] {
+    const rows: Row[] = []
+    this.verify(bytes, (key, value) =>
+      rows.push({ key: Buffer.from(key), value: Buffer.from(value) }),
+    )
+    return rows
+  }
+
+  /** Makes the same checks as `accept`. The next chunk overwrites the bytes that `onRow` gets. */
+  verify(bytes: Uint8Array, onRow?: RowListener): void {
     const body = this.verifyChunk(bytes)
     const type = bytes[0]
     check((type === types.header) === (this.header === undefined), 'the header is the first chunk')
-    if (type === types.rows) return this.takeRows(body)
-    if (type === types.header) this.header = decodeHeader(body)
+    if (type === types.rows) this.takeRows(body, onRow)
+    else if (type === types.header) this.header = decodeHeader(body)
     else if (type === types.end) this.end = this.checkEnd(body)
     else throw new RangeStreamError(`a chunk has the unknown type ${type}`)
-    return []
   }
 
   private verifyChunk(bytes: Uint8Array): Buffer {
@@ -210,9 +225,11 @@ export class RangeReader {
     return chunk.subarray(headBytes, -crcBytes)
   }
 
-  private takeRows(body: Buffer): readonly Row[] {
-    const bytes = this.rest.length === 0 ? body : Buffer.concat([this.rest, body])
-    const rows: Row[] = []
+  private takeRows(body: Buffer, onRow: RowListener | undefined): void {
+    const bytes = this.scratch.lend(this.rest.length + body.length)
+    bytes.set(this.rest)
+    bytes.set(body, this.rest.length)
+    const { buffer, byteOffset } = bytes
     let at = 0
     while (bytes.length - at >= rowHeadBytes) {
       const keyFrom = at + rowHeadBytes
@@ -221,16 +238,16 @@ export class RangeReader {
       check(valueFrom - keyFrom <= keyBytesMax, 'a key is too long')
       check(next - valueFrom <= stateLimits.valueBytesMax, 'a value is too long')
       if (next > bytes.length) break
-      const row = {
-        key: bytes.subarray(keyFrom, valueFrom),
-        value: bytes.subarray(valueFrom, next),
-      }
-      this.sum.add(row)
-      rows.push(row)
+      onRow?.(
+        new Uint8Array(buffer, byteOffset + keyFrom, valueFrom - keyFrom),
+        new Uint8Array(buffer, byteOffset + valueFrom, next - valueFrom),
+      )
+      this.sum.rows += 1
       at = next
     }
-    this.rest = bytes.subarray(at)
-    return rows
+    if (at > 0) this.sum.checksum = crc32(bytes.subarray(0, at), this.sum.checksum)
+    // A resume point keeps these bytes, so they must not stay in the scratch buffer.
+    this.rest = Buffer.from(bytes.subarray(at))
   }
 
   private checkEnd(body: Buffer): RangeEnd {

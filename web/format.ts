@@ -137,3 +137,12 @@ export function targetText(target: Message<'Target'> | undefined): string {
     rabbitmq?.routingKey ?? nats?.subject ?? redisStream?.key ?? kafka?.topic ?? sqs?.queueUrl ?? ''
   return `${queue.connection ?? ''} ${destination}`.trim()
 }
+
+/** Describes how far a backup or a snapshot has come. Returns '' if it has not begun. */
+export function describeTransfer(transfer: Message<'TransferProgress'> | undefined): string {
+  if (transfer?.doneBytes === undefined) return ''
+  const { doneBytes, totalBytes, timeLeft, installing } = transfer
+  const total = totalBytes === undefined ? '' : ` of about ${bytes(totalBytes)}`
+  const left = durationMs(timeLeft) > 0 ? `, ${formatSpan(durationMs(timeLeft))} left` : ''
+  return `${bytes(doneBytes)}${total} ${installing ? 'installed' : 'copied'}${left}`
+}

@@ -86,3 +86,8 @@ test('errors name no method and no character class', () => {
     'This needs the role viewer.',
   )
 })
+
+test('a move shows its bytes and the time left', () => {
+  const transfer = { doneBytes: '2048', totalBytes: '4096', timeLeft: '30s', installing: true }
+  assert.match(progressText({ transfer }), /^0 done, 2.*B of about 4.*B installed, 30 ?s left$/)
+})

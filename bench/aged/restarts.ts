@@ -114,7 +114,7 @@ async function runJobs(lab: Lab, queue: string, count: number): Promise<number> 
 }
 
 /** Waits for five seconds in which no node uses more than 15 % of a core. */
-async function waitUntilIdle(lab: Lab): Promise<void> {
+export async function waitUntilIdle(lab: Lab): Promise<void> {
   for (;;) {
     const before = lab.cpuMs()
     await pause(5_000)
@@ -136,7 +136,7 @@ async function measureMemory(lab: Lab, aged: AgedLab): Promise<Figure[]> {
   }))
 }
 
-async function buildResult(
+export async function buildResult(
   lab: Lab,
   figures: readonly Figure[],
   expected: number,

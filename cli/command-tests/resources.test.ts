@@ -102,6 +102,20 @@ test('the progress of a backup is counted in parts', async () => {
   assert.deepEqual(lines(ran.stdout), ['operation/op-1 succeeded (3 parts done)'])
 })
 
+test('a running backup shows its bytes and the time left', async () => {
+  const begun = { operationId: 'op-1', kind: 'OPERATION_KIND_BACKUP' }
+  const transfer = { doneBytes: 2 ** 20, totalBytes: 2 ** 30, timeLeft: { seconds: 120 } }
+  const operation = { ...begun, state: 'OPERATION_STATE_RUNNING', transfer }
+  node.answers = {
+    CreateBackup: { operation },
+    ListOperations: { operations: [operation] },
+    WaitOperation: { operation: { ...begun, state: 'OPERATION_STATE_SUCCEEDED' } },
+  }
+  const shown = /1.0 MiB of about 1.0 GiB copied, 2m left/
+  assert.match((await run(['backup', 'create', '--wait'])).stderr, shown)
+  assert.match((await run(['op', 'list'])).stdout, shown)
+})
+
 test('events are asked for by type; an unknown type is named with those there are', async () => {
   const event = { eventId: '1-2-0', type: 'EVENT_TYPE_TASK_FAILED', taskId: 'a', queueId: 'q' }
   node.answers = { ListEvents: { events: [event], nextPageToken: 'more' } }

@@ -2,6 +2,7 @@
 
 import type { Operation__Output } from '#proto'
 import { exitCodes } from '../process/exit-codes.ts'
+import { describeTransfer } from '../views/cluster-kinds.ts'
 import { operationKind } from '../views/resource-kinds.ts'
 import type { Session } from './session.ts'
 
@@ -53,7 +54,7 @@ export async function followOperation(
   }
   let shown = ''
   while (!isOver(operation)) {
-    const progress = formatProgress(operation)
+    const progress = [formatProgress(operation), ...describeTransfer(operation.transfer)].join(', ')
     if (progress !== shown) out.note(`${name}: ${progress}`)
     shown = progress
     const polled = await call('WaitOperation', { operationId, timeout })

@@ -2,6 +2,7 @@
 
 import { duration, enumName, list, nodeColumns, shardColumns, text } from './task-kinds.ts'
 import type { Json, MessageKind, CellFormatter } from '../output/output.ts'
+import { formatDuration } from '../input/times.ts'
 
 export const nodeKind: MessageKind = {
   message: 'Node',
@@ -95,6 +96,7 @@ function describeReplica(replica: Json, show: CellFormatter): string {
     ...(replica['alive'] === true ? [] : [describeLastContact(replica, show)]),
     ...(lag > 0 ? [`${lag} entries behind`] : []),
     ...(replica['installingSnapshot'] === true ? ['installing a snapshot'] : []),
+    ...describeTransfer(replica['transfer']),
     ...(text(replica['digest']) === ''
       ? []
       : [`digest ${text(replica['digest'])} at ${text(replica['digestIndex'])}`]),
@@ -127,4 +129,14 @@ export function formatBytes(value: unknown): string {
   let unit = 0
   for (; size >= 1024 && unit < units.length - 1; unit += 1) size /= 1024
   return `${size >= 100 || unit === 0 ? Math.round(size) : size.toFixed(1)} ${units[unit]}`
+}
+
+/** Describes a `TransferProgress`, as JSON or as a message, in up to two phrases. */
+export function describeTransfer(transfer: unknown): string[] {
+  const { doneBytes, totalBytes, timeLeft, installing } = (transfer ?? {}) as Json
+  const [done, total] = [formatBytes(doneBytes), formatBytes(totalBytes)]
+  if (done === '') return []
+  const size = `${done}${total && ` of about ${total}`} ${installing ? 'installed' : 'copied'}`
+  const seconds = Number.parseFloat(text((timeLeft as Json | undefined)?.['seconds'] ?? timeLeft))
+  return seconds > 0 ? [size, `${formatDuration(seconds * 1_000)} left`] : [size]
 }

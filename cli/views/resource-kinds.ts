@@ -2,6 +2,7 @@
 // and events.
 
 import type { Message } from '#proto/fields'
+import { describeTransfer } from './cluster-kinds.ts'
 import { listClosingDetails, buildViewNames } from './standard-view.ts'
 import { enumName, map, object, text } from './task-kinds.ts'
 import {
@@ -288,7 +289,8 @@ function formatProgress(operation: Json): string {
   const total = operation['totalCount'] === undefined ? '' : ` of ${text(operation['totalCount'])}`
   const failed =
     operation['failedCount'] === undefined ? '' : `, ${text(operation['failedCount'])} failed`
-  return `${text(operation['succeededCount'] ?? 0)}${total}${failed}`
+  const counts = `${text(operation['succeededCount'] ?? 0)}${total}${failed}`
+  return [counts, ...describeTransfer(operation['transfer'])].join(', ')
 }
 
 function formatOperationState({ state, stopping, dryRun }: Json): string {

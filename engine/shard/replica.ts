@@ -12,6 +12,7 @@
 import { assert } from '#base/assert'
 import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
+import { estimateProgress, type TransferProgress } from '#base/transfer-progress'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import {
   type CommandBatch,
@@ -77,6 +78,8 @@ export interface ReplicaOptions {
   readonly stateFormat?: () => StateFormat
   /** Whoever sets this must call `backlog.tick` and `pageOnce`. By default there is no limit. */
   readonly backlogBudget?: () => BacklogBudget
+  /** Returns whether a finalized upgrade allows staging a snapshot as chunks. */
+  readonly stagesChunks?: () => boolean
 }
 
 export interface ApplyListener {
@@ -109,6 +112,9 @@ export class ShardReplica implements StateMachine {
   private readonly stateFormat: () => StateFormat
   private readonly backlogBudget: () => BacklogBudget
   backlog!: Backlog
+  private readonly stagesChunks: (() => boolean) | undefined
+  /** The progress of the snapshot that is being installed. */
+  installProgress: TransferProgress | undefined
   /**
    * The last term in which this process was the leader. Only a term's leader traces its entries.
    */
@@ -143,6 +149,7 @@ export class ShardReplica implements StateMachine {
     this.rates = new QueueRateTracker(options.clock.wallMs())
     this.onFatal = options.onFatal
     this.tracer = options.tracer
+    this.stagesChunks = options.stagesChunks
     this.stateFormat = options.stateFormat ?? (() => 1)
     this.backlogBudget = options.backlogBudget ?? (() => unlimitedBudget)
     this.flushScheduler = options.flushScheduler ?? new FlushScheduler()
@@ -526,7 +533,7 @@ export class ShardReplica implements StateMachine {
   }
 
   stageSnapshot(stream: SnapshotStream): Promise<SnapshotAnswer> {
-    return stageStream(this.store, this.group, stream)
+    return stageStream(this.store, this.group, stream, this.stagesChunks?.())
   }
 
   stagedChunks(name: string): number {
@@ -538,7 +545,11 @@ export class ShardReplica implements StateMachine {
     this.backlog.close()
     this.rowCache.close()
     while (this.flushing !== undefined) await this.awaitUrgently(this.flushing)
-    await installStream(this.store, this.group, meta)
+    const startedMs = this.clock.monotonicMs()
+    await installStream(this.store, this.group, meta, (copied, total) => {
+      this.installProgress = estimateProgress(copied, total, this.clock.monotonicMs() - startedMs)
+    })
+    this.installProgress = undefined
     // The entries that the snapshot covers were never counted here, so the statistics start now.
     this.rates.activity.sinceMs = this.clock.wallMs()
     this.flushPolicy.reset()

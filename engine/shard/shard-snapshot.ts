@@ -23,23 +23,33 @@ export function openShardSnapshot(options: {
   const { store, group, meta } = options
   const view = store.view()
   const header = { group, index: meta.index, term: meta.term, meta: new Uint8Array(0) }
+  const range = keys.raftGroupRange(group)
+  // Nobody knows the length of the stream beforehand, but the store knows how much of the shard's
+  // space on disk lies before a key. A failure of the store is left for the scan to report.
+  const measure = (until: Uint8Array): void =>
+    void Promise.all([store.sizeOf({ ...range, until }), store.sizeOf(range)]).then(
+      ([read, all]) => (cut.readShare = Math.min(1, Math.max(cut.readShare, read / all || 0))),
+      () => {},
+    )
   // Checksums are chained, so a resumed transfer must compute the earlier chunks as well.
   async function* chunks(from: number): AsyncGenerator<Uint8Array> {
     let position = 0
-    for await (const chunk of encodeRange(view, header)) {
+    for await (const chunk of encodeRange(view, header, measure)) {
       if (position >= from) yield chunk
       position += 1
     }
   }
-  return { meta, chunks, close: () => view.close() }
+  const cut = { meta, chunks, readShare: 0, close: () => view.close() }
+  return cut
 }
 
 export async function stageStream(
   store: StateStore,
   raftGroup: RaftGroupId,
   stream: SnapshotStream,
+  keepsChunks = false,
 ): Promise<SnapshotAnswer> {
-  const { isWhole, chunks } = await stageRange(store, raftGroup, stream)
+  const { isWhole, chunks } = await stageRange(store, raftGroup, { ...stream, keepsChunks })
   if (!isWhole || matchesStaged(stream.meta, readStaged(store, raftGroup)))
     return { staged: isWhole, chunks }
   await discardStaged(store, raftGroup)
@@ -51,6 +61,7 @@ export async function installStream(
   store: StateStore,
   raftGroup: RaftGroupId,
   meta: SnapshotMeta,
+  onProgress?: (copiedBytes: number, totalBytes: number) => void,
 ): Promise<void> {
   assert(
     matchesStaged(meta, readStaged(store, raftGroup)),
@@ -61,7 +72,7 @@ export async function installStream(
   const batch = store.batch()
   batch.put(keys.nodeMetadataKey(installName(raftGroup)), Buffer.from(String(meta.index)))
   await store.write(batch)
-  await installStaged(store, raftGroup)
+  await installStaged(store, raftGroup, undefined, onProgress)
 }
 
 function matchesStaged(meta: SnapshotMeta, staged: ReturnType<typeof readStaged>): boolean {

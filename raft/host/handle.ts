@@ -3,12 +3,18 @@
 
 import { assert } from '#base/assert'
 import type { RaftGroupId, LogIndex, NodeId } from '#base/brand'
+import type { TransferProgress } from '#base/transfer-progress'
 import type { Entry, MembershipChange, ProposeResult, RaftStatus, SnapshotMeta } from '#raft/core'
 import type { RaftGroup } from './raft-group.ts'
 import type { ProposalOutcome, ReadOutcome } from './pending.ts'
 import type { LogStore } from './ports.ts'
 import type { Quiescence } from './quiescence.ts'
 import type { RoundRunner } from './round.ts'
+
+interface CatchUpStatus {
+  readonly index: LogIndex
+  readonly sending: TransferProgress | undefined
+}
 
 export interface RaftGroupHandle {
   readonly id: RaftGroupId
@@ -39,6 +45,11 @@ export interface RaftGroupHandle {
   transferLeadership(target: NodeId): void
   proposeMembership(change: MembershipChange): ProposeResult
   status(): RaftStatus
+  /**
+   * Describes the snapshot from which a follower of this leader is catching up: its log index and,
+   * while it is being sent, its progress.
+   */
+  findCatchUp(peer: NodeId): CatchUpStatus | undefined
   /**
    * Returns the applied position, which a flush of the state records. It is undefined while a
    * snapshot is being installed, and the caller must then skip the flush.
@@ -144,6 +155,13 @@ export class HostedRaftGroup implements RaftGroupHandle {
 
   status(): RaftStatus {
     return this.#group.core.status()
+  }
+
+  findCatchUp(peer: NodeId): CatchUpStatus | undefined {
+    const nowMs = this.#group.nowMs()
+    const catchUp = this.#group.catchingUp.get(peer)
+    if (catchUp === undefined || catchUp.isAbandoned(nowMs)) return undefined
+    return { index: catchUp.index, sending: catchUp.measure(nowMs) }
   }
 
   appliedMeta(): SnapshotMeta | undefined {

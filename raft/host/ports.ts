@@ -87,6 +87,8 @@ export interface SnapshotCut {
    * Yields the image as opaque chunks, skipping the first `from`. Each call gives the same ones.
    */
   chunks(from: number): AsyncIterable<Uint8Array>
+  /** The estimated share of the image that has been read, up to 1. It is 0 while unknown. */
+  readonly readShare?: number
   close(): Promise<void>
 }
 

@@ -6,6 +6,7 @@ import { assert } from '#base/assert'
 import type { RaftGroupId, LogIndex, NodeId } from '#base/brand'
 import type { Entry, LeadershipChange, PeerMessage, RaftNode, RaftOutput } from '#raft/core'
 import { ApplyQueue, entryOverheadBytes } from './apply-queue.ts'
+import type { CatchUp } from './catch-up.ts'
 import {
   PendingProposals,
   PendingReads,
@@ -30,8 +31,6 @@ export const retainedBytesMax: number = 32 << 20
  * passed during the transfer, and every further snapshot would be outdated too.
  */
 export const retainedBytesCatchUpMax: number = 96 << 20
-/** How long the larger limit applies after a snapshot was taken, even to a silent follower. */
-export const catchUpMsMax = 120_000
 /**
  * The limit on one Raft group's log in memory. It is reached only when flushes stall (a hung disk,
  * a blocked state machine). Proposals are then refused and appends dropped.
@@ -107,11 +106,8 @@ export class RaftGroup {
   /** True once the host has stopped or has removed this replica. No further round will run. */
   private closed = false
 
-  /** Members catching up from a snapshot: its index, and when their extra retention ends. */
-  private readonly catchingUp = new Map<
-    NodeId,
-    { readonly index: number; readonly untilMs: number }
-  >()
+  /** The members that catch up from a snapshot, for which more of the log is retained. */
+  readonly catchingUp: Map<NodeId, CatchUp> = new Map()
   private sizes: { index: LogIndex; bytes: number }[] = []
   private retainedBytes = 0
   private readonly retainedBytesMin: number
@@ -298,10 +294,16 @@ export class RaftGroup {
     }
     for (const { node, match, recentActive } of peers) {
       const catchUp = this.catchingUp.get(node)
-      if (catchUp !== undefined && (match >= flushed || this.nowMs() >= catchUp.untilMs)) {
+      if (recentActive) catchUp?.noteHeard(this.nowMs())
+      const reached = Math.max(match, catchUp?.index ?? 0)
+      if (
+        match >= flushed ||
+        !this.hasEntriesAfter(reached) ||
+        catchUp?.isAbandoned(this.nowMs())
+      ) {
         this.catchingUp.delete(node)
       }
-      if (this.catchingUp.has(node)) needed = Math.min(needed, Math.max(match, catchUp?.index ?? 0))
+      if (this.catchingUp.has(node)) needed = Math.min(needed, reached)
       else if (recentActive) needed = Math.min(needed, match)
     }
     const bytesMax = this.catchingUp.size > 0 ? retainedBytesCatchUpMax : retainedBytesMax
@@ -317,9 +319,9 @@ export class RaftGroup {
     return until as LogIndex
   }
 
-  /** Retains the entries after `index` for a peer that is being sent that snapshot. */
-  retainFor(peer: NodeId, index: LogIndex): void {
-    this.catchingUp.set(peer, { index, untilMs: this.nowMs() + catchUpMsMax })
+  /** Returns whether the log can still bring a replica up to date that has reached `index`. */
+  hasEntriesAfter(index: number): boolean {
+    return index + 1 >= this.core.firstIndex
   }
 
   compact(index: LogIndex): void {

@@ -8,6 +8,7 @@
 import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { PeerMessage } from '#raft/core'
+import { CatchUp } from './catch-up.ts'
 import type { RaftGroup } from './raft-group.ts'
 import type {
   SnapshotAnswer,
@@ -41,6 +42,9 @@ interface MoverOptions {
   readonly wake: (group: RaftGroup) => void
   readonly onFatal: (error: unknown) => void
 }
+
+/** Breaks a stream off. If it merely ended, the receiver could take it for complete. */
+class SnapshotOutdated extends Error {}
 
 export class SnapshotMover {
   private readonly options: MoverOptions
@@ -102,16 +106,33 @@ export class SnapshotMover {
     const { term } = core
     const cut = await machine.cutSnapshot()
     if (cut === undefined) return false
+    const catchUp = new CatchUp(cut, group.nowMs())
     try {
       core.step({ type: 'SnapshotStarted', peer, index: cut.meta.index })
-      group.retainFor(peer, cut.meta.index)
+      group.catchingUp.set(peer, catchUp)
       this.cutCount += 1
       const { index, term: at } = cut.meta
       const name = `${group.id}/${self}/${term}/${index}/${at}/${this.cutCount}`
       const route = { group: group.id, from: self, to: peer }
       const isLeading = (): boolean => !this.stopped && core.role === 'leader' && core.term === term
-      return await this.deliver(route, cut, { meta: cut.meta, term, name }, isLeading)
+      // If a burst has pushed the next entries out of the log, the follower needs a newer snapshot
+      // anyway. Sending and installing the rest of this one would only delay that.
+      const isUseful = (): boolean => isLeading() && group.hasEntriesAfter(index)
+      const read = async function* (first: number): AsyncGenerator<Uint8Array> {
+        let position = first
+        for await (const chunk of cut.chunks(first)) {
+          if (!isUseful()) throw new SnapshotOutdated()
+          catchUp.noteSent(position, chunk.length)
+          position += 1
+          yield chunk
+        }
+      }
+      return await this.deliver(route, read, { meta: cut.meta, term, name }, isUseful)
+    } catch (error) {
+      if (error instanceof SnapshotOutdated) return false
+      throw error
     } finally {
+      catchUp.noteStreamEnded(group.nowMs())
       await cut.close()
     }
   }
@@ -119,23 +140,23 @@ export class SnapshotMover {
   /** Sends until the peer has every chunk, or the transfer stops making progress. */
   private async deliver(
     route: SnapshotRoute,
-    cut: SnapshotCut,
+    read: SnapshotCut['chunks'],
     head: SnapshotHead,
-    isLeading: () => boolean,
+    isUseful: () => boolean,
   ): Promise<boolean> {
     let reached = 0
     let first: number | undefined = 0
-    for (let fruitless = 0; fruitless < fruitlessResumesMax && isLeading(); ) {
+    for (let fruitless = 0; fruitless < fruitlessResumesMax && isUseful(); ) {
       // Send nothing while the progress is unknown: starting over would discard the staged chunks.
       if (first !== undefined) {
-        const stream = { ...head, first, chunks: cut.chunks(first) }
+        const stream = { ...head, first, chunks: read(first) }
         const answer = await this.options.transport.sendSnapshot(route, stream)
         if (answer?.staged === true) return true
         // The snapshot was refused or damaged. The core will ask for another one.
         if (answer?.chunks === 0) return false
       }
       await pause(this.options.clock, snapshotResumeMs)
-      if (!isLeading()) return false
+      if (!isUseful()) return false
       first = await this.options.transport.askSnapshot(route, head)
       fruitless = (first ?? 0) > reached ? 0 : fruitless + 1
       if ((first ?? 0) > 0) this.resumedCount += 1

@@ -463,7 +463,7 @@ const configuration: Readonly<Record<string, View>> = {
 const reports: Readonly<Record<string, View>> = {
   Operation: {
     output: 'BegunOperation',
-    fields: { kind: always, state: always, error, scannedCount: optional },
+    fields: { kind: always, state: always, error, scannedCount: optional, transfer: optional },
   },
   OperationFailure: { fields: { error } },
   Receiver: { output: 'ReceiverHealth', fields: { state: always } },

@@ -102,6 +102,7 @@ import type {
   TaskResult,
   TemplateOfSchedule,
   TraceContext,
+  TransferProgress,
   WebhookChannel,
   WebhookOfTask,
   WebhookSecret,
@@ -1049,6 +1050,15 @@ export function operationFailureOf(wire: MessageOutputs['OperationFailure']): Op
   }
 }
 
+export function transferProgressOf(wire: MessageOutputs['TransferProgress']): TransferProgress {
+  return {
+    doneBytes: Number(wire.doneBytes),
+    totalBytes: Number(wire.totalBytes),
+    timeLeftMs: msOf(wire.timeLeft),
+    installing: wire.installing,
+  }
+}
+
 export function operationOf(wire: MessageOutputs['Operation']): BegunOperation {
   return {
     namespace: wire.namespace,
@@ -1071,6 +1081,7 @@ export function operationOf(wire: MessageOutputs['Operation']): BegunOperation {
     stopping: wire.stopping,
     selection: wire.selection,
     scannedCount: wire.scannedCount === undefined ? undefined : Number(wire.scannedCount),
+    transfer: wire.transfer ? transferProgressOf(wire.transfer) : undefined,
   }
 }
 

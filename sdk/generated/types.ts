@@ -3223,6 +3223,24 @@ export interface OperationFailure {
   readonly error: string | undefined
 }
 
+/**
+ * The progress of a backup, or of a snapshot for a replica. A snapshot is first sent and then
+ * installed, and each of the two phases counts from zero.
+ */
+export interface TransferProgress {
+  /** The bytes that have been written, sent or installed. */
+  readonly doneBytes: number
+  /** An estimate of all bytes, or 0 if there is none yet. */
+  readonly totalBytes: number
+  /**
+   * The time that the rest takes at the average rate so far. It is unset if there is no estimate
+   * yet.
+   */
+  readonly timeLeftMs: number | undefined
+  /** True if the snapshot has arrived and is being installed. */
+  readonly installing: boolean
+}
+
 /** A long-running operation. It survives failovers and continues from where it was. */
 export interface BegunOperation {
   /** The namespace; empty for operations of the cluster. */
@@ -3278,6 +3296,11 @@ export interface BegunOperation {
    * operation has counted.
    */
   readonly scannedCount?: number | undefined
+  /**
+   * How far a running backup has come. For an operation that moves replicas, it describes the
+   * snapshot that is under way, or the slowest of several.
+   */
+  readonly transfer?: TransferProgress | undefined
 }
 
 /**

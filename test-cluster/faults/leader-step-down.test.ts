@@ -90,7 +90,7 @@ test('nobody gives way where nobody is fit, or who is fit is far behind', limits
 
 // Sets up a leader that is sending a snapshot. If transfers kept interrupting a slow snapshot, its
 // replica would never catch up.
-async function startSending(t: TestContext) {
+async function startSending(t: TestContext, state = 'snapshot') {
   const started = await start(t)
   const { leader, others, replicas } = started
   const clock = new FrozenClock()
@@ -98,13 +98,12 @@ async function startSending(t: TestContext) {
   // Fake the leader's status during a snapshot transfer.
   const status = () => {
     const real = handle.status()
-    const peers = real.peers.map((peer) =>
-      peer.node === others[1] ? { ...peer, state: 'snapshot' } : peer,
-    )
+    const peers = real.peers.map((peer) => (peer.node === others[1] ? { ...peer, state } : peer))
     return { ...real, peers }
   }
   const sending = new Proxy(handle, {
     get: (_, name: keyof typeof handle) => {
+      if (name === 'findCatchUp' && state === 'probe') return () => ({ index: 1_000 })
       const member = name === 'status' ? status : handle[name]
       return typeof member === 'function' ? member.bind(handle) : member
     },
@@ -137,6 +136,10 @@ test('NODE-6: who sends a snapshot leads on until it has come', limits, async (t
   await look()
   await until(() => trio.leader?.id === others[0])
   trio.check()
+})
+
+test('NODE-6: the leader also stays while its snapshot is installed', limits, async (t) => {
+  await startSending(t, 'probe')
 })
 
 test('NODE-6: a disk that hangs does not wait for a snapshot', limits, async (t) => {

@@ -147,8 +147,8 @@ export const raftHostMutants: readonly Mutant[] = [
     id: 'resume-begins-anew',
     rule: 'HOST-9',
     file: 'raft/host/snapshots.ts',
-    find: 'const stream = { ...head, first, chunks: cut.chunks(first) }',
-    replace: 'const stream = { ...head, first: 0, chunks: cut.chunks(0) }',
+    find: 'const stream = { ...head, first, chunks: read(first) }',
+    replace: 'const stream = { ...head, first: 0, chunks: read(0) }',
     effect: 'a large snapshot over a bad line never arrives',
   },
   {

@@ -331,8 +331,8 @@ export const storageMutants: readonly Mutant[] = [
     id: 'staged-not-verified',
     rule: 'STORAGE-15',
     file: 'storage/range-install.ts',
-    find: 'if (sum.rows !== staged.rows || sum.checksum !== staged.checksum) {',
-    replace: 'if (sum.rows < 0) {',
+    find: 'if (sum?.rows !== staged.rows || sum.checksum !== staged.checksum) {',
+    replace: 'if (sum?.rows === -1) {',
     effect: 'a snapshot that changed on disk is installed',
   },
   {

@@ -1,6 +1,7 @@
 // The backup location of a simulation. It is an in-memory network share that can be down, slow or
 // unmounted, or lose its responses.
 
+import { zstdCompressSync } from 'node:zlib'
 import type { Prng } from '#base/prng'
 import { type BackupStore, MissingFileError } from '#engine/cluster/backup/backup-store'
 import type { NodeEnvironment } from '#engine/node/process/environment'
@@ -74,7 +75,11 @@ export class VirtualLocation {
       remove: async (folder, name) => void (await reach()).delete(`${folder}/${name}`),
       discardUnfinished: async () => {},
     }
-    return { open: () => store, unarchivedBytesMax: this.unarchivedBytesMax }
+    return {
+      open: () => store,
+      unarchivedBytesMax: this.unarchivedBytesMax,
+      compress: async (chunk) => zstdCompressSync(chunk),
+    }
   }
 }
 

@@ -52,6 +52,8 @@ export class VirtualNetwork {
   networkFaults: NetworkFaults = noNetworkFaults
   /** If true, snapshot streams often break in the middle. */
   breaksStreams = false
+  /** Sending each chunk of a snapshot takes this much longer. */
+  chunkMs = 0
   sentCount = 0
   lostCount = 0
   readonly lostCalls: LostCall[] = []

@@ -395,7 +395,9 @@ export class VirtualPeers implements PeerNetwork {
       for await (const chunk of stream.chunks) {
         const copy = chunk.slice()
         network.sendOnce(self, to, () => pipe.push(copy), breakOff)
-        await new Promise<void>((sent) => this.process.schedule(network.delayMs(), sent))
+        await new Promise<void>((sent) =>
+          this.process.schedule(network.delayMs() + network.chunkMs, sent),
+        )
         if (network.breaksStreams && prng.range(0, 2) === 0) breakOff()
         if (isBroken) return await promise
       }

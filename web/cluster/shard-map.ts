@@ -3,7 +3,7 @@
 import { type ComponentChildren, h } from 'preact'
 import { newRequestId, path, post } from '../api.ts'
 import { Action } from '../controls.ts'
-import { count, durationMs, formatSpan } from '../format.ts'
+import { count, describeTransfer, durationMs, formatSpan } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { schedctl } from '../schedctl.ts'
 
@@ -70,7 +70,7 @@ function renderReplica(
     return symbol('◆', 'leader', 'busy')
   }
   const behind = installingSnapshot
-    ? 'is being sent a snapshot'
+    ? ['is being sent a snapshot', describeTransfer(replica.transfer)].filter(Boolean).join(': ')
     : `${count(lagEntries)} entries behind`
   if (role === 'REPLICA_ROLE_LEARNER') {
     return symbol('○', `learner, ${behind}`)

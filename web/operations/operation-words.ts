@@ -1,6 +1,6 @@
 // Formats the state and progress of a bulk operation.
 
-import { count, formatEnum } from '../format.ts'
+import { count, describeTransfer, formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { sentence } from '../tasks/words.ts'
 
@@ -43,6 +43,7 @@ export function progressText(operation: Operation): string {
     unchangedCount && `${count(unchangedCount)} needed no change`,
     failedCount && `${count(failedCount)} failed`,
     operation.scannedCount && `${count(operation.scannedCount)} searched`,
+    describeTransfer(operation.transfer),
   ]
   const isRedriven = kind === 'OPERATION_KIND_REDRIVE' && operation.endTime && succeededCount
   const wait = !operation.endTime && sentence(/it is waiting.*/.exec(operation.detail ?? '')?.[0])

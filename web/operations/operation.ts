@@ -35,8 +35,11 @@ export function operationPill(operation: Operation): ComponentChildren {
 
 export function progressBar(operation: Operation): ComponentChildren {
   const { totalCount, succeededCount = 0, failedCount = 0, dryRun } = operation
-  if (!isActive(operation) || totalCount === undefined || dryRun === true) return null
+  if (!isActive(operation) || dryRun === true) return null
   const label = `Progress of ${operationTitle(operation)}`
+  const { doneBytes = 0, totalBytes } = operation.transfer ?? {}
+  if (totalBytes !== undefined) return meter(Number(doneBytes), Number(totalBytes), label)
+  if (totalCount === undefined) return null
   return meter(Number(succeededCount) + Number(failedCount), Number(totalCount), label)
 }
 

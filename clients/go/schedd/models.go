@@ -1718,6 +1718,9 @@ type Operation struct {
 	// How many tasks have been searched, if the filter has `payload`. It starts again after an
 	// operation has counted.
 	ScannedCount *int64
+	// How far a running backup has come. For an operation that moves replicas, it describes the
+	// snapshot that is under way, or the slowest of several.
+	Transfer *TransferProgress
 }
 
 // OperationKind says what an operation does. Empty: not set.
@@ -1792,6 +1795,20 @@ type OperationFailure struct {
 	ResourceID string `api:"resourceId"`
 	// Why the resource could not be changed.
 	Error OperationError
+}
+
+// TransferProgress is the progress of a backup, or of a snapshot for a replica. A snapshot is
+// first sent and then installed, and each of the two phases counts from zero.
+type TransferProgress struct {
+	// The bytes that have been written, sent or installed.
+	DoneBytes int64
+	// An estimate of all bytes, or 0 if there is none yet.
+	TotalBytes int64
+	// The time that the rest takes at the average rate so far. It is unset if there is no estimate
+	// yet.
+	TimeLeft time.Duration
+	// True if the snapshot has arrived and is being installed.
+	Installing bool
 }
 
 // scheduleFields are all that an update can change.

@@ -6,6 +6,7 @@
 
 import type { NodeId } from '#base/brand'
 import { pause } from '#base/clock'
+import { estimateProgress, type TransferProgress } from '#base/transfer-progress'
 import {
   type StartMarker,
   beginBackup,
@@ -103,7 +104,10 @@ async function backUpNext(context: BackupStepContext, order: BackupRun, text: st
   const { clock, topology } = context
   const { store, backupId } = order
   const state = topology()
-  const next = (cursor: Cursor, done = 0) => progress(JSON.stringify(cursor), done)
+  const next = (cursor: Cursor, done = 0, current?: PartState) => ({
+    ...progress(JSON.stringify(cursor), done),
+    transfer: estimateBackup(state.shards, cursor.parts, current, clock.wallMs() - order.createdMs),
+  })
   if (text === '') {
     await assertLocationIsShared(context, order)
     await beginBackup(store, buildBackupHeader(order, state))
@@ -121,17 +125,40 @@ async function backUpNext(context: BackupStepContext, order: BackupRun, text: st
     return progress(undefined, 0)
   }
   const nodes = listPartWriters(state, parts.length)
-  const { bytes, part, problem } = await askForPart(context, order, cursor, nodes)
+  const askedMs = clock.monotonicMs()
+  const current = await askForPart(context, order, cursor, nodes)
+  const { bytes, part, problem } = current
   if (part !== undefined) return next({ tries: 0, parts: [...parts, part] }, 1)
-  await pause(clock, pollIntervalMs)
+  // A writer holds its answer back, so that the next part begins as soon as this one has ended.
+  // Only a failure or an older node leaves anything of the interval.
+  await pause(clock, Math.max(0, askedMs + pollIntervalMs - clock.monotonicMs()))
   const grown = cursor.grown?.bytes === bytes ? cursor.grown : { bytes, atMs: clock.wallMs() }
   const isStalled = clock.wallMs() - grown.atMs > stalledMs + chunkTimeMs(order)
-  if (problem === undefined && !isStalled) return next({ ...cursor, grown })
+  if (problem === undefined && !isStalled) return next({ ...cursor, grown }, 0, current)
   // The previous leader may have finished without recording it.
   if ((await readManifest(store, backupId)) !== undefined) return progress(undefined, 0)
   const tries = cursor.tries + 1
   if (tries < roundsMax * nodes.length) return next({ tries, parts })
   throw new SchedulerError('BACKUP_FAILED', problem ?? `shard ${parts.length} makes no progress`)
+}
+
+/**
+ * Estimates a backup's progress. A hash spreads the tasks over the shards, so the shards that are
+ * finished, or else the current one, give the size of the others.
+ */
+function estimateBackup(
+  shardCount: number,
+  parts: readonly PartSummary[],
+  current: PartState | undefined,
+  elapsedMs: number,
+): TransferProgress {
+  const [metadata, ...shards] = parts
+  const { bytes = 0, totalBytes = 0 } = current ?? {}
+  if (metadata === undefined) return estimateProgress(bytes, 0, elapsedMs)
+  const shardBytes = shards.reduce((sum, part) => sum + part.bytes, 0)
+  const eachBytes = shards.length > 0 ? shardBytes / shards.length : totalBytes
+  const allBytes = eachBytes === 0 ? 0 : metadata.bytes + eachBytes * shardCount
+  return estimateProgress(metadata.bytes + shardBytes + bytes, allBytes, elapsedMs)
 }
 
 /**
@@ -175,7 +202,15 @@ async function askForPart(
   const node = (inTurn.find((one) => alive.includes(one)) ?? inTurn[0]) as NodeId
   const standIn = namesStandIns === true && node !== nodes[0] ? node : undefined
   const file = partName(raftGroup, { node: standIn, isEncrypted: recipients.length > 0 })
-  const order = { group: raftGroup, location, backupId, bytesPerSecond, file, recipients }
+  const order = {
+    group: raftGroup,
+    location,
+    backupId,
+    bytesPerSecond,
+    file,
+    recipients,
+    waitMs: pollIntervalMs,
+  }
   try {
     return await cluster.call(node, 'backup', { order }, pollTimeoutMs)
   } catch (error) {

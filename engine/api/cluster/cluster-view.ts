@@ -39,6 +39,7 @@ import {
 import { type DiskWarning, formatDiskWarning, listDiskWarnings } from './disk-warnings.ts'
 import { formatMemoryWarning, listMemoryWarnings, type MemoryWarning } from './memory-warnings.ts'
 import { placementWarnings } from './machine-rule.ts'
+import { toTransferMessage } from '../operations/transfer-view.ts'
 
 /**
  * A larger clock offset produces a warning. It is not an error, because leases and due times still
@@ -253,13 +254,16 @@ function buildReplicaViews(
     const member = members.get(id)
     const own = reports.get(id)?.groups.find((each) => each.group === raftGroup)
     const stateHash = own?.tasks?.digest
+    const installing = own?.members.find((each) => each.transfer?.installing === true)
+    const transfer = (installing ?? member)?.transfer
     return {
       nodeId: id,
       role: roleOf(id === leader, member),
       matchIndex: String(member?.match ?? 0),
       lagEntries: String(Math.max(0, (best?.last ?? 0) - (member?.match ?? 0))),
       lastContactTime: toTimestamp(heard.get(id) ?? 0),
-      installingSnapshot: member?.takesSnapshot ?? false,
+      installingSnapshot: member?.takesSnapshot === true || installing !== undefined,
+      ...(transfer && { transfer: toTransferMessage(transfer) }),
       alive: node.isAlive(id) && own !== undefined,
       digest: stateHash === undefined ? '' : formatStateHash(stateHash),
       digestIndex: String(stateHash?.index ?? 0),

@@ -4,9 +4,11 @@
 // carry out the membership changes (cluster/membership/membership-driver.ts).
 
 import type { NodeId } from '#base/brand'
+import type { RaftGroupReport } from '#engine/cluster/metadata/node-status'
 import {
+  findSlowestTransfer,
   hasWantedVoters,
-  reportedRaftGroupStatus,
+  selectLeaderReports,
 } from '#engine/cluster/metadata/raft-group-status'
 import {
   placementAfterMove,
@@ -63,19 +65,34 @@ async function moveOne(
     await context.propose({ type: 'PlaceShard', group, before, nodes }, proposeTimeoutMs)
     return await continueAfterPause(context)
   }
-  const busy = await findUnsettledShards(context, state)
-  if (busy.includes(group)) return await continueAfterPause(context)
+  const reports = (await collectReports(context)).filter((report) => report.group === group)
+  if (findUnsettledShards(state, reports).includes(group)) return await awaitMoves(context, reports)
   return cursor === '' ? { ...ended, unchanged: 1 } : { ...ended, succeeded: 1 }
 }
 
-/** Returns the shards whose leaders do not report the desired membership yet. */
-async function findUnsettledShards(
+/** Asks the live nodes about all their replicas. */
+async function collectReports(context: ClusterStepContext): Promise<RaftGroupReport[]> {
+  const living = context.topology().nodes.filter(({ id }) => context.isAlive(id as NodeId))
+  const answers = await Promise.all(
+    living.map(({ id }) => context.cluster.tryCall(id, 'status', {})),
+  )
+  return answers.flatMap((answer) => answer?.groups ?? [])
+}
+
+/** Waits for the next poll, and reports how far the snapshots have come. */
+async function awaitMoves(
   context: ClusterStepContext,
+  reports: readonly RaftGroupReport[],
+): Promise<PageResult> {
+  return { ...(await continueAfterPause(context)), transfer: findSlowestTransfer(reports) }
+}
+
+/** Returns the shards whose leaders do not report the desired membership yet. */
+function findUnsettledShards(
   state: Topology,
-): Promise<readonly number[]> {
-  const { cluster, isAlive } = context
-  const living = state.nodes.map(({ id }) => id).filter((id) => isAlive(id as NodeId))
-  const reported = await reportedRaftGroupStatus(cluster, living)
+  reports: readonly RaftGroupReport[],
+): readonly number[] {
+  const reported = selectLeaderReports(reports)
   const raftGroups = state.placement.map((_, position) => position + 1)
   return raftGroups.filter((raftGroup) => !hasWantedVoters(state, raftGroup, reported))
 }
@@ -88,7 +105,8 @@ async function rebalance(
   const state = context.topology()
   const isFit = createFitnessCheck(state, context.isAlive)
   if (details['leadersOnly'] !== true) {
-    const busy = await findUnsettledShards(context, state)
+    const reports = await collectReports(context)
+    const busy = findUnsettledShards(state, reports)
     const hasRoom = busy.length < Math.max(1, Number(details['maxParallel'] ?? 1))
     const next = details['onlyCount'] === true ? nextCorrection : nextMove
     const move = hasRoom ? next(state, isFit, (raftGroup) => busy.includes(raftGroup)) : undefined
@@ -101,7 +119,7 @@ async function rebalance(
       )
       return await continueAfterPause(context, 1)
     }
-    if (busy.length > 0) return await continueAfterPause(context)
+    if (busy.length > 0) return await awaitMoves(context, reports)
   }
   const preference = findLeaderChange(state, isFit)
   if (preference === undefined) {
@@ -132,7 +150,7 @@ export function removeNodeStep(context: ClusterStepContext): OperationStep {
     // Move one replica at a time, because each move costs the other nodes disk and network
     // bandwidth.
     const isMoving = state.leaving?.some(({ group }) => isLeaving(state, { group, node })) === true
-    if (isMoving) return await continueAfterPause(context)
+    if (isMoving) return await awaitMoves(context, await collectReports(context))
     const raftGroup = state.placement.findIndex((nodes) => nodes.includes(node)) + 1
     if (raftGroup === 0) {
       await context.propose({ type: 'DismissNode', node }, proposeTimeoutMs)

@@ -11,6 +11,7 @@
 //       starts after a cancellation. So the final counts are correct, whichever runner writes them.
 
 import { type Clock, pause } from '#base/clock'
+import type { TransferProgress } from '#base/transfer-progress'
 import {
   type BegunPage,
   decodeOperation,
@@ -26,6 +27,7 @@ import { memoized } from '#engine/kernel/caches'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { toRichStatus } from '../request/status.ts'
+import { toTransferMessage } from './transfer-view.ts'
 import { Checkpoint, putOperation } from './checkpoint.ts'
 
 export const operationLimits = {
@@ -66,6 +68,8 @@ export interface PageResult {
   readonly scanned?: number
   /** A new description of the operation, which may say what it is waiting for. */
   readonly detail?: string
+  /** The bytes that a backup or a move has copied. They are shown until the next page. */
+  readonly transfer?: TransferProgress | undefined
 }
 
 export interface PageOptions {
@@ -110,6 +114,8 @@ interface RunnerOptions {
   readonly leads: () => boolean
   /** Returns a node whose disk is too full for new work, if there is one. */
   readonly findFullNode?: () => number | undefined
+  /** Whether the cluster's feature level allows storing a page's `transfer`. */
+  readonly storesTransfers?: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
@@ -237,7 +243,8 @@ export class OperationRunner {
     const { operationId } = record.operation
     const options = { operationId, onlyCounts, limit, timeoutMs, begun, begin }
     const page = await step(request, cursor, options)
-    return applyPageResult({ ...record, begun: undefined }, page, this.options.clock.wallMs())
+    const known = this.options.storesTransfers?.() ? page : { ...page, transfer: undefined }
+    return applyPageResult({ ...record, begun: undefined }, known, this.options.clock.wallMs())
   }
 
   /** Computes the wait that keeps the operation within `max_per_second`. */
@@ -283,7 +290,8 @@ function applyPageResult(
   const { scanned, detail = record.operation.detail } = page
   const scannedBefore = record.cursor === '' ? 0 : (record.operation.scannedCount ?? 0)
   const running: OperationMessage = {
-    ...record.operation,
+    ...withoutTransfer(record.operation),
+    ...(page.transfer && { transfer: toTransferMessage(page.transfer) }),
     ...(scanned !== undefined && { scannedCount: plus(scannedBefore, scanned) }),
     state: 'OPERATION_STATE_RUNNING',
     updateTime,
@@ -346,18 +354,27 @@ function finishCounting(record: OperationRecord, nowMs: number): OperationRecord
   return { ...record, phase: 'change', cursor: '' }
 }
 
+function withoutTransfer(operation: OperationMessage): OperationMessage {
+  const { transfer, ...rest } = operation
+  return transfer === undefined ? operation : rest
+}
+
 function markSucceeded(operation: OperationMessage, nowMs: number): OperationMessage {
   const endTime = toTimestamp(nowMs)
   return { ...operation, state: 'OPERATION_STATE_SUCCEEDED', endTime }
 }
 
 export function markCancelled(operation: OperationMessage, nowMs: number): OperationMessage {
-  return { ...operation, state: 'OPERATION_STATE_CANCELLED', endTime: toTimestamp(nowMs) }
+  return {
+    ...withoutTransfer(operation),
+    state: 'OPERATION_STATE_CANCELLED',
+    endTime: toTimestamp(nowMs),
+  }
 }
 
 function markFailed(operation: OperationMessage, error: unknown, nowMs: number): OperationMessage {
   const { code, message } = toRichStatus(error)
   const endTime = toTimestamp(nowMs)
   const status = { code, message, details: [] }
-  return { ...operation, state: 'OPERATION_STATE_FAILED', endTime, error: status }
+  return { ...withoutTransfer(operation), state: 'OPERATION_STATE_FAILED', endTime, error: status }
 }

@@ -19,6 +19,8 @@ export interface BackupStore {
   write(backupId: string, name: string, chunks: Chunks, writer?: string): Promise<void>
   /** Throws {@link MissingFileError} if there is no such file. */
   read(backupId: string, name: string): AsyncIterable<Uint8Array>
+  /** Waits for a turn of background work. Only a store from `paceReads` has this. */
+  pace?(): Promise<void>
   /** Lists the names of all folders, whether or not they are backups. */
   folders(): Promise<string[]>
   files(backupId: string): Promise<StoredFile[]>

@@ -5,6 +5,7 @@
 //       read index before the snapshot, so a follower may write it too.
 
 import { type Clock, pause } from '#base/clock'
+import { extrapolateBytes } from '#base/transfer-progress'
 import { overloaded } from '#engine/kernel/errors'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotCut } from '#raft/host/ports'
@@ -12,6 +13,7 @@ import { readStartMarker, readManifest } from './backup-folder.ts'
 import { formatBackupPath } from './backup-store.ts'
 import { answerProbe } from './location-probe.ts'
 import type { OpenStore } from './open-store.ts'
+import type { Compress } from './part-compression.ts'
 import { partName, type PartSummary, writePart } from './part-file.ts'
 
 /** The maximum number of parts that one node writes at a time. */
@@ -36,10 +38,14 @@ export interface PartRequest {
    * because anyone who can write to the location could replace them.
    */
   readonly recipients?: readonly string[]
+  /** How long the answer may wait for the part to end. Older nodes answer at once. */
+  readonly waitMs?: number
 }
 
 export interface PartState {
   readonly bytes: number
+  /** The estimated size of the whole part. It is 0 or absent if there is no estimate. */
+  readonly totalBytes?: number
   /** The finished part. It is set once the file is durable. */
   readonly part?: PartSummary | undefined
   /** The error, if the write failed. The part must then be requested again, here or elsewhere. */
@@ -54,6 +60,9 @@ export interface BackupSource {
 
 interface Job {
   bytes: number
+  totalBytes: number
+  /** Ends the wait of the latest poll. */
+  onEnded?: () => void
   part?: PartSummary
   problem?: string
   askedMs: number
@@ -64,16 +73,24 @@ export class BackupWriter {
   private readonly self: number
   private readonly clock: Clock
   private readonly openStore: OpenStore
+  /** Returns undefined while a node may return to a version that cannot decompress. */
+  private readonly chooseCompression: () => Compress | undefined
   private readonly jobs = new Map<string, Job>()
 
-  constructor(self: number, clock: Clock, openStore: OpenStore) {
+  constructor(
+    self: number,
+    clock: Clock,
+    openStore: OpenStore,
+    chooseCompression: () => Compress | undefined,
+  ) {
+    this.chooseCompression = chooseCompression
     this.self = self
     this.clock = clock
     this.openStore = openStore
   }
 
   /** Starts writing a part, or returns its progress. A failure is reported once. */
-  startOrPoll(order: PartRequest, source: BackupSource): PartState {
+  async startOrPoll(order: PartRequest, source: BackupSource): Promise<PartState> {
     const path = formatBackupPath(order, order.backupId, order.file ?? partName(order.group))
     this.forgetOld()
     let job = this.jobs.get(path)
@@ -82,14 +99,22 @@ export class BackupWriter {
       if (underWay.length >= backupJobsMax) {
         throw overloaded('backupJobsMax', `node ${this.self} is busy with other backups`, 1_000)
       }
-      job = { bytes: 0, askedMs: 0, endedMs: 0 }
+      job = { bytes: 0, totalBytes: 0, askedMs: 0, endedMs: 0 }
       this.jobs.set(path, job)
       void this.run(job, order, source)
     }
     job.askedMs = this.clock.monotonicMs()
-    if (job.problem !== undefined) this.jobs.delete(path)
-    const { bytes, part, problem } = job
-    return { bytes, part, problem }
+    if (job.endedMs === 0 && order.waitMs !== undefined) {
+      const { promise, resolve } = Promise.withResolvers<void>()
+      const timer = this.clock.after(order.waitMs, resolve)
+      job.onEnded = resolve
+      await promise
+      timer.cancel()
+    }
+    // Another poll may have reported the failure meanwhile, and started a new job.
+    if (job.problem !== undefined && this.jobs.get(path) === job) this.jobs.delete(path)
+    const { bytes, totalBytes, part, problem } = job
+    return { bytes, totalBytes, part, problem }
   }
 
   /** Checks that this node can see the backup's folder and write to it (BACKUP-19). */
@@ -113,6 +138,7 @@ export class BackupWriter {
       job.problem = this.formatProblem(error)
     }
     job.endedMs = this.clock.monotonicMs()
+    job.onEnded?.()
   }
 
   private async write(job: Job, order: PartRequest, source: BackupSource): Promise<PartSummary> {
@@ -136,6 +162,7 @@ export class BackupWriter {
     const startedMs = clock.monotonicMs()
     const wrote = async (bytes: number): Promise<void> => {
       job.bytes = bytes
+      job.totalBytes = extrapolateBytes(bytes, cut.readShare)
       const nowMs = clock.monotonicMs()
       if (nowMs - job.askedMs > abandonedMs) throw new Error('the part is no longer wanted')
       const waitMs = bytesPerSecond === 0 ? 0 : startedMs + (bytes * 1_000) / bytesPerSecond - nowMs
@@ -144,7 +171,10 @@ export class BackupWriter {
     try {
       const { recipients = [] } = order
       const content = { chunks: cut.chunks(0), writer: `node-${this.self}`, recipients, wrote }
-      return await writePart({ store, backupId, file }, content)
+      return await writePart(
+        { store, backupId, file },
+        { ...content, compress: this.chooseCompression() },
+      )
     } finally {
       await cut.close()
     }

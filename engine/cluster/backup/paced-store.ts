@@ -9,6 +9,7 @@ const sliceBytes = 128 << 10
 export function paceReads(store: BackupStore, pace: () => Promise<void>): BackupStore {
   return {
     location: store.location,
+    pace,
     prepare: (folder) => store.prepare(folder),
     write: (folder, name, chunks, writer) => store.write(folder, name, chunks, writer),
     async *read(folder, name) {

@@ -4,17 +4,21 @@
 //   BACKUP-1. A part gets its final name only when it is complete and durable.
 //
 //   file  = magic "SCHEDBAK", version u8, then chunks
-//   chunk = length u32, bytes of a snapshot stream
+//   chunk = length u32, bytes of a snapshot stream; in version 2 packed (part-compression.ts)
 
 import { createHash } from 'node:crypto'
-import { chunkBytesMax, RangeReader, RangeStreamError, type Row } from '#storage'
+import { readOneAhead } from '#base/read-one-ahead'
+import { RangeReader, RangeStreamError, type Row } from '#storage'
 import { AgeError, pipeThroughAge } from './age-stream.ts'
 import { type BackupStore, MissingFileError, formatBackupPath } from './backup-store.ts'
+import { type Compress, packChunks, packedBytesMax, unpackChunk } from './part-compression.ts'
 
 const magic = Buffer.from('SCHEDBAK', 'latin1')
-const version = 1
+const versions = { plain: 1, compressed: 2 } as const
 const headBytes = magic.length + 1
 const lengthBytes = 4
+/** Chunks are handed to the store once they fill this much, because each write has a fixed cost. */
+const pieceBytesMin = 512 << 10
 
 export interface PartSummary {
   readonly group: number
@@ -49,33 +53,45 @@ export interface PartContent {
   readonly writer: string
   /** The public age keys to encrypt to. If there are none, the part is not encrypted. */
   readonly recipients: readonly string[]
+  /** If this is absent, the part is not compressed, and every version can read it. */
+  readonly compress?: Compress | undefined
   /** Called and awaited after each chunk with the bytes so far. If it rejects, the write aborts. */
   readonly wrote: (bytes: number) => Promise<void>
 }
 
 export async function writePart(place: PartLocation, content: PartContent): Promise<PartSummary> {
   const { store, backupId, file } = place
-  const { recipients, writer } = content
+  const { recipients, writer, compress } = content
   const path = formatBackupPath(store, backupId, file)
   const reader = new RangeReader()
   let bytes = headBytes
-  async function* frameChunks(): AsyncGenerator<Uint8Array> {
-    yield Buffer.concat([magic, Buffer.from([version])])
+  async function* verifyChunks(): AsyncGenerator<Uint8Array> {
     for await (const chunk of content.chunks) {
-      reader.accept(chunk)
-      const length = Buffer.alloc(lengthBytes)
-      length.writeUInt32BE(chunk.length)
-      yield Buffer.concat([length, chunk])
-      bytes += lengthBytes + chunk.length
-      await content.wrote(bytes)
+      reader.verify(chunk)
+      yield chunk
     }
     if (reader.end === undefined) throw createDamageError(path, 'it is truncated')
+  }
+  async function* frameChunks(): AsyncGenerator<Uint8Array> {
+    const piece: Uint8Array[] = [magic, Buffer.of(compress ? versions.compressed : versions.plain)]
+    let pieceFrom = 0
+    for await (const chunk of compress ? packChunks(verifyChunks(), compress) : verifyChunks()) {
+      const length = Buffer.alloc(lengthBytes)
+      length.writeUInt32BE(chunk.length)
+      piece.push(length, chunk)
+      bytes += lengthBytes + chunk.length
+      await content.wrote(bytes)
+      if (bytes - pieceFrom < pieceBytesMin) continue
+      pieceFrom = bytes
+      yield Buffer.concat(piece.splice(0))
+    }
+    if (piece.length > 0) yield Buffer.concat(piece)
   }
   const isEncrypted = recipients.length > 0
   const checksum = new FileChecksum()
   const stored = isEncrypted
     ? checksum.of(pipeThroughAge({ recipients }, frameChunks()))
-    : frameChunks()
+    : readOneAhead(frameChunks())
   await store.write(backupId, file, stored, writer)
   const summary = summarizePart(reader, bytes, path)
   return {
@@ -111,18 +127,24 @@ export async function readPart(
   const head = await readExactly(headBytes)
   if (!head.subarray(0, magic.length).equals(magic))
     throw createDamageError(path, 'it is not a backup file')
-  if (head[magic.length] !== version) {
-    throw createDamageError(
-      path,
-      `it has version ${head[magic.length]}, this build reads ${version}`,
-    )
+  const version = head[magic.length]
+  if (version !== versions.plain && version !== versions.compressed) {
+    throw createDamageError(path, `it has version ${version}, this build reads 1 and 2`)
   }
-  while (reader.end === undefined) {
-    const length = (await readExactly(lengthBytes)).readUInt32BE()
-    if (length > chunkBytesMax) throw createDamageError(path, 'a chunk is too long')
-    const rows = decodeChunk(reader, await readExactly(length), path)
-    bytes += lengthBytes + length
-    await take?.(rows)
+  try {
+    while (reader.end === undefined) {
+      const length = (await readExactly(lengthBytes)).readUInt32BE()
+      if (length > packedBytesMax) throw createDamageError(path, 'a chunk is too long')
+      const read = await readExactly(length)
+      bytes += lengthBytes + length
+      // A few stored bytes may unpack to many chunks, so pacing the reads alone is not enough.
+      if (version === versions.compressed) await place.store.pace?.()
+      const chunk = version === versions.compressed ? unpackChunk(read) : read
+      if (take === undefined) reader.verify(chunk)
+      else await take(reader.accept(chunk))
+    }
+  } catch (error) {
+    throw error instanceof RangeStreamError ? createDamageError(path, error.message) : error
   }
   const bytesRead = (await file.read(1)).length
   if (bytesRead !== 0) throw createDamageError(path, 'it has extra bytes after its end')
@@ -185,15 +207,6 @@ async function* decryptPart(
     if (!error.message.includes('identity'))
       throw createDamageError(path, `decryption failed: ${error.message}`)
     throw new Error(`${path} does not open with this key: ${error.message}`, { cause: error })
-  }
-}
-
-function decodeChunk(reader: RangeReader, chunk: Buffer, path: string): readonly Row[] {
-  try {
-    return reader.accept(chunk)
-  } catch (error) {
-    if (error instanceof RangeStreamError) throw createDamageError(path, error.message)
-    throw error
   }
 }
 

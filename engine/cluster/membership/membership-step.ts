@@ -76,6 +76,9 @@ function promote(
   if (learners.length === 0) return undefined
   const ready = learners.find((node) => {
     const peer = peers.find((each) => each.node === node)
+    // A short log can stand for a large state. With a vote, a learner that still waits for its
+    // snapshot could hold up every commit until it has arrived.
+    if (peer?.match === 0) return false
     return peer?.recentActive === true && peer.match + promotionLagMax >= lastIndex
   })
   if (ready === undefined) return wait('catchingUp')

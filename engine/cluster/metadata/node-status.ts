@@ -5,6 +5,7 @@ import { readdir, stat, statfs } from 'node:fs/promises'
 import { type NodeId, nodeOf, memberNumberOf } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { toVolume } from '#base/volume'
+import type { TransferProgress } from '#base/transfer-progress'
 import type { Exposure } from '#engine/kernel/exposures'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
@@ -119,6 +120,8 @@ export interface MemberReport {
   readonly match: number
   readonly heard: boolean
   readonly takesSnapshot: boolean
+  /** The snapshot that the reporting replica sends to this member, or is installing itself. */
+  readonly transfer?: TransferProgress
 }
 
 export interface ShardReport {
@@ -159,6 +162,10 @@ export function raftGroupReport(
     members: members.map((member) => {
       const peer = status.peers.find(({ node }) => node === member)
       const isSelf = nodeOf(member) === self
+      const installed = member === status.self ? shard?.replica.installProgress : undefined
+      const transfer = installed
+        ? { ...installed, installing: true }
+        : handle.findCatchUp(member)?.sending
       return {
         node: nodeOf(member),
         number: memberNumberOf(member),
@@ -166,6 +173,7 @@ export function raftGroupReport(
         match: isSelf ? status.lastIndex : (peer?.match ?? 0),
         heard: isSelf || peer?.recentActive === true,
         takesSnapshot: peer?.state === 'snapshot',
+        ...(transfer && { transfer }),
       }
     }),
     ...(shard === undefined ? {} : { tasks: buildShardReport(shard) }),

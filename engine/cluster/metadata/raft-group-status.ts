@@ -2,6 +2,7 @@
 // such as moving a replica use the leader's report, because a follower's may be out of date.
 
 import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
+import type { TransferProgress } from '#base/transfer-progress'
 import type { RaftGroupReport, NodeReport } from './node-status.ts'
 import { type Topology, getWantedMembers } from './topology.ts'
 
@@ -15,8 +16,20 @@ export async function reportedRaftGroupStatus(
   nodes: readonly number[],
 ): Promise<ReportedRaftGroupStatus> {
   const answers = await Promise.all(nodes.map((node) => cluster.tryCall(node, 'status', {})))
+  return selectLeaderReports(answers.flatMap((answer) => answer?.groups ?? []))
+}
+
+/** Returns the progress of the snapshot that has the longest to go, if any is under way. */
+export function findSlowestTransfer(
+  reports: readonly RaftGroupReport[],
+): TransferProgress | undefined {
+  const transfers = reports.flatMap(({ members }) => members.flatMap((one) => one.transfer ?? []))
+  return transfers.sort((a, b) => (b.leftMs ?? 0) - (a.leftMs ?? 0))[0]
+}
+
+export function selectLeaderReports(reports: readonly RaftGroupReport[]): ReportedRaftGroupStatus {
   const status = new Map<number, RaftGroupReport>()
-  for (const report of answers.flatMap((answer) => answer?.groups ?? [])) {
+  for (const report of reports) {
     // A deposed leader that does not know it yet has a lower term.
     const isNewer = report.term > (status.get(report.group)?.term ?? -1)
     if (report.leads && isNewer) status.set(report.group, report)

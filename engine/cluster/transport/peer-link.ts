@@ -50,10 +50,10 @@ export const silentMsMax = 8_000
 /** Messages are split into several frames if their estimated size exceeds this. */
 const frameBytesMax = 8 << 20
 /**
- * The deadline for one snapshot stream, which frees the sender if the receiver hangs. It does not
- * limit a transfer that makes progress: the next stream resumes where this one ended (HOST-9).
+ * A snapshot stream is cancelled if no chunk leaves for this long, which frees the sender if the
+ * receiver hangs. The whole stream has no deadline, because to resume means to read it all again.
  */
-const snapshotTimeoutMs = 10 * 60_000
+const snapshotStallMsMax = 10 * 60_000
 /** The maximum number of snapshot chunks, of 256 KiB each, that are written but not yet sent. */
 export const chunksAheadMax = 8
 /** Timeout of the query for a snapshot's progress. */
@@ -254,12 +254,15 @@ export class PeerLink {
     route: SnapshotRoute,
     source: SnapshotStream,
   ): Promise<SnapshotAnswer | undefined> {
-    const { answer, stream } = this.openSnapshot(snapshotTimeoutMs)
+    const { answer, stream } = this.openSnapshot(Infinity)
+    const watchForStall = () => this.options.clock.after(snapshotStallMsMax, () => stream.cancel())
+    let stallTimer = watchForStall()
     // Once the peer has responded, nothing consumes writes, so the response must end all pending
     // ones.
     let answered = false
     const over = answer.then(() => {
       answered = true
+      stallTimer.cancel()
     })
     // Write errors are ignored here, because they also end the call.
     const send = (chunk: WireSnapshotChunk): Promise<unknown> =>
@@ -269,11 +272,19 @@ export class PeerLink {
     let index = source.first
     // Chunks are pipelined: on a busy node each wait costs a turn of two event loops.
     const sending: Promise<unknown>[] = []
-    for await (const data of source.chunks) {
-      if (answered) break
-      sending.push(send({ index, crc32: crc32(data), last: false, data }))
-      index += 1
-      if (sending.length >= chunksAheadMax) await sending.shift()
+    try {
+      for await (const data of source.chunks) {
+        if (answered) break
+        stallTimer.cancel()
+        stallTimer = watchForStall()
+        sending.push(send({ index, crc32: crc32(data), last: false, data }))
+        index += 1
+        if (sending.length >= chunksAheadMax) await sending.shift()
+      }
+    } catch (error) {
+      // The receiver takes no other snapshot while this stream is open.
+      stream.cancel()
+      throw error
     }
     await Promise.all(sending)
     if (!answered) {

@@ -2,6 +2,7 @@
 // restarts from the beginning after each interruption.
 
 import assert from 'node:assert/strict'
+import { Readable } from 'node:stream'
 import { test, type TestContext } from 'node:test'
 import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { systemClock } from '#base/clock'
@@ -97,4 +98,23 @@ test('a snapshot is carried whole, goes on after a break, and says how far it is
   const answer = await sender.sendSnapshot(route, { ...head, first: 5, chunks: from(5) })
   assert.deepEqual(answer, { staged: true, chunks: 12 })
   assert.deepEqual(Buffer.concat(receiver.chunks), Buffer.concat(pieces))
+})
+
+test('a sender that gives up frees the receiver', async (t) => {
+  const receiver = new Receiver()
+  const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<unknown>()]
+  receiver.handler.onSnapshot = async (_route, { chunks }) => {
+    begun.resolve()
+    ended.resolve(await Readable.from(chunks).toArray().catch(() => 'broken'))
+    return undefined
+  }
+  async function* givingUp(): AsyncGenerator<Uint8Array> {
+    yield* from(10)
+    await begun.promise
+    throw new Error('it is outdated')
+  }
+  const sender = await pair(t, receiver)
+  const sent = sender.sendSnapshot(route, { ...head, first: 0, chunks: givingUp() })
+  await assert.rejects(sent, /outdated/)
+  assert.equal(await ended.promise, 'broken')
 })

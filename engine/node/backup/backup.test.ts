@@ -3,6 +3,7 @@
 // Run: slow
 
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -18,6 +19,7 @@ import {
   verifyPart,
 } from '#engine/cluster/backup/backup-folder'
 import { DirectoryStore } from '#engine/cluster/backup/directory-store'
+import { compressOffThread, packChunks, unpackChunk } from '#engine/cluster/backup/part-compression'
 import { partName, type PartSummary, readPart, writePart } from '#engine/cluster/backup/part-file'
 import { createMembership } from '#engine/cluster/membership/member-record'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
@@ -26,7 +28,7 @@ import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
 import { openShardSnapshot } from '#engine/shard/shard-snapshot'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { emptyShardMeta } from '#machine'
-import { keys, openStateStore, openWal, type StateStore } from '#storage'
+import { chunkBytesMax, keys, openStateStore, openWal, type StateStore } from '#storage'
 import { indexRaise, restoreBackup } from './restore-backup.ts'
 
 const backupId = '20261127T132600Z-1a2b3c4d'
@@ -65,6 +67,7 @@ async function sourceOf(t: TestContext): Promise<StateStore> {
 async function backUp(
   t: TestContext,
   store: StateStore,
+  compressedGroup = 2,
 ): Promise<{ location: string; parts: PartSummary[] }> {
   const location = temporaryDirectory(t)
   await beginBackup(storeAt(location), begun)
@@ -75,7 +78,11 @@ async function backUp(
       term: (raftGroup === 0 ? 3 : 6) as Term,
     }
     const cut = openShardSnapshot({ store, group: raftGroup, meta: { ...at, membership: old } })
-    parts.push(await writePart(placeOf(location, raftGroup), { ...plain, chunks: cut.chunks(0) }))
+    // A backup has parts of both kinds if an upgrade is finalized while it runs.
+    const compress = raftGroup === compressedGroup ? compressOffThread : undefined
+    parts.push(
+      await writePart(placeOf(location, raftGroup), { ...plain, compress, chunks: cut.chunks(0) }),
+    )
     await cut.close()
   }
   return { location, parts }
@@ -96,11 +103,24 @@ test('a part is read as it was written', async (t) => {
   })
   assert.deepEqual(summary, parts[2])
   assert.equal(rows, 3_001)
+  assert.ok(summary.bytes < (parts[1]?.bytes ?? 0) / 5, 'it is compressed')
   assert.equal(summary.index, 72)
 })
 
+test('chunks that do not shrink survive compressors that are used again', async () => {
+  const chunks = Array.from({ length: 30 }, (_, at) => randomBytes(chunkBytesMax - at * 999))
+  const packed: Uint8Array[] = []
+  const source = ReadableStream.from(chunks)
+  for await (const one of packChunks(source, compressOffThread)) packed.push(one)
+  assert.ok(chunks.every((chunk, at) => unpackChunk(Buffer.from(packed[at] ?? [])).equals(chunk)))
+})
+
 test('any flipped bit, missing byte or extra byte in a part is detected', async (t) => {
-  const { location, parts } = await backUp(t, await sourceOf(t))
+  for (const compressedGroup of [2, 0]) await damageFirstPart(t, compressedGroup)
+})
+
+async function damageFirstPart(t: TestContext, compressedGroup: number): Promise<void> {
+  const { location, parts } = await backUp(t, await sourceOf(t), compressedGroup)
   const path = join(location, backupId, partName(0))
   const good = readFileSync(path)
   assert.equal(good.length, parts[0]?.bytes)
@@ -118,7 +138,7 @@ test('any flipped bit, missing byte or extra byte in a part is detected', async 
     writeFileSync(path, bad)
     await assert.rejects(readPart(placeOf(location, 0)), { code: 'BACKUP_DAMAGED' })
   }
-})
+}
 
 test('a part whose write is interrupted leaves no file (BACKUP-1)', async (t) => {
   const location = temporaryDirectory(t)

@@ -69,7 +69,12 @@ export interface NodeEnvironment {
    * Lets a simulation supply its own backup store, and a limit on unarchived log bytes that is low
    * enough for its small load to reach.
    */
-  readonly backups?: { open(location: string): BackupStore; readonly unarchivedBytesMax: number }
+  readonly backups?: {
+    open(location: string): BackupStore
+    readonly unarchivedBytesMax: number
+    /** Compresses without a thread, whose timing a simulation could not repeat. */
+    readonly compress: (chunk: Uint8Array) => Promise<Uint8Array>
+  }
   /** Returns the disk of the data directory at `path`. If it is absent, space never runs out. */
   dataDisk?(path: string): Pick<DataDisk, 'check' | 'releaseReserveIfNeeded'>
   /**

@@ -1,15 +1,16 @@
 // Leader balancing: transfers leaderships to healthy preferred leaders, and all of them while this
 // node stands aside (health/stand-aside.ts) or is drained. Nothing is forced: a failed transfer is
 // retried, and a leader without a fit successor stays.
-//   NODE-6. A leader that is sending a snapshot stays until it has arrived: the next leader would
-//       start over, so a slow replica might never finish. Only a drain or a grave symptom, such
-//       as a hanging disk, overrides this.
+//   NODE-6. A leader that sends a snapshot stays until the replica has caught up from it: the next
+//       leader would start over, so a slow replica might never finish. Only a drain or a grave
+//       symptom, such as a hanging disk, overrides this.
 //   NODE-8. The same holds for a leader that a peak overloads. Its writes look slow because its
 //       event loop lags. A successor would first apply its backlog, lag too, and pass the shard on.
 //       The overload therefore counts until this node has worked off its own backlog.
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { promotionLagMax } from '#engine/cluster/membership/membership-step'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { RaftGroupHandle } from '#raft/host'
@@ -101,7 +102,13 @@ export class Leaderships {
     if (this.isOverloaded) return []
     return this.options.replicas().filter(({ handle }) => {
       if (!handle.isLeader) return false
-      return !handle.status().peers.some((peer) => peer.state === 'snapshot' && peer.recentActive)
+      const { peers, lastIndex } = handle.status()
+      return !peers.some(({ node, state, recentActive, match }) => {
+        if (state === 'snapshot' && recentActive) return true
+        // A replica is silent while it installs, so only its node shows whether it is alive.
+        const catchUp = this.options.isFit(nodeOf(node)) ? handle.findCatchUp(node) : undefined
+        return catchUp !== undefined && match < Math.max(catchUp.index, lastIndex - promotionLagMax)
+      })
     })
   }
 }

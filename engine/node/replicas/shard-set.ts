@@ -277,6 +277,7 @@ export class ShardSet {
       flushScheduler,
       stateFormat,
       backlogBudget: () => this.computeBacklogBudget(),
+      stagesChunks: () => options.allows('stagedChunks'),
     }
     return ShardReplica.open({ ...parts, background, tracer: options.environment.tracer })
   }

@@ -3,7 +3,9 @@
 
 import { readBackupSchedule } from '#engine/catalog/backup-schedule'
 import { Archiver } from '#engine/cluster/backup/archiver'
+import { BackupWriter } from '#engine/cluster/backup/backup-writer'
 import { openBackupStore, type OpenStore } from '#engine/cluster/backup/open-store'
+import { compressOffThread } from '#engine/cluster/backup/part-compression'
 import { listRecipientWarnings } from '../backup/backup-warnings.ts'
 import type { NodeContext } from '../replicas/node-context.ts'
 import type { NodeParts } from '../replicas/shard-set.ts'
@@ -12,6 +14,13 @@ export function createStoreOpener(node: NodeContext): OpenStore {
   return (location, retryForMs) =>
     node.environment.backups?.open(location) ??
     openBackupStore(location, node.config.backup.s3, retryForMs)
+}
+
+export function createBackupWriter(node: NodeContext): BackupWriter {
+  const compress = node.environment.backups?.compress ?? compressOffThread
+  return new BackupWriter(node.self, node.clock, createStoreOpener(node), () =>
+    node.allows('compressedBackups') ? compress : undefined,
+  )
 }
 
 export function createArchiver(node: NodeParts): Archiver {

@@ -116,7 +116,8 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     isAlive: (other) => node.peers.isAlive(other),
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
-  const operations = new OperationRunner({ ...context, steps })
+  const storesTransfers = () => node.allows('transferProgress')
+  const operations = new OperationRunner({ ...context, steps, storesTransfers })
   const mayEmit = () => isKnown(raftGroup.levels, 'FORECAST_LATE')
   const forecast = new ForecastWatch({ ...context, mayEmit })
   const downloads = new IcalDownloads(context)

@@ -5,7 +5,7 @@ import { type RaftGroupId, nodeOf } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import { describeDestination } from '#engine/catalog/backup-schedule'
 import { findMissingKeyIds } from '#engine/catalog/secrets/secret-records'
-import { type BackupSource, BackupWriter } from '#engine/cluster/backup/backup-writer'
+import type { BackupSource } from '#engine/cluster/backup/backup-writer'
 import {
   type DiskReport,
   raftGroupReport,
@@ -28,7 +28,7 @@ import { fingerprintSettings } from '#engine/kernel/recovery-stamp'
 import { keyPrefix } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import { findDamage, keys } from '#storage'
-import { createStoreOpener } from './backup-wiring.ts'
+import { createBackupWriter } from './backup-wiring.ts'
 import type { LeaderWork } from './metadata-wiring.ts'
 import { pauseBarrier } from '../dispatch/pause-barrier.ts'
 import { restoredPointOf } from './restored-start.ts'
@@ -56,8 +56,8 @@ interface Node extends NodeParts {
 }
 
 export function nodeCallHandlers(node: Node): NodeCallHandlers {
-  const { self, clock, shards } = node
-  const backups = new BackupWriter(self, clock, createStoreOpener(node))
+  const { clock, shards } = node
+  const backups = createBackupWriter(node)
   const scrubs = new ScrubJobs(
     () => findDamage(node.files, { bytesPerSecondMax: scrubBytesPerSecondMax }),
     () => node.scrubber.scheduleSoon(),

@@ -26,6 +26,8 @@ interface Node extends NodeParts {
 
 export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[] {
   const { store, metadata, shards } = node
+  const reconcileMembers = (): void =>
+    node.members.reconcile([metadata.handle, ...shards.handles()])
   return [
     {
       // A store failure must stop the node even if the code that ran into it caught the error and
@@ -43,7 +45,13 @@ export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[
     {
       name: 'reconcile memberships',
       everyMs: reconcileEveryMs,
-      run: () => node.members.reconcile([metadata.handle, ...shards.handles()]),
+      run: reconcileMembers,
+    },
+    {
+      // A move has several steps, and each would otherwise wait for the next of those checks.
+      name: 'advance moves',
+      isEnabled: () => (metadata.state.leaving?.length ?? 0) > 0,
+      run: reconcileMembers,
     },
     ...shards.backgroundJobs(),
     ...shards.history.backgroundJobs(node.background),

@@ -1453,6 +1453,22 @@ class OperationFailure:
 
 
 @dataclass(frozen=True)
+class TransferProgress:
+    """The progress of a backup, or of a snapshot for a replica. A snapshot is first sent and then
+    installed, and each of the two phases counts from zero."""
+
+    done_bytes: int = 0
+    """The bytes that have been written, sent or installed."""
+    total_bytes: int = 0
+    """An estimate of all bytes, or 0 if there is none yet."""
+    time_left: Optional[timedelta] = None
+    """The time that the rest takes at the average rate so far. It is unset if there is no estimate
+    yet."""
+    installing: bool = False
+    """True if the snapshot has arrived and is being installed."""
+
+
+@dataclass(frozen=True)
 class Operation:
     """A long-running operation. It survives failovers and continues from where it was."""
 
@@ -1501,6 +1517,9 @@ class Operation:
     scanned_count: Optional[int] = None
     """How many tasks have been searched, if the filter has `payload`. It starts again after an
     operation has counted."""
+    transfer: Optional[TransferProgress] = None
+    """How far a running backup has come. For an operation that moves replicas, it describes the
+    snapshot that is under way, or the slowest of several."""
 
 
 @dataclass(frozen=True)
