@@ -10,9 +10,12 @@
 //       remains however many hosts hang.
 //   LIMIT-18. If a host's connection limit is raised above the node's default, the additional
 //       attempts never take the last quarter of the node's capacity.
+//   LIMIT-33. While slow routes hold a host's connections, its other routes get a few spare ones,
+//       unless the user has chosen the limit. Running requests are never cut short to make room.
 
 import { assert } from '#base/assert'
 import { Circuit, circuitLimits, type OpenState } from './circuit.ts'
+import { RouteErrors } from './route-errors.ts'
 import { type RecentTroubles, routeLimits, SuspectRoutes } from './suspect-routes.ts'
 import { retriesSuffix, type TaskRoutes } from './task-routes.ts'
 
@@ -47,8 +50,8 @@ export interface HostPermit {
   isElsewhere: boolean
   /** The attempt has ended, so it uses no capacity of its host or of this node. */
   isFreed: boolean
-  /** The circuit that admitted the attempt. */
-  readonly circuit: Circuit
+  /** The circuit that admitted the attempt, or that of its route once it has become slow. */
+  circuit: Circuit
 }
 
 /** What is known about an attempt that failed or was slow, or whose host has suspect routes. */
@@ -65,6 +68,8 @@ export interface AttemptEnd {
 export interface HostPool {
   /** The host's own connection limit, which replaces `perHostMax`. */
   readonly ownLimit?: number | undefined
+  /** How many connections may be added to the limit (LIMIT-33). */
+  readonly spareMax?: number
   /** How long a request occupies a connection. */
   readonly latencyMs?: number | undefined
 }
@@ -131,6 +136,7 @@ interface Host {
 }
 
 export class CircuitBreakers {
+  readonly routeErrors = new RouteErrors()
   private readonly options: CircuitBreakerOptions
   private readonly hosts = new Map<string, Host>()
   private readonly recent: RecentTroubles = new Map()
@@ -193,6 +199,35 @@ export class CircuitBreakers {
     if (!permit.isElsewhere) this.inFlight -= 1
   }
 
+  /** Returns whether the host's attempts occupy all of its connections. */
+  isFull(name: string): boolean {
+    const connections = this.options.poolOf?.(name).ownLimit ?? this.options.perHostMax
+    return (this.hosts.get(name)?.inFlight ?? 0) >= connections
+  }
+
+  /** Makes the route of a running attempt slow. Its end could be many minutes away. */
+  noteSlowAttempt(permit: HostPermit, routes: TaskRoutes, nowMs: number): void {
+    const host = this.hosts.get(permit.host)
+    if (host === undefined || permit.isFreed || permit.isProbe) return
+    const suspects = (host.routes ??= new SuspectRoutes(permit.host, host.circuit, this.recent))
+    const route = suspects.blame(routes, 'SLOW', nowMs)
+    suspects.recordDuration(route, nowMs - permit.atMs, nowMs)
+    permit.circuit.inFlight -= 1
+    permit.circuit.permitCount -= 1
+    permit.circuit = suspects.circuitOf(route)
+    permit.circuit.inFlight += 1
+    permit.circuit.permitCount += 1
+  }
+
+  /** Returns how many spare connections the host may use now (LIMIT-33). */
+  countSpare(name: string, nowMs: number): number {
+    const routes = this.suspectsOf(name)
+    if (routes === undefined) return 0
+    const { ownLimit = this.options.perHostMax, spareMax = 0 } = this.options.poolOf?.(name) ?? {}
+    const left = Math.max(0, ownLimit - routes.countSlowAttempts(nowMs))
+    return Math.max(0, spareMax - left)
+  }
+
   /** Returns the number of attempts to the host that could be admitted now. */
   roomAt(name: string, nowMs: number, route = ''): number {
     return this.computeRoom(name, this.hosts.get(name), nowMs, route)
@@ -220,6 +255,15 @@ export class CircuitBreakers {
     const host = this.hosts.get(name)
     if (host === undefined || isDown(host)) return []
     return host.routes?.listRestricted(nowMs) ?? []
+  }
+
+  /** Returns whether a route is slow although the rest of its host answers promptly. */
+  isSlowerThanRest(name: string, nowMs: number, route: string): boolean {
+    const host = this.hosts.get(name)
+    return (
+      host?.routes?.isSlow(route, nowMs) === true &&
+      nowMs - host.othersAnsweredMs < routeLimits.memoryMs
+    )
   }
 
   /** Returns whether the host's failures are those of single routes, rather than its overload. */
@@ -362,6 +406,9 @@ export class CircuitBreakers {
       const spare = concurrency * raisedShare - (this.inFlight - inFlight)
       max = Math.max(inFlightMax(perHostMax, lately, pool), Math.min(max, spare))
     }
+    const added = host?.routes === undefined ? 0 : this.countSpare(name, nowMs)
+    if (added > 0)
+      max = Math.min(max, connections) + (host?.routes?.isSlow(route, nowMs) ? 0 : added)
     if (lately === 0) max = Math.min(max, Math.max(1, free * unknownShare))
     const share = host?.routes?.computeShare(route, connections, inFlight, nowMs) ?? Infinity
     return Math.max(

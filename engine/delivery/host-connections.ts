@@ -5,6 +5,7 @@
 
 import type { Clock } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
+import { connectionsPerOriginDefault } from '#engine/kernel/config-schema'
 import { AdaptiveLimit } from './adaptive-limit.ts'
 import type { AttemptReport, WebhookLimits } from './attempt.ts'
 import { hostLimits, type HostPool, raisedShare } from './circuit-breaker.ts'
@@ -49,15 +50,20 @@ interface Options {
   readonly settingOf: (host: string) => ConnectionSetting | undefined
   /** Returns whether only some routes are failing, which must not lower the host's limit. */
   readonly isTroubleLocal?: (host: string) => boolean
+  /** Returns whether slow routes hold the host's connections (LIMIT-33). */
+  readonly needsSpare?: (host: string) => boolean
 }
 
 /** After this long without an attempt, an adaptive limit starts over. */
 export const adaptiveIdleMs = 60_000
 /** The mean latency is a moving average over about this many responses. */
 const responsesAveraged = 100
+const spareConnections = 8
 
 interface Host {
   inFlight: number
+  /** The attempts in flight that may use a spare connection. */
+  spareCount: number
   endedMs: number
   responses: number
   latencyMs: number
@@ -76,10 +82,21 @@ export class HostConnections {
 
   begin(name: string): ConnectionTicket {
     const host = this.hosts.get(name) ?? this.addHost(name)
-    const ownLimit = this.resolveOwnLimit(name, host)
+    let ownLimit = this.resolveOwnLimit(name, host)
+    const isFull =
+      host.inFlight - host.spareCount >= (ownLimit ?? this.options.limits().connectionsPerOrigin)
+    const isSpare = (isFull || ownLimit !== undefined) && this.options.needsSpare?.(name) === true
+    // Attempts with a limit of their own have a separate pool (webhook/connections.ts). For a host
+    // without such a limit, that pool holds just the spare connections.
+    if (isSpare) ownLimit = (ownLimit ?? 0) + this.computeSpareMax(host, ownLimit)
+    if (isSpare) host.spareCount += 1
     host.inFlight += 1
     this.inFlight += 1
-    return { ownLimit, end: (report) => this.recordEnd(name, host, report) }
+    const end = (report: AttemptReport): void => {
+      if (isSpare) host.spareCount -= 1
+      this.recordEnd(name, host, report)
+    }
+    return { ownLimit, end }
   }
 
   recordLeaders(name: string, topic: string, leaders: PartitionLeaders): void {
@@ -94,7 +111,16 @@ export class HostConnections {
   poolOf(name: string): HostPool {
     const host = this.hosts.get(name)
     const latencyMs = host === undefined || host.responses === 0 ? undefined : host.latencyMs
-    return { ownLimit: this.resolveOwnLimit(name, host), latencyMs }
+    const ownLimit = this.resolveOwnLimit(name, host)
+    return { ownLimit, latencyMs, spareMax: host ? this.computeSpareMax(host, ownLimit) : 0 }
+  }
+
+  /** A number that the user has chosen may be all that the receiver can bear (LIMIT-33). */
+  private computeSpareMax({ adaptive }: Host, ownLimit: number | undefined): number {
+    if (ownLimit !== undefined)
+      return Math.min(spareConnections, (adaptive?.max ?? ownLimit) - ownLimit)
+    const isDefault = this.options.limits().connectionsPerOrigin === connectionsPerOriginDefault
+    return isDefault ? spareConnections : 0
   }
 
   /**
@@ -169,7 +195,14 @@ export class HostConnections {
   }
 
   private addHost(name: string): Host {
-    const host = { inFlight: 0, endedMs: 0, responses: 0, latencyMs: 0, adaptive: undefined }
+    const host = {
+      inFlight: 0,
+      spareCount: 0,
+      endedMs: 0,
+      responses: 0,
+      latencyMs: 0,
+      adaptive: undefined,
+    }
     setBounded(this.hosts, name, host, hostLimits.hostsMax)
     return host
   }

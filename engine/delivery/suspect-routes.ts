@@ -111,7 +111,7 @@ export class SuspectRoutes {
   recordDuration(name: string, tookMs: number, nowMs: number): void {
     const route = this.#routes.get(name)
     if (tookMs < routeLimits.slowMs) {
-      if (!this.#isSlow(name, nowMs)) this.#sharedUntilMs = nowMs + routeLimits.memoryMs
+      if (!this.isSlow(name, nowMs)) this.#sharedUntilMs = nowMs + routeLimits.memoryMs
     } else if (route !== undefined) route.slowUntilMs = nowMs + tookMs + routeLimits.memoryMs
   }
 
@@ -119,13 +119,13 @@ export class SuspectRoutes {
   noteWaiting(name: string, nowMs: number): void {
     const route = this.#routes.get(name)
     if (route !== undefined) route.neededAtMs = nowMs
-    if (this.#isSlow(name, nowMs)) return
+    if (this.isSlow(name, nowMs)) return
     this.#sharedUntilMs = Math.max(this.#sharedUntilMs, nowMs + sweepMs)
   }
 
   /** Returns whether the route has to leave connections to others (LIMIT-32). */
   mustShare(name: string, nowMs: number): boolean {
-    if (!this.#isSlow(name, nowMs)) return false
+    if (!this.isSlow(name, nowMs)) return false
     const { failures, open } = this.circuitOf(name)
     return nowMs < this.#sharedUntilMs || failures > 0 || open !== undefined
   }
@@ -133,10 +133,8 @@ export class SuspectRoutes {
   /** Returns how many more attempts the route may have by LIMIT-32. */
   computeShare(name: string, connections: number, inFlight: number, nowMs: number): number {
     if (!this.mustShare(name, nowMs)) return Infinity
-    let room = Math.max(1, Math.floor(connections * routeLimits.slowShareMin))
-    for (const { circuit, slowUntilMs } of this.#routes.values()) {
-      if (nowMs < slowUntilMs) room -= circuit.inFlight
-    }
+    const assured = Math.max(1, Math.floor(connections * routeLimits.slowShareMin))
+    const room = assured - this.countSlowAttempts(nowMs)
     // The host's other attempts count too, since some began before their routes were known as slow.
     return Math.max(room, Math.floor(connections * routeLimits.slowShare) - inFlight)
   }
@@ -152,7 +150,15 @@ export class SuspectRoutes {
     }
   }
 
-  #isSlow(name: string, nowMs: number): boolean {
+  countSlowAttempts(nowMs: number): number {
+    let count = 0
+    for (const { circuit, slowUntilMs } of this.#routes.values()) {
+      if (nowMs < slowUntilMs) count += circuit.inFlight
+    }
+    return count
+  }
+
+  isSlow(name: string, nowMs: number): boolean {
     return nowMs < (this.#routes.get(name)?.slowUntilMs ?? -Infinity)
   }
 

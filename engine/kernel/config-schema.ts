@@ -217,6 +217,8 @@ const tasks = z.strictObject({
     ),
 })
 
+export const connectionsPerOriginDefault = 64
+
 const webhook = z.strictObject({
   concurrency: z
     .int()
@@ -228,10 +230,11 @@ const webhook = z.strictObject({
     .int()
     .min(1)
     .max(1_000)
-    .default(64)
+    .default(connectionsPerOriginDefault)
     .describe(
       'The maximum number of connections from this node to one origin (scheme, host and ' +
-        'port), unless that origin has a limit of its own.',
+        'port), unless that origin has a limit of its own. Only the default is ever exceeded: ' +
+        'if slow routes hold all connections, the other routes get eight more.',
     ),
   batchSize: z
     .int()

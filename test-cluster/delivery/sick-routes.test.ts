@@ -11,6 +11,7 @@ import { toTimestamp } from '#engine/kernel/wire-time'
 import { listSeeds } from '#seeds'
 import {
   connectionRefused,
+  countMostOpen,
   playScene,
   type Scene,
   type SceneAnswer,
@@ -19,9 +20,16 @@ import {
 } from '../sim/scene.ts'
 
 const badGateway: SceneAnswer = { outcome: 'THROTTLED', status: 502 }
+const serverError: SceneAnswer = {
+  outcome: 'FAILED_RETRYABLE',
+  status: 500,
+  retryAfterMs: 120_000,
+  details: { kind: 'HTTP_STATUS', errorType: '', contentType: '', truncated: false },
+}
 const failures: Record<string, (nowMs: number) => SceneAnswer> = {
   'answers 502': () => badGateway,
   'asks for a pause': () => ({ outcome: 'THROTTLED', status: 429, retryAfterMs: 20_000 }),
+  'answers 500': () => serverError,
   refuses: () => connectionRefused,
   resets: () => ({ manner: 'losesAnswer' }),
   hangs: () => ({ manner: 'hangs' }),
@@ -87,9 +95,11 @@ async function play(part: string, failure: string, seed: number): Promise<void> 
     await create('late', 60, 0)
     await checkDelays(scene, 'early', 30, 30_000)
     await checkDelays(scene, 'late', 60, 3_000)
-    if (failure !== 'crawls' && failure !== 'flaps') {
+    if (failure !== 'flaps') {
       const { problems } = await scene.call('ListProblems', {})
       assert.match(problems.map(({ title }) => title).join('\n'), /(example|bus) .* at .*sick/)
+    }
+    if (!['crawls', 'flaps', 'answers 500'].includes(failure)) {
       const { length } = scene.requests('sick')
       assert.ok(length <= 150 * nodes, `the sick part got ${length} requests`)
     }
@@ -112,7 +122,7 @@ async function checkDelays(
 }
 
 const cases = {
-  route: ['answers 502', 'asks for a pause', 'resets', 'hangs', 'flaps', 'crawls'],
+  route: ['answers 502', 'asks for a pause', 'resets', 'hangs', 'flaps', 'crawls', 'answers 500'],
   partition: ['refuses', 'resets', 'hangs', 'crawls'],
 }
 
@@ -123,4 +133,30 @@ for (const seed of listSeeds(1)) {
         play(part, failure, seed * 10 + at))
     }
   }
+}
+
+for (const [limit, connections, openMax] of [
+  ['the default limit', null, 72],
+  ['an adaptive limit', { adaptive: true }, 72],
+  ['a fixed limit', { maxPerNode: 64 }, 64],
+] as const) {
+  test(`LIMIT-33: a route hangs for minutes on all connections of ${limit}`, () => {
+    const answer = (url: string): SceneAnswer => (url.includes('sick') ? { manner: 'hangs' } : {})
+    return playScene({ nodes: 1, shards: 4, answer }, async (scene) => {
+      await scene.call('SetHostLimit', { host: 'https://app.example', connections })
+      const attemptTimeout = { seconds: '300' }
+      await scene.createTasks('sick', 200, (at) => ({
+        ...webhookTo('app', `api/sick/${at}`),
+        attemptTimeout,
+      }))
+      for (const name of ['early', 'late']) {
+        await scene.pass(1)
+        await scene.createTasks(name, 40, webhookTo('app', 'api/mail'))
+        await scene.pass(name === 'early' ? 80 : 10)
+        if (openMax > 64) await checkDelays(scene, name, 40, 10_000)
+      }
+      assert.equal(scene.requests('sick').length, 64)
+      assert.equal(countMostOpen(scene.requests('')), openMax)
+    })
+  })
 }

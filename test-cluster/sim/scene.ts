@@ -211,7 +211,8 @@ export class Scene {
     const start: Executor['start'] = (started, done) => {
       const { taskId, attempt, token, scheduledMs, timeoutMs, webhook } = started
       const url = webhook?.url ?? `broker://${started.message?.connection}/${taskId}`
-      const host = url.split('/')[2] ?? ''
+      // As on a real node, attempts with a limit of their own have a separate pool.
+      const host = `${url.split('/')[2]} ${started.connectionsMax === undefined}`
       const pool = pools.get(host) ?? { max: 0, busy: 0, waiting: [] }
       pools.set(host, pool)
       const refill = (): void => {

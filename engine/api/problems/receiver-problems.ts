@@ -1,28 +1,21 @@
 // Finds the entries of the problem list that concern receivers: webhook hosts and brokers that are
-// unreachable, failing or throttling requests, and URLs that have been disabled.
+// unreachable, failing, partly slow or throttling requests, and URLs that have been disabled.
 
 import { targetCodec } from '#engine/catalog/disabled-targets'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { receiverLimits } from '#engine/scheduler/limits/receiver-stats'
+import { receiverLimits, type ReceiverStats } from '#engine/scheduler/limits/receiver-stats'
 import { joinKey, namespaceOf } from '#machine'
 import { classifyReceiver } from '../tasks/receiver-list.ts'
 import { formatCount, type Problem, formatRoughDuration, joinSentences } from './problem.ts'
 import type { ProblemInputs } from './scene.ts'
 import { earliest, laterSample, targetOfHost } from './survey.ts'
 
-const troubleWords: Readonly<Record<string, string>> = {
-  RECEIVER_STATE_CIRCUIT_OPEN: 'does not answer',
-  RECEIVER_STATE_FAILING: 'is failing',
-  RECEIVER_STATE_THROTTLED: 'is overloaded',
-}
-
 const window = formatRoughDuration(receiverLimits.windowMs)
 
 export function findFailingReceivers(namespace: string, { survey }: ProblemInputs): Problem[] {
   return survey.receiversOf(namespace).flatMap((stats): Problem[] => {
     const { host, attemptCount, failureCount, lastError, lastFailureMs } = stats
-    const state = classifyReceiver(stats, 0)
-    const trouble = troubleWords[state]
+    const trouble = describeTrouble(stats)
     if (trouble === undefined) return []
     const queues = [...survey.queuesOf(namespace).values()]
     const retrying = queues.filter(({ retryingSample }) => retryingSample?.target === host)
@@ -36,7 +29,7 @@ export function findFailingReceivers(namespace: string, { survey }: ProblemInput
       .reduce(laterSample, undefined)
     const seen = { target: host, error: lastError, response: '', atMs: lastFailureMs }
     const words = () => ({
-      title: `${host} ${trouble}${formatRoutes(stats.failingRoutes ?? [])}`,
+      title: `${host} ${trouble.text}`,
       detail: joinSentences(
         count > 0 && `${formatCount(count, 'task waits', 'tasks wait')}.`,
         failureCount > 0 &&
@@ -53,7 +46,7 @@ export function findFailingReceivers(namespace: string, { survey }: ProblemInput
         namespace,
         id: `receiver-down/${host}`,
         kind: 'RECEIVER_DOWN',
-        severity: count > 0 && state !== 'RECEIVER_STATE_THROTTLED' ? 'ERROR' : 'WARNING',
+        severity: count > 0 && trouble.stopsWork ? 'ERROR' : 'WARNING',
         subjectKind: 'receiver',
         subject: host,
         count,
@@ -67,6 +60,22 @@ export function findFailingReceivers(namespace: string, { survey }: ProblemInput
       },
     ]
   })
+}
+
+function describeTrouble(stats: ReceiverStats): { text: string; stopsWork: boolean } | undefined {
+  const { failingRoutes = [], errorRoutes = [], slowRoutes = [] } = stats
+  const state = classifyReceiver(stats, 0)
+  if (state === 'RECEIVER_STATE_CIRCUIT_OPEN')
+    return { text: `does not answer${formatRoutes(failingRoutes)}`, stopsWork: true }
+  if (state === 'RECEIVER_STATE_THROTTLED')
+    return { text: `is overloaded${formatRoutes(failingRoutes)}`, stopsWork: false }
+  if (state === 'RECEIVER_STATE_FAILING' || errorRoutes.length > 0)
+    return {
+      text: `is failing${formatRoutes([...failingRoutes, ...errorRoutes])}`,
+      stopsWork: true,
+    }
+  if (slowRoutes.length === 0) return undefined
+  return { text: `is slow${formatRoutes(slowRoutes)}`, stopsWork: false }
 }
 
 const routesShownMax = 3

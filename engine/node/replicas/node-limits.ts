@@ -43,6 +43,7 @@ export class NodeLimits {
       clock: options.clock,
       limits: () => options.config.webhook,
       settingOf: (host) => this.view.connectionsOf(host),
+      needsSpare: (host) => this.hostBreakers.countSpare(host, options.clock.monotonicMs()) > 0,
       isTroubleLocal: (host) => this.hostBreakers.isTroubleLocal(host, options.clock.monotonicMs()),
     })
     this.hostBreakers = new CircuitBreakers({

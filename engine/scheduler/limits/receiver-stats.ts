@@ -37,6 +37,10 @@ export interface ReceiverStats {
   readonly connectionsMax?: number
   /** The routes that are held back. It is empty or absent if the whole host is, or nothing. */
   readonly failingRoutes?: readonly string[]
+  /** The routes that answer only with errors such as 500, which hold nothing back. */
+  readonly errorRoutes?: readonly string[]
+  /** The routes whose tasks wait because they are slower than the rest of the host. */
+  readonly slowRoutes?: readonly string[]
 }
 
 export function emptyReceiverStats(host: string): ReceiverStats {
@@ -116,7 +120,9 @@ export function joinReceivers(parts: readonly ReceiverStats[]): ReceiverStats[] 
       failureCount: a.failureCount + b.failureCount,
       waitingCount: a.waitingCount + b.waitingCount,
       connectionsMax: Math.max(a.connectionsMax ?? 0, b.connectionsMax ?? 0),
-      failingRoutes: [...new Set([...(a.failingRoutes ?? []), ...(b.failingRoutes ?? [])])],
+      failingRoutes: unite(a.failingRoutes, b.failingRoutes),
+      errorRoutes: unite(a.errorRoutes, b.errorRoutes),
+      slowRoutes: unite(a.slowRoutes, b.slowRoutes),
       lastSuccessMs: Math.max(a.lastSuccessMs, b.lastSuccessMs),
       reason: reasonOrder.indexOf(a.reason) > reasonOrder.indexOf(b.reason) ? a.reason : b.reason,
       openSinceMs: earliest(a.openSinceMs, b.openSinceMs),
@@ -124,4 +130,8 @@ export function joinReceivers(parts: readonly ReceiverStats[]): ReceiverStats[] 
     })
   }
   return [...byHost.values()]
+}
+
+function unite(a: readonly string[] = [], b: readonly string[] = []): string[] {
+  return [...new Set([...a, ...b])]
 }

@@ -122,6 +122,7 @@ export class ResourceQueues {
   private sortingCost: number | undefined
   /** Whether a wait list must be looked at again soon, even if no attempt ends. */
   private isUnfinished = false
+  private slowScanAtMs = 0
   private moved = 0
   private metQuick = false
   /** Caches the last task's host between the check and the acquisition. */
@@ -185,8 +186,39 @@ export class ResourceQueues {
       const wasAborted = isReplacedRun && signal === 'SILENT'
       const end = record && attempt && this.describeEnd(permit.host, record, attempt, signal)
       this.breakers.leave(permit, wasAborted ? 'NONE' : signal, nowMs, end)
+      if (record && attempt && signal === 'ANSWERED')
+        this.noteResponse(permit.host, record, attempt, nowMs)
     }
-    if (ended.length > 0) this.onRoom()
+    if (this.scanSlowAttempts(machine, nowMs) || ended.length > 0) this.onRoom()
+  }
+
+  private noteResponse(
+    host: string,
+    task: TaskRecord,
+    { outcome }: AttemptRecord,
+    nowMs: number,
+  ): void {
+    if (this.of !== hosts) return
+    const errors = this.breakers.routeErrors
+    if (outcome === 'FAILED_RETRYABLE') errors.recordError(host, this.listRoutes(task, host), nowMs)
+    else if (outcome === 'SUCCEEDED' && errors.has(host, nowMs))
+      errors.recordSuccess(host, this.listRoutes(task, host))
+  }
+
+  /** Reports the slow webhooks of full hosts (LIMIT-33), and returns whether there are any. */
+  private scanSlowAttempts(machine: Machine, nowMs: number): boolean {
+    if (this.of !== hosts || nowMs < this.slowScanAtMs) return false
+    this.slowScanAtMs = nowMs + routeLimits.slowMs / 2
+    const slow = this.leased.filter(
+      ({ permit }) =>
+        nowMs - permit.atMs >= routeLimits.slowMs && this.breakers.isFull(permit.host),
+    )
+    for (const { key, permit } of slow) {
+      const task = machine.readTask(key)
+      const routes = task && this.listRoutes(task, permit.host)
+      if (routes?.isBroker === false) this.breakers.noteSlowAttempt(permit, routes, nowMs)
+    }
+    return slow.length > 0
   }
 
   /** Makes room for another attempt, because this one has succeeded (LIMIT-31). */
@@ -428,7 +460,10 @@ export class ResourceQueues {
     const waitedFor = [...machine.paging.countWaiting()].flatMap(([waitList, waitingCount]) => {
       const list = this.parseOwnWaitList(waitList)
       if (list === undefined || namespaceOf(list.queue) !== namespace) return []
-      return [{ ...emptyReceiverStats(idOf(list.breaker)), waitingCount }]
+      const { breaker: host, route = '' } = list
+      const isSlow = this.breakers.isSlowerThanRest(host, nowMs, route)
+      const slowRoutes = isSlow ? [describeRoute(route)].filter((name) => name !== '') : []
+      return [{ ...emptyReceiverStats(idOf(host)), waitingCount, slowRoutes }]
     })
     const open = new Map(this.breakers.openHosts(nowMs).map(({ host, wait }) => [host, wait]))
     const toWallMs = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))
@@ -440,7 +475,15 @@ export class ResourceQueues {
         const wait = open.get(host) ?? waits.find((one) => one !== undefined)
         const failingRoutes = failing.map(describeRoute).filter((route) => route !== '')
         const [openSinceMs, nextProbeMs] = [toWallMs(wait?.sinceMs), toWallMs(wait?.untilMs)]
-        return { ...stats, reason: wait?.reason ?? '', openSinceMs, nextProbeMs, failingRoutes }
+        const errorRoutes = this.breakers.routeErrors.list(host, nowMs).map(describeRoute)
+        return {
+          ...stats,
+          reason: wait?.reason ?? '',
+          openSinceMs,
+          nextProbeMs,
+          failingRoutes,
+          errorRoutes,
+        }
       },
     )
   }
@@ -452,6 +495,7 @@ export class ResourceQueues {
   nextTryInMs(machine: Machine): number {
     const nowMs = this.monotonicMs()
     let inMs = this.isUnfinished ? quickRestMs : Number.POSITIVE_INFINITY
+    if (this.of === hosts && this.leased.size > 0) inMs = Math.min(inMs, routeLimits.slowMs / 2)
     for (const waitList of machine.waitLists()) {
       const list = this.parseOwnWaitList(waitList)
       if (list === undefined) continue
