@@ -3,6 +3,7 @@
 // the same however a worker is connected, and a new leader needs nothing from the old one.
 
 import type { AttemptReport } from '#engine/delivery/attempt'
+import { setBounded } from '#engine/kernel/caches'
 import { type LeasedTask, timeoutAtMs } from '#machine'
 import { type HeldTask, isWorkerSession } from './work-calls.ts'
 import type { LeaderContext } from './work-plan.ts'
@@ -11,6 +12,7 @@ import type { LeaderContext } from './work-plan.ts'
 const scanIntervalMs = 100
 /** The maximum number of attempts that one log entry times out. */
 const timeoutsPerEntryMax = 256
+const extensionsMax = 1_024
 /** Results that were held up by a failover or a stall get this long to reach the leader. */
 export const afterFailoverMs = 3_000
 
@@ -41,6 +43,8 @@ export class AttemptTimeouts {
    * granted before it, and do not time out before `notBeforeMs`.
    */
   private inherited: { readonly token: number; readonly notBeforeMs: number } | undefined
+  /** The extra time of the grants that a gateway has held back, by task key. */
+  private readonly extensions = new Map<string, { token: number; extraMs: number }>()
 
   constructor(options: AttemptTimeouts['options']) {
     this.options = options
@@ -50,6 +54,14 @@ export class AttemptTimeouts {
   postpone(): void {
     this.scanAtMs = 0
     this.inherited = undefined
+  }
+
+  /**
+   * Gives an attempt more time, because its worker gets it late. The lease outlasts the timeout by
+   * `leaseGraceMs`, so nothing has to be replicated. A new leader does not know of the extension.
+   */
+  extend({ key, token }: HeldTask, extraMs: number): void {
+    setBounded(this.extensions, key, { token, extraMs }, extensionsMax)
   }
 
   /** Makes sure that a scan runs by `atMs`, the shard time at which an attempt may time out. */
@@ -86,6 +98,8 @@ export class AttemptTimeouts {
 
   private computeDeadlineMs(lease: LeasedTask): number {
     const { token = 0, notBeforeMs = 0 } = this.inherited ?? {}
-    return Math.max(timeoutAtMs(lease), lease.token <= token ? notBeforeMs : 0)
+    const extension = this.extensions.get(lease.key)
+    const extraMs = extension?.token === lease.token ? extension.extraMs : 0
+    return Math.max(timeoutAtMs(lease) + extraMs, lease.token <= token ? notBeforeMs : 0)
   }
 }

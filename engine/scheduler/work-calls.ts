@@ -157,6 +157,8 @@ export interface TouchedTask extends HeldTask {
   readonly output?: AttemptOutput | undefined
   /** Marks the attempt as past its timeout. Only the leader itself sets this. */
   readonly hasTimedOut?: boolean
+  /** The gateway may hold the grant this long, which must not count towards its timeout. */
+  readonly heldMsMax?: number
   /** True if the worker has begun to shut down (ATTEMPT-4). */
   readonly isStopping?: boolean
   /** True if the worker runs other tasks too (ATTEMPT-8). */

@@ -382,6 +382,8 @@ export class WorkerMatcher {
 
   private planTouch({ request, resolve, reject }: TouchCall, asOfMs: number): WorkPlan {
     for (const { id, ttlMs = 0 } of request.sessions) this.noteTtl(id, ttlMs)
+    for (const held of request.touches)
+      if (held.heldMsMax) this.timeouts.extend(held, held.heldMsMax)
     const { machine, random, limits } = this.options
     const onNeverBegun = (task: TaskRecord, heldMs: number): void =>
       limits.permits?.refundStart(task, heldMs)

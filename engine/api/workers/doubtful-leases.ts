@@ -27,6 +27,7 @@ export class DoubtfulLeases {
   readonly #doubts = new Map<RaftGroupId, Doubt>()
   /** The unknown leases that one renewal has listed. */
   readonly #seenOnce = new Set<string>()
+  readonly #awaitedUntilMs = new Map<RaftGroupId, number>()
   #keptUntilMs = Number.NEGATIVE_INFINITY
 
   /** Lists the shards that each renewal has to ask, even if the worker holds nothing there. */
@@ -39,6 +40,15 @@ export class DoubtfulLeases {
   }
 
   /**
+   * Raises a doubt that lasts until this monotonic time. On a stalling shard, a renewal can be
+   * committed before the grant and answered after its failure, and then proves nothing.
+   */
+  awaitLostGrant(shard: RaftGroupId, untilMs: number): void {
+    this.raise(shard, 'answerLost')
+    this.#awaitedUntilMs.set(shard, untilMs)
+  }
+
+  /**
    * Keeps all doubts until this monotonic time. The worker's last node may not have noticed that
    * the connection is dead, and may still be leasing tasks into it.
    */
@@ -48,7 +58,9 @@ export class DoubtfulLeases {
 
   /** Records that the shard has listed no unknown lease. */
   settle(shard: RaftGroupId, nowMs: number): void {
-    if (nowMs >= this.#keptUntilMs) this.#doubts.delete(shard)
+    if (nowMs < this.#keptUntilMs) return
+    if (nowMs < (this.#awaitedUntilMs.get(shard) ?? nowMs)) this.#doubts.set(shard, 'answerLost')
+    else this.#doubts.delete(shard)
   }
 
   /** Records that a lease has turned out to be known. */

@@ -71,7 +71,10 @@ export class StreamTaker implements Taker {
     for (const task of leases.tasks) this.#assign(task, leases)
     // The shard may have granted the leases despite the error. Mark it, so that session renewals
     // find and release them (WORKER-2).
-    if (leases.error !== undefined) worker.doubts.raise(leases.link.group, 'answerLost')
+    if (leases.error !== undefined) {
+      const untilMs = this.#options.clock.monotonicMs() + worker.info.ttlMs
+      worker.doubts.awaitLostGrant(leases.link.group, untilMs)
+    }
     this.#options.onSettled()
   }
 
@@ -86,7 +89,9 @@ export class StreamTaker implements Taker {
         clock.wallMs(),
         'its worker had gone, or it came too late',
       )
-      link.touch({ type: 'result', result: { key, token, report } }).catch(() => {})
+      link
+        .touch({ type: 'result', result: { key, token, report } })
+        .catch(() => worker.doubts.raise(link.group, 'answerLost'))
       return
     }
     worker.credits -= 1

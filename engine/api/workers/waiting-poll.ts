@@ -9,6 +9,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import type { WorkOrder, WorkPick } from '#engine/scheduler/work-calls'
 import { apiLimits } from '#proto'
 import type { Leases, Taker } from './dispatcher.ts'
+import { linkLimits } from './shard-link.ts'
 
 /** The byte budget of one response. It leaves room for the last task to overshoot (WORKER-7). */
 const answerBytesMax = apiLimits.pageBytesMax - apiLimits.payloadBytesMax
@@ -18,6 +19,8 @@ const spareBytes = 1_024
 const recheckMs = 5
 /** How often a waiting poll checks whether its caller is still there. */
 const checkCallerMs = 2_000
+/** Grants that wait this long for another shard's get more time. The shortest timeout is 1 s. */
+const heldMsMin = 250
 
 export interface WaitingPollOptions {
   readonly clock: Clock
@@ -39,6 +42,7 @@ export class WaitingPoll implements Taker {
   readonly #result = Promise.withResolvers<Leases[]>()
   readonly #sessions: number[]
   readonly #leased: Leases[] = []
+  readonly #holdTimers: Timer[] = []
   #reservedCount = 0
   #bytesLeft = answerBytesMax
   #hasOrdered = false
@@ -113,7 +117,12 @@ export class WaitingPoll implements Taker {
     // If the sessions may now exist at that shard, only a retry of the call can find out.
     const isHarmless = error instanceof SchedulerError && error.tryAgain !== 'sameRequestId'
     if (!isHarmless) this.#failure ??= error
-    if (this.#reservedCount > 0) return
+    if (this.#reservedCount > 0) {
+      if (tasks.length > 0)
+        this.#holdTimers.push(clock.after(heldMsMin, () => extendTimeouts(leases)))
+      return
+    }
+    for (const timer of this.#holdTimers) timer.cancel()
     this.#hasOrdered = false
     this.#bytesLeft = answerBytesMax
     if (this.#isEnding || this.#leased.length > 0 || this.#failure !== undefined) this.end()
@@ -136,5 +145,22 @@ export class WaitingPoll implements Taker {
     this.#timer.cancel()
     if (clock.monotonicMs() >= latestMs || (this.#reservedCount === 0 && !hasWork())) this.end()
     else this.#timer = clock.after(recheckMs, () => this.endIfIdle())
+  }
+}
+
+/**
+ * Keeps the wait for a frozen shard from using up the timeouts of another shard's grants. The poll
+ * cannot answer early and give the late grants back, since a retry of it may have received them.
+ */
+function extendTimeouts({ link, tasks }: Leases): void {
+  for (const { key, lease } of tasks) {
+    const touch = {
+      key,
+      token: lease?.token ?? 0,
+      started: false,
+      heldMsMax: linkLimits.leaseTimeoutMs,
+    }
+    // If this shard has failed too, its next leader gives the attempts some time.
+    link.touch({ type: 'touch', touch }).catch(() => {})
   }
 }
