@@ -81,7 +81,12 @@ import { taskService } from './tasks/task-handlers.ts'
 import { awaitedMethods } from './workers/awaited-service.ts'
 import { AdoptedQueues } from './workers/adopted-queues.ts'
 import { WorkerGateway } from './workers/gateway.ts'
-import { listAllWorkers, workerListMethods, workersHere } from './workers/list-workers.ts'
+import {
+  createQuickWorkerList,
+  listAllWorkers,
+  workerListMethods,
+  workersHere,
+} from './workers/list-workers.ts'
 import { type PollCall, PollStream } from './workers/poll-stream.ts'
 import { workerMethods } from './workers/worker-service.ts'
 import { createVersionFinder } from './workers/worker-versions.ts'
@@ -169,7 +174,7 @@ export function buildApiHandlers(node: ApiNode): Api {
     ...taskService({ ...context, workers }, () => node.nodeIds().length),
     ...resourceHandlers({
       ...context,
-      workers,
+      workers: createQuickWorkerList(node),
       testConnection: (name, timeoutMs) => node.connections.test(name, timeoutMs),
       awaitsFiles: true,
     }),

@@ -122,6 +122,17 @@ const longTimeoutsMs: Partial<Record<Name, number>> = {
   compact: 8_000,
 }
 
+/**
+ * These calls gather reports from many nodes, and skip one that is silent. `status` is always sent,
+ * because a forced recovery must not overlook a node that has just come back.
+ */
+const reportCalls: ReadonlySet<Name> = new Set([
+  'workers',
+  'activity',
+  'namespaceActivity',
+  'historyCoverage',
+])
+
 /** A request travels as `{ type, ...request }`; `type` is the call's name, except for these. */
 const wireNames: Partial<Record<Name, string>> = {
   status: 'facts', // released name
@@ -133,12 +144,19 @@ export class NodeCalls {
   private readonly self: NodeId
   private readonly transport: PeerNetwork
   private readonly handlers: NodeCallHandlers
+  private readonly isSilent: (node: NodeId) => boolean
   /** Returns the workers connected to this node. The API server sets it. */
   workersHere: () => readonly object[] = () => []
   /** Identifies the root key, or is '' if authentication is off. The API server sets it. */
   rootKeyId: string | undefined
 
-  constructor(self: NodeId, transport: PeerNetwork, handlers: NodeCallHandlers) {
+  constructor(
+    self: NodeId,
+    transport: PeerNetwork,
+    handlers: NodeCallHandlers,
+    isSilent: NodeCalls['isSilent'] = () => false,
+  ) {
+    this.isSilent = isSilent
     this.self = self
     this.transport = transport
     this.handlers = handlers
@@ -163,6 +181,7 @@ export class NodeCalls {
     name: N,
     request: Request<N>,
   ): Promise<Answer<N> | undefined> {
+    if (reportCalls.has(name) && this.isSilent(to as NodeId)) return Promise.resolve(undefined)
     return this.call(to, name, request).catch(() => undefined)
   }
 

@@ -3,6 +3,7 @@
 
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
+import { RecentEvents } from '#engine/kernel/recent-events'
 import { RecentMedian } from '#engine/kernel/recent-median'
 import type { PeerFailure } from './transport/peer-transport.ts'
 import type { WireLink, WirePong, WireVitals } from './transport/wire.ts'
@@ -11,6 +12,8 @@ import type { WireLink, WirePong, WireVitals } from './transport/wire.ts'
 export const peerAliveMs = 2_000
 const silentMsMax = 60_000
 const roundTripsKept = 9
+/** TCP repeats a lost packet after 200 ms at the earliest. */
+export const spikeLimits = { delayMs: 190, windowMs: 20_000 } as const
 
 export interface PeerState {
   readonly lastSeenMs: number
@@ -31,6 +34,9 @@ interface RoundTrips {
   /** The best round trip is taken for the distance, so that a far node does not look sick. */
   bestMs: number
   delayMs: number
+  /** A run of late answers counts as one spike, since a single stall can cause it. */
+  readonly spikes: RecentEvents
+  wasLate: boolean
 }
 
 export class PeerRegistry {
@@ -78,11 +84,16 @@ export class PeerRegistry {
       recent: new RecentMedian(roundTripsKept),
       bestMs: tookMs,
       delayMs: 0,
+      spikes: new RecentEvents(spikeLimits.windowMs),
+      wasLate: false,
     }
     this.roundTrips.set(peer, trips)
     trips.recent.add(tookMs)
     trips.bestMs = Math.min(trips.bestMs, tookMs)
     trips.delayMs = Math.max(0, Math.round(trips.recent.compute() - trips.bestMs))
+    const isLate = tookMs - trips.bestMs >= spikeLimits.delayMs
+    if (isLate && !trips.wasLate) trips.spikes.add(this.clock.monotonicMs())
+    trips.wasLate = isLate
   }
 
   listLinks(): WireLink[] {
@@ -91,6 +102,7 @@ export class PeerRegistry {
       node,
       silentMs: Math.min(Math.round(nowMs - lastSeenMs), silentMsMax),
       delayMs: this.roundTrips.get(node)?.delayMs ?? 0,
+      spikeCount: this.roundTrips.get(node)?.spikes.count(nowMs) ?? 0,
       isolated: vitals?.isolated === true,
     }))
   }
@@ -125,6 +137,16 @@ export class PeerRegistry {
     if (node === this.self) return true
     const peer = this.states.get(node)
     return peer !== undefined && this.clock.monotonicMs() - peer.lastSeenMs < peerAliveMs
+  }
+
+  /** Unlike `isAlive`, this needs a failed ping, which a node that has just started lacks. */
+  isSilent(node: NodeId): boolean {
+    const failure = this.failures.get(node)
+    return failure !== undefined && failure.version === undefined && !this.isAlive(node)
+  }
+
+  isAside(peer: NodeId): boolean {
+    return this.states.get(peer)?.vitals?.aside === true
   }
 
   /**

@@ -42,7 +42,7 @@ const notLeader = (leader: number): SchedulerError =>
 function routerTo(
   answers: (asked: Asked, count: number) => WriteAnswer | SchedulerError,
   locals: RouterOptions['shards'] = new Map(),
-  more: Pick<RouterOptions, 'level'> = {},
+  more: Pick<RouterOptions, 'level' | 'isHealthy'> = {},
 ): { router: Router; asked: Asked[]; clock: FrozenClock } {
   const clock = new FrozenClock()
   const asked: Asked[] = []
@@ -274,4 +274,18 @@ test('an order is under way while somebody may grant it, and not between two tri
   clock.pass(500)
   await ordered
   assert.deepEqual([sizes, router.leaseRequests.size], [[1, 1], 0])
+})
+
+test('a sick node is called when it is named as the leader, but not because it once was', async () => {
+  const { router, asked, clock } = routerTo(
+    (_, count) => (count === 1 ? notLeader(1) : answer),
+    new Map(),
+    { isHealthy: (node) => node !== 1 },
+  )
+  await router.call(shard, 'write', write, clock.monotonicMs() + 1_000)
+  await router.call(shard, 'write', write, clock.monotonicMs() + 1_000)
+  assert.deepEqual(
+    asked.map(({ node }) => node),
+    [2, 1, 2],
+  )
 })

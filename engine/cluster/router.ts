@@ -46,8 +46,8 @@ export interface RouterOptions {
   /** Returns the nodes that hold a replica of the shard. */
   readonly replicasOf: (raftGroup: RaftGroupId) => readonly NodeId[]
   readonly remote: RemoteCall
-  /** Returns whether a node answers pings. By default all do. */
-  readonly isAlive?: (node: NodeId) => boolean
+  /** Returns whether a node answers pings and does not stand aside. By default all do. */
+  readonly isHealthy?: (node: NodeId) => boolean
   /** Returns the cluster's feature level. The default is this build's level. */
   readonly level?: () => number
 }
@@ -177,11 +177,14 @@ export class Router {
     const known = isMember ? nodeOf(local.handle.leader) : 0
     if (known !== 0) return known
     const hint = this.hints.get(raftGroup)
-    if (hint !== undefined) return hint
+    const { isHealthy = () => true } = this.options
+    // A former leader still accepts reads, and a sick one would make them wait. It is asked only
+    // after another replica has had the chance to name its successor.
+    if (hint !== undefined && (isMember || attempt > 0 || isHealthy(hint))) return hint
     if (isMember) return undefined
     // If a silent replica were asked first, every call would wait for its timeout.
-    const living = replicas.filter((node) => this.options.isAlive?.(node) !== false)
-    const candidates = living.length > 0 ? living : replicas
+    const healthy = replicas.filter(isHealthy)
+    const candidates = healthy.length > 0 ? healthy : replicas
     return candidates[attempt % candidates.length]
   }
 

@@ -202,7 +202,9 @@ export class SchedNode implements NodeParts {
     this.shards = new ShardSet(this)
     this.router = this.createRouter()
     this.members = this.createMembershipDriver()
-    this.cluster = new NodeCalls(self, transport, nodeCallHandlers(this))
+    this.cluster = new NodeCalls(self, transport, nodeCallHandlers(this), (id) =>
+      this.peers.isSilent(id),
+    )
     this.replicas = this.createReplicaManager()
   }
 
@@ -317,7 +319,7 @@ export class SchedNode implements NodeParts {
       level: this.level,
       shards: this.shards.locals,
       replicasOf: (raftGroup) => this.replicasOf(raftGroup),
-      isAlive: (node) => this.isAlive(node),
+      isHealthy: (id) => this.isAlive(id) && !this.peers.isAside(id),
       remote: createRemoteShardCaller(this.transport, this.self),
     })
   }

@@ -34,6 +34,12 @@ const pins: readonly SeededRun[] = [
     seed: 551_358_136,
     test: 'a schedule is what the model says, seed 551358136',
   },
+  // A starved node checked itself so rarely that it took over 30 s to stand aside.
+  {
+    file: 'test-cluster/sim/sick/sick-parts.test.ts',
+    seed: 791_014_499,
+    test: 'SICK-1: a CPU crawls, with seed 791014499',
+  },
 ]
 
 async function assertPasses(pin: SeededRun): Promise<void> {

@@ -10,8 +10,11 @@ import { checkEndpoint } from './endpoints.ts'
 import { SchedulerError } from '../base/errors.ts'
 import { methodOf, type ResponseOf } from './methods.ts'
 
-/** The map is refreshed at this age, and after a call finds it outdated. */
-const mapAgeMsMax = 30_000
+/**
+ * The map is refreshed at this age, and after a call finds it outdated. A slow node fails no call,
+ * so only a refresh shows that it stands aside.
+ */
+const mapAgeMsMax = 5_000
 const refreshGapMs = 200
 const refreshTimeoutMs = 2_000
 /** How long `connect` waits for the nodes' own addresses. Behind a proxy they never answer. */
@@ -26,6 +29,8 @@ interface ShardMap {
   readonly shardCount: number
   readonly routes: Map<number, Route>
   readonly addresses: ReadonlyMap<number, string>
+  /** The addresses of the nodes that stand aside. */
+  readonly aside: ReadonlySet<string>
 }
 
 export class Cluster {
@@ -54,22 +59,26 @@ export class Cluster {
   leaderFor(namespace: string, id: string): Connection | undefined {
     const nodeId = this.map?.routes.get(this.shardOf(namespace, id))?.leader ?? 0
     const address = this.map?.addresses.get(nodeId)
-    if (address === undefined) return undefined
+    if (address === undefined || this.map?.aside.has(address)) return undefined
     const leader = this.connection(address)
     void leader.health.probeIfDue()
     return leader.isAvoided ? undefined : leader
   }
 
-  /** Picks a node by round robin, preferring nodes that have been responding. */
+  /** Picks a node by round robin, preferring nodes that respond and do not stand aside. */
   anyNode(): Connection {
     this.refreshIfOld()
     const candidates = this.candidates()
     const next = (): Connection => candidates[this.turn++ % candidates.length] as Connection
+    let secondBest: Connection | undefined
     for (let i = 0; i < candidates.length; i += 1) {
       const connection = next()
-      if (!connection.isAvoided) return connection
+      if (connection.isAvoided) continue
+      if (!this.map?.aside.has(connection.address)) return connection
+      secondBest ??= connection
     }
-    return next()
+    const inTurn = next()
+    return secondBest ?? inTurn
   }
 
   /** Fetches the map, and waits briefly for the nodes that it names. Never rejects. */
@@ -181,7 +190,10 @@ export class Cluster {
         .filter((node) => node.clientAddress !== '')
         .map((node) => [node.nodeId, node.clientAddress]),
     )
-    this.map = { shardCount: map.shardCount, routes, addresses }
+    const aside = new Set(
+      map.nodes.filter((node) => node.standsAside).map((node) => node.clientAddress),
+    )
+    this.map = { shardCount: map.shardCount, routes, addresses, aside }
     for (const address of addresses.values()) {
       if (this.connections.has(address) || this.endpoints.includes(address)) continue
       const { health } = this.connection(address)

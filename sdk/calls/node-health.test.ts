@@ -33,8 +33,28 @@ describe('avoided nodes', { concurrency: true, timeout: 60_000 }, () => {
     const client = new SchedulerClient({ endpoints, attemptTimeoutMs: 2_000 })
     t.after(() => client.close())
     await client.connect()
-    for (; seen.length < 5; await sleep(pollMs)) await client.getTask('a')
-    assert.deepEqual(seen, ['GetTask', 'GetShardMap', 'GetShardMap', 'GetShardMap', 'GetTask'])
+    for (; seen.lastIndexOf('GetTask') < 1; await sleep(pollMs)) await client.getTask('a')
+    assert.deepEqual(seen.slice(0, 4), ['GetTask', 'GetShardMap', 'GetShardMap', 'GetShardMap'])
+  })
+
+  test('a node that stands aside gets calls only if no other is left', async (t) => {
+    const nodes: object[] = []
+    const shardMap = { shardCount: 1, routes: [{ shardId: 1, leaderNodeId: 1 }], nodes }
+    const seen: string[] = []
+    const healthy = await startNode(t, () => ({ task, shardMap }))
+    const sick = await startNode(t, (method) => {
+      seen.push(method)
+      return { task, shardMap }
+    })
+    nodes.push({ nodeId: 1, clientAddress: sick.address, alive: true, standsAside: true })
+    const client = new SchedulerClient({ endpoints: [healthy.address, sick.address] })
+    t.after(() => client.close())
+    await client.connect()
+    for (let count = 0; count < 4; count += 1) await client.getTask('a')
+    assert.ok(!seen.includes('GetTask'))
+    healthy.stop()
+    await client.getTask('a')
+    assert.ok(seen.includes('GetTask'))
   })
 
   test('a silent advertised leader gets no call, and lets an unclosed program end', async (t) => {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -84,6 +85,18 @@ func (n *nodes) pickAfter(failed int, err *Error) int {
 		n.avoided[failed] = time.Now().Add(probeGap)
 	}
 	return n.findNext(failed)
+}
+
+// leave avoids a node that says that it is sick. If no other is left, it is preferred instead, since
+// it does answer.
+func (n *nodes) leave(endpoint string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	node := slices.Index(n.endpoints, endpoint)
+	delete(n.avoided, node)
+	if len(n.avoided)+1 < len(n.endpoints) {
+		n.avoided[node] = time.Now().Add(probeGap)
+	}
 }
 
 // findNext returns the next node that is not being avoided. If all of them are, it returns the very

@@ -103,6 +103,9 @@ func (c *Client) exchange(ctx context.Context, r *request, endpoint string, answ
 		return r.newNoAnswerError(ctx, endpoint, maybeSent.Load(), errors.Unwrap(err))
 	}
 	defer response.Body.Close()
+	if response.Header.Get("Schedd-Serving") == "false" {
+		c.nodes.leave(endpoint)
+	}
 	body, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, responseBytesMax))
 	if err != nil {
 		return r.newNoAnswerError(ctx, endpoint, true, err)

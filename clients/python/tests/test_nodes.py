@@ -4,7 +4,9 @@ import socket
 import threading
 import time
 import unittest
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
+from schedd import Client
 from schedd._nodes import Nodes
 
 
@@ -33,3 +35,27 @@ class NodesTest(unittest.TestCase):
         # Once all nodes are avoided, they are tried in turn.
         self.assertEqual(nodes.fail_over(sick, has_answered=False), healthy)
         self.assertEqual(nodes.fail_over(healthy, has_answered=False), sick)
+
+    def test_a_node_that_says_it_is_sick_is_left_unless_it_is_the_last(self) -> None:
+        hosts: list[str] = []
+
+        class Sick(BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                is_probe = self.path == "/servingz"
+                if not is_probe:
+                    hosts.append(self.headers["host"])
+                self.send_response_only(503 if is_probe else 200)
+                self.send_header("schedd-serving", "false")
+                self.send_header("connection", "close")
+                self.end_headers()
+                self.wfile.write(b'{"task": {"taskId": "a"}}')
+
+        server = HTTPServer(("127.0.0.1", 0), Sick)
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        first, second = (f"{host}:{server.server_port}" for host in ("127.0.0.1", "localhost"))
+        with Client([first, second]) as client:
+            for _ in range(3):
+                client.tasks.get("a")
+        self.assertEqual(hosts, [first, second, second])

@@ -39,7 +39,7 @@ export interface ApiNode {
   readonly router: Router
   readonly cluster: NodeCalls
   readonly diskSpace: { readonly findFullNode: () => number | undefined }
-  readonly health: { readonly isCutOff: boolean }
+  readonly health: { readonly isCutOff: boolean; readonly aside: { readonly isAside: boolean } }
   readonly peers: PeerRegistry
   readonly metadata: MetadataGroup
   readonly resources: MetadataClient

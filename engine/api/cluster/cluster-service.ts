@@ -1,7 +1,7 @@
 // The methods of ClusterService that report the status of nodes and shards, transfer leaderships
 // and drain nodes.
 
-import { type RaftGroupId, nodeOf } from '#base/brand'
+import { type NodeId, type RaftGroupId, nodeOf } from '#base/brand'
 import { clusterPauseInForce, formatPauseWarning } from '#engine/catalog/cluster-pause'
 import { drainOf, hostOf, invitationOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import { versionInForce } from '#engine/cluster/metadata/version-in-force'
@@ -234,7 +234,9 @@ export function shardMap(node: ApiNode): UnversionedMap {
     }
   })
   const nodes = state.nodes.map(({ id, client, zone }) => {
-    return { nodeId: id, clientAddress: client, zone, alive: node.isAlive(id) }
+    const standsAside =
+      id === node.self ? node.health.aside.isAside : node.peers.isAside(id as NodeId)
+    return { nodeId: id, clientAddress: client, zone, alive: node.isAlive(id), standsAside }
   })
   return { shardCount: state.shards, routes, nodes, clusterId: state.clusterName }
 }

@@ -1,6 +1,7 @@
 // Implements ListWorkers, which lists the workers that are connected to or polling any node. The
 // workers of a node that does not respond are left out.
 
+import type { NodeId } from '#base/brand'
 import { labelsMatch, parseSelector } from '#engine/kernel/label-selector'
 import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
@@ -55,6 +56,27 @@ export async function listAllWorkers(
 ): Promise<ListedWorker[]> {
   const answers = node.nodeIds().map((id) => node.cluster.tryCall(id, 'workers', {}))
   return (await Promise.all(answers)).flatMap((answer) => answer?.workers ?? []) as ListedWorker[]
+}
+
+/** The list of a node that stands aside may be this old in a queue's statistics. */
+const listAgeMsMax = 5_000
+
+/** Returns a `listAllWorkers` for frequent calls, which must not wait for a sick node each time. */
+export function createQuickWorkerList(
+  node: Pick<ApiNode, 'nodeIds' | 'cluster' | 'peers' | 'clock'>,
+): () => Promise<ListedWorker[]> {
+  const latest = new Map<NodeId, { atMs: number; workers: readonly object[] }>()
+  const fetchList = async (id: NodeId): Promise<readonly object[]> => {
+    const { workers = [] } = (await node.cluster.tryCall(id, 'workers', {})) ?? {}
+    latest.set(id, { atMs: node.clock.monotonicMs(), workers })
+    return workers
+  }
+  const readList = async (id: NodeId): Promise<readonly object[]> => {
+    const [known, fetching] = [latest.get(id), fetchList(id)]
+    const isRecent = known !== undefined && node.clock.monotonicMs() - known.atMs < listAgeMsMax
+    return isRecent && node.peers.isAside(id) ? known.workers : await fetching
+  }
+  return async () => (await Promise.all(node.nodeIds().map(readList))).flat() as ListedWorker[]
 }
 
 export const workerListMethods: Methods<'WorkerService', ApiNode> = {

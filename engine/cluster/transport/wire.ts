@@ -105,6 +105,7 @@ export interface WireLink {
   node: number
   silentMs: number
   delayMs: number
+  spikeCount: number
   isolated: boolean
 }
 

@@ -80,6 +80,8 @@ export function createAdminRoutes(
   }
   // Node omits the body for HEAD and for 304.
   return (request, response) => {
+    // A slow node fails no call, so REST clients have to be told that they should leave.
+    if (node.health.whyNotServing() !== undefined) response.setHeader('schedd-serving', 'false')
     route(request)
       .then((reply) => response.writeHead(reply.status, reply.headers).end(reply.body))
       .catch(() => response.destroy())

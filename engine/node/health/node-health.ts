@@ -11,10 +11,11 @@ import type { Keyring } from '#engine/catalog/secrets/keyring'
 import { findMissingKeyIds } from '#engine/catalog/secrets/secret-records'
 import type { MetadataClient } from '#engine/cluster/metadata/metadata-client'
 import { invitationOf, metadataGroupId, type Topology } from '#engine/cluster/metadata/topology'
-import type { PeerRegistry } from '#engine/cluster/peer-registry'
+import { type PeerRegistry, spikeLimits } from '#engine/cluster/peer-registry'
 import type { WireVitals } from '#engine/cluster/transport/wire'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
+import { RecentEvents } from '#engine/kernel/recent-events'
 import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import type { Host, RaftGroupHandle } from '#raft/host'
 import { measureClockSkew } from './clock-health.ts'
@@ -26,6 +27,7 @@ import {
   type Comparison,
   findBadLink,
   findLackingKeys,
+  findPacketLoss,
   findSlowAnswers,
   findSlowDisk,
   findWrongClock,
@@ -68,6 +70,8 @@ export class NodeHealth {
    */
   #isolatedCount = 1
   #isDiskSuspect = false
+  readonly #stalls = new RecentEvents(spikeLimits.windowMs)
+  #checkedAtMs = Infinity
   #keys = { generation: -1, areLacking: false }
 
   constructor(node: Node) {
@@ -120,10 +124,11 @@ export class NodeHealth {
     const disk = findSlowDisk(comparison, this.disk)
     // A node that is slow because of its own peak would only pass the peak on (NODE-8).
     const isExcused = leaderships.isOverloaded
+    const loss = findPacketLoss(comparison, this.#countStalls(clock.monotonicMs()))
     const symptoms = {
       link: findBadLink(comparison, nodes),
       disk: isExcused && !this.disk.isStalling ? undefined : disk,
-      answers: isExcused ? undefined : findSlowAnswers(comparison),
+      answers: isExcused ? undefined : (findSlowAnswers(comparison) ?? loss),
       clock: findWrongClock(measureClockSkew(clocks, this.#node.nodeIds())),
       space: this.#node.withdrawal.symptom,
       keys: findLackingKeys(comparison),
@@ -135,6 +140,14 @@ export class NodeHealth {
     this.#isolatedCount = isMajorityAlive(nodes, reaches) ? 0 : this.#isolatedCount + 1
     const isIsolated = this.#isolatedCount * asideLimits.checkEveryMs >= outageAfterMs
     this.isCutOff = (isIsolated || this.aside.has('link')) && !this.#reachesAllShards(reaches)
+  }
+
+  /** A check that comes late shows that the event loop has paused. */
+  #countStalls(nowMs: number): number {
+    const lateMs = nowMs - this.#checkedAtMs - asideLimits.checkEveryMs
+    if (lateMs > 0.75 * spikeLimits.delayMs) this.#stalls.add(nowMs)
+    this.#checkedAtMs = nowMs
+    return this.#stalls.count(nowMs)
   }
 
   #checkKeys(): void {

@@ -9,6 +9,7 @@ import {
   type Comparison,
   findBadLink,
   findLackingKeys,
+  findPacketLoss,
   findSlowDisk,
   isLinked,
 } from './symptoms.ts'
@@ -71,7 +72,13 @@ test('ASIDE-4: a slow node leads on if it is needed, but a gravely sick one does
 })
 
 function hearing(...links: (Partial<WireLink> & { node: number })[]): WireVitals {
-  const all = links.map((link) => ({ silentMs: 0, delayMs: 0, isolated: false, ...link }))
+  const all = links.map((link) => ({
+    silentMs: 0,
+    delayMs: 0,
+    spikeCount: 0,
+    isolated: false,
+    ...link,
+  }))
   return { links: all, writeMs: 1, isolated: false, aside: false, lacksKeys: false }
 }
 
@@ -112,4 +119,19 @@ test('a node whose disk stalls stands aside even while another one rests', () =>
   const comparison = compareWith(hearing({ node: 1 }), { ...hearing({ node: 2 }), writeMs: 1_200 })
   const stall = findSlowDisk(comparison, { isStalling: true, isHanging: false, medianMs: 1 })
   assert.equal(f.show(stall, 200), true)
+})
+
+test('ASIDE-1: spikes are not put down to lost packets if a stall or a peer explains them', () => {
+  const isBlamed = (fromTwo: number, fromThree: number, between: number, stalls = 0): boolean => {
+    const peers = new Map([
+      [2, hearing({ node: 1, spikeCount: fromTwo }, { node: 3, spikeCount: between })],
+      [3, hearing({ node: 1, spikeCount: fromThree }, { node: 2, spikeCount: between })],
+    ])
+    return findPacketLoss({ self: 1, own: hearing(), peers, noiseMs: 50 }, stalls) !== undefined
+  }
+  assert.equal(isBlamed(6, 4, 0), true)
+  assert.deepEqual(
+    [isBlamed(6, 4, 0, 5), isBlamed(6, 4, 3), isBlamed(9, 0, 0)],
+    [false, false, false],
+  )
 })

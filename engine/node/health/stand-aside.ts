@@ -12,6 +12,11 @@ export const asideLimits = {
   checkEveryMs: 200,
   /** One check counts for at most this much time (ASIDE-2). */
   creditMsMax: 400,
+  /**
+   * Slow answers count for longer, since the peers have watched them meanwhile. A starved node
+   * checks rarely, and would otherwise lead the longer the sicker it is.
+   */
+  answersCreditMsMax: 2_000,
   restMsMin: 10_000,
   restMsMax: 320_000,
 } as const
@@ -89,7 +94,7 @@ export class StandAside {
     symptoms: Partial<Record<SymptomKind, Symptom | undefined>>,
     headcount: Headcount,
   ): void {
-    const watchedMs = Math.min(nowMs - this.#nowMs, asideLimits.creditMsMax)
+    const passedMs = nowMs - this.#nowMs
     this.#nowMs = nowMs
     for (const kind of Object.keys(symptoms) as SymptomKind[]) {
       const symptom = symptoms[kind]
@@ -97,7 +102,9 @@ export class StandAside {
       const ailment = this.#ailments.get(kind) ?? createAilment()
       this.#ailments.set(kind, ailment)
       const before = ailment.confirmed
-      this.#weigh(ailment, symptom, watchedMs)
+      const isWitnessed = kind === 'answers' && symptom !== undefined && ailment.evidenceMs > 0
+      const creditMs = isWitnessed ? asideLimits.answersCreditMsMax : asideLimits.creditMsMax
+      this.#weigh(ailment, symptom, Math.min(passedMs, creditMs))
       ailment.isAside = decideAside(ailment, symptom, headcount)
       this.#logChange(kind, before, ailment)
     }

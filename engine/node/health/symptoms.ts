@@ -11,6 +11,8 @@ import type { Symptom } from './stand-aside.ts'
 const oddFactor = 3
 /** A link whose pings typically wait this long is as bad as a cut one. */
 const crawlingMs = 1_000
+/** The loss of a fifth of the packets causes about six spikes on each link. */
+const spikesMin = 2.5
 
 export interface Comparison {
   readonly self: number
@@ -97,6 +99,31 @@ export function findSlowAnswers(comparison: Comparison): Symptom | undefined {
     text: 'it answers much more slowly than its peers',
     remedy: 'look at its CPU and its network',
     patienceMs: 8_000,
+    severity: 'MILD',
+  }
+}
+
+/**
+ * Lost packets delay only some pings, so they move no median. The node's own `stallCount` pauses
+ * look the same to its peers, but come with ordinary load, so they are subtracted.
+ */
+export function findPacketLoss(
+  { self, peers }: Comparison,
+  stallCount: number,
+): Symptom | undefined {
+  const links = [...peers.values()].flatMap((peer) => peer?.links ?? [])
+  const toSelf = links.filter(({ node }) => node === self)
+  const toOthers = links.filter(({ node }) => peers.has(node))
+  const average = (some: readonly WireLink[]): number =>
+    some.reduce((sum, { spikeCount }) => sum + spikeCount, 0) / some.length
+  // If only one link has spikes, its other end may be the cause.
+  if (toSelf.filter(({ spikeCount }) => spikeCount > 0).length < 2 || toOthers.length === 0)
+    return undefined
+  if (average(toSelf) - stallCount < spikesMin + oddFactor * average(toOthers)) return undefined
+  return {
+    text: 'it seems to lose packets',
+    remedy: 'look at its network',
+    patienceMs: 2_000,
     severity: 'MILD',
   }
 }

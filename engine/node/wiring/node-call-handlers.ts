@@ -31,6 +31,7 @@ import { findDamage, keys } from '#storage'
 import { createBackupWriter } from './backup-wiring.ts'
 import type { LeaderWork } from './metadata-wiring.ts'
 import { pauseBarrier } from '../dispatch/pause-barrier.ts'
+import { measureResidentMemory } from '../process/resident-memory.ts'
 import { restoredPointOf } from './restored-start.ts'
 import { scrubBytesPerSecondMax } from '../health/scrub.ts'
 import type { NodeParts } from '../replicas/shard-set.ts'
@@ -114,14 +115,16 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
   for (const id of findMissingKeyIds(node.keyring, node.resources.table)) {
     warnings.push(`it can not open secrets under the key ${id}: add it to secrets.oldKeyFiles`)
   }
+  const memory = measureResidentMemory()
+  if (memory.warning !== undefined) warnings.push(memory.warning)
   // This fails `cluster health`, so that a rolling restart does not stop the next node too early.
   if (node.isShuttingDown) warnings.push('it is stopping')
   const drain = drainOf(node.topology, self)
   if (drain) warnings.push(`it is drained${drain.reason === '' ? '' : `: ${drain.reason}`}`)
   return {
     startedMs: node.startedMs,
-    memoryBytes: process.memoryUsage.rss(),
     memoryShortages: health.memory.listShortages(),
+    memoryBytes: memory.bytes,
     ...disk,
     isDiskFull: node.diskSpace.isFull,
     isWithdrawn: node.withdrawal.isWithdrawn,

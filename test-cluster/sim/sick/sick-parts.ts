@@ -119,6 +119,15 @@ export const sickParts: Readonly<Record<string, SickPart>> = {
     run.scene.cluster.network.slowDown(run.victim.id, run.neighbour.id, 1_500)
     return expectBadLink(run)
   },
+  'a node loses packets': (run) => {
+    losePackets(run, run.victim)
+    const problem = blame(run.victim, 'lose packets')
+    return { problem, aside: [run.victim], notServing: [run.victim] }
+  },
+  'all nodes lose packets': (run) => {
+    for (const machine of run.scene.cluster.machines) losePackets(run, machine)
+    return { aside: [], notServing: [] }
+  },
   'a node is cut off from its peers': (run) => {
     const { victim, scene } = run
     for (const other of scene.cluster.machines) setLink(run, other, true)
@@ -149,6 +158,14 @@ async function checkWithdrawal({ scene, victim }: SickRun): Promise<void> {
   }
   victim.isDiskFull = false
   await scene.waitUntil(() => countLed(victim) > 0)
+}
+
+/** TCP turns the loss of inbound packets into delays of some messages. */
+function losePackets(run: SickRun, target: VirtualMachine): void {
+  const { machines, network, queue } = run.scene.cluster
+  for (const { id } of machines.filter((one) => one !== target))
+    network.slowDown(id, target.id, run.prng.pick([0, 0, 0, 210]))
+  queue.after(250, () => losePackets(run, target))
 }
 
 function blame({ name }: VirtualMachine, what: string): RegExp {

@@ -101,6 +101,7 @@ export class SickRun {
         `${machine.name}: ${why ?? 'it serves'}`,
       )
     }
+    if (aside?.length === 1) await this.#checkStatistics()
     await this.#checkTasks(hasHealthyPath)
     if (aside?.length === 0) assert.deepEqual(this.#listTerms(), termsBefore, 'a leadership moved')
     await check?.()
@@ -179,6 +180,24 @@ export class SickRun {
       )
     }
     await Promise.all(cluster.machines.map(ask))
+  }
+
+  /** Statistics include the workers of all nodes, but must not keep waiting for the sick one. */
+  async #checkStatistics(): Promise<void> {
+    const { scene } = this
+    await scene.call('GetQueueStats', { queueId: 'default' })
+    const askedMs = scene.nowMs
+    for (let count = 0; count < 5; count += 1) {
+      const { stats } = await scene.call('GetQueueStats', { queueId: 'default' })
+      assert.equal(stats?.workerCount, 1)
+    }
+    assert.ok(scene.nowMs - askedMs < 500, `statistics took ${scene.nowMs - askedMs} ms`)
+    const { shardMap } = await scene.call('GetShardMap', {})
+    const shunned = shardMap?.nodes.filter(({ alive, standsAside }) => standsAside || !alive)
+    assert.deepEqual(
+      shunned?.map(({ nodeId }) => nodeId),
+      [this.victim.id],
+    )
   }
 
   async #checkTasks(hasHealthyPath: (taskId: string) => boolean): Promise<void> {

@@ -54,6 +54,11 @@ class Nodes:
             self.current = following
         return following
 
+    def leave(self, sick: Endpoint) -> None:
+        """Avoids a node that says that it is sick, unless no other is left."""
+        if any(one != sick and one not in self._avoided for one in self._all):
+            self.fail_over(sick, has_answered=False)
+
     def _start_due_probes(self) -> None:
         """Only calls start probes, so an idle or closed client has nothing to stop."""
         for endpoint, due in self._avoided.copy().items():

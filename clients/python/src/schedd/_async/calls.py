@@ -103,6 +103,8 @@ class AsyncCalls:
             response = await self.transport.exchange(endpoint, request, deadline)
         except NoAnswer as failure:
             raise call.convert_failure(failure, endpoint) from failure
+        if response.headers.get("schedd-serving") == "false":
+            self.settings.nodes.leave(endpoint)
         answer = call.parse_response(response, endpoint)
         report_warnings(answer, self.settings.on_warning)
         return answer

@@ -104,6 +104,8 @@ class Calls:
             response = self.transport.exchange(endpoint, request, deadline)
         except NoAnswer as failure:
             raise call.convert_failure(failure, endpoint) from failure
+        if response.headers.get("schedd-serving") == "false":
+            self.settings.nodes.leave(endpoint)
         answer = call.parse_response(response, endpoint)
         report_warnings(answer, self.settings.on_warning)
         return answer
