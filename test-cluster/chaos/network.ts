@@ -86,7 +86,8 @@ export class Network {
     ])
   }
 
-  private async ip(place: number, lines: readonly string[]): Promise<void> {
+  /** Runs commands of `ip` in the namespace of a place. */
+  async ip(place: number, lines: readonly string[]): Promise<void> {
     const { path, env } = this.parts.ip
     const [program, ...args] = [...this.launcherOf(place), path, '-batch', '-']
     await new Promise<void>((resolve, reject) => {

@@ -9,6 +9,18 @@ import { MissingTool } from '../servers/missing-tool.ts'
 
 const run = promisify(execFile)
 
+/**
+ * This command prefix gives a program its own share of the CPUs. Linux may divide them by session,
+ * and then ignores a program's niceness unless the session has it too.
+ */
+export const ownSession: readonly string[] = [
+  'setsid',
+  'sh',
+  '-c',
+  'nice 2>/dev/null >/proc/self/autogroup; exec "$@"',
+  'sh',
+]
+
 export function ipProgram(): Promise<Program> {
   return debianProgram('ip', { package: 'iproute2' })
 }

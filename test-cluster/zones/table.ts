@@ -1,0 +1,49 @@
+// Formats the results of `npm run zones` as a Markdown table.
+
+import type { Verdict } from './judge.ts'
+
+export interface RowResult extends Verdict {
+  readonly sick: number
+  /** What `schedctl problems` shows at the end of the load. */
+  readonly problems: readonly string[]
+}
+
+const columns = [
+  'failure',
+  'nodes',
+  'verdict',
+  'tasks',
+  'repeated',
+  'latest task',
+  'failed calls',
+  'calls stall for',
+  'calls before → after',
+  'sick node',
+  '`problems`',
+]
+
+export const tableHead = `| ${columns.join(' | ')} |\n|${'---|'.repeat(columns.length)}`
+
+/** `result` is undefined if the run broke off. */
+export function formatRow(title: string, nodes: number, result: RowResult | undefined): string {
+  if (result === undefined) return `| ${title} | ${nodes} | FAILED: the run broke off |`
+  const { violations, callMs, problems } = result
+  const cells = [
+    title,
+    nodes,
+    violations.length === 0 ? 'passed' : `FAILED: ${violations.join('; ')}`,
+    result.taskCount,
+    result.repeatedCount,
+    formatSeconds(result.lateMsMax),
+    result.failedCallCount,
+    formatSeconds(result.disturbedMs),
+    `${callMs.before} → ${callMs.after} ms`,
+    result.sick,
+    problems.join('; ').replaceAll('\n', ' ') || 'nothing',
+  ]
+  return `| ${cells.join(' | ')} |`
+}
+
+function formatSeconds(ms: number): string {
+  return `${(ms / 1_000).toFixed(1)} s`
+}
