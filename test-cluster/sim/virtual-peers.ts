@@ -302,9 +302,7 @@ export class VirtualPeers implements PeerNetwork {
         }
         this.options.onPong(node, answer, { sentMs, receivedMs: clock.monotonicMs() })
       },
-      () => {
-        // A failed ping needs no handling. It only yields no clock sample.
-      },
+      () => this.options.onPingFailed?.(node, { reason: 'no answer' }),
     )
   }
 
