@@ -1,4 +1,4 @@
-// The application that uses a site: a client, a worker and two receivers, all with default settings.
+// The application that uses a site: a client, a worker and two receivers with default settings.
 // It makes a light load, and records what it sees for judge.ts.
 
 import { once } from 'node:events'
