@@ -1,8 +1,9 @@
 // Collects the rows of a shard, and writes them in the order of their keys. LevelDB then never has
 // to merge its tables, which would take most of the time of a build.
 
+import { Scratch } from '#base/scratch'
 import type { StateBatch } from '#storage'
-import { type Database, encodeStoredValue } from '../../storage/state-batch.ts'
+import { type Database, LevelBatch } from '../../storage/state-batch.ts'
 
 const chunkBytes = 16 << 20
 const batchRows = 2_000
@@ -22,7 +23,7 @@ export class SortedRows implements StateBatch {
   put(key: Uint8Array, value: Uint8Array): void {
     const { scratch, chunks } = this
     if (this.usedBytes + value.length >= chunkBytes) {
-      chunks.push(Buffer.allocUnsafe(chunkBytes))
+      chunks.push(Buffer.allocUnsafeSlow(chunkBytes))
       this.usedBytes = 0
     }
     chunks.at(-1)?.set(value, this.usedBytes)
@@ -41,19 +42,21 @@ export class SortedRows implements StateBatch {
   /** Of several rows with the same key, the last one that was added wins. */
   async writeTo(database: Database): Promise<void> {
     const { scratch, chunks } = this
-    let batch = database.batch()
+    const [keys, values] = [new Scratch(), new Scratch()]
+    let batch = new LevelBatch(database, values)
+    let written: Promise<void> | undefined
     for (const row of this.rows.sort()) {
-      const key = scratch.subarray(0, scratch.write(row, 'latin1') - placeBytes)
-      const chunk = chunks[scratch.readUIntBE(key.length, 3)] as Buffer
+      const key = keys.lend(scratch.write(row, 'latin1') - placeBytes)
+      key.write(row, 'latin1')
+      const { buffer } = chunks[scratch.readUIntBE(key.length, 3)] as Buffer
       const from = scratch.readUIntBE(key.length + 3, 3)
-      batch.put(
-        key,
-        encodeStoredValue(key, chunk.subarray(from, from + scratch.readUIntBE(key.length + 6, 3))),
-      )
-      if (batch.length < batchRows) continue
-      await batch.write()
-      batch = database.batch()
+      batch.put(key, new Uint8Array(buffer, from, scratch.readUIntBE(key.length + 6, 3)))
+      if (batch.size < batchRows) continue
+      await written
+      written = batch.chained.write()
+      batch = new LevelBatch(database, values)
     }
-    await batch.write()
+    await written
+    await batch.chained.write()
   }
 }
