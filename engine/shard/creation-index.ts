@@ -98,7 +98,7 @@ export async function backfillInto(
   const { recordsMax: limitRows, bytesMax, bytesPerRead } = backfillLimits
   const range = keys.taskRange(group, { after: backfill.afterKey })
   let [afterKey, readBytes] = [backfill.afterKey, 0]
-  for await (const rows of store.scan({ ...range, limitRows, bytesPerRead })) {
+  for await (const rows of store.scan({ ...range, limitRows, bytesPerRead, priority: 'soon' })) {
     for (const { value } of rows) {
       const task = decodeTask(value)
       const { key, number } = task
@@ -111,6 +111,7 @@ export async function backfillInto(
     }
     if (readBytes >= bytesMax) break
   }
+  if (store.isCold) await index.loadPages(store, index.blocksLeft)
   index.writeTo(batch, index.blocksLeft)
   assert(index.blocksLeft === 0, 'the pages of one step fit a batch')
   return readBytes === 0 ? stored : { ...stored, backfill: { ...backfill, afterKey } }

@@ -154,6 +154,7 @@ async function readHour(
     until: keys.indexEntryKey(group, term, until),
     limitRows: limit,
     reverse,
+    priority: 'scan' as const,
   }
   const entries: IndexEntry[] = []
   for await (const rows of scanIndex(store, range, isWholeHour ? undefined : isInPeriod)) {
