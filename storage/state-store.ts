@@ -393,7 +393,9 @@ class LevelStateStore implements StateStore {
   ): Promise<Values> {
     this.throwIfFailed()
     try {
-      const reads = splitIntoReads(keys).map((some) =>
+      // Handing a read to a thread costs more than a few rows from the page cache do.
+      const isOneRead = !this.isCold && priority === 'soon' && keys.length > 0
+      const reads = (isOneRead ? [[...keys]] : splitIntoReads(keys)).map((some) =>
         this.reads.run(priority, () => this.db.getMany(some, { snapshot })),
       )
       const stored: Values = (await Promise.all(reads)).flat()

@@ -12,7 +12,7 @@ import { differsFromRecord } from '../timers/clock.ts'
 import { trimSpans } from '../timers/positions.ts'
 import { isHeavyTimer } from '../timers/timing-wheel.ts'
 
-/** The heap that a due task takes on a leader. A heavy one may need a line and a flow of its own. */
+/** The heap that a due task takes on a leader. A heavy one may need a line of its own. */
 export const dueTaskBytes = { light: 400, heavy: 1_500 } as const
 
 export function estimateDueBytes(timer: DueRow): number {

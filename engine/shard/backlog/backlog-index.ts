@@ -64,6 +64,12 @@ export interface ListedTask extends DuePosition {
   readonly key: string
 }
 
+export interface FoundLine {
+  readonly rank: number
+  /** All of its tasks, if the search has happened to read them. */
+  tasks: ListedTask[] | undefined
+}
+
 /** The table and the leading fields that the rows of one list have in common. */
 export type ListPrefix = readonly [table: number, ...fields: number[]]
 
@@ -148,16 +154,22 @@ export class BacklogIndex {
     return tasks
   }
 
-  /** Finds a section's next few lines from a rank on, and returns the rank of each. */
-  async findLines(section: number, fromRank: number): Promise<Map<number, number>> {
+  /** Finds a section's next few lines from a rank on. */
+  async findLines(section: number, fromRank: number): Promise<Map<number, FoundLine>> {
     const range = { ...this.rangeOf([tables.tasks, section], fromRank), limitRows: rowsPerSearch }
-    const ranks = new Map<number, number>()
+    const lines = new Map<number, FoundLine>()
     for await (const rows of this.store.scan(range)) {
       for (const { key, value } of rows) {
-        ranks.set(packr.unpack(value)[0], parseBacklogKey(key)[1] ?? 0)
+        const [, rank = 0, dueMs = 0, number = 0] = parseBacklogKey(key)
+        const [id, taskKey] = packr.unpack(value)
+        if (!lines.has(id)) lines.set(id, { rank, tasks: [] })
+        lines.get(id)?.tasks?.push({ dueMs, number, key: taskKey })
       }
     }
-    return ranks
+    // The read may have ended within the last line.
+    const last = [...lines.values()].at(-1)
+    if (last !== undefined) last.tasks = undefined
+    return lines
   }
 
   async readLines(lines: readonly number[]): Promise<Map<number, LineRow>> {

@@ -10,8 +10,8 @@
 //   due index   ────────────────────┼─────────────┼───────────────────────▶
 //               in the backlog index    queued      in the wheel, or later
 //
-//   BACKLOG-6. A due task is in memory, in the backlog index, or in an unread span that the frontier
-//       is about to pass. It leaves memory only after its row in that index is durable.
+//   BACKLOG-6. A due task is in memory, in the backlog index, or in an unread span that the
+//       frontier is about to pass. It leaves memory only after its row in that index is durable.
 
 import type { Clock } from '#base/clock'
 import { dueTaskBytes, type Machine } from '#machine'
@@ -104,7 +104,7 @@ export class Backlog {
     if ((this.#feeder?.nextDeadlineMs ?? Infinity) <= machine.clockMs) this.#wake()
   }
 
-  /** Decides whether to sort. Call it at every tick. In a peak, only a lack of memory is a reason. */
+  /** Decides, at every tick, whether to sort. In a peak, only a lack of memory is a reason. */
   tick(classifyWait: ClassifyWait, isPeak: () => boolean): void {
     const { machine, clock, budget, index } = this.#options
     if (index.isOutdated) this.clearing ??= index.clear(() => this.#isClosed).catch(this.#fail)

@@ -1,8 +1,8 @@
 // Feeds a leader's ready lanes from the backlog index. It refills the front of each open line when
 // half of it has gone, and fetches the tasks that have missed their deadlines so that they end.
 // An instance serves one leadership.
-//   BACKLOG-5. A task does not overtake those of its line that are on disk. It is "parked" on a wait
-//       list until they have been read, or until it is sorted into the index behind them.
+//   BACKLOG-5. A task does not overtake those of its line that are on disk. It is "parked" on a
+//       wait list until they have been read, or until it is sorted into the index behind them.
 
 import {
   type BacklogGate,
@@ -19,7 +19,7 @@ import {
   timerOfTask,
 } from '#machine'
 import { type ListedTask, tables } from './backlog-index.ts'
-import { Front, type FrontReader } from './front.ts'
+import { Front, type FrontRead, type FrontReader } from './front.ts'
 import type { IndexEntry, IndexUpdate } from './index-update.ts'
 import { computePlace, type Place } from './placement.ts'
 import { Scout, waitsForRoute } from './scout.ts'
@@ -27,7 +27,7 @@ import { type OpenLine, Section } from './section.ts'
 
 /** One step reads about this many tasks, from at most `linesPerStepMax` lines. */
 const tasksPerStepMax = 256
-const linesPerStepMax = 32
+const linesPerStepMax = 128
 /** A section with at most this many tasks takes too little memory to reduce the others' shares. */
 const smallSectionMax = 4
 
@@ -176,7 +176,7 @@ export class Feeder implements BacklogGate {
     for (const section of this.#sections.values()) {
       if (!section.wantsLines || reads.length >= 2 * linesPerStepMax) continue
       const opening = section.openNext(clockMs)
-      reads.push(opening.then((lines) => lines.forEach((line) => this.#review(line))))
+      reads.push(opening.then((lines) => void lines.forEach((line) => this.#review(line))))
     }
     if (this.nextDeadlineMs <= clockMs && this.#expired.keys.size < tasksPerStepMax) {
       const wanted = { count: tasksPerStepMax, untilMs: clockMs + 1 }
@@ -186,7 +186,10 @@ export class Feeder implements BacklogGate {
       const read = scout.step(this.#options, (task) => this.#admitScouted(line, scout, task))
       if (read !== undefined) reads.push(read)
     }
-    await Promise.all(reads)
+    // Reads end in any order, but the lines must be queued in the order of their turns.
+    const results = await Promise.all(reads)
+    await this.#options.loadTasks(results.flatMap((result) => result?.keys ?? []))
+    for (const result of results) result?.finish()
     return (this.#mayUnpark && (await this.#unpark())) || reads.length > 0
   }
 
@@ -235,8 +238,8 @@ export class Feeder implements BacklogGate {
     this.#options.wake()
   }
 
-  #startRefills(): Promise<void>[] {
-    const reads: Promise<void>[] = []
+  #startRefills(): Promise<FrontRead | undefined>[] {
+    const reads: Promise<FrontRead | undefined>[] = []
     let taskCount = 0
     for (const line of this.#pending) {
       if (taskCount >= tasksPerStepMax || reads.length >= linesPerStepMax) break
@@ -252,10 +255,14 @@ export class Feeder implements BacklogGate {
     return reads
   }
 
-  async #refill(line: OpenLine, count: number): Promise<void> {
-    await line.front.read(this.#options, { count }, (task) => this.#admit(line, task))
-    this.#mayUnpark ||= !line.section.isCrowded && line.front.unreadFrom === undefined
-    this.#review(line)
+  async #refill(line: OpenLine, count: number): Promise<FrontRead> {
+    const read = await line.front.read(this.#options, { count }, (task) => this.#admit(line, task))
+    const finish = (): void => {
+      read?.finish()
+      this.#mayUnpark ||= !line.section.isCrowded && line.front.unreadFrom === undefined
+      this.#review(line)
+    }
+    return { keys: read?.keys ?? [], finish }
   }
 
   #admit(line: OpenLine, listed: ListedTask): boolean {

@@ -14,6 +14,8 @@ export class Front {
   readonly keys: Set<string> = new Set()
   /** This is undefined if the whole list has been read. */
   unreadFrom: DuePosition | undefined = firstPosition
+  /** The whole list, if it is known before the first read. That saves a seek for a short line. */
+  known: readonly ListedTask[] | undefined
   readonly #list: ListPrefix
   /** The first task that was left on disk since the last read began. That read may not see it. */
   #firstLeft: DuePosition | undefined
@@ -37,34 +39,44 @@ export class Front {
   }
 
   noteLeftOnDisk(position: DuePosition): void {
+    this.known = undefined
     this.unreadFrom = chooseEarlier(this.unreadFrom, position)
     this.#firstLeft = chooseEarlier(this.#firstLeft, position)
   }
 
   /**
-   * Offers the next tasks before `untilMs` to `admit`, until it has accepted `count` of them. Reads
-   * of one front must not overlap.
+   * Reads the rows of the next tasks before `untilMs`. Finishing the result offers them to `admit`,
+   * until it has accepted `count` of them. Reads of one front must not overlap.
    */
   async read(
-    { index, loadTasks }: FrontReader,
+    { index }: FrontReader,
     { count, untilMs = Infinity }: { count: number; untilMs?: number },
     admit: (task: ListedTask) => boolean,
-  ): Promise<void> {
-    if (this.unreadFrom === undefined) return
+  ): Promise<FrontRead | undefined> {
+    if (this.unreadFrom === undefined) return undefined
     this.#firstLeft = undefined
     const rowCount = count + Math.min(this.#skippedCount, skippedRowsMax)
-    const rows = await index.readTasks(this.#list, this.unreadFrom, rowCount + 1)
+    const rows = this.known ?? (await index.readTasks(this.#list, this.unreadFrom, rowCount + 1))
+    this.known = undefined
     const tasks = rows.slice(0, rowCount).filter(({ dueMs }) => dueMs < untilMs)
-    await loadTasks(tasks.map(({ key }) => key))
-    let [offeredCount, admittedCount] = [0, 0]
-    for (const task of tasks) {
-      if (admittedCount === count) break
-      offeredCount += 1
-      if (admit(task)) admittedCount += 1
+    const finish = (): void => {
+      let [offeredCount, admittedCount] = [0, 0]
+      for (const task of tasks) {
+        if (admittedCount === count) break
+        offeredCount += 1
+        if (admit(task)) admittedCount += 1
+      }
+      this.#skippedCount = 2 * (offeredCount - admittedCount)
+      this.unreadFrom = chooseEarlier(rows[offeredCount], this.#firstLeft)
     }
-    this.#skippedCount = 2 * (offeredCount - admittedCount)
-    this.unreadFrom = chooseEarlier(rows[offeredCount], this.#firstLeft)
+    return { keys: tasks.map(({ key }) => key), finish }
   }
+}
+
+export interface FrontRead {
+  /** The tasks whose records `finish` will need. */
+  readonly keys: readonly string[]
+  readonly finish: () => void
 }
 
 const skippedRowsMax = 256

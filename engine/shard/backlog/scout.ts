@@ -5,7 +5,7 @@
 
 import { type Machine, parseWaitList } from '#machine'
 import type { ListedTask } from './backlog-index.ts'
-import type { Front, FrontReader } from './front.ts'
+import type { Front, FrontRead, FrontReader } from './front.ts'
 
 const scoutedMax = 256
 
@@ -27,7 +27,7 @@ export class Scout {
   step(
     reader: FrontReader & { readonly machine: Machine },
     admit: (task: ListedTask) => boolean,
-  ): Promise<void> | undefined {
+  ): Promise<FrontRead | undefined> | undefined {
     const { machine } = reader
     const { keys, unreadFrom } = this.front
     for (const key of keys) if (waitsForRoute(machine, key)) machine.paging.evict(key)

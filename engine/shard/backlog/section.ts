@@ -4,8 +4,8 @@
 //
 // A section with too many lines for that is "crowded". Its lines are then opened in rounds, in
 // order of arrival, and each is closed again once it has had as many starts as its weight.
-//   BACKLOG-4. Every line is opened in each round. Lines that are blocked for a reason of their own,
-//       such as a paused key, are closed unserved, so they cannot keep the others out.
+//   BACKLOG-4. Every line is opened in each round. Lines that are blocked for a reason of their
+//       own, such as a paused key, are closed unserved, so they cannot keep the others out.
 
 import { type BacklogIndex, type LineRow, type SectionRow, tables } from './backlog-index.ts'
 import { Front } from './front.ts'
@@ -14,6 +14,8 @@ import { Front } from './front.ts'
 const frontMin = 4
 /** The rotation of blocked lines may go on for days, so each check closes only this many. */
 const closedPerCheckMax = 64
+/** Every open line is checked once a second. */
+const openLinesMax = 1_024
 const noRow: SectionRow = { count: 0, lineCount: 0, target: 0 }
 
 export interface OpenLine {
@@ -131,18 +133,20 @@ export class Section {
     }
     const round = this.#round
     const changed = (this.#changed = new Map())
-    const ranks = await this.#index.findLines(this.#id, round.nextRank)
-    const rows = await this.#index.readLines([...ranks.keys()])
+    const found = await this.#index.findLines(this.#id, round.nextRank)
+    const rows = await this.#index.readLines([...found.keys()])
     this.#changed = undefined
-    if (ranks.size === 0) round.nextRank = round.untilRank
+    if (found.size === 0) round.nextRank = round.untilRank
     const opened: OpenLine[] = []
-    for (const [id, rank] of ranks) {
+    for (const [id, { rank, tasks }] of found) {
       if (this.#freeCount <= 0) break
       round.nextRank = rank + 1
       if (rank >= round.untilRank) break
       const row = changed.get(id) ?? rows.get(id)
       if (row === undefined || row.count === 0 || this.lines.has(id)) continue
-      opened.push(this.#open(id, row, rank < round.newRank ? clockMs : 0))
+      const line = this.#open(id, row, rank < round.newRank ? clockMs : 0)
+      if (!changed.has(id)) line.front.known = tasks
+      opened.push(line)
     }
     return opened
   }
@@ -159,7 +163,7 @@ export class Section {
   }
 
   get #linesMax(): number {
-    return Math.max(2, Math.floor(this.share / frontMin))
+    return Math.min(Math.max(2, Math.floor(this.share / frontMin)), openLinesMax)
   }
 
   get #freeCount(): number {
