@@ -105,7 +105,11 @@ test('a sender that gives up frees the receiver', async (t) => {
   const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<unknown>()]
   receiver.handler.onSnapshot = async (_route, { chunks }) => {
     begun.resolve()
-    ended.resolve(await Readable.from(chunks).toArray().catch(() => 'broken'))
+    ended.resolve(
+      await Readable.from(chunks)
+        .toArray()
+        .catch(() => 'broken'),
+    )
     return undefined
   }
   async function* givingUp(): AsyncGenerator<Uint8Array> {

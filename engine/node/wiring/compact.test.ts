@@ -15,6 +15,7 @@ function callsWith(cutSnapshot: () => Promise<object | undefined>, done: string[
   const node = {
     self,
     config: { backup: {} },
+    environment: {},
     clock: new FrozenClock(),
     shards: { locals: new Map([[2 as RaftGroupId, shard as never]]) },
     reclaimer: { request: () => void done.push('store') },
