@@ -15,12 +15,12 @@ type Row = [Uint8Array, Value]
 /** The classes of `classic-level`, with the methods that touch rows. */
 export interface LevelPrototypes {
   readonly database: {
-    _getSync(key: Uint8Array, options: object): Value
-    _get(key: Uint8Array, options: object): Promise<Value>
-    _getMany(keys: Uint8Array[], options: object): Promise<Value[]>
+    _getSync: (key: Uint8Array, options: object) => Value
+    _get: (key: Uint8Array, options: object) => Promise<Value>
+    _getMany: (keys: Uint8Array[], options: object) => Promise<Value[]>
   }
-  readonly iterator: { _nextv(size: number, options: object): Promise<Row[]> }
-  readonly batch: { _put(key: Uint8Array, value: Uint8Array): void }
+  readonly iterator: { _nextv: (size: number, options: object) => Promise<Row[]> }
+  readonly batch: { _put: (key: Uint8Array, value: Uint8Array) => void }
 }
 
 const readMs = 0.5
