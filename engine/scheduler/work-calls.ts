@@ -51,6 +51,8 @@ export interface Offer extends Head {
   readonly bytes: number
   /** True if that task has yet to ask for a permit, which its limits may refuse. */
   readonly isLimited: boolean
+  /** The tasks are still being read from the disk, so the count is 0 (BACKLOG-7). */
+  readonly isUnread?: true
 }
 
 /** What a shard has for workers. A leader before 0.8.0 sends at most the mark. */

@@ -108,3 +108,45 @@ test('a new customer gets its turn among more customers than fit into memory', a
     assert.ok(scene.requests('old').length < 350, `${scene.requests('old').length} went first`)
   })
 })
+
+for (const connectionsPerOrigin of [20, 1_000]) {
+  test(`a lower priority waits for the disk (${connectionsPerOrigin} connections)`, async () => {
+    const webhook = { connectionsPerOrigin }
+    await playScene({ nodes: 1, shards: 2, backlog, webhook }, async (scene) => {
+      await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
+      await scene.call('PauseQueue', { queueId: 'mail' })
+      await scene.createTasks('low', 60, { queue: 'mail' })
+      await scene.createTasks('high', 200, { queue: 'mail', priority: 5 })
+      await scene.pass(2)
+      await scene.killEachNode()
+      await scene.call('ResumeQueue', { queueId: 'mail' })
+      const [first] = await scene.awaitArrivals('low', 60)
+      const passed = scene.requests('high').filter(({ fromMs }) => fromMs > (first?.fromMs ?? 0))
+      assert.equal(passed.length, 0)
+    })
+  })
+}
+
+for (const [nodes, shards] of [
+  [1, 4],
+  [3, 1],
+] as const) {
+  test(`a new leader gives workers the urgent jobs on disk first (shards: ${shards})`, async () => {
+    await playScene({ nodes, shards, backlog }, async (scene) => {
+      const target = { worker: { handler: 'send' } }
+      await scene.createTasks('low', 60, { target })
+      await scene.createTasks('high', 100, { target, priority: 5 })
+      await scene.pass(2)
+      scene.kill(await scene.leaderOf(1))
+      if (nodes === 1) await scene.start()
+      const poll = { workerId: 'w', queues: ['default'], maxTasks: 50, wait: duration(1_000) }
+      const leased: string[] = []
+      await scene.waitUntil(async () => {
+        const { assignments } = await scene.call('LeaseTasks', poll)
+        leased.push(...assignments.map(({ task }) => task?.taskId ?? ''))
+        return leased.some((id) => id.startsWith('low'))
+      })
+      assert.equal(leased.filter((id) => id.startsWith('high')).length, 100)
+    })
+  })
+}

@@ -27,11 +27,8 @@ const timing = { tickMs: 100, electionTicks: 6, heartbeatTicks: 1 }
 const webhook = { connectionsPerOrigin: 1_000 }
 /** Attempts and polled leases outlast every run, so an expiry cannot hide a lost lease. */
 const tenMinutes = duration(600_000)
-/**
- * In every other seed, all but the first few tasks of each line wait on disk. A front must be
- * longer than workers can empty during one read, or else a lower priority takes their other slots.
- */
-const tinyBudget = { bytesMax: 0, frontTasksMax: 10_000, frontLengthMax: 16 }
+/** In every other seed, all but the first few tasks of each line wait on disk. */
+const tinyBudget = { bytesMax: 0, frontTasksMax: 10_000, frontLengthMax: 4 }
 
 export async function play(setup: Setup): Promise<History> {
   const tasks = listTasks(setup).map((task) => ({ ...task, createdMs: Infinity }))

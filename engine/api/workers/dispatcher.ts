@@ -114,7 +114,9 @@ export class Dispatcher {
   }
 
   hasWork(pool: WorkerPool): boolean {
-    return pool.listOffers(this.#options.links()).some(({ count }) => count > 0)
+    return pool
+      .listOffers(this.#options.links())
+      .some(({ count, isUnread }) => count > 0 || isUnread)
   }
 
   add(taker: Taker, pool: WorkerPool): void {

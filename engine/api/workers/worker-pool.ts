@@ -8,6 +8,8 @@ import { type KnownOffer, nameOffer } from './shard-offers.ts'
 
 /** How long a lower priority waits behind tasks that are ordered, but may not start after all. */
 export const headStartMs = 20
+/** A slot waits this long for a shard's disk. After a wait in vain, none does for a while. */
+const diskWait = { msMax: 1_000, restMs: 10_000 } as const
 
 export interface Choice {
   readonly offer: KnownOffer
@@ -28,6 +30,8 @@ export class WorkerPool {
   isReady = false
   readonly #turns = new Turns()
   #defersUntilMs: number | undefined
+  #awaitsDiskUntilMs: number | undefined
+  #ignoresDiskUntilMs = -Infinity
 
   constructor(interests: readonly Interest[], version: string) {
     this.interests = interests
@@ -64,10 +68,24 @@ export class WorkerPool {
     const offer = this.#turns.choose(open)
     if (offer === undefined || !canAsk(offer) || this.#defers(offer, offers, nowMs))
       return undefined
+    if (this.#awaitsDisk(open, offers, nowMs)) return undefined
     const undo = this.#turns.charge(offer, open)
     offer.count -= 1
     offer.share -= 1
     return { offer, undo }
+  }
+
+  /** Whether the turn belongs to a task that a shard is still reading (BACKLOG-7). */
+  #awaitsDisk(open: readonly KnownOffer[], offers: readonly KnownOffer[], nowMs: number): boolean {
+    const mayWait = nowMs >= this.#ignoresDiskUntilMs && offers.some(isUnread)
+    const next = mayWait ? this.#turns.choose([...open, ...offers.filter(isUnread)]) : undefined
+    if (next?.isUnread === true && !open.some((one) => isInFrontOf(one, next))) {
+      this.#awaitsDiskUntilMs ??= nowMs + diskWait.msMax
+      if (nowMs < this.#awaitsDiskUntilMs) return true
+      this.#ignoresDiskUntilMs = this.#awaitsDiskUntilMs + diskWait.restMs
+    }
+    this.#awaitsDiskUntilMs = undefined
+    return false
   }
 
   /**
@@ -83,4 +101,15 @@ export class WorkerPool {
       this.#defersUntilMs = nowMs + headStartMs
     return nowMs < this.#defersUntilMs
   }
+}
+
+function isUnread(offer: KnownOffer): boolean {
+  return offer.isUnread === true
+}
+
+/** Whether the offer may hold the tasks that have to start before the unread ones are read. */
+function isInFrontOf(offer: KnownOffer, unread: KnownOffer): boolean {
+  const { shard, queue, priority, key, turnMs } = offer
+  if (shard !== unread.shard || queue !== unread.queue || priority !== unread.priority) return false
+  return key === unread.key || turnMs !== undefined || unread.turnMs !== undefined
 }

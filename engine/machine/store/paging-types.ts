@@ -13,6 +13,24 @@ export interface HiddenTasks {
   readonly count: number
 }
 
+/** What the tasks of one section have in common. */
+export interface SectionKind {
+  /** The tasks' `namespace/queue`. */
+  readonly queue: string
+  readonly priority: number
+  /** This is undefined if nodes deliver the tasks. */
+  readonly handler: string | undefined
+}
+
+/** Stands for jobs that are on their way from the disk, so that others do not take their turn. */
+export interface UnreadJobs extends SectionKind {
+  /** This is undefined if the jobs may have any key. */
+  readonly fairnessKey: string | undefined
+  readonly dueMs: number
+  /** The key of the task that was read last before them, or ''. */
+  readonly lastKey: string
+}
+
 /** What the machine needs to know about the tasks that a leader has left on disk. */
 export interface BacklogGate {
   /** The time that the clock must reach for one of them to expire, or Infinity. */
@@ -24,6 +42,12 @@ export interface BacklogGate {
   /** Returns when the task's line came back from the disk for another turn, or 0. */
   turnMsOf(key: string): number
   listHidden(): HiddenTasks[]
+  listUnreadJobs(queue: string): UnreadJobs[]
+  /**
+   * Returns the highest priority of the webhooks and messages that are on their way from the disk
+   * to this wait list, or to the ready lanes if it is ''. The result is at least `lowest`.
+   */
+  findUnreadPriority(waitList: string, lowest: number): number
   /** Returns the key of a task in memory that waits for the same reason. It may be its own. */
   findProxy(task: TaskRecord): string
 }
@@ -33,7 +57,7 @@ interface WheelView {
   nextDueMs(): number | undefined
 }
 
-export interface Paging extends Pick<BacklogGate, 'turnMsOf' | 'listHidden' | 'findProxy'> {
+export interface Paging extends Omit<BacklogGate, 'nextDeadlineMs' | 'holdsBack' | 'noteLeft'> {
   readonly unreadTasks: UnreadSpan[]
   readonly unreadRemovals: UnreadRemovals
   readonly fireWheel: WheelView

@@ -68,6 +68,8 @@ export function createPaging(state: State): Paging {
     weightOf: (queue, key) => ready.weightOf(queue, key),
     turnMsOf: (key) => state.gate?.turnMsOf(key) ?? 0,
     listHidden: () => state.gate?.listHidden() ?? [],
+    listUnreadJobs: (queue) => state.gate?.listUnreadJobs(queue) ?? [],
+    findUnreadPriority: (list, lowest) => state.gate?.findUnreadPriority(list, lowest) ?? lowest,
     findProxy: (task) => state.gate?.findProxy(task) ?? task.key,
     admit(task) {
       if (ready.waitListOf(task.key) === backlogWaitList) ready.unhold(task.key)

@@ -119,6 +119,10 @@ export class WaitingTasks {
     machine.setUnholdListener((key) => this.remove(key))
   }
 
+  agingMsOf(namespace: string, queue: string): number {
+    return this.#options.agingMsOf(namespace, queue)
+  }
+
   find(key: string): WaitingTask | undefined {
     return this.#tasks.get(key)
   }

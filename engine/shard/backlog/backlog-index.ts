@@ -2,7 +2,7 @@
 //
 //   table     | key                                     | value
 //   stamp     |                                         | the state that the index belongs to
-//   sections  | section                                 | its numbers of tasks and lines
+//   sections  | section                                 | its kind, and numbers of tasks and lines
 //   lines     | line                                    | its rank, and its number of tasks
 //   tasks     | section, rank, due time, task's number  | line, task's key
 //   deadlines | time of expiry, task's number           | line, task's key
@@ -16,7 +16,14 @@
 //       build that did not maintain it, it is discarded and built again from the due index.
 
 import type { RaftGroupId } from '#base/brand'
-import { DueCounts, type DuePosition, type DueRow, firstPosition, type ShardMeta } from '#machine'
+import {
+  DueCounts,
+  type DuePosition,
+  type DueRow,
+  firstPosition,
+  type SectionKind,
+  type ShardMeta,
+} from '#machine'
 import {
   backlogKey,
   backlogRange,
@@ -48,6 +55,7 @@ export interface Stamp {
 }
 
 export interface SectionRow {
+  readonly kind: SectionKind
   count: number
   lineCount: number
   /** The target of all its tasks, or 0 if they have had several. */
@@ -101,8 +109,9 @@ export class BacklogIndex {
     index.stamp = { frontier: { dueMs, number }, nextRank, removalsFromMs }
     for await (const rows of store.scan(index.rangeOf([tables.sections]))) {
       for (const { key, value } of rows) {
-        const [count, lineCount, target] = packr.unpack(value)
-        index.sections.set(parseBacklogKey(key)[0] ?? 0, { count, lineCount, target })
+        const [count, lineCount, target, queue, priority, handler] = packr.unpack(value)
+        const kind = { queue, priority, handler: handler ?? undefined }
+        index.sections.set(parseBacklogKey(key)[0] ?? 0, { kind, count, lineCount, target })
       }
     }
     for await (const rows of store.scan(index.rangeOf([tables.counts]))) {
@@ -205,8 +214,8 @@ export function encodeStamp(stamp: Stamp, meta: ShardMeta): Uint8Array {
   ])
 }
 
-export function encodeSection({ count, lineCount, target }: SectionRow): Uint8Array {
-  return packr.pack([count, lineCount, target])
+export function encodeSection({ kind, count, lineCount, target }: SectionRow): Uint8Array {
+  return packr.pack([count, lineCount, target, kind.queue, kind.priority, kind.handler])
 }
 
 export function encodeCounts(counts: DueCounts, queue: string): Uint8Array | undefined {

@@ -17,6 +17,7 @@ import {
   siblingKey,
   type TaskRecord,
   timerOfTask,
+  type UnreadJobs,
 } from '#machine'
 import { type ListedTask, tables } from './backlog-index.ts'
 import { Front, type FrontRead, type FrontReader } from './front.ts'
@@ -24,6 +25,7 @@ import type { IndexEntry, IndexUpdate } from './index-update.ts'
 import { computePlace, type Place } from './placement.ts'
 import { Scout, waitsForRoute } from './scout.ts'
 import { type OpenLine, Section } from './section.ts'
+import { describeUnreadJobs, isSupplying } from './unread.ts'
 
 /** One step reads about this many tasks, from at most `linesPerStepMax` lines. */
 const tasksPerStepMax = 256
@@ -58,6 +60,9 @@ export class Feeder implements BacklogGate {
   readonly #scouts = new Map<OpenLine, Scout>()
   /** The scout of each task that one has queued. */
   readonly #scoutOf = new Map<string, Scout>()
+  /** The sections of webhooks and messages, most urgent first. */
+  #delivered: Section[] = []
+  #byQueue = new Map<string, Section[]>()
   #mayUnpark = false
   #isStopped = false
 
@@ -114,7 +119,7 @@ export class Feeder implements BacklogGate {
 
   listHidden(): HiddenTasks[] {
     const counts = new Map<string, number>()
-    const add = (place: Omit<Place, 'target'>, count: number): void => {
+    const add = (place: Pick<Place, 'section' | 'line'>, count: number): void => {
       const proxy = count > 0 ? this.#findProxyAt(place) : undefined
       if (proxy !== undefined) counts.set(proxy, (counts.get(proxy) ?? 0) + count)
     }
@@ -128,6 +133,20 @@ export class Feeder implements BacklogGate {
     }
     for (const { place } of this.#parked.values()) add(place, 1)
     return Array.from(counts, ([proxy, count]) => ({ proxy, count }))
+  }
+
+  listUnreadJobs(queue: string): UnreadJobs[] {
+    const sections = this.#byQueue.get(queue) ?? []
+    return sections.flatMap((section) => describeUnreadJobs(this.#options.machine, section))
+  }
+
+  findUnreadPriority(waitList: string, lowest: number): number {
+    for (const section of this.#delivered) {
+      const { priority } = section.row.kind
+      if (priority <= lowest) break
+      if (isSupplying(this.#options.machine, waitList, section)) return priority
+    }
+    return lowest
   }
 
   // ---- called by the replica
@@ -208,6 +227,10 @@ export class Feeder implements BacklogGate {
       section.share = frontTasksMax / Math.max(1, large.length)
       this.#sections.set(id, section)
     }
+    this.#byQueue = Map.groupBy(this.#sections.values(), ({ row }) => row.kind.queue)
+    this.#delivered = [...this.#sections.values()]
+      .filter(({ row }) => row.kind.handler === undefined)
+      .sort((a, b) => b.row.kind.priority - a.row.kind.priority)
   }
 
   /** A task that has entered the index stays queued only if it belongs to its line's front. */
@@ -235,6 +258,7 @@ export class Feeder implements BacklogGate {
     const isLow = front.unreadFrom && section.measureRoom(line) >= Math.max(1, front.keys.size)
     if (!isLow && !section.hasEndedTurn(line)) return
     this.#pending.add(line)
+    if (this.#isOpen(line)) section.refilling.add(line)
     this.#options.wake()
   }
 
@@ -250,7 +274,7 @@ export class Feeder implements BacklogGate {
       else if (count > 0) {
         taskCount += count
         reads.push(this.#refill(line, count))
-      }
+      } else line.section.refilling.delete(line)
     }
     return reads
   }
@@ -259,6 +283,7 @@ export class Feeder implements BacklogGate {
     const read = await line.front.read(this.#options, { count }, (task) => this.#admit(line, task))
     const finish = (): void => {
       read?.finish()
+      line.section.refilling.delete(line)
       this.#mayUnpark ||= !line.section.isCrowded && line.front.unreadFrom === undefined
       this.#review(line)
     }
@@ -271,6 +296,7 @@ export class Feeder implements BacklogGate {
     if (task === undefined) return false
     const { fairnessKey = '', weight = 1 } = buildDueExtra(task) ?? {}
     const queue = siblingKey(task.key, task.definition.queue)
+    line.fairnessKey = fairnessKey
     line.weight = machine.paging.weightOf(queue, fairnessKey) || weight
     this.#addToFront(line, task.key)
     machine.paging.admit(task)
@@ -319,7 +345,7 @@ export class Feeder implements BacklogGate {
     this.#removeFromFront(key)
     this.#lineOf.set(key, line)
     line.front.keys.add(key)
-    line.section.noteAdmitted(line)
+    line.section.noteAdmitted(line, key)
   }
 
   #removeFromFront(key: string): OpenLine | undefined {
@@ -349,7 +375,7 @@ export class Feeder implements BacklogGate {
     for (const key of line.front.keys) this.#lineOf.delete(key)
   }
 
-  #findProxyAt(place: Omit<Place, 'target'>): string | undefined {
+  #findProxyAt(place: Pick<Place, 'section' | 'line'>): string | undefined {
     const lines = this.#sections.get(place.section)?.lines
     const own = lines?.get(place.line)
     for (const { front } of own === undefined ? (lines?.values() ?? []) : [own]) {

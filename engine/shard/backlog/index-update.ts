@@ -199,7 +199,7 @@ export class IndexUpdate {
     let section = this.#sections.get(place.section)
     if (section === undefined) {
       const row = this.#index.sections.get(place.section)
-      section = { count: 0, lineCount: 0, target: place.target, ...row }
+      section = { kind: place.kind, count: 0, lineCount: 0, target: place.target, ...row }
       this.#sections.set(place.section, section)
     }
     if (section.target !== place.target) section.target = 0

@@ -6,20 +6,28 @@
 // A task's rows are found again by these functions. Raise `indexVersion` when a result changes.
 
 import { hash53 } from '#engine/kernel/hash'
-import { dueAtMs, limits, siblingKey, type StoredTaskPart, type TaskDefinition } from '#machine'
+import {
+  dueAtMs,
+  limits,
+  type SectionKind,
+  siblingKey,
+  type StoredTaskPart,
+  type TaskDefinition,
+} from '#machine'
 import { locateAddress } from '../codec/spec-parts.ts'
 import { decodeSpec } from '../codec/task-spec.ts'
 
-export const indexVersion = 1
+export const indexVersion = 2
 /** Sections stay in memory, so the receivers of a queue share this many, however many they are. */
 const receiverSectionsMax = 64
 
-/** Each member is the hash of a name. */
+/** Each number is the hash of a name. */
 export interface Place {
   readonly section: number
   readonly line: number
   /** The handler, or the host and the general form of the path. */
   readonly target: number
+  readonly kind: SectionKind
 }
 
 export function computePlace(key: string, definition: TaskDefinition): Place {
@@ -29,12 +37,13 @@ export function computePlace(key: string, definition: TaskDefinition): Place {
   const [host, path] = handler === undefined ? readReceiver(spec) : [handler, '']
   const target = hash53(host + path.replace(/\?.*/s, '').replaceAll(/[^/.:]+/g, maskId))
   const part = handler === undefined ? target % receiverSectionsMax : `=${handler}`
-  const section = hash53(`${siblingKey(key, queue)}\n${priority}\n${part}`)
+  const kind = { queue: siblingKey(key, queue), priority, handler }
+  const section = hash53(`${kind.queue}\n${priority}\n${part}`)
   // A single URL can fail, and must not block the others. But a customer must not get a line, and
   // so a turn, for each of its URLs.
   const route = fairnessKey === '' ? path : ''
   const line = hash53(`${section}\n${target}\n${fairnessKey}\n${concurrencyKey}\n${route}`)
-  return { section, line, target }
+  return { section, line, target, kind }
 }
 
 function maskId(segment: string): string {

@@ -16,7 +16,12 @@ const frontMin = 4
 const closedPerCheckMax = 64
 /** Every open line is checked once a second. */
 const openLinesMax = 1_024
-const noRow: SectionRow = { count: 0, lineCount: 0, target: 0 }
+const noRow: SectionRow = {
+  kind: { queue: '', priority: 0, handler: undefined },
+  count: 0,
+  lineCount: 0,
+  target: 0,
+}
 
 export interface OpenLine {
   readonly id: number
@@ -29,6 +34,10 @@ export interface OpenLine {
   /** The number of those that have left the front, but whose change is not flushed yet. */
   goneCount: number
   admittedCount: number
+  /** The key of the task that entered the front last, or ''. */
+  lastKey: string
+  /** This is undefined until a task has been read. */
+  fairnessKey: string | undefined
   weight: number
   wasBlocked: boolean
 }
@@ -37,6 +46,10 @@ export class Section {
   readonly lines: Map<number, OpenLine> = new Map()
   /** The number of tasks that the section may have in memory. */
   share = 0
+  /** The key of the task that entered any of its fronts last, or ''. */
+  lastKey = ''
+  /** The lines whose refill is planned or under way. */
+  readonly refilling: Set<OpenLine> = new Set()
   /** The open lines that did not wait for their round. They take no place from those that do. */
   readonly #outOfTurn = new Set<number>()
   readonly #id: number
@@ -63,6 +76,10 @@ export class Section {
 
   get isCrowded(): boolean {
     return this.row.lineCount > this.#linesMax
+  }
+
+  get isMostlyBlocked(): boolean {
+    return this.#isMostlyBlocked
   }
 
   get hasClosedLines(): boolean {
@@ -95,7 +112,8 @@ export class Section {
     return line.front.unreadFrom === undefined || this.measureRoom(line) <= 0
   }
 
-  noteAdmitted(line: OpenLine): void {
+  noteAdmitted(line: OpenLine, key: string): void {
+    this.lastKey = line.lastKey = key
     line.admittedCount += 1
     this.#mayBeginRound = true
   }
@@ -111,15 +129,17 @@ export class Section {
     this.#open(id, row, 0).front.unreadFrom = undefined
   }
 
-  remove({ id }: OpenLine): void {
-    this.lines.delete(id)
-    this.#outOfTurn.delete(id)
+  remove(line: OpenLine): void {
+    this.lines.delete(line.id)
+    this.refilling.delete(line)
+    this.#outOfTurn.delete(line.id)
   }
 
   #open(id: number, { rank, count }: LineRow, turnMs: number): OpenLine {
     const front = new Front([tables.tasks, this.#id, rank])
     const progress = { goneCount: 0, admittedCount: 0, weight: 1, wasBlocked: false }
-    const line = { id, section: this, front, turnMs, count, ...progress }
+    const last = { lastKey: '', fairnessKey: undefined }
+    const line = { id, section: this, front, turnMs, count, ...progress, ...last }
     this.lines.set(id, line)
     return line
   }
