@@ -150,3 +150,45 @@ for (const [nodes, shards] of [
     })
   })
 }
+
+const spell = (at: number): string =>
+  `${at}`.replaceAll(/\d/g, (n) => 'abcdefghij'.charAt(Number(n)))
+
+for (const [part, host, formatId] of [
+  ['route', 'app', String],
+  ['host', 'gone', spell],
+] as const) {
+  test(`a dead ${part} with a URL for each task delays and reorders no other route`, async () => {
+    const failure = part === 'host' ? connectionRefused : { manner: 'unreachable' as const }
+    const answer = (url: string) => (url.includes('dead') ? failure : {})
+    await playScene({ nodes: 1, shards: 1, backlog, answer }, async (scene) => {
+      await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
+      await scene.call('PauseQueue', { queueId: 'mail' })
+      const to = (name: string, path: string) => ({ queue: 'mail', ...webhookTo(name, path) })
+      await scene.createTasks('dead', 600, (at) => to(host, `dead/${formatId(at)}`))
+      await scene.createTasks('well', 60, (at) => to('app', `orders/${Math.floor(at / 3)}`))
+      await scene.pass(2)
+      await scene.call('ResumeQueue', { queueId: 'mail' })
+      await scene.pass(2)
+      const expected = Array.from({ length: 60 }, (_, at) => `well-${at}`)
+      assert.deepEqual(
+        scene.requests('well').map(({ taskId }) => taskId),
+        expected,
+      )
+    })
+  })
+}
+
+test('the backlog of a dead URL is searched at once for the other URLs of its route', async () => {
+  const answer = (url: string) => (url.endsWith('/1') ? { manner: 'unreachable' as const } : {})
+  await playScene({ nodes: 1, shards: 1, backlog, answer }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
+    await scene.call('PauseQueue', { queueId: 'mail' })
+    await scene.createTasks('dead', 600, { queue: 'mail', ...webhookTo('app', 'hooks/1') })
+    await scene.createTasks('well', 5, { queue: 'mail', ...webhookTo('app', 'hooks/2') })
+    await scene.pass(2)
+    await scene.call('ResumeQueue', { queueId: 'mail' })
+    await scene.pass(3)
+    assert.equal(scene.requests('well').length, 5)
+  })
+})

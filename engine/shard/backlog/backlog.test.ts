@@ -12,6 +12,7 @@ import { type Command, DueCounts, plainDefinition, type TaskDefinition } from '#
 import type { Entry } from '#raft/core'
 import { listSeeds } from '#seeds'
 import { DueCounter } from '../query/due-counter.ts'
+import type { ClassifyWait } from './feeder.ts'
 
 const tinyBudget = { bytesMax: 0, frontTasksMax: 40, frontLengthMax: 8 }
 
@@ -19,6 +20,7 @@ const tinyBudget = { bytesMax: 0, frontTasksMax: 40, frontLengthMax: 8 }
 class Shard {
   readonly log: Entry[] = []
   readonly driven: DrivenReplica
+  classifyWait: ClassifyWait = () => undefined
 
   constructor(driven: DrivenReplica) {
     this.driven = driven
@@ -58,10 +60,7 @@ class Shard {
     const { replica, fatal } = this.driven
     await replica.loadAhead()
     replica.machine.collectDue(Infinity)
-    replica.backlog.tick(
-      () => undefined,
-      () => false,
-    )
+    replica.backlog.tick(this.classifyWait, () => false)
     await replica.backlog.clearing
     for (let step = replica.pageOnce(); step !== undefined; step = replica.pageOnce()) await step
     while (replica.backlog.isFeeding && fatal.length === 0) await setImmediate()
@@ -135,6 +134,25 @@ test('too many customers for memory take turns in order of arrival, by their wei
     order.filter((key) => small.includes(key)),
     small,
   )
+})
+
+test('a key behind many blocked ones is found soon, and stays while its tasks start', async (t) => {
+  const shard = await openShard(t)
+  shard.driven.backlogBudget = { ...tinyBudget, frontTasksMax: 2_000 }
+  shard.classifyWait = () => 'LINE'
+  await shard.create('blocked', 1_200, (at) => ofCustomer(`c${at}`))
+  const keys = await shard.create('busy', 12, () => ofCustomer('busy'))
+  await shard.settle()
+  shard.driven.isLeader = true
+  const passSeconds = async (count: number): Promise<void> => {
+    for (let at = 0; at < count; at += 1) await shard.apply([], 1_000).then(() => shard.settle())
+  }
+  await passSeconds(5)
+  for (const key of keys) {
+    assert.ok(shard.machine.paging.isQueued(key), key)
+    await shard.apply([cancel(key)])
+    await passSeconds(3)
+  }
 })
 
 test('changes that are made during a sort are counted and queued', async (t) => {

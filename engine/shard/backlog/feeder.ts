@@ -23,7 +23,7 @@ import { type ListedTask, tables } from './backlog-index.ts'
 import { Front, type FrontRead, type FrontReader } from './front.ts'
 import type { IndexEntry, IndexUpdate } from './index-update.ts'
 import { computePlace, type Place } from './placement.ts'
-import { Scout, waitsForRoute } from './scout.ts'
+import { Scout, waitsForRoute, waitsForUrl } from './scout.ts'
 import { type OpenLine, Section } from './section.ts'
 import { describeUnreadJobs, isSupplying } from './unread.ts'
 
@@ -94,6 +94,8 @@ export class Feeder implements BacklogGate {
   holdsBack(task: TaskRecord): boolean {
     const { key, number, nextAttemptAtMs: dueMs, definition } = task
     if (this.#sections.size === 0 || definition.extra?.orderingKey !== undefined) return false
+    // By the next turn, the task has started or is held, and its scout can go on.
+    if (this.#scoutOf.has(key)) this.#options.wake()
     if (this.#lineOf.has(key) || this.#scoutOf.has(key) || this.#expired.keys.has(key)) return false
     const parked = { dueMs, number, place: computePlace(key, definition) }
     this.#parked.delete(key)
@@ -105,7 +107,9 @@ export class Feeder implements BacklogGate {
     this.#parked.delete(key)
     this.#expired.keys.delete(key)
     const line = this.#removeFromFront(key)
-    if (line !== undefined) line.goneCount += 1
+    if (line === undefined) return
+    line.goneCount += 1
+    line.idleChecks = 0
   }
 
   turnMsOf(key: string): number {
@@ -159,7 +163,7 @@ export class Feeder implements BacklogGate {
       const line = section?.lines.get(id)
       section?.noteChanged(id, row)
       if (line === undefined) {
-        if (row.isNew && section?.acceptsNewLine) section.openNew(id, row)
+        if (row.isNew) section?.noteNew(id, row)
       } else if (row.count === 0) this.#forget(line)
       else [line.count, line.goneCount] = [row.count, 0]
     }
@@ -170,17 +174,12 @@ export class Feeder implements BacklogGate {
   /** Rotates the blocked lines of crowded sections (BACKLOG-4). Call it about once a second. */
   check(classifyWait: ClassifyWait): void {
     for (const section of this.#sections.values()) {
-      const closing = section.checkBlocked(
-        ({
-          front: {
-            keys: [first],
-          },
-        }) => {
-          const wait = first === undefined ? undefined : classifyWait(first)
-          return wait === 'LINE' || (wait === 'HOST' && section.row.target === 0)
-        },
-      )
-      for (const line of closing) this.#close(line)
+      const closing = section.checkBlocked(({ front }) => {
+        const [first] = front.keys
+        const wait = first === undefined ? undefined : classifyWait(first)
+        return wait === 'LINE' || (wait === 'HOST' && section.row.target === 0)
+      })
+      for (const line of closing) if (this.#scouts.get(line)?.isDone !== false) this.#close(line)
       for (const line of section.lines.values()) {
         this.#review(line)
         this.#checkRoutes(line)
@@ -194,8 +193,7 @@ export class Feeder implements BacklogGate {
     const reads = this.#startRefills()
     for (const section of this.#sections.values()) {
       if (!section.wantsLines || reads.length >= 2 * linesPerStepMax) continue
-      const opening = section.openNext(clockMs)
-      reads.push(opening.then((lines) => void lines.forEach((line) => this.#review(line))))
+      reads.push(this.#openNext(section))
     }
     if (this.nextDeadlineMs <= clockMs && this.#expired.keys.size < tasksPerStepMax) {
       const wanted = { count: tasksPerStepMax, untilMs: clockMs + 1 }
@@ -262,6 +260,10 @@ export class Feeder implements BacklogGate {
     this.#options.wake()
   }
 
+  async #openNext(section: Section): Promise<undefined> {
+    for (const line of await section.openNext(this.#options.machine.clockMs)) this.#review(line)
+  }
+
   #startRefills(): Promise<FrontRead | undefined>[] {
     const reads: Promise<FrontRead | undefined>[] = []
     let taskCount = 0
@@ -314,8 +316,10 @@ export class Feeder implements BacklogGate {
   #checkRoutes(line: OpenLine): void {
     const { machine } = this.#options
     const { front, section } = line
-    const keys = section.isCrowded || front.unreadFrom === undefined ? [] : [...front.keys]
-    if (!keys.some((key) => waitsForRoute(machine, key))) this.#scouts.delete(line)
+    // A crowded section would read the lines of a dead route to their ends in every round.
+    const isStuck = section.isCrowded ? waitsForUrl : waitsForRoute
+    const keys = front.unreadFrom === undefined ? [] : [...front.keys]
+    if (!keys.some((key) => isStuck(machine, key))) this.#scouts.delete(line)
     else if (!this.#scouts.has(line)) this.#scouts.set(line, new Scout(front))
   }
 

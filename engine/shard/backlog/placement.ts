@@ -17,15 +17,17 @@ import {
 import { locateAddress } from '../codec/spec-parts.ts'
 import { decodeSpec } from '../codec/task-spec.ts'
 
-export const indexVersion = 2
+export const indexVersion = 3
 /** Sections stay in memory, so the receivers of a queue share this many, however many they are. */
 const receiverSectionsMax = 64
+/** A host's paths are told apart by this many classes of directories, and of last segments. */
+const pathClassCount = 32
 
 /** Each number is the hash of a name. */
 export interface Place {
   readonly section: number
   readonly line: number
-  /** The handler, or the host and the general form of the path. */
+  /** The handler, or the host and the class of the path. */
   readonly target: number
   readonly kind: SectionKind
 }
@@ -35,15 +37,26 @@ export function computePlace(key: string, definition: TaskDefinition): Place {
   const { handler, concurrencyKey = '', fairness } = extra ?? {}
   const fairnessKey = fairness?.key ?? concurrencyKey
   const [host, path] = handler === undefined ? readReceiver(spec) : [handler, '']
-  const target = hash53(host + path.replace(/\?.*/s, '').replaceAll(/[^/.:]+/g, maskId))
+  const target = hash53(handler ?? `${host} ${classifyPath(path)}`)
   const part = handler === undefined ? target % receiverSectionsMax : `=${handler}`
   const kind = { queue: siblingKey(key, queue), priority, handler }
   const section = hash53(`${kind.queue}\n${priority}\n${part}`)
-  // A single URL can fail, and must not block the others. But a customer must not get a line, and
-  // so a turn, for each of its URLs.
-  const route = fairnessKey === '' ? path : ''
-  const line = hash53(`${section}\n${target}\n${fairnessKey}\n${concurrencyKey}\n${route}`)
+  const line = hash53(`${section}\n${target}\n${fairnessKey}\n${concurrencyKey}`)
   return { section, line, target, kind }
+}
+
+/**
+ * The URLs of one route share a line, which keeps their order. Ids without digits, as in
+ * /users/ann, look like routes of their own. The classes keep them from getting a line each, behind
+ * which a healthy receiver would have to be searched for.
+ */
+function classifyPath(path: string): string {
+  const route = path.replace(/\?.*/s, '').replaceAll(/[^/.:]+/g, maskId)
+  const lastAt = Math.max(
+    ...['/', '.', ':'].map((mark) => route.lastIndexOf(mark, route.length - 2)),
+  )
+  const parts = [route.slice(0, lastAt + 1), route.slice(lastAt + 1)]
+  return parts.map((part) => hash53(part) % pathClassCount).join()
 }
 
 function maskId(segment: string): string {

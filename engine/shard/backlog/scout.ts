@@ -1,5 +1,5 @@
 // Looks past the front of a line that is stuck on a failing route. A line can span several routes,
-// such as the partitions of a Kafka topic or the URLs of one customer. The scout queues each later
+// such as the partitions of a Kafka topic or URLs with different ids. The scout queues each later
 // task once, and evicts it again if its route is blocked too. The front still reads every task in
 // its own time, so a scout can be dropped at any moment.
 
@@ -14,6 +14,12 @@ export function waitsForRoute(machine: Machine, key: string): boolean {
   return waitList !== undefined && 'route' in parseWaitList(waitList)
 }
 
+/** Whether the task waits for its very URL, and not for a wider route. */
+export function waitsForUrl(machine: Machine, key: string): boolean {
+  // The name of such a route ends with the URL's checksum (task-routes.ts).
+  return waitsForRoute(machine, key) && /\t\d+$/.test(machine.heldAt(key) ?? '')
+}
+
 export class Scout {
   readonly front: Front
   readonly #length: number
@@ -21,6 +27,10 @@ export class Scout {
   constructor(stuck: Front) {
     this.front = stuck.fork()
     this.#length = Math.min(stuck.keys.size, scoutedMax)
+  }
+
+  get isDone(): boolean {
+    return this.front.unreadFrom === undefined && this.front.keys.size === 0
   }
 
   /** Evicts the blocked tasks, and starts a read if there is room. */

@@ -12,8 +12,13 @@ import { Front } from './front.ts'
 
 /** A line gets at least this many places of its section's share, which limits the open lines. */
 const frontMin = 4
-/** The rotation of blocked lines may go on for days, so each check closes only this many. */
+/**
+ * The rotation of blocked lines may go on for days. Once every line has been looked at, each check
+ * therefore closes only this many.
+ */
 const closedPerCheckMax = 64
+/** A line whose tasks do start, only slowly, stays open for this many checks after each start. */
+const graceChecks = 30
 /** Every open line is checked once a second. */
 const openLinesMax = 1_024
 const noRow: SectionRow = {
@@ -40,6 +45,8 @@ export interface OpenLine {
   fairnessKey: string | undefined
   weight: number
   wasBlocked: boolean
+  /** The number of checks since a task left the front, or Infinity if none has. */
+  idleChecks: number
 }
 
 export class Section {
@@ -59,6 +66,8 @@ export class Section {
   #isMostlyBlocked = false
   /** A round covers the lines that existed when it began. Those before `newRank` have had one. */
   #round = { nextRank: 0, newRank: 0, untilRank: 0 }
+  /** The rounds must reach this rank before every line has been open in this leadership. */
+  #unseenUntilRank: number
   /** After a round that found nothing to start, the next waits for a flush or a check. */
   #mayBeginRound = true
   /** The lines that flushes have changed since `openNext` began to read. */
@@ -68,6 +77,7 @@ export class Section {
     this.#frontMax = frontMax
     this.#id = id
     this.#index = index
+    this.#unseenUntilRank = index.stamp.nextRank
   }
 
   get row(): SectionRow {
@@ -84,11 +94,6 @@ export class Section {
 
   get hasClosedLines(): boolean {
     return this.lines.size < this.row.lineCount
-  }
-
-  /** Whether a line that has just come into being may be opened without waiting for its round. */
-  get acceptsNewLine(): boolean {
-    return !this.#takesTurns && this.#outOfTurn.size < this.#linesMax
   }
 
   get wantsLines(): boolean {
@@ -123,8 +128,12 @@ export class Section {
     this.#mayBeginRound = true
   }
 
-  /** Opens a line that has just come into being, and so has nothing to read. */
-  openNew(id: number, row: LineRow): void {
+  /** Opens a line that has just come into being, unless it has to wait for its round. */
+  noteNew(id: number, row: LineRow): void {
+    if (this.#takesTurns || this.#outOfTurn.size >= this.#linesMax) {
+      this.#unseenUntilRank = this.#index.stamp.nextRank
+      return
+    }
     if (this.isCrowded) this.#outOfTurn.add(id)
     this.#open(id, row, 0).front.unreadFrom = undefined
   }
@@ -138,7 +147,7 @@ export class Section {
   #open(id: number, { rank, count }: LineRow, turnMs: number): OpenLine {
     const front = new Front([tables.tasks, this.#id, rank])
     const progress = { goneCount: 0, admittedCount: 0, weight: 1, wasBlocked: false }
-    const last = { lastKey: '', fairnessKey: undefined }
+    const last = { lastKey: '', fairnessKey: undefined, idleChecks: Infinity }
     const line = { id, section: this, front, turnMs, count, ...progress, ...last }
     this.lines.set(id, line)
     return line
@@ -176,10 +185,16 @@ export class Section {
     this.#mayBeginRound = true
     const lines = this.isCrowded ? [...this.lines.values()] : []
     const blocked = new Set(lines.filter(isBlocked))
-    const closing = [...blocked].filter(({ wasBlocked }) => wasBlocked)
-    for (const line of lines) line.wasBlocked = blocked.has(line)
+    const moving = [...blocked].filter(({ idleChecks }) => idleChecks < graceChecks)
+    const spared = new Set(moving.slice(0, this.#linesMax / 2))
+    const closing = [...blocked].filter((line) => line.wasBlocked && !spared.has(line))
+    for (const line of lines) {
+      line.wasBlocked = blocked.has(line)
+      line.idleChecks += 1
+    }
     this.#isMostlyBlocked = 2 * blocked.size > lines.length
-    return closing.slice(0, closedPerCheckMax)
+    const hasUnseen = Math.max(this.#round.newRank, this.#round.nextRank) < this.#unseenUntilRank
+    return hasUnseen ? closing : closing.slice(0, closedPerCheckMax)
   }
 
   get #linesMax(): number {
