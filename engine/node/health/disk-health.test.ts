@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Clock } from '#base/clock'
 import type { LogStore } from '#raft/host/ports'
-import { DiskHealth, slowMsMin, windowMs } from './disk-health.ts'
+import { DiskHealth, hangMsMin, pausesPerWriteMax, slowMsMin, windowMs } from './disk-health.ts'
 
 const slowWriteMs = 300
 
@@ -55,9 +55,10 @@ class HandDisk {
    * Lets time pass while polling as often as a node does. Returns whether the disk ever counted as
    * slow.
    */
-  rest(ms: number): boolean {
+  rest(ms: number, { ticks } = { ticks: true }): boolean {
     let wasSlow = false
     for (const untilMs = this.nowMs + ms; this.nowMs < untilMs; this.nowMs += 100) {
+      if (ticks) this.health.tick()
       wasSlow = this.health.isStalling || wasSlow
     }
     return wasSlow
@@ -81,11 +82,40 @@ describe('a disk', () => {
     assert.equal(disk.health.isStalling, true)
   })
 
+  test('is not blamed for a pause of the process (ASIDE-1)', async () => {
+    const disk = new HandDisk()
+    disk.health.tick()
+    await disk.write(hangMsMin)
+    assert.equal(disk.rest(100), false)
+    // After a pause, timers may run before the end of the write is seen.
+    disk.hang()
+    disk.nowMs += hangMsMin
+    assert.deepEqual([disk.rest(100), disk.health.isHanging], [false, false])
+  })
+
+  test('that hangs is found without delay while the process runs', () => {
+    const disk = new HandDisk()
+    disk.hang()
+    assert.deepEqual([disk.rest(slowMsMin), disk.health.isStalling], [false, true])
+    disk.rest(hangMsMin - slowMsMin)
+    assert.equal(disk.health.isHanging, true)
+  })
+
+  test('that hangs is found although the process keeps pausing', () => {
+    const disk = new HandDisk()
+    disk.hang()
+    for (let count = 0; count <= pausesPerWriteMax; count += 1) {
+      assert.equal(disk.rest(100), false)
+      disk.nowMs += slowMsMin
+    }
+    assert.equal(disk.health.isStalling, true)
+  })
+
   test('with an occasional slow write is healthy', async () => {
     const disk = new HandDisk()
     for (let i = 0; i < 20; i += 1) {
       await disk.write(slowWriteMs + 100)
-      assert.equal(disk.rest(windowMs / 2), false)
+      assert.equal(disk.rest(windowMs / 2, { ticks: false }), false)
     }
   })
 

@@ -101,6 +101,7 @@ export class NodeHealth {
   backgroundJobs(): BackgroundJob[] {
     const probe = { group: metadataGroupId, entries: [], isProbe: true }
     return [
+      { name: 'watch for pauses', run: () => this.disk.tick() },
       { name: 'compare with peers', everyMs: asideLimits.checkEveryMs, run: () => this.#check() },
       {
         name: 'probe the disk',

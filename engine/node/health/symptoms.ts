@@ -71,7 +71,7 @@ export function findSlowDisk(comparison: Comparison, disk: DiskFacts): Symptom |
   const { own, noiseMs } = comparison
   const words = { text: 'its disk is slow', remedy: 'look at that disk' }
   if (disk.isHanging) return { ...words, patienceMs: 0, severity: 'GRAVE' }
-  // A lagging event loop delays pings as much as writes, and that is not the disk's fault.
+  // A lag of the event loop that is too short to count as a pause delays pings as much as writes.
   const diskMs = disk.medianMs - findLeastDelayMs(own, 0)
   const isThrottled = holdsForMostPeers(
     comparison,
