@@ -28,7 +28,6 @@ export class DoubtfulLeases {
   /** The unknown leases that one renewal has listed. */
   readonly #seenOnce = new Set<string>()
   readonly #awaitedUntilMs = new Map<RaftGroupId, number>()
-  #keptUntilMs = Number.NEGATIVE_INFINITY
 
   /** Lists the shards that each renewal has to ask, even if the worker holds nothing there. */
   listShards(): Iterable<RaftGroupId> {
@@ -48,17 +47,8 @@ export class DoubtfulLeases {
     this.#awaitedUntilMs.set(shard, untilMs)
   }
 
-  /**
-   * Keeps all doubts until this monotonic time. The worker's last node may not have noticed that
-   * the connection is dead, and may still be leasing tasks into it.
-   */
-  keepUntil(untilMs: number): void {
-    this.#keptUntilMs = untilMs
-  }
-
   /** Records that the shard has listed no unknown lease. */
   settle(shard: RaftGroupId, nowMs: number): void {
-    if (nowMs < this.#keptUntilMs) return
     if (nowMs < (this.#awaitedUntilMs.get(shard) ?? nowMs)) this.#doubts.set(shard, 'answerLost')
     else this.#doubts.delete(shard)
   }

@@ -68,9 +68,7 @@ export class WorkerSessions {
 
   /** Renews the leases that a hello names, and settles those of the worker that it leaves out. */
   async resume(worker: ConnectedWorker, held: readonly HeldTask[]): Promise<Resumption> {
-    const { clock, links, shardOf } = this.#options
-    const { reconnects, answersInquiries, ttlMs } = worker.info
-    if (reconnects && answersInquiries) worker.doubts.keepUntil(clock.monotonicMs() + ttlMs)
+    const { links, shardOf } = this.#options
     const byShard = Map.groupBy(held, ({ key }) => shardOf(key))
     const unrenewedShards: RaftGroupId[] = []
     const resumptions = links().map(async (link) => {
@@ -91,6 +89,10 @@ export class WorkerSessions {
     const { clock } = this.#options
     const shard = link.group
     worker.doubts.raise(shard, 'inherited')
+    // The worker's last node may not have noticed that the connection is dead, and may still be
+    // leasing tasks into it.
+    if (worker.info.reconnects)
+      worker.doubts.awaitLostGrant(shard, clock.monotonicMs() + worker.info.ttlMs)
     const renewal = link.touch(buildRenewal(worker))
     const session =
       held.length > 0 && !worker.info.renewsByShard
@@ -110,7 +112,7 @@ export class WorkerSessions {
       if (tokens.get(key) === token) worker.hold({ key, token, shard })
     const unknown = standing.filter((lease) => !worker.holds(lease))
     if (unknown.length === 0) worker.doubts.settle(shard, clock.monotonicMs())
-    else if (worker.info.answersInquiries) void inquire(worker, link, unknown)
+    else if (worker.info.answersInquiries) void this.#resolveUnknown(worker, link, unknown)
     else for (const lease of unknown) this.#endLease(link, lease, 'mayHaveRun')
     return true
   }
@@ -126,12 +128,35 @@ export class WorkerSessions {
     // The doubt lasts until a renewal no longer lists the lease, since its release may be lost.
     if (unknown.length === 0) {
       if (!isGood || !link.isLeasing) worker.doubts.settle(shard, clock.monotonicMs())
-    } else if (worker.info.answersInquiries) void inquire(worker, link, unknown)
-    else {
-      for (const lease of unknown) {
-        const verdict = worker.doubts.judge(shard, lease)
-        if (verdict !== 'undecided' && !link.isLeasing) this.#endLease(link, lease, verdict)
-      }
+    } else void this.#resolveUnknown(worker, link, unknown)
+  }
+
+  /**
+   * Asks the worker about leases that this node does not know, or judges them in its place. The
+   * lease call in flight may be about to deliver some of them. Such a task would be released and
+   * then run, so this waits for that call (WORKER-13).
+   */
+  async #resolveUnknown(
+    worker: ConnectedWorker,
+    link: ShardLink,
+    listed: readonly HeldTask[],
+  ): Promise<void> {
+    await link.grantsDelivered
+    const shard = link.group
+    const unknown = listed.filter((lease) => !worker.holds(lease))
+    if (worker.isClosed || unknown.length === 0) return
+    // The next renewal must look again, even if the worker holds nothing else there by then.
+    worker.doubts.raise(shard, 'answerLost')
+    if (worker.info.answersInquiries) {
+      const leases = unknown.map(({ key, token }) => ({
+        taskId: idOf(key),
+        leaseToken: `${token}`,
+      }))
+      return worker.stream.send({ inquiry: { shard, leases } })
+    }
+    for (const lease of unknown) {
+      const verdict = worker.doubts.judge(shard, lease)
+      if (verdict !== 'undecided') this.#endLease(link, lease, verdict)
     }
   }
 
@@ -155,21 +180,4 @@ export class WorkerSessions {
       marking.catch(() => (lease.isShared = false))
     }
   }
-}
-
-/**
- * Asks the worker to report on leases that this node does not know. The lease call in flight may be
- * about to deliver some of them. The worker would release such a task and then run it, so the
- * question waits for that call (WORKER-13).
- */
-async function inquire(
-  worker: ConnectedWorker,
-  link: ShardLink,
-  unknown: readonly HeldTask[],
-): Promise<void> {
-  await link.grantsDelivered
-  const leases = unknown
-    .filter((lease) => !worker.holds(lease))
-    .map(({ key, token }) => ({ taskId: idOf(key), leaseToken: String(token) }))
-  if (leases.length > 0) worker.stream.send({ inquiry: { shard: link.group, leases } })
 }

@@ -33,6 +33,8 @@ interface Options {
   readonly capacity: number
   /** Makes the worker act as one of 0.8.0, which neither renews by shard nor answers inquiries. */
   readonly isOlder?: boolean
+  /** A worker whose user has chosen its id answers no inquiries, since another may have had it. */
+  readonly hasFixedId?: boolean
   readonly openStream: (listener: StreamListener) => VirtualStream
   readonly handler: (lease: HeldLease) => Promise<void>
 }
@@ -85,7 +87,7 @@ export class StreamingWorker {
         reportsTimeouts: true,
         acceptsBatches: true,
         renewsByShard: !this.#options.isOlder,
-        answersInquiries: !this.#options.isOlder,
+        answersInquiries: !this.#options.isOlder && !this.#options.hasFixedId,
         reconnects: this.#wasWelcomed,
         heldLeases: [...this.#attempts.values()].map(({ lease }) => lease),
       },
