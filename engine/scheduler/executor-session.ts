@@ -126,9 +126,14 @@ export class ExecutorSession {
   }
 
   isRunning(task: number, token: number): boolean {
-    if (this.running.get(task)?.token === token) return true
+    if (this.isExecuting(task, token)) return true
     const isIt = (result: AttemptResult): boolean => result.task === task && result.token === token
     return this.results.some(isIt) || [...this.reporting].some((results) => results.some(isIt))
+  }
+
+  /** Returns whether the attempt has started here and has no result yet. */
+  isExecuting(task: number, token: number): boolean {
+    return this.running.get(task)?.token === token
   }
 
   /**

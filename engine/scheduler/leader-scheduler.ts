@@ -260,10 +260,14 @@ export class LeaderScheduler {
     this.reconcile = true
   }
 
-  /** Called periodically to release leases whose grant was applied but never confirmed. */
+  /**
+   * Called periodically. A leader releases leases whose grant was applied but never confirmed, and a
+   * former leader the permits of its last attempts.
+   */
   sweep(): void {
-    if (!this.active) return
-    if (this.options.session.hasIdleLease(this.options.replica.machine)) this.reconcile = true
+    const { hosts, replica, session } = this.options
+    if (!this.active) return hosts?.sweepAsFollower(replica.machine, session)
+    if (session.hasIdleLease(replica.machine)) this.reconcile = true
     this.pump()
   }
 

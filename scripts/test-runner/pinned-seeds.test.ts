@@ -40,6 +40,12 @@ const pins: readonly SeededRun[] = [
     seed: 791_014_499,
     test: 'SICK-1: a CPU crawls, with seed 791014499',
   },
+  // A former leader forgot its hanging attempts, so a healthy route queued up behind them.
+  {
+    file: 'test-cluster/delivery/sick-routes.test.ts',
+    seed: 181_226_811,
+    test: 'a route that flaps delays no other, with seed 181226811',
+  },
 ]
 
 async function assertPasses(pin: SeededRun): Promise<void> {

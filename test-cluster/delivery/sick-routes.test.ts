@@ -160,3 +160,22 @@ for (const [limit, connections, openMax] of [
     })
   })
 }
+
+test('LIMIT-33: hanging attempts still count after their shard has got another leader', () => {
+  const answer = (url: string): SceneAnswer => (url.includes('sick') ? { manner: 'hangs' } : {})
+  return playScene({ nodes: 3, shards: 3, answer }, async (scene) => {
+    await scene.call('SetHostLimit', {
+      host: 'https://app.example',
+      connections: { adaptive: true },
+    })
+    await scene.pass(10)
+    const attemptTimeout = { seconds: '300' }
+    await scene.createTasks('sick', 450, { ...webhookTo('app', 'api/sick'), attemptTimeout })
+    await scene.pass(1)
+    const [first, second] = [await scene.leaderOf(1), await scene.leaderOf(2)]
+    await scene.call('TransferLeader', { shardId: 1, targetNodeId: second })
+    await scene.call('TransferLeader', { shardId: 2, targetNodeId: first })
+    await scene.createTasks('mail', 30, webhookTo('app', 'api/mail'))
+    await checkDelays(scene, 'mail', 30, 10_000)
+  })
+})

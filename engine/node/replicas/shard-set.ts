@@ -520,8 +520,9 @@ export class ShardSet {
    */
   sweepLeases(): void {
     for (const [raftGroup, { scheduler, session, local }] of this.shards) {
-      if (scheduler.active) scheduler.sweep()
-      else if (session.hasIdleLease(local.replica.machine)) this.stealer.checkIdleLeases(raftGroup)
+      scheduler.sweep()
+      if (!scheduler.active && session.hasIdleLease(local.replica.machine))
+        this.stealer.checkIdleLeases(raftGroup)
     }
   }
 

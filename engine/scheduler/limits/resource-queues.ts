@@ -100,6 +100,10 @@ const cachedListsMax = 256
 
 type FindLeaders = (host: string, topic: string) => PartitionLeaders | undefined
 
+interface RunningAttempts {
+  isExecuting(task: number, token: number): boolean
+}
+
 interface Permit {
   readonly key: string
   readonly permit: HostPermit
@@ -262,14 +266,30 @@ export class ResourceQueues {
     return this.breakers.suspectsOf(host)?.find(this.listRoutes(task, host)) ?? ''
   }
 
-  /** Releases all permits when the leadership ends. The next leader counts from zero. */
-  reset(): void {
-    for (const { permit } of [...this.leased.values(), ...this.planned.values()]) {
+  /** Must be called when the leadership ends. The next leader counts from zero. */
+  follow(machine: Machine, session: RunningAttempts): void {
+    for (const { permit } of this.planned.values())
       this.breakers.leave(permit, 'NONE', this.monotonicMs())
-    }
-    this.lines?.reset()
-    this.leased.clear()
     this.planned.clear()
+    this.lines?.reset()
+    this.sweepAsFollower(machine, session)
+  }
+
+  /**
+   * Releases a former leader's permits, except for attempts that still hold this node's connections.
+   * If those were not counted, the node's other shards would lease tasks that only queue up behind
+   * them, take the spare connections, and make healthy routes look slow (LIMIT-33).
+   */
+  sweepAsFollower(machine: Machine, session: RunningAttempts): void {
+    const nowMs = this.monotonicMs()
+    const ended = this.leased.filter(
+      ({ task, token }) => this.of !== hosts || !session.isExecuting(task, token),
+    )
+    for (const { key, permit } of ended) {
+      this.leased.delete(key)
+      this.breakers.leave(permit, 'NONE', nowMs)
+    }
+    if (this.scanSlowAttempts(machine, nowMs) || ended.length > 0) this.onRoom()
   }
 
   /** Whether this step has used up its budget for moving tasks to wait lists. */
