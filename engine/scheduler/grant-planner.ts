@@ -107,9 +107,9 @@ export class GrantPlanner {
   follow(): void {
     this.#localLine.leave()
     this.#backlog.end()
-    const { limits, replica, session } = this.#options
+    const { limits, session } = this.#options
     limits.follow()
-    for (const queues of this.#resources) queues.follow(replica.machine, session)
+    for (const queues of this.#resources) queues.follow(session)
   }
 
   /** True if tasks wait for a host or a concurrency key. */

@@ -261,12 +261,16 @@ export class LeaderScheduler {
   }
 
   /**
-   * Called periodically. A leader releases leases whose grant was applied but never confirmed, and a
-   * former leader the permits of its last attempts.
+   * Called periodically. A leader releases leases whose grant was applied but never confirmed, and
+   * a former leader the permits of its last attempts.
    */
   sweep(): void {
-    const { hosts, replica, session } = this.options
-    if (!this.active) return hosts?.sweepAsFollower(replica.machine, session)
+    const { handle, hosts, replica, session } = this.options
+    if (!this.active) {
+      // No task may be read while a snapshot is being installed.
+      const isInstalling = handle.appliedMeta() === undefined
+      return hosts?.sweepAsFollower(isInstalling ? undefined : replica.machine, session)
+    }
     if (session.hasIdleLease(replica.machine)) this.reconcile = true
     this.pump()
   }

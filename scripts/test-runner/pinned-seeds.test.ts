@@ -46,6 +46,12 @@ const pins: readonly SeededRun[] = [
     seed: 181_226_811,
     test: 'a route that flaps delays no other, with seed 181226811',
   },
+  // A former leader learned nothing from its timeouts, and filled its connections a second time.
+  {
+    file: 'test-cluster/delivery/sick-routes.test.ts',
+    seed: 866_299_734,
+    test: 'a partition that hangs delays no other, with seed 866299734',
+  },
 ]
 
 async function assertPasses(pin: SeededRun): Promise<void> {

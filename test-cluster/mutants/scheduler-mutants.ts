@@ -244,7 +244,7 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'sweep-finds-nothing',
     rule: 'S-17',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'this.options.session.hasIdleLease(this.options.replica.machine)',
+    find: 'session.hasIdleLease(replica.machine)',
     replace: 'false',
     effect: 'a lease of ours that nothing runs under stands until its deadline',
   },

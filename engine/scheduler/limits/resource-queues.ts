@@ -108,6 +108,8 @@ interface Permit {
   readonly key: string
   readonly permit: HostPermit
   readonly task: number
+  /** A former leader has seen that the attempt is over. */
+  wasSwept?: boolean
 }
 
 export class ResourceQueues {
@@ -168,6 +170,10 @@ export class ResourceQueues {
     this.isUnfinished = false
     this.moved = 0
     this.metQuick = false
+    this.settleAttempts(machine)
+  }
+
+  private settleAttempts(machine: Machine): void {
     const nowMs = this.monotonicMs()
     const ended = this.leased.filter(
       ({ task, token }) => machine.leaseTokenOf(task) !== token || machine.isTakenOver(task),
@@ -266,30 +272,33 @@ export class ResourceQueues {
     return this.breakers.suspectsOf(host)?.find(this.listRoutes(task, host)) ?? ''
   }
 
-  /** Must be called when the leadership ends. The next leader counts from zero. */
-  follow(machine: Machine, session: RunningAttempts): void {
-    for (const { permit } of this.planned.values())
-      this.breakers.leave(permit, 'NONE', this.monotonicMs())
-    this.planned.clear()
-    this.lines?.reset()
-    this.sweepAsFollower(machine, session)
-  }
-
   /**
-   * Releases a former leader's permits, except for attempts that still hold this node's connections.
-   * If those were not counted, the node's other shards would lease tasks that only queue up behind
-   * them, take the spare connections, and make healthy routes look slow (LIMIT-33).
+   * Releases the permits when the leadership ends, and the next leader counts from zero. Attempts
+   * that hold this node's connections keep theirs. Otherwise its other shards would lease tasks
+   * that queue up behind them, and it would never learn which route has hung (LIMIT-33).
    */
-  sweepAsFollower(machine: Machine, session: RunningAttempts): void {
-    const nowMs = this.monotonicMs()
-    const ended = this.leased.filter(
+  follow(session: RunningAttempts): void {
+    const dropped = this.leased.filter(
       ({ task, token }) => this.of !== hosts || !session.isExecuting(task, token),
     )
-    for (const { key, permit } of ended) {
-      this.leased.delete(key)
-      this.breakers.leave(permit, 'NONE', nowMs)
+    for (const one of [...dropped, ...this.planned.values()]) this.drop(one)
+    this.planned.clear()
+    this.lines?.reset()
+  }
+
+  /** A former leader waits only one sweep for a result to be recorded: the shard may be down. */
+  sweepAsFollower(machine: Machine | undefined, session: RunningAttempts): void {
+    if (machine !== undefined) this.settleAttempts(machine)
+    for (const one of this.leased.filter(({ task, token }) => !session.isExecuting(task, token))) {
+      if (one.wasSwept) this.drop(one)
+      one.wasSwept = true
+      this.onRoom()
     }
-    if (this.scanSlowAttempts(machine, nowMs) || ended.length > 0) this.onRoom()
+  }
+
+  private drop({ key, permit }: Permit): void {
+    if (this.leased.get(key)?.permit === permit) this.leased.delete(key)
+    this.breakers.leave(permit, 'NONE', this.monotonicMs())
   }
 
   /** Whether this step has used up its budget for moving tasks to wait lists. */
