@@ -167,7 +167,9 @@ export function drawRot(prng: Prng, history: RotPlace, kind: RotKind): Rot {
   const segments = segmentsIn(history.image)
   const isEndMarker = prng.range(0, 20) === 0
   const endMarkers = [...history.image.keys()].filter((path) => basename(path) === endMarkerName)
-  return rotKinds[kind](prng, history, prng.pick(isEndMarker ? endMarkers : segments))
+  // Earlier damage, or a start that was killed while it repaired that, may have left no marker.
+  const files = isEndMarker && endMarkers.length > 0 ? endMarkers : segments
+  return rotKinds[kind](prng, history, prng.pick(files))
 }
 
 // ------------------------------------------------------------------------------------------- judge
