@@ -43,9 +43,10 @@ export class WaitTimeouts {
 
   /** Sets the timer for a task that begins to wait in `waitList`. */
   note(task: TaskRecord, waitList: string, asOfMs: number): void {
-    const { level } = this.options.machine()
+    const { level, paging } = this.options.machine()
+    const sinceMs = Math.min(asOfMs, paging.findHostWaitStartMs(task))
     const endMs = isWaitList(waitList, 'host')
-      ? computeWaitDeadline(task, asOfMs, level)
+      ? computeWaitDeadline(task, sinceMs, level)
       : computeLatestStartMs(task, level)
     if (endMs === Infinity) return
     this.setTimer(task, endMs + 1)

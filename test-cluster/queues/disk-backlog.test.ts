@@ -180,15 +180,57 @@ for (const [part, host, formatId] of [
 }
 
 test('the backlog of a dead URL is searched at once for the other URLs of its route', async () => {
-  const answer = (url: string) => (url.endsWith('/1') ? { manner: 'unreachable' as const } : {})
-  await playScene({ nodes: 1, shards: 1, backlog, answer }, async (scene) => {
+  const answer = (url: string) => (url.endsWith('/1') ? { manner: 'hangs' as const } : {})
+  const webhook = { connectionsPerOrigin: 4 }
+  await playScene({ nodes: 1, shards: 1, backlog, answer, webhook }, async (scene) => {
     await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
     await scene.call('PauseQueue', { queueId: 'mail' })
-    await scene.createTasks('dead', 600, { queue: 'mail', ...webhookTo('app', 'hooks/1') })
+    await scene.createTasks('dead', 600, {
+      queue: 'mail',
+      attemptTimeout: duration(1_000),
+      ...webhookTo('app', 'hooks/1'),
+    })
     await scene.createTasks('well', 5, { queue: 'mail', ...webhookTo('app', 'hooks/2') })
     await scene.pass(2)
     await scene.call('ResumeQueue', { queueId: 'mail' })
-    await scene.pass(3)
+    await scene.pass(5)
     assert.equal(scene.requests('well').length, 5)
   })
 })
+
+for (const keyCount of [1, 100]) {
+  test(`first attempts on disk wait for a dead host until their maximum age (keys: ${keyCount})`, async () => {
+    await playScene(
+      { nodes: 1, shards: 1, backlog, answer: () => connectionRefused },
+      async (scene) => {
+        const countFailed = async (queueId: string): Promise<number> => {
+          const { tasks } = await scene.call('ListTasks', { pageSize: 1_000 })
+          return tasks.filter(
+            ({ queue, state }) => queue === queueId && state === 'TASK_STATE_FAILED',
+          ).length
+        }
+        await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
+        await scene.call('PauseQueue', { queueId: 'mail' })
+        const retryPolicy = { maxAge: duration(10_000) }
+        for (const queue of ['default', 'mail']) {
+          await scene.createTasks(queue, 150, (at) => ({
+            queue,
+            retryPolicy,
+            fairness: { key: `c${at % keyCount}` },
+          }))
+        }
+        await scene.pass(18)
+        assert.equal(await countFailed('default'), 150)
+        await scene.call('ResumeQueue', { queueId: 'mail' })
+        await scene.pass(8)
+        assert.ok(
+          (await countFailed('mail')) <= scene.requests('mail').length,
+          'a pause renews the age',
+        )
+        await scene.pass(6)
+        // A late first attempt, such as a probe, gives its task a new age.
+        assert.ok((await countFailed('mail')) >= 150 - scene.requests('mail').length)
+      },
+    )
+  })
+}

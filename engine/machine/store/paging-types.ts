@@ -41,6 +41,8 @@ export interface BacklogGate {
   noteLeft(key: string): void
   /** Returns when the task's line came back from the disk for another turn, or 0. */
   turnMsOf(key: string): number
+  /** Returns since when a task from the disk has waited there for its host, or Infinity. */
+  findHostWaitStartMs(task: TaskRecord): number
   listHidden(): HiddenTasks[]
   listUnreadJobs(queue: string): UnreadJobs[]
   /**

@@ -67,6 +67,7 @@ export function createPaging(state: State): Paging {
     isQueued: (key) => ready.has(key) && ready.waitListOf(key) !== backlogWaitList,
     weightOf: (queue, key) => ready.weightOf(queue, key),
     turnMsOf: (key) => state.gate?.turnMsOf(key) ?? 0,
+    findHostWaitStartMs: (task) => state.gate?.findHostWaitStartMs(task) ?? Infinity,
     listHidden: () => state.gate?.listHidden() ?? [],
     listUnreadJobs: (queue) => state.gate?.listUnreadJobs(queue) ?? [],
     findUnreadPriority: (list, lowest) => state.gate?.findUnreadPriority(list, lowest) ?? lowest,

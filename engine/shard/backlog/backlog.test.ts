@@ -155,6 +155,22 @@ test('a key behind many blocked ones is found soon, and stays while its tasks st
   }
 })
 
+test('a fresh task does not pass those that were parked behind a backlog', async (t) => {
+  const shard = await openShard(t)
+  const old = await shard.create('old', 10)
+  await shard.settle()
+  shard.driven.isLeader = true
+  shard.driven.backlogBudget = { ...tinyBudget, bytesMax: Infinity }
+  await shard.settle()
+  const parked = await shard.create('parked', 300)
+  await shard.settle()
+  const front = shard.machine.takeReady(Infinity).map(({ key }) => key)
+  const fresh = await shard.create('fresh', 1)
+  await shard.settle()
+  await shard.apply(front.map(cancel), 0)
+  assert.deepEqual([...front, ...(await shard.drain())], [...old, ...parked, ...fresh])
+})
+
 test('changes that are made during a sort are counted and queued', async (t) => {
   const shard = await openShard(t)
   const keys = await shard.create('old', 200)

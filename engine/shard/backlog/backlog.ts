@@ -114,7 +114,8 @@ export class Backlog {
     const isCheckDue = feeder !== undefined && clock.monotonicMs() >= this.#checkAtMs
     if (isCheckDue) {
       this.#checkAtMs = clock.monotonicMs() + checkEveryMs
-      feeder.check(classifyWait)
+      // The shard's clock stands still while nothing starts.
+      feeder.check(classifyWait, Math.max(clockMs, clock.wallMs()))
       this.#wake()
     }
     // The first load after a start relies on a frontier that stands still.

@@ -9,7 +9,6 @@ import {
   backlogWaitList,
   buildDueExtra,
   comparePositions,
-  type DuePosition,
   type HiddenTasks,
   isTooLateToStart,
   type Machine,
@@ -22,6 +21,7 @@ import {
 import { type ListedTask, tables } from './backlog-index.ts'
 import { Front, type FrontRead, type FrontReader } from './front.ts'
 import type { IndexEntry, IndexUpdate } from './index-update.ts'
+import { type ParkedTask, ParkedTasks } from './parked-tasks.ts'
 import { computePlace, type Place } from './placement.ts'
 import { Scout, waitsForRoute, waitsForUrl } from './scout.ts'
 import { type OpenLine, Section } from './section.ts'
@@ -44,10 +44,6 @@ export interface FeederOptions extends FrontReader {
   readonly wake: () => void
 }
 
-interface ParkedTask extends DuePosition {
-  readonly place: Place
-}
-
 export class Feeder implements BacklogGate {
   readonly #options: FeederOptions
   readonly #sections = new Map<number, Section>()
@@ -55,7 +51,9 @@ export class Feeder implements BacklogGate {
   readonly #lineOf = new Map<string, OpenLine>()
   /** The lines that may need to be refilled or closed. */
   readonly #pending = new Set<OpenLine>()
-  readonly #parked = new Map<string, ParkedTask>()
+  readonly #parked = new ParkedTasks()
+  /** The tasks that were read into fronts, but that the scheduler has not taken yet. */
+  readonly #untaken = new Set<string>()
   readonly #expired = new Front([tables.deadlines])
   readonly #scouts = new Map<OpenLine, Scout>()
   /** The scout of each task that one has queued. */
@@ -76,7 +74,7 @@ export class Feeder implements BacklogGate {
   }
 
   get hasParked(): boolean {
-    return this.#parked.size > 0
+    return this.#parked.all.size > 0
   }
 
   get nextDeadlineMs(): number {
@@ -93,18 +91,28 @@ export class Feeder implements BacklogGate {
 
   holdsBack(task: TaskRecord): boolean {
     const { key, number, nextAttemptAtMs: dueMs, definition } = task
-    if (this.#sections.size === 0 || definition.extra?.orderingKey !== undefined) return false
+    this.#untaken.delete(key)
+    if (this.#sections.size === 0 && !this.hasParked) return false
+    if (definition.extra?.orderingKey !== undefined) return false
     // By the next turn, the task has started or is held, and its scout can go on.
     if (this.#scoutOf.has(key)) this.#options.wake()
     if (this.#lineOf.has(key) || this.#scoutOf.has(key) || this.#expired.keys.has(key)) return false
     const parked = { dueMs, number, place: computePlace(key, definition) }
-    this.#parked.delete(key)
-    if (this.#mustWait(parked)) this.#parked.set(key, parked)
-    return this.#parked.has(key)
+    if (!this.#mustWait(parked)) {
+      if (!this.#isQueuedTooEarly(parked)) {
+        this.#parked.delete(key)
+        return false
+      }
+      this.#mayUnpark = true
+      this.#options.wake()
+    }
+    this.#parked.add(key, parked)
+    return true
   }
 
   noteLeft(key: string): void {
     this.#parked.delete(key)
+    this.#untaken.delete(key)
     this.#expired.keys.delete(key)
     const line = this.#removeFromFront(key)
     if (line === undefined) return
@@ -114,6 +122,11 @@ export class Feeder implements BacklogGate {
 
   turnMsOf(key: string): number {
     return this.#lineOf.get(key)?.turnMs ?? 0
+  }
+
+  findHostWaitStartMs({ key, nextAttemptAtMs, updatedAtMs }: TaskRecord): number {
+    const sinceMs = this.#lineOf.get(key)?.hostWaitSinceMs ?? Infinity
+    return Math.max(sinceMs, nextAttemptAtMs, updatedAtMs)
   }
 
   findProxy({ key, definition }: TaskRecord): string {
@@ -135,7 +148,9 @@ export class Feeder implements BacklogGate {
       }
       add({ section, line: 0 }, closedCount)
     }
-    for (const { place } of this.#parked.values()) add(place, 1)
+    for (const [key, { place }] of this.#parked.all) {
+      if (!this.#options.machine.paging.isQueued(key)) add(place, 1)
+    }
     return Array.from(counts, ([proxy, count]) => ({ proxy, count }))
   }
 
@@ -172,8 +187,9 @@ export class Feeder implements BacklogGate {
   }
 
   /** Rotates the blocked lines of crowded sections (BACKLOG-4). Call it about once a second. */
-  check(classifyWait: ClassifyWait): void {
+  check(classifyWait: ClassifyWait, nowMs: number): void {
     for (const section of this.#sections.values()) {
+      section.checkHostWaits(this.#options.machine, nowMs)
       const closing = section.checkBlocked(({ front }) => {
         const [first] = front.keys
         const wait = first === undefined ? undefined : classifyWait(first)
@@ -301,6 +317,7 @@ export class Feeder implements BacklogGate {
     line.fairnessKey = fairnessKey
     line.weight = machine.paging.weightOf(queue, fairnessKey) || weight
     this.#addToFront(line, task.key)
+    if (!machine.paging.isQueued(task.key)) this.#untaken.add(task.key)
     machine.paging.admit(task)
     return true
   }
@@ -402,18 +419,26 @@ export class Feeder implements BacklogGate {
     return section.isCrowded || (this.#scouts.get(line) ?? line).front.isUnread(task)
   }
 
+  /** Whether earlier tasks of the line were queued after this one, or are about to be. */
+  #isQueuedTooEarly(task: ParkedTask): boolean {
+    const line = this.#sections.get(task.place.section)?.lines.get(task.place.line)
+    return this.#untaken.has(line?.lastKey ?? '') || this.#parked.hasEarlier(task)
+  }
+
   /** Queues some of the parked tasks that need not wait any longer, and returns whether it did. */
   async #unpark(): Promise<boolean> {
     const { machine, loadTasks } = this.#options
     const keys: string[] = []
-    for (const [key, task] of this.#parked) {
-      if (keys.length < tasksPerStepMax && !this.#mustWait(task)) keys.push(key)
+    for (const [key, task] of this.#parked.all) {
+      if (keys.length === tasksPerStepMax) break
+      if (!this.#mustWait(task) && !machine.paging.isQueued(key)) keys.push(key)
     }
     this.#mayUnpark = keys.length > 0
     await loadTasks(keys)
     for (const key of this.#isStopped ? [] : keys) {
-      const task = this.#parked.delete(key) ? machine.readTask(key) : undefined
-      if (task !== undefined) machine.paging.admit(task)
+      const task = this.#parked.all.has(key) ? machine.readTask(key) : undefined
+      if (task === undefined) this.#parked.delete(key)
+      else machine.paging.admit(task)
     }
     return keys.length > 0
   }

@@ -7,6 +7,7 @@
 //   BACKLOG-4. Every line is opened in each round. Lines that are blocked for a reason of their
 //       own, such as a paused key, are closed unserved, so they cannot keep the others out.
 
+import { isWaitList, type Machine } from '#machine'
 import { type BacklogIndex, type LineRow, type SectionRow, tables } from './backlog-index.ts'
 import { Front } from './front.ts'
 
@@ -47,6 +48,8 @@ export interface OpenLine {
   wasBlocked: boolean
   /** The number of checks since a task left the front, or Infinity if none has. */
   idleChecks: number
+  /** Since when its tasks have waited for nothing but their host, or Infinity. */
+  hostWaitSinceMs: number
 }
 
 export class Section {
@@ -68,6 +71,8 @@ export class Section {
   #round = { nextRank: 0, newRank: 0, untilRank: 0 }
   /** The rounds must reach this rank before every line has been open in this leadership. */
   #unseenUntilRank: number
+  /** The latest `hostWaitSinceMs` of the open lines, which stands for the closed ones too. */
+  #hostWaitSinceMs = Infinity
   /** After a round that found nothing to start, the next waits for a flush or a check. */
   #mayBeginRound = true
   /** The lines that flushes have changed since `openNext` began to read. */
@@ -148,7 +153,8 @@ export class Section {
     const front = new Front([tables.tasks, this.#id, rank])
     const progress = { goneCount: 0, admittedCount: 0, weight: 1, wasBlocked: false }
     const last = { lastKey: '', fairnessKey: undefined, idleChecks: Infinity }
-    const line = { id, section: this, front, turnMs, count, ...progress, ...last }
+    const hostWaitSinceMs = this.#hostWaitSinceMs
+    const line = { id, section: this, front, turnMs, count, hostWaitSinceMs, ...progress, ...last }
     this.lines.set(id, line)
     return line
   }
@@ -178,6 +184,19 @@ export class Section {
       opened.push(line)
     }
     return opened
+  }
+
+  /** Notes which lines wait for their hosts, since their tasks on disk age meanwhile (LIMIT-11). */
+  checkHostWaits(machine: Machine, nowMs: number): void {
+    let latestMs = 0
+    for (const line of this.lines.values()) {
+      const waitList = machine.heldAt(line.lastKey)
+      if (waitList === undefined) continue
+      const sinceMs = Math.min(line.hostWaitSinceMs, nowMs)
+      line.hostWaitSinceMs = isWaitList(waitList, 'host') ? sinceMs : Infinity
+      latestMs = Math.max(latestMs, line.hostWaitSinceMs)
+    }
+    if (latestMs > 0) this.#hostWaitSinceMs = latestMs
   }
 
   /** Returns the lines to close, because they were blocked at this check and at the last. */
