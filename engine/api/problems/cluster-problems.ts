@@ -154,7 +154,10 @@ export function findNodeProblems({
           ? `No leader, so work waits: ${names.filter(Boolean).join(' and ')}.`
           : 'Still working, with fewer replicas.',
       ),
-      remedy: 'Bring the nodes back.',
+      remedy:
+        down.length > 0
+          ? 'Bring the nodes back.'
+          : 'All nodes answer, so look for one that is slow or is catching up.',
       command,
     }
   }

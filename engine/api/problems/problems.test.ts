@@ -11,7 +11,8 @@ import { wholeMessage } from '#proto'
 import { target } from '../testing/notification-fixture.ts'
 import { ProblemFixture } from '../testing/problem-fixture.ts'
 import { findNodeProblems, findIncompleteChecks } from './cluster-problems.ts'
-import { Survey } from './survey.ts'
+import { findLateTasks } from './queue-problems.ts'
+import { QueueTotals, Survey } from './survey.ts'
 
 const [minuteMs, hourMs] = [60_000, 3_600_000]
 const startDeadline = { seconds: 5 }
@@ -289,6 +290,26 @@ test('a dead node is one problem, whatever number of shards it leaves short', ()
     warnings: ['node 1: its clock is off by 9 ms'],
   })
   assert.equal(later?.id, found[1]?.id)
+})
+
+test('the remedy fits a node that is only slow, and a queue that only its receiver holds', () => {
+  const nodes = [wholeMessage('Node', { nodeId: 1, alive: true })]
+  const warnings = ['shard 1 lacks 1 of its voting replicas']
+  const [missing] = findNodeProblems({ nodes, groups: [], warnings })
+  assert.match(missing?.words().remedy ?? '', /one that is slow/)
+
+  const queue = Object.assign(new QueueTotals({ namespace: 'a', id: 'q' }), { lateMs: hourMs })
+  const inputs = {
+    criteria: { lateAfterMs: 1 },
+    survey: { workersOf: () => [] },
+    forecast: new Map(),
+    nowMs: hourMs,
+  }
+  const remedy = () => findLateTasks(queue, inputs as never)[0]?.words().remedy ?? ''
+  queue.limitedBy.add('HOST_THROTTLED')
+  assert.match(remedy(), /^Fix the receiver/)
+  queue.limitedBy.add('QUEUE_RATE')
+  assert.match(remedy(), /^Raise the limit/)
 })
 
 test('PROBLEM-4: callers at the same time share one survey', async (t) => {

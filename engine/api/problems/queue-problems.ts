@@ -187,7 +187,7 @@ export function findLateTasks(queue: QueueTotals, scene: ProblemInputs): Problem
       ),
       remedy: stuck
         ? `Restart worker ${stuck.workerId}: a cancelled handler keeps its slot until it stops.`
-        : 'Raise the limit that holds it back, or add capacity.',
+        : chooseRemedyForHolds(queue),
       command: `queue stats ${id}`,
       brief: `a task has been due for ${describeDuration(lateMs - (lateMs % 1_000))}`,
     }
@@ -204,6 +204,14 @@ export function findLateTasks(queue: QueueTotals, scene: ProblemInputs): Problem
       words,
     },
   ]
+}
+
+function chooseRemedyForHolds({ limitedBy, handlers }: QueueTotals): string {
+  const isReceiver = (reason: HoldReason): boolean =>
+    reason === 'CIRCUIT_OPEN' || reason === 'HOST_THROTTLED'
+  return limitedBy.size > 0 && handlers.size === 0 && [...limitedBy].every(isReceiver)
+    ? 'Fix the receiver, or give it more capacity.'
+    : 'Raise the limit that holds it back, or add capacity.'
 }
 
 export const hasBegun = (
