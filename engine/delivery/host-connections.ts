@@ -64,6 +64,8 @@ interface Host {
   inFlight: number
   /** The attempts in flight that may use a spare connection. */
   spareCount: number
+  /** The attempts in flight that use the default pool. */
+  defaultCount: number
   endedMs: number
   responses: number
   latencyMs: number
@@ -88,12 +90,18 @@ export class HostConnections {
     const isSpare = (isFull || ownLimit !== undefined) && this.options.needsSpare?.(name) === true
     // Attempts with a limit of their own have a separate pool (webhook/connections.ts). For a host
     // without such a limit, that pool holds just the spare connections.
-    if (isSpare) ownLimit = (ownLimit ?? 0) + this.computeSpareMax(host, ownLimit)
+    const spareMax = isSpare ? this.computeSpareMax(host, ownLimit) : 0
+    // Requests from before the host got its own limit count against that limit too.
+    const earlier = Math.min(host.defaultCount, this.options.limits().connectionsPerOrigin)
+    if (ownLimit !== undefined) ownLimit = Math.max(1, ownLimit - earlier) + spareMax
+    else if (isSpare) ownLimit = spareMax
+    else host.defaultCount += 1
     if (isSpare) host.spareCount += 1
     host.inFlight += 1
     this.inFlight += 1
     const end = (report: AttemptReport): void => {
       if (isSpare) host.spareCount -= 1
+      if (ownLimit === undefined) host.defaultCount -= 1
       this.recordEnd(name, host, report)
     }
     return { ownLimit, end }
@@ -198,6 +206,7 @@ export class HostConnections {
     const host = {
       inFlight: 0,
       spareCount: 0,
+      defaultCount: 0,
       endedMs: 0,
       responses: 0,
       latencyMs: 0,
