@@ -129,7 +129,9 @@ export class NodeHealth {
     const symptoms = {
       link: findBadLink(comparison, nodes),
       disk: isExcused && !this.disk.isStalling ? undefined : disk,
-      answers: isExcused ? undefined : (findSlowAnswers(comparison) ?? loss),
+      answers: isExcused
+        ? undefined
+        : (findSlowAnswers(comparison, this.aside.has('answers')) ?? loss),
       clock: findWrongClock(measureClockSkew(clocks, this.#node.nodeIds())),
       space: this.#node.withdrawal.symptom,
       keys: findLackingKeys(comparison),

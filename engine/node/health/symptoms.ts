@@ -90,10 +90,12 @@ export function findSlowDisk(comparison: Comparison, disk: DiskFacts): Symptom |
 }
 
 /** Relies on the peers' measurements, because a throttled process pings only while it runs. */
-export function findSlowAnswers(comparison: Comparison): Symptom | undefined {
+export function findSlowAnswers(comparison: Comparison, wasSlow = false): Symptom | undefined {
   const { self, peers, noiseMs } = comparison
+  // A starved node answers faster once it has shed its work, but that is no recovery.
+  const toleratedMs = wasSlow ? noiseMs / 4 : 2 * noiseMs
   const findsMeSlow = (peer: WireVitals | undefined): boolean =>
-    (findLink(peer, self)?.delayMs ?? 0) > 2 * noiseMs + oddFactor * findLeastDelayMs(peer, self)
+    (findLink(peer, self)?.delayMs ?? 0) > toleratedMs + oddFactor * findLeastDelayMs(peer, self)
   if (peers.size < 2 || ![...peers.values()].every(findsMeSlow)) return undefined
   return {
     text: 'it answers much more slowly than its peers',
