@@ -12,6 +12,7 @@ import { drawPlan } from './plan.ts'
 import { runEvents } from './run.ts'
 import { roundTripRequest } from './simulation.ts'
 import { Trace } from './trace.ts'
+import { VirtualCpu } from './virtual-cpu.ts'
 import { type DiskSpeed, VirtualDisk } from './virtual-disk.ts'
 import { type MachineContext, VirtualMachine } from './virtual-machine.ts'
 import { VirtualNetwork } from './virtual-network.ts'
@@ -36,6 +37,8 @@ export interface Settings {
   /** The backup location. Without one, the cluster makes no backups. */
   readonly location?: MachineContext['location']
   readonly disk?: DiskSpeed
+  /** Nodes pay this multiple of the costs in virtual-cpu.ts. By default computing is free. */
+  readonly cpuSlowdown?: number
   readonly backlog?: MachineContext['plan']['backlog']
 }
 
@@ -59,8 +62,15 @@ export class VirtualCluster {
       const prng = createPrng(id)
       const disk = new VirtualDisk(prng, settings.disk ?? { writeMs: 0.1, syncMs: 1 })
       const exact = { offsetMs: 0, rate: 1, monotonicZeroMs: 1_000_000 }
-      const clock = new MachineClock(() => queue.nowMs, exact)
-      this.machines.push(new VirtualMachine(context, { id: id as NodeId, disk, clock, prng }))
+      const { cpuSlowdown } = settings
+      const cpu = cpuSlowdown === undefined ? undefined : new VirtualCpu(queue, cpuSlowdown)
+      const clock = new MachineClock(() => queue.nowMs + (cpu?.aheadMs ?? 0), exact)
+      this.machines.push(new VirtualMachine(context, { id: id as NodeId, disk, clock, prng, cpu }))
+    }
+    this.network.chargeSender = (from) => {
+      const cpu = this.machines[from - 1]?.cpu
+      cpu?.charge('message')
+      return cpu?.aheadMs ?? 0
     }
   }
 
@@ -103,13 +113,17 @@ export class VirtualCluster {
     machines = this.machines,
   ): Promise<Reply<M> | SchedulerError> {
     return new Promise((resolve, reject) => {
-      const { process } = machines.find((one) => one.process?.node?.isReady === true) ?? {}
+      const { process, cpu } = machines.find((one) => one.process?.node?.isReady === true) ?? {}
       const handler = process?.handlers?.[method]
       const gone = (): void => resolve(new SchedulerError('STOPPING', 'no node answers'))
       const timer = this.queue.after(handler === undefined ? 200 : callTimeoutMs + 100, gone)
       process?.enter(() => {
+        cpu?.chargeCall(request)
         handler?.(roundTripRequest(method, request), { timeoutMs: callTimeoutMs, hasHungUp })
-          .finally(() => timer.cancel())
+          .finally(() => {
+            timer.cancel()
+            return cpu && this.until(this.now + cpu.aheadMs / 1_000)
+          })
           .then(
             (reply) => resolve(reply as Reply<M>),
             (error: unknown) => (error instanceof SchedulerError ? resolve(error) : reject(error)),

@@ -22,6 +22,7 @@ import type { EventQueue } from './event-queue.ts'
 import { type MachineClock, processClock } from './machine-clock.ts'
 import type { SimulationPlan } from './plan.ts'
 import type { Trace } from './trace.ts'
+import type { VirtualCpu } from './virtual-cpu.ts'
 import type { VirtualDisk } from './virtual-disk.ts'
 import { type ExecutorContext, VirtualExecutor } from './virtual-executor.ts'
 import type { VirtualLocation } from './virtual-location.ts'
@@ -65,13 +66,15 @@ export class VirtualMachine {
   readonly disk: VirtualDisk
   readonly clock: MachineClock
   readonly prng: Prng
+  /** Without it, computing takes no virtual time. */
+  readonly cpu: VirtualCpu | undefined
   process: VirtualProcess | undefined
   isPaused = false
   /** True without power. Connections then time out instead of being refused. */
   isOff = true
   /** The interval at which a starved process gets the CPU, or 0 if it is not starved. */
   starvedMs = 0
-  /** The utilization that its event loop reports. Computing takes no virtual time. */
+  /** The utilization that its event loop reports if it has no `cpu`. */
   utilization = 0
   /** True if another program has nearly filled the disk. */
   isDiskFull = false
@@ -97,6 +100,7 @@ export class VirtualMachine {
       readonly disk: VirtualDisk
       readonly clock: MachineClock
       readonly prng: Prng
+      readonly cpu?: VirtualCpu | undefined
     },
   ) {
     this.sim = sim
@@ -104,6 +108,7 @@ export class VirtualMachine {
     this.disk = parts.disk
     this.clock = parts.clock
     this.prng = parts.prng
+    this.cpu = parts.cpu
   }
 
   get name(): string {
@@ -208,6 +213,18 @@ export class VirtualMachine {
    * Runs `act` in the process. It is deferred during a stall, and dropped if the process is dead.
    */
   enter(process: VirtualProcess, act: () => void, isTimer = false): void {
+    const { cpu } = this
+    if (cpu === undefined) return this.enterNow(process, act, isTimer)
+    for (const { replica } of process.node?.shards.locals.values() ?? []) {
+      cpu.chargeForEntries(replica)
+    }
+    cpu.run(() => {
+      if (!isTimer) cpu.charge('message')
+      this.enterNow(process, act, isTimer)
+    })
+  }
+
+  private enterNow(process: VirtualProcess, act: () => void, isTimer: boolean): void {
     if (process !== this.process) return
     if (this.isStalled) {
       const late = isTimer ? this.lateTimers : this.deferred
@@ -251,7 +268,7 @@ export class VirtualProcess {
 
   schedule(delayMs: number, act: () => void): Timer {
     let isCancelled = false
-    const timer = this.sim.queue.after(delayMs, () => {
+    const timer = this.sim.queue.after(delayMs + (this.machine.cpu?.aheadMs ?? 0), () => {
       const fire = (): void => {
         if (!isCancelled) act()
       }
@@ -329,12 +346,12 @@ export class VirtualProcess {
 
   private environment(): NodeEnvironment {
     const { machine, sim } = this
-    const { prng, disk } = machine
+    const { prng, disk, cpu } = machine
     const { backlog } = sim.plan
     const clock = processClock(
       machine.clock,
       (delayMs, act) => this.schedule(delayMs, act),
-      () => turnMsMin + prng.range(0, 50) / 1_000,
+      () => (cpu === undefined ? turnMsMin + prng.range(0, 50) / 1_000 : 0),
     )
     const random = (from: number, until: number): number => prng.range(from, until)
     return {
@@ -342,9 +359,13 @@ export class VirtualProcess {
       random,
       ...(sim.location && { backups: sim.location.seenBy(this) }),
       ...(backlog && { backlogBudget: () => backlog }),
-      watchEventLoop: () => () => machine.utilization,
+      watchEventLoop: () => cpu?.watchUtilization() ?? (() => machine.utilization),
       openDirectory: (request) => this.openDirectory(request),
-      openState: async () => disk.openState(this),
+      openState: async () => {
+        const store = disk.openState(this)
+        cpu?.chargeForRows(store)
+        return store
+      },
       openLog: async (directory) => {
         const log = await openWal({
           ...sim.plan.log,
@@ -370,7 +391,11 @@ export class VirtualProcess {
       readKeyFile: (path) => Buffer.from(path.padEnd(32).slice(0, 32)).toString('base64'),
       createExecutor: (config, executorClock, secrets) => {
         this.executorClock = executorClock
-        if (typeof sim.executor === 'function') return sim.executor(executorClock, config.webhook)
+        if (typeof sim.executor === 'function') {
+          const executor = sim.executor(executorClock, config.webhook)
+          cpu?.chargeForResults(executor)
+          return executor
+        }
         return new VirtualExecutor({
           sim: sim.executor,
           clock: executorClock,

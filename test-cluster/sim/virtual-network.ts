@@ -54,6 +54,8 @@ export class VirtualNetwork {
   breaksStreams = false
   /** Sending each chunk of a snapshot takes this much longer. */
   chunkMs = 0
+  /** Charges a node for a message, and returns how long its thread needs until that leaves. */
+  chargeSender: (from: number) => number = () => 0
   sentCount = 0
   lostCount = 0
   readonly lostCalls: LostCall[] = []
@@ -77,8 +79,9 @@ export class VirtualNetwork {
       this.lostCount += 1
       return false
     }
-    this.carry(link, arrive)
-    if (this.prng.chance(this.networkFaults.duplicate)) this.carry(link, arrive)
+    const sentMs = this.queue.nowMs + this.chargeSender(from)
+    this.carry(link, sentMs, arrive)
+    if (this.prng.chance(this.networkFaults.duplicate)) this.carry(link, sentMs, arrive)
     return true
   }
 
@@ -94,7 +97,7 @@ export class VirtualNetwork {
       return
     }
     const atMs = Math.max(
-      this.queue.nowMs + this.delayMs() + link.extraMs,
+      this.queue.nowMs + this.chargeSender(from) + this.delayMs() + link.extraMs,
       link.cloggedUntilMs,
       link.streamedMs,
     )
@@ -115,8 +118,8 @@ export class VirtualNetwork {
     return delayMsMin - Math.log(unit) * delayMsMean
   }
 
-  private carry(link: Link, arrive: () => void): void {
-    let atMs = Math.max(this.queue.nowMs + this.delayMs() + link.extraMs, link.cloggedUntilMs)
+  private carry(link: Link, sentMs: number, arrive: () => void): void {
+    let atMs = Math.max(sentMs + this.delayMs() + link.extraMs, link.cloggedUntilMs)
     if (!this.networkFaults.reorders) atMs = Math.max(atMs, link.lastArrivalMs)
     link.lastArrivalMs = Math.max(atMs, link.lastArrivalMs)
     // A message is lost if its link has been cut in the meantime.

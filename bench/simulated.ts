@@ -1,0 +1,78 @@
+// Prints how simulated clusters carry bursts, steady loads and overloads. Each node has a machine
+// of its own and pays for its CPU time, so the figures do not depend on the machine that runs this.
+
+import { parseArgs } from 'node:util'
+import { type Load, loadKinds, type LoadResult, playLoad } from '../test-cluster/sim/loads.ts'
+
+const usage = `npm run bench:simulated -- [burst] [steady] [overload] [options]
+
+  --kind LIST     of ${loadKinds.join(', ')} (default: all but midnight)
+  --sync LIST     milliseconds of a sync (default 0.2,2,10,20)
+  --nodes LIST    (default 3)
+  --shards LIST   (default 16)
+  --hosts N       receivers, which answer after 100 ms (default 32)
+  --slowdown N    multiplies all CPU costs, so that fewer tasks saturate a node (default 1)
+  --tasks N       burst: the tasks that are due at once (default 30,000)
+  --rate N        steady: tasks a second, from producers that never wait (default 3,333)
+                  overload: the same, from producers that await their calls (default 15,000)
+  --seconds N     steady, overload: the duration, whose second half is measured (default 20)`
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    kind: { type: 'string', default: 'webhooks,jobs,schedules' },
+    sync: { type: 'string', default: '0.2,2,10,20' },
+    nodes: { type: 'string', default: '3' },
+    shards: { type: 'string', default: '16' },
+    hosts: { type: 'string', default: '32' },
+    slowdown: { type: 'string', default: '1' },
+    tasks: { type: 'string', default: '30000' },
+    rate: { type: 'string' },
+    seconds: { type: 'string', default: '20' },
+    help: { type: 'boolean' },
+  },
+})
+
+function exitWithUsage(): never {
+  console.log(usage)
+  process.exit(values.help === true ? 0 : 2)
+}
+
+const parseNumber = (text: string): number => (Number(text) > 0 ? Number(text) : exitWithUsage())
+const parseList = (text: string): number[] => text.split(',').map(parseNumber)
+
+function printRow(cells: readonly (string | number)[]): void {
+  console.log(cells.map((cell) => String(cell).padStart(10)).join(''))
+}
+
+if (values.help === true) exitWithUsage()
+const seconds = parseNumber(values.seconds)
+const scenes: Record<string, (load: Load) => Promise<LoadResult>> = {
+  burst: (load) => load.burst(parseNumber(values.tasks)),
+  steady: (load) =>
+    load.produce({ perSecond: parseNumber(values.rate ?? '3333'), seconds, awaits: false }),
+  overload: (load) =>
+    load.produce({ perSecond: parseNumber(values.rate ?? '15000'), seconds, awaits: true }),
+}
+const kinds = values.kind
+  .split(',')
+  .map((name) => loadKinds.find((kind) => kind === name) ?? exitWithUsage())
+const clusters = parseList(values.nodes).flatMap((nodes) =>
+  parseList(values.shards).flatMap((shards) =>
+    parseList(values.sync).map((syncMs) => ({ nodes, shards, syncMs })),
+  ),
+)
+const fixed = { hosts: parseNumber(values.hosts), cpuSlowdown: parseNumber(values.slowdown) }
+
+const figureNames = ['created/s', 'starts/s', 'delay p99', 'call p99', 'busy %']
+printRow(['scene', 'kind', 'nodes', 'shards', 'sync ms', ...figureNames])
+for (const name of positionals.length > 0 ? positionals : Object.keys(scenes)) {
+  for (const kind of kinds) {
+    for (const cluster of clusters) {
+      const result = await playLoad({ ...fixed, ...cluster, kind }, scenes[name] ?? exitWithUsage())
+      const rates = [result.creationsPerSecond, result.startsPerSecond]
+      const figures = [...rates, result.delayP99Ms, result.callP99Ms, 100 * result.utilization]
+      printRow([name, kind, ...Object.values(cluster), ...figures.map(Math.round)])
+    }
+  }
+}
