@@ -163,6 +163,8 @@ export class ShardRecords {
       number: this.nextNumber++,
       template: { ...schedule.template, ...this.inventContent() },
       nextNominalMs: midnightMs,
+      // Otherwise the schedule would have missed every day since the sample was taken.
+      life: schedule.life && { ...schedule.life, settledMs: midnightMs - dayMs },
     }
     const putDue = timerOfSchedule(record)
     return {
