@@ -5,14 +5,16 @@
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
 import { countedStates, type DueCounts, joinKey, type QueueCounts, type TaskState } from '#machine'
-import { keys, type ReadView, scanIndex } from '#storage'
+import { indexBlockSize, keys, type ReadView, visitTermEntries } from '#storage'
 import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
 import { ReadBudget } from './read-budget.ts'
 import { readFromView } from './loaded-pages.ts'
 
 /** The costs of reading a record and of beginning a scan, as multiples of one index entry. */
-const costs = { record: 10, scan: 300 } as const
+const costs = { record: 30, scan: 1_000 } as const
 const recordsPerTurn = 200
+/** One read of the index is decoded in one turn of the event loop. */
+const bytesPerRead = 128 << 10
 /** Once large records have used this share of a read budget, the index is used after all. */
 const recordsShare = 1 / 16
 
@@ -91,13 +93,14 @@ async function findMembers(
   range: { readonly from: number; readonly until: number; readonly wanted: ReadonlySet<number> },
 ): Promise<number[]> {
   const from = keys.indexEntryKey(group, term, range.from)
-  const until = keys.indexEntryKey(group, term, range.until)
+  // A page sorts behind the entries of its block.
+  const until = keys.indexEntryKey(group, term, range.until + indexBlockSize)
   const members: number[] = []
-  for await (const rows of scanIndex(view, { from, until })) {
-    for (const { key } of rows) {
-      const number = keys.tryParseIndexEntry(key)?.number
-      if (number !== undefined && range.wanted.has(number)) members.push(number)
-    }
+  const collect = (number: number): void => {
+    if (range.wanted.has(number)) members.push(number)
+  }
+  for await (const rows of view.scan({ from, until, bytesPerRead, priority: 'ahead' })) {
+    for (const row of rows) visitTermEntries(row, collect)
   }
   return members
 }
