@@ -186,6 +186,8 @@ export const shardsSince = {
   nearestWeekdays: 13,
   /** Replicas write state format 4, which lists tasks by their end (INDEX-5). */
   stateFormat4: 13,
+  /** A pause of the cluster can refuse writes (CUTOVER-1). */
+  refusedWrites: 13,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

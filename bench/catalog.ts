@@ -2,6 +2,7 @@
 
 import { agedMidnight } from './aged/midnight.ts'
 import { agedBacklog, agedStart } from './aged/restarts.ts'
+import { agedSplit } from './aged/split.ts'
 import { agedTransfer } from './aged/transfer.ts'
 import { bareGrpc } from './everyday/bare-grpc.ts'
 import { sceneScenarios } from './everyday/scenes.ts'
@@ -53,6 +54,7 @@ export const scenarios: readonly Scenario[] = [
   agedStart,
   agedBacklog,
   agedTransfer,
+  agedSplit,
 ]
 
 /** The scenarios that can also run on other schedulers, for comparison. */

@@ -144,3 +144,17 @@ export function decodePage(stored: Uint8Array): Page {
   assert(at === bytes.length, 'a page ends with its last entry')
   return page
 }
+
+/** Yields a page for each class of the entries. Each is valid until the next one is taken. */
+export function* dividePage<Class>(
+  stored: Uint8Array,
+  classify: (value: Uint8Array) => Class,
+): Generator<[Class, Uint8Array]> {
+  const masks = new Map<Class, number>()
+  decodePage(stored).forEach((value, place) => {
+    if (value === undefined) return
+    const found = classify(value)
+    masks.set(found, (masks.get(found) ?? 0) | (1 << place))
+  })
+  for (const [found, mask] of masks) yield [found, editPage(stored, ~mask, []) as Uint8Array]
+}

@@ -240,7 +240,7 @@ async function registerScene(subject: Subject, scene: MidnightSetup): Promise<nu
   return schedules.elapsedMs + tasks.elapsedMs
 }
 
-async function checkArrivals({ sink }: Subject, scene: MidnightSetup) {
+export async function checkArrivals({ sink }: Subject, scene: MidnightSetup) {
   const parts = splitScene(scene)
   const suffixes = [runSuffix(scene.dueMs)]
   const { stats, exactness: tasks } = await checkDeliveries(sink, parts.tasks)

@@ -30,7 +30,7 @@ export const registerRestore = command({
     'with the same arguments on every node before starting any. For a cluster that\n' +
     '"schedd init" has made, use "schedd restore" instead.',
   run({ out, signal }, options, backupId) {
-    const asked = { ...parseRestoreOptions(options), backupId }
+    const asked = parseRestoreOptions(options, backupId)
     if (options.dryRun !== true) exitOnInterrupt(signal)
     return runAndReportFailure('the backup was not restored', () => restore(out, options, asked))
   },
@@ -39,7 +39,7 @@ export const registerRestore = command({
 async function restore(
   out: Output,
   options: NodeRestoreOptions,
-  asked: ReturnType<typeof parseRestoreOptions> & { readonly backupId: string | undefined },
+  asked: ReturnType<typeof parseRestoreOptions>,
 ): Promise<void> {
   const { backupTools: tools, loadConfig, restoreBackup } = await import('#engine')
   const config = loadConfig(options.config, process.env)
@@ -74,7 +74,7 @@ function describeResult(
 ): string {
   const { clusterName, point, groups, rows, entries } = restored
   const next = nodeCount === 1 ? 'now start the node' : 'restore the other nodes, then start all'
-  const start = options.paused ? 'paused' : 'delivering at once'
+  const start = options.paused || options.cutover ? 'paused' : 'delivering at once'
   return (
     `backup/${point.manifest.backupId} restored for cluster ${clusterName}: ${groups.length} ` +
     `groups, ${rows} rows, ${entries} entries; ${next} (${start})`

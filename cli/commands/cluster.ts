@@ -3,12 +3,13 @@
 import type { MessageOutputs } from '#proto'
 import { command, type Options, required } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
-import { flags, parsePauseEnd } from '../options/request-options.ts'
+import { flags } from '../options/request-options.ts'
 import { list, nodeColumns, shardColumns, state } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
 import { toProtoJson } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
 import { raftGroupName, healthCommand, listNodeVersions } from './cluster-health.ts'
+import { pauseCommand } from './cluster-pause.ts'
 import { parseNodeId } from './node.ts'
 
 const moveOptions = {
@@ -28,23 +29,7 @@ const recoverOptions = {
 export const clusterCommands = [
   command({ usage: 'status', summary: 'show health and nodes; -o wide adds shards', run: status }),
   healthCommand,
-  command({
-    usage: 'pause',
-    summary: 'stop starting tasks everywhere; new tasks are accepted and wait',
-    options: { ...flags.reason, ...flags.pauseEnd, ...flags.requestId },
-    examples: ['cluster pause --reason "the database is down" --for 30m', 'cluster resume'],
-    async run({ write, out }, options) {
-      const { until, suffix } = parsePauseEnd(options)
-      const response = await write('PauseCluster', { reason: options.reason ?? '', until })
-      if (await out.printDocument(await toProtoJson('PauseClusterResponse', response))) return
-      out.line(`cluster paused${suffix(response.warnings)}; attempts in flight continue`)
-      if (response.unheardNodeIds.length === 0) return
-      out.note(
-        `node ${response.unheardNodeIds.join(', ')} did not confirm the pause: if it is running, ` +
-          'it may start tasks until it learns of the pause',
-      )
-    },
-  }),
+  pauseCommand,
   command({
     usage: 'resume',
     summary: 'start tasks again, slowly at first',

@@ -16,7 +16,7 @@ import {
   assertCanListen,
   resolveDataDirectory,
   buildFirstLocation,
-  parsePositiveInteger,
+  parseShardCount,
   findOnlyAddress,
 } from './own-node.ts'
 import {
@@ -86,7 +86,7 @@ async function createCluster(
     node: { id: 1, dataDirectory, mayFoundCluster: false },
     cluster: {
       name,
-      shards: parsePositiveInteger(shards, '--shards', 1_024),
+      shards: parseShardCount(shards),
       replicationFactor: 3,
       autoRebalance: true,
       nodes: [{ id: 1, ...place }],

@@ -25,7 +25,7 @@ export const machineOptions = {
 
 export const initOptions = {
   '--name <name>': 'name of the cluster (default: prod)',
-  '--shards <count>': 'number of shards, fixed for the life of the cluster (default: 16)',
+  '--shards <count>': 'number of shards, which only a restore can raise (default: 16)',
   '--allow-network <network>': repeatable('private network that webhooks and brokers may be in'),
   '--backup <location>': 'shared directory or s3://BUCKET/PREFIX for continuous backups',
   '--backup-every <duration>': 'time between full backups (default: 6h)',
@@ -46,6 +46,7 @@ export const clusterRestoreOptions = {
   ...restoreOptions,
   '--backup-id <id>': 'the backup to start from (default: the newest)',
   '--name <name>': 'name of the new cluster (default: the old name with the next number)',
+  '--shards <count>': 'number of shards, a multiple of the old one (default: the old one)',
   '--no-backups': 'let the new cluster write no backups, as in a drill',
   '-y, --yes': 'do not ask for confirmation on a terminal',
   ...machineOptions,

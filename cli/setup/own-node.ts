@@ -29,6 +29,9 @@ export const resolveDataDirectory = ({
 export const parseNodeCount = ({ nodes = '1' }: MachineOptions): number =>
   parsePositiveInteger(nodes, '--nodes', nodesPerMachineMax)
 
+export const parseShardCount = (text: string): number =>
+  parsePositiveInteger(text, '--shards', 1_024)
+
 export function parsePositiveInteger(text: string, flag: string, max: number): number {
   if (/^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text)
   throw new UsageError(`${flag}: "${text}" is not valid`, `it must be 1 to ${max}`, 'correct it')

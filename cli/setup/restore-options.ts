@@ -7,6 +7,7 @@ import { UsageError } from '../process/failure.ts'
 import type { Options } from '../session/command.ts'
 
 export const restoreOptions = {
+  '--cutover <backup>': 'restore this last backup of a cluster that has refused writes ever since',
   '--to <time>': 'restore to this time (default: the end of the archive)',
   '--stopped-at <time>': 'time after which the old cluster delivered nothing',
   '--from-cluster <name>': 'whose backups to use, if the location has those of several clusters',
@@ -25,8 +26,16 @@ export const restoreOptions = {
 export type RestoreOptions = Options<typeof restoreOptions> & { readonly timeZone?: string }
 
 /** Returns the fields of the engine's `RestoreRequest` that follow from the options alone. */
-export function parseRestoreOptions(options: RestoreOptions) {
+export function parseRestoreOptions(options: RestoreOptions, backupId: string | undefined) {
+  const { cutover } = options
+  if (cutover !== undefined && (backupId ?? options.to ?? options.stoppedAt) !== undefined) {
+    const what = '--cutover excludes --to, --stopped-at and another backup'
+    throw new UsageError(what, 'nothing happened after its backup', 'leave those out')
+  }
   return {
+    // `backup create` prints the id after "backup/".
+    backupId: cutover?.replace(/^backup\//, '') ?? backupId,
+    isCutover: cutover !== undefined,
     toMs: parseAbsoluteTime('--to', options.to, options),
     stoppedMs: parseAbsoluteTime('--stopped-at', options.stoppedAt, options),
     expireUntilMs: parseAbsoluteTime('--expire-overdue', options.expireOverdue, options),

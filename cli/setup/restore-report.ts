@@ -7,7 +7,7 @@ import type { Output } from '../output/output.ts'
 import type { RestoreOptions } from './restore-options.ts'
 
 export type Restored = Awaited<ReturnType<typeof restoreBackup>>
-type Outlook = Pick<Restored, 'point' | 'groups' | 'tasks' | 'lostTasks' | 'lackedKeys'>
+type Outlook = Omit<Restored, 'clusterName' | 'rows' | 'entries'>
 type LostTask = Restored['lostTasks']['tasks'][number]
 
 /** The number of lost tasks that the report names. The file of --lost-tasks has all of them. */
@@ -24,7 +24,7 @@ const formatRow = (name: string, text: string): string =>
 export function createRestoreReporter(out: Output, options: RestoreOptions, asks: boolean) {
   return {
     say: (message: string): void => out.note(message),
-    onPoint: (point: Restored['point']): void => printPoint(out, point),
+    onPoint: (point: Restored['point']): void => printPoint(out, point, options),
     async onOutlook(outlook: Outlook): Promise<void> {
       printOutlook(out, outlook, options)
       await reportLostTasks(out, outlook, options.lostTasks)
@@ -36,11 +36,13 @@ export function createRestoreReporter(out: Output, options: RestoreOptions, asks
   }
 }
 
-function printPoint(out: Output, point: Restored['point']): void {
+function printPoint(out: Output, point: Restored['point'], options: RestoreOptions): void {
   const { manifest, archive, completeMs, endMs, passedOver } = point
   const warn = (text: string): void => out.line(formatRow('warning', text))
   const what = archive === undefined ? 'without an archive' : 'and its archive'
   out.line(`backup/${manifest.backupId} of cluster ${manifest.clusterName}, ${what}`)
+  // What a cutover keeps is known only when its backup has been checked.
+  if (options.cutover !== undefined) return
   out.line(formatRow('kept', `all that was acknowledged before ${formatIsoTime(completeMs)}`))
   const partly = endMs > completeMs ? ', and perhaps some before' : ''
   out.line(formatRow('lost', `all after ${formatIsoTime(endMs)}${partly}`))
@@ -58,19 +60,26 @@ function printPoint(out: Output, point: Restored['point']): void {
 }
 
 /** Says which shards the counts are of, unless this node has all of them. */
-function describeScope({ point, groups }: Outlook): string {
-  const [own, all] = [groups.length - 1, point.manifest.shards]
+function describeScope({ shardCount, groups }: Outlook): string {
+  const [own, all] = [groups.length - 1, shardCount]
   return own === all ? '' : ` in this node's ${own} of ${all} shards`
 }
 
 function printOutlook(out: Output, outlook: Outlook, options: RestoreOptions): void {
-  const { point, tasks } = outlook
+  const { point, tasks, shardCount } = outlook
+  const { shards, clusterName, createdMs } = point.manifest
+  if (options.cutover !== undefined) {
+    const since = formatIsoTime(createdMs)
+    out.line(formatRow('kept', `everything, unless ${clusterName} was resumed after ${since}`))
+  }
+  if (shardCount !== shards) out.line(formatRow('shards', `${shardCount}, instead of ${shards}`))
   const where = describeScope(outlook)
   const fate = options.expireOverdue === undefined ? '' : ', before --expire-overdue'
   out.line(formatRow('overdue', `${tasks.overdue} tasks${where}${fate}`))
   out.line(formatRow('may repeat', `${tasks.mayRepeat} tasks${where}`))
   const inDoubt = `${tasks.inDoubt} at-most-once tasks${where}; they fail as OUTCOME_UNKNOWN`
   out.line(formatRow('in doubt', inDoubt))
+  if (options.cutover !== undefined) return
   out.line(formatRow('', '(not counted: tasks due from now on, and runs yet to be created)'))
   if (options.stoppedAt !== undefined) return
   const lastWrite = formatIsoTime(Math.max(point.manifest.completedMs, point.archive?.endMs ?? 0))

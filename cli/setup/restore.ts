@@ -20,6 +20,7 @@ import {
   buildFirstLocation,
   findOnlyAddress,
   type NodeLocation,
+  parseShardCount,
   resolveDataDirectory,
 } from './own-node.ts'
 import {
@@ -127,7 +128,7 @@ async function restoreData(
   readonly identities: readonly string[]
   readonly outdated: string | undefined
 }> {
-  const asked = parseRestoreOptions(options)
+  const asked = parseRestoreOptions(options, options.backupId)
   const identities = [...recovery.backupIdentities, ...readBackupIdentities(options.identity)]
   const oldName = recovery.settings.cluster.name
   const saved = parseSettings(buildSettings(recovery, site, { ...options, name: oldName }))
@@ -142,11 +143,11 @@ async function restoreData(
   }
   storeFiles(site.machine, recovery.files)
   const found = await findBackups(backup)
-  const isChosen = (options.fromCluster ?? options.backupId) !== undefined
+  const isChosen = (options.fromCluster ?? asked.backupId) !== undefined
   if (!isChosen) assertNoSuccessor(oldName, found, asked.toMs)
   const name = options.fromCluster ?? oldName
   const newest = found.find((one) => one.clusterName === name && one.scheduleId !== undefined)
-  const wantsNewest = (options.backupId ?? asked.toMs) === undefined
+  const wantsNewest = (asked.backupId ?? asked.toMs) === undefined
   const outdated =
     newest && wantsNewest
       ? await explainIfOutdated(saved, newest, asked.stoppedMs ?? Date.now())
@@ -163,7 +164,6 @@ async function restoreData(
     ...createRestoreReporter(out, options, process.stdin.isTTY && options.yes !== true),
     config: parseSettings(settings),
     location,
-    backupId: options.backupId,
     fromCluster: isChosen ? options.fromCluster : oldName,
     identities: identities.length > 0 ? identities : undefined,
     isPaused: true,
@@ -177,12 +177,13 @@ async function restoreData(
 function buildSettings(
   { settings, files }: Recovery,
   { machine, dataDirectory, place }: Site,
-  { name, tlsName: names }: Pick<ClusterRestoreOptions, 'name' | 'tlsName'>,
+  { name, shards, tlsName: names }: Pick<ClusterRestoreOptions, 'name' | 'shards' | 'tlsName'>,
 ): Settings {
+  const count = shards === undefined ? {} : { shards: parseShardCount(shards) }
   const own = {
     node: { id: 1, dataDirectory, mayFoundCluster: false },
     ...settings,
-    cluster: { ...settings.cluster, name, nodes: [{ id: 1, ...place }] },
+    cluster: { ...settings.cluster, ...count, name, nodes: [{ id: 1, ...place }] },
     tls: { ...(settings['tls'] as Settings), ...(names && { names }) },
   }
   return attachFiles(machine, own, files)

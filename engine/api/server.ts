@@ -72,6 +72,7 @@ import {
   unary,
   waitMaxMs,
 } from './request/status.ts'
+import { createWriteGate, withWriteGate } from './request/write-gate.ts'
 import { resourceHandlers } from './resource-handlers.ts'
 import { credentialMethods } from './secrets/credential-service.ts'
 import { webhookSecretMethods } from './secrets/webhook-secret-service.ts'
@@ -155,12 +156,14 @@ export function buildApiHandlers(node: ApiNode): Api {
   const findVersions = createVersionFinder({ ...context, workers })
   const ofDeploys = { findVersions, adopted: new AdoptedQueues(context) }
   const isCutOff = (): boolean => node.health.isCutOff
+  const writeGate = createWriteGate(store)
   const gateway = new WorkerGateway({
     ...context,
     ...ofDeploys,
     nodeId: node.self,
     tracer,
     isCutOff,
+    writeGate,
   })
   node.cluster.workersHere = () => workersHere(gateway)
   node.cluster.rootKeyId = guard?.callers.rootKeyId ?? ''
@@ -218,7 +221,7 @@ export function buildApiHandlers(node: ApiNode): Api {
     levels: () => node.metadata.levels,
     refresh: (timeoutMs) => store.refresh(timeoutMs),
   })
-  const checked = withKnownNamespaces(leveled, context)
+  const checked = withWriteGate(withKnownNamespaces(leveled, context), writeGate)
   const authorized = guard?.withAuthorization(checked) ?? checked
   const audited = withAudit(authorized, { clock, random, write, backlog, warn, table, keepsFields })
   return { unary: guard?.withAuthentication(audited) ?? audited, streams, gateway, maps, guard }

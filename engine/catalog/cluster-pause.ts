@@ -2,6 +2,7 @@
 // the pause, because every leader ramps its dispatch rate up from the time at which it ended.
 
 import { Packr } from 'msgpackr'
+import { memoized } from '#engine/kernel/caches'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader } from './resource-store.ts'
@@ -13,11 +14,15 @@ export interface ClusterPause {
   readonly pause: PauseInfo
   /** The wall-clock time at which a user resumed the cluster, or 0 if nobody has. */
   readonly resumedMs: number
+  /** This is set while writes are refused. It is `confirmed` once every node has said so. */
+  readonly refusal?: 'requested' | 'confirmed' | undefined
 }
 
 export interface ClusterPauseRecord extends ClusterPause {
   readonly version: number
 }
+
+type StoredFields = [1, Uint8Array, number, ClusterPause['refusal']?]
 
 const recordKey = 'cluster'
 const packr = new Packr({ useRecords: false })
@@ -30,16 +35,23 @@ export function readClusterPause(table: ResourceReader): ClusterPauseRecord | un
 }
 
 export function decodeClusterPause({ value }: Pick<ResourceRecord, 'value'>): ClusterPause {
-  const [, pause, resumedMs] = packr.unpack(value) as [number, Uint8Array, number]
-  return { pause: codec.decode(pause), resumedMs }
+  const [, pause, resumedMs, refusal] = packr.unpack(value) as StoredFields
+  return { pause: codec.decode(pause), resumedMs, ...(refusal && { refusal }) }
+}
+
+const decodeOnce = memoized(decodeClusterPause)
+
+export function refusesWrites(table: ResourceReader): boolean {
+  const record = table.get('clusterPause', recordKey)
+  return record !== undefined && decodeOnce(record).refusal !== undefined
 }
 
 /** Builds the change that stores a pause, provided that `before` is still the current record. */
 export function putClusterPause(
   before: ClusterPauseRecord | undefined,
-  { pause, resumedMs }: ClusterPause,
+  { pause, resumedMs, refusal }: ClusterPause,
 ): ResourceChange {
-  const value = packr.pack([1, codec.encode(pause), resumedMs])
+  const value = packr.pack([1, codec.encode(pause), resumedMs, ...(refusal ? [refusal] : [])])
   return { kind: 'clusterPause', key: recordKey, expected: before?.version ?? 'absent', value }
 }
 

@@ -4,6 +4,7 @@
 
 import { Packr } from 'msgpackr'
 import { apiCodec, type MessageOutputs } from '#proto'
+import type { ResourceReader } from './resource-store.ts'
 
 export type OperationMessage = MessageOutputs['Operation']
 export type OperationKind = OperationMessage['kind']
@@ -70,4 +71,13 @@ const ended = ['OPERATION_STATE_SUCCEEDED', 'OPERATION_STATE_FAILED', 'OPERATION
 
 export function hasEnded({ state }: Pick<OperationMessage, 'state'>): boolean {
   return ended.includes(state)
+}
+
+/** Returns the ids of the unfinished operations on tasks and schedules. */
+export function listUnfinishedBulkOperations(table: ResourceReader): string[] {
+  return table
+    .list('operation')
+    .map(({ value }) => decodeOperation(value))
+    .filter(({ operation, request }) => request.namespace !== '' && !hasEnded(operation))
+    .map(({ operation }) => operation.operationId)
 }

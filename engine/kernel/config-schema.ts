@@ -105,7 +105,7 @@ const cluster = z.strictObject({
     .min(1)
     .max(1024)
     .default(16)
-    .describe('The number of shards. It cannot change after the cluster is created.'),
+    .describe('The number of shards. Only a restore can change it, to a multiple.'),
   replicationFactor: z
     .union([z.literal(1), z.literal(3), z.literal(5)], 'must be 1, 3 or 5')
     .default(3)

@@ -56,6 +56,7 @@ export {
   stateAt,
   waitDeadlineMs,
   scheduleDueMs,
+  timerOfReservation,
   timerOfTask,
   buildInitialTask,
 } from './tasks/task-rules.ts'

@@ -48,3 +48,11 @@ export function readEndSecond(value: Uint8Array): number {
 export function readEndedKey(value: Uint8Array): string {
   return keys.decodeLeaseValue(value.subarray(headBytes))
 }
+
+/**
+ * Reads the task's key from an entry of any term of the secondary index. The first byte of a second
+ * is a control character, with which no namespace begins.
+ */
+export function readIndexedKey(value: Uint8Array): string {
+  return readEndSecond(value) * 1000 < hourMs ? readEndedKey(value) : keys.decodeLeaseValue(value)
+}

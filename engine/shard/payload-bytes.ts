@@ -26,6 +26,6 @@ export function updatePayloadBytes(
   return [...sums].filter(([, bytes]) => bytes !== 0)
 }
 
-function measurePayload(task: StoredTaskPart): number {
+export function measurePayload(task: StoredTaskPart): number {
   return readPayloadLength(task.definition.spec) + collectedBytes(task)
 }

@@ -2,7 +2,11 @@
 // and drain nodes.
 
 import { type NodeId, type RaftGroupId, nodeOf } from '#base/brand'
-import { clusterPauseInForce, formatPauseWarning } from '#engine/catalog/cluster-pause'
+import {
+  clusterPauseInForce,
+  formatPauseWarning,
+  refusesWrites,
+} from '#engine/catalog/cluster-pause'
 import { drainOf, hostOf, invitationOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import { versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -48,6 +52,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
     const { nodes, groups, health, warnings, accessWarnings, backupWarnings } =
       await viewCluster(node)
     const pause = clusterPauseInForce(node.resources.table, node.quorumBoundedClock.wallMs())
+    const refusal = refusesWrites(node.resources.table) ? ', and writes are refused' : ''
     return {
       clusterId: state.clusterName,
       clusterVersion: versionInForce(state, node.resources.table).version,
@@ -55,7 +60,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
       answerTime: toTimestamp(node.clock.wallMs()),
       // A stopping node is not ready either, but it still knows the cluster's health.
       health: node.isReady || node.isShuttingDown ? health : 'CLUSTER_HEALTH_UNAVAILABLE',
-      warnings: pause === null ? warnings : [formatPauseWarning(pause), ...warnings],
+      warnings: pause === null ? warnings : [formatPauseWarning(pause) + refusal, ...warnings],
       accessWarnings,
       backupWarnings,
       placementWarnings: placementWarnings(state),

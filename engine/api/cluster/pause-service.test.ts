@@ -12,13 +12,14 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageInputs } from '#proto'
 import { serve } from '../request/methods.ts'
+import { createWriteGate } from '../request/write-gate.ts'
 import { pauseMethods } from './pause-service.ts'
 
 const node = { zone: 'a', client: 'c:1', peer: 'p:1', admin: 'a:1' }
 const nodes = [1, 2, 3, 4].map((id) => ({ id, ...node }))
 const invitations = [{ node: 4, secretHash: '', untilMs: 1 }]
 
-function start() {
+function start(isFinalized = true) {
   const store = new SoloTable()
   const clock = new FrozenClock()
   const resources = { store, view: new ResourceView(store), clock, random: createPrng(1).range }
@@ -26,6 +27,7 @@ function start() {
   const deaf = new Set<number>()
   const context = {
     ...resources,
+    router: { allows: () => isFinalized },
     node: {
       topology: { ...emptyTopology, nodes, invitations },
       isAlive: (id: number) => id !== 3,
@@ -49,15 +51,15 @@ function start() {
   const resume = async (requestId = ''): Promise<unknown> =>
     await handlers['ClusterService/ResumeCluster']?.({ requestId } as never, call)
   const inForce = () => clusterPauseInForce(store.table, clock.wallMs())
-  return { store, clock, asked, deaf, pause, resume, inForce }
+  return { gate: createWriteGate(store), store, clock, asked, deaf, pause, resume, inForce }
 }
 
 test('every node is asked twice; nodes that are down or do not confirm the pause are named', async () => {
   const { asked, deaf, pause } = start()
-  assert.deepEqual(await pause({}), { unheardNodeIds: [3], warnings: [] })
+  assert.deepEqual(await pause({}), { unheardNodeIds: [3], warnings: [], writesRefused: false })
   assert.deepEqual(asked, [1, 2, 1, 2])
   deaf.add(2)
-  assert.deepEqual(await pause({}), { unheardNodeIds: [2, 3], warnings: [] })
+  assert.deepEqual(await pause({}), { unheardNodeIds: [2, 3], warnings: [], writesRefused: false })
 })
 
 test('the newest pause counts, a repeated request changes nothing', async () => {
@@ -109,4 +111,19 @@ test('a second pause gives the first an end if neither has a reason', async () =
   await pause({ until: { seconds: String(clock.wallMs() / 1_000 + 5), nanos: 0 } })
   clock.pass(5_000)
   assert.equal(inForce(), null)
+})
+
+test('a write that is in flight when the refusal begins is not acknowledged (CUTOVER-1)', async () => {
+  const { pause, gate } = start()
+  const commit = Promise.withResolvers<void>()
+  const write = gate(() => commit.promise)
+  await pause({ refuseWrites: true })
+  commit.resolve()
+  await assert.rejects(write, { code: 'OUTCOME_UNKNOWN' })
+})
+
+test('writes can not be refused while an older node might ignore that', async () => {
+  await assert.rejects(start(false).pause({ refuseWrites: true }), {
+    code: 'UPGRADE_NOT_FINALIZED',
+  })
 })

@@ -7,14 +7,18 @@ import {
   clusterPauseInForce,
   readClusterPause,
   putClusterPause,
+  refusesWrites,
 } from '#engine/catalog/cluster-pause'
+import { listUnfinishedBulkOperations } from '#engine/catalog/operation-record'
 import { invitationOf } from '#engine/cluster/metadata/topology'
 import { NodeCalls } from '#engine/cluster/node-calls'
+import type { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { ResourceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { commitChanges, type WriteCall } from '../request/resource-calls.ts'
+import { assertFeatureEnabled } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { checkPause, runValidation } from '../service/checks.ts'
 import { choosePause, warnIfPauseKept } from '../service/repeated-pause.ts'
@@ -24,22 +28,42 @@ import type { ApiNode } from './api-node.ts'
 const barrierTimeoutMs = 2_000
 
 type PauseNode = Pick<ApiNode, 'topology' | 'isAlive'> & { cluster: Pick<NodeCalls, 'call'> }
+type PauseContext = ResourceContext & { node: PauseNode; router: Pick<Router, 'allows'> }
 
-export const pauseMethods: Methods<'ClusterService', ResourceContext & { node: PauseNode }> = {
+export const pauseMethods: Methods<'ClusterService', PauseContext> = {
   async PauseCluster(context, request, call) {
     const v = new Violations()
     const pause = { ...checkPause(v, request, context.clock.wallMs()), pausedBy: call.actor ?? '' }
     const requestId = checkRequestId(v, request.requestId)
+    const { refuseWrites } = request
+    if (refuseWrites && pause.until !== null) v.add('until', 'must be unset with refuse_writes')
     v.check()
-    const readPause = () => clusterPauseInForce(context.store.table, context.clock.wallMs())
-    await writePause(context, { call, requestId, method: 'PauseCluster' }, () => ({
+    if (refuseWrites) assertFeatureEnabled(context, 'refusedWrites', 'refuse_writes')
+    const { store, clock } = context
+    const readPause = () => clusterPauseInForce(store.table, clock.wallMs())
+    const write = { call, requestId, method: 'PauseCluster' }
+    await writePause(context, write, () => {
+      if (refuseWrites) assertNoBulkOperation(context)
+      // Only a resume ends a refusal of writes.
+      if (refusesWrites(store.table)) return null
+      if (refuseWrites) return { pause, resumedMs: 0, refusal: 'requested' }
       // Only operators pause the cluster, so two pauses without a reason count as the same one.
-      pause: readPause()?.reason === pause.reason ? pause : choosePause(readPause(), pause),
-      resumedMs: 0,
-    }))
+      const kept = readPause()?.reason === pause.reason ? pause : choosePause(readPause(), pause)
+      return { pause: kept, resumedMs: 0 }
+    })
     const warnings = warnIfPauseKept(readPause(), pause)
+    const asked = readClusterPause(store.table)
     const timeoutMs = Math.min(barrierTimeoutMs, call.timeoutMs / 4)
-    return { unheardNodeIds: await confirmPauseOnNodes(context.node, timeoutMs), warnings }
+    const unheardNodeIds = await confirmPauseOnNodes(context.node, timeoutMs)
+    if (asked?.refusal === 'requested' && unheardNodeIds.length === 0) {
+      // The confirmation is stored, so that a restore finds it in the backup (CUTOVER-1).
+      await writePause(context, { ...write, requestId: '' }, () => {
+        const isSame = readClusterPause(store.table)?.version === asked.version
+        return isSame ? { ...asked, refusal: 'confirmed' } : null
+      })
+    }
+    const writesRefused = readClusterPause(store.table)?.refusal === 'confirmed'
+    return { unheardNodeIds, warnings, writesRefused }
   },
 
   async ResumeCluster(context, { requestId }, call) {
@@ -51,6 +75,14 @@ export const pauseMethods: Methods<'ClusterService', ResourceContext & { node: P
     })
     return {}
   },
+}
+
+/** An operation would go on changing tasks after the last backup, and report that as done. */
+function assertNoBulkOperation({ store }: ResourceContext): void {
+  const ids = listUnfinishedBulkOperations(store.table)
+  if (ids.length === 0) return
+  const message = `writes can not be refused during ${ids.join(', ')}: wait for that, or cancel it`
+  throw new SchedulerError('RESOURCE_BUSY', message)
 }
 
 /** Writes the pause record that `next` returns. `next` returns null if nothing has to change. */

@@ -1,7 +1,7 @@
 // Finds two kinds of entries for the problem list: pauses that delay tasks now or will do so, and
 // delays that the forecast predicts.
 
-import { clusterPauseInForce, type PauseInfo } from '#engine/catalog/cluster-pause'
+import { clusterPauseInForce, type PauseInfo, refusesWrites } from '#engine/catalog/cluster-pause'
 import { isPaused } from '#engine/catalog/queue-record'
 import { timestampMs } from '#engine/kernel/wire-time'
 import { joinKey, splitKey } from '#machine'
@@ -17,7 +17,11 @@ export function findPausedCluster({ table, nowMs }: ProblemInputs): Problem[] {
   if (pause === null) return []
   const words = () => ({
     title: 'the cluster is paused',
-    detail: joinSentences('No task starts.', formatPauseReason(pause)),
+    detail: joinSentences(
+      'No task starts.',
+      refusesWrites(table) && 'Writes are refused.',
+      formatPauseReason(pause),
+    ),
     remedy: 'Resume it.',
     command: 'cluster resume',
   })

@@ -66,7 +66,7 @@ export function findFirstMatches(
  * field, and so do something other than what was requested.
  */
 export function assertFeatureEnabled(
-  context: ShardContext,
+  context: { readonly router: Pick<ShardContext['router'], 'allows'> },
   feature: ShardFeature,
   field: string,
 ): void {

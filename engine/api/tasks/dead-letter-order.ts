@@ -6,7 +6,7 @@ import type { Violations } from '#engine/kernel/violations'
 import type { DeadCursor } from '#engine/shard/query/dead-letters'
 import { countThatFits, recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskRecord } from '#machine'
-import { decodeToken, encodeToken } from '../request/paging.ts'
+import { checkTokenShards, decodeToken, encodeToken } from '../request/paging.ts'
 
 /**
  * A position in the merged list, which is sorted by end time (latest first), then by shard, then by
@@ -70,12 +70,21 @@ export function merge(
   return { page: known.slice(0, count), next: known[count]?.position ?? frontier }
 }
 
-export function writeToken({ endedMs, shard, number }: Position, name: string): string {
-  return encodeToken([endedMs, shard, number, name])
+export function writeToken(
+  { endedMs, shard, number }: Position,
+  name: string,
+  shardCount: number,
+): string {
+  return encodeToken([endedMs, shard, number, name, shardCount])
 }
 
-export function readToken(v: Violations, text: string, name: string): Position | undefined {
-  const fields = decodeToken<[number, number, number, string]>(
+export function readToken(
+  v: Violations,
+  text: string,
+  name: string,
+  shardCount: number,
+): Position | undefined {
+  const fields = decodeToken<[number, number, number, string, number?]>(
     v,
     text,
     ([endedMs, shard, number]) =>
@@ -83,6 +92,7 @@ export function readToken(v: Violations, text: string, name: string): Position |
   )
   if (fields === undefined) return undefined
   const [endedMs, shard, number, query] = fields
+  checkTokenShards(v, fields[4], shardCount)
   if (query !== name) v.add('page_token', 'belongs to another queue or filter; start again')
   return { endedMs, shard, number }
 }

@@ -47,7 +47,7 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
     }
     const { pageSize, pageToken } = checkPaging(v, request)
     const name = fingerprint([namespace, queue, given])
-    const from = readToken(v, pageToken, name)
+    const from = readToken(v, pageToken, name, context.shardCount())
     v.check()
     const filter = await resolveFilter(context, namespace, given, call)
     const stale = isStale(request)
@@ -64,7 +64,7 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
     const full = request.view === 'VIEW_FULL'
     return {
       deadLetters: page.map((found) => toWire({ ...found, shard: found.position.shard }, full)),
-      nextPageToken: next === undefined ? '' : writeToken(next, name),
+      nextPageToken: next === undefined ? '' : writeToken(next, name, context.shardCount()),
     }
   },
 

@@ -11,7 +11,13 @@ import { taskToWire } from '#engine/shard/task-output'
 import { apiLimits, shardOf } from '#proto'
 import type { CallContext, ServiceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
-import { checkPaging, decodeToken, encodeToken, fingerprint } from '../request/paging.ts'
+import {
+  checkPaging,
+  checkTokenShards,
+  decodeToken,
+  encodeToken,
+  fingerprint,
+} from '../request/paging.ts'
 import { refresh } from '../request/resource-calls.ts'
 import { deadlineOf, isStale, onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
@@ -49,6 +55,7 @@ interface PageToken {
   readonly shard: number
   readonly after: string
   readonly filter: string
+  readonly shardCount: number
 }
 
 interface Listing {
@@ -72,7 +79,7 @@ export const taskListMethods: Methods<'TaskService'> = {
       v.add('order_by', `has to be "${newestFirst}", "${nextFirst}" or empty`)
     }
     const queryId = fingerprint([namespace, asked, ...(orderBy === '' ? [] : [orderBy])])
-    const token = readToken(v, pageToken, queryId)
+    const token = readToken(v, pageToken, queryId, context.shardCount())
     v.check()
     const filter = await resolveFilter(context, namespace, asked, call)
     const bounds = { limit, scanMax: scanPerCallMax, bytesMax: apiLimits.pageBytesMax }
@@ -172,7 +179,7 @@ async function listByShard(
       const position = { namespace: isOfAll ? namespace : '', shard, after }
       return {
         tasks,
-        nextPageToken: writeToken({ ...position, filter: token.filter }),
+        nextPageToken: writeToken({ ...token, ...position }),
         scannedCount: String(readCount),
       }
     }
@@ -201,12 +208,12 @@ function labelBytes({ labels = {} }: Pick<WireTask, 'labels'>): number {
   return Object.entries(labels).reduce((sum, [key, value]) => sum + key.length + value.length, 0)
 }
 
-function writeToken({ shard, after, filter, namespace }: PageToken): string {
-  return encodeToken([shard, after, filter, ...(namespace === '' ? [] : [namespace])])
+function writeToken({ shard, after, filter, namespace, shardCount }: PageToken): string {
+  return encodeToken([shard, after, filter, namespace, shardCount])
 }
 
-function readToken(v: Violations, text: string, filter: string): PageToken {
-  const fields = decodeToken<[number, string, string, string?]>(v, text, (given) => {
+function readToken(v: Violations, text: string, filter: string, shardCount: number): PageToken {
+  const fields = decodeToken<[number, string, string, string?, number?]>(v, text, (given) => {
     const [shard, after, , namespace = ''] = given
     // Shards are numbered from 1. A number that is too high just gives an empty page, but no node
     // would respond for shard 0.
@@ -217,5 +224,6 @@ function readToken(v: Violations, text: string, filter: string): PageToken {
   if (ofFilter !== filter) {
     v.add('page_token', 'belongs to another namespace or filter; start again without it')
   }
-  return { namespace, shard, after, filter }
+  checkTokenShards(v, fields?.[4], shardCount)
+  return { namespace, shard, after, filter, shardCount }
 }

@@ -27,6 +27,7 @@ import type {
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import { idOf, splitKey } from '#machine'
 import { shardOf } from '#proto'
+import type { WriteGate } from '../request/write-gate.ts'
 import type { AdoptedQueues } from './adopted-queues.ts'
 import type { InputOptions } from './assignment.ts'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
@@ -61,6 +62,8 @@ export interface GatewayOptions extends InputOptions {
   readonly adopted?: AdoptedQueues
   /** Returns whether this node misses shards that another node may reach. */
   readonly isCutOff?: () => boolean
+  /** Results that arrive on streams pass through this, as unary writes do. */
+  readonly writeGate?: WriteGate
 }
 
 export class WorkerGateway {

@@ -236,7 +236,8 @@ export class PollStream {
     v.check()
     recordLastProgress(gateway, held, message.report?.lastProgress)
     const isUnreadable = message.failed?.unreadable === true
-    const { isGood, task } = await gateway.report(worker, held, report, isUnreadable)
+    const send = () => gateway.report(worker, held, report, isUnreadable)
+    const { isGood, task } = await (gateway.options.writeGate?.(send) ?? send())
     if (!isGood) throw staleLeaseError(held, task)
   }
 }

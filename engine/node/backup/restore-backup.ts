@@ -1,7 +1,7 @@
 // Restores a backup into the data directory of one node of a new cluster, before that node's first
 // start. A backup has one part (a snapshot) for each Raft group. The archive, which holds the log
 // entries written after the backup, is replayed on top of it. The time that this reaches is the
-// "restored point".
+// "restored point". The new cluster may have a multiple of the shards (restore/shard-splitter.ts).
 //   BACKUP-5. The new cluster has another name, so its nodes and the old ones refuse each other.
 //   BACKUP-6. Log indexes and terms start 2^32 above the backup's, beyond anything that the old
 //       cluster acknowledged later. No fencing token is therefore reused, and messages from the old
@@ -15,6 +15,7 @@ import { hash } from 'node:crypto'
 import { defined } from '#base/assert'
 import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { type Clock, systemClock } from '#base/clock'
+import { listUnfinishedBulkOperations } from '#engine/catalog/operation-record'
 import { ArchiveReader } from '#engine/cluster/backup/archive-reader'
 import { type Manifest, verifyPart } from '#engine/cluster/backup/backup-folder'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
@@ -32,6 +33,7 @@ import {
 } from '#engine/cluster/metadata/topology'
 import type { NodeConfig } from '#engine/kernel/config'
 import { decodeMeta, encodeMeta } from '#engine/shard/codec/record-codec'
+import type { TaskRecord } from '#machine'
 import type { SnapshotMeta } from '#raft/core'
 import type { LogStore } from '#raft/host/ports'
 import {
@@ -43,6 +45,8 @@ import {
   type Row,
   type StateStore,
 } from '#storage'
+import { PartCopier } from '../restore/copy-parts.ts'
+import { assertNotResumed, assertWritesWereRefused } from '../restore/cutover.ts'
 import { type LostTaskList, LostTasks } from '../restore/lost-tasks.ts'
 import { openMetadataMachine } from '../restore/offline-raft-group.ts'
 import { replayArchive } from '../restore/replay-archive.ts'
@@ -58,14 +62,18 @@ import {
   missingKeysError,
   adjustResourcesForRestore,
 } from '../restore/restored-resources.ts'
-import { scanRestoredTasks, type RestoredTaskCounts } from '../restore/restored-tasks.ts'
+import {
+  countRestoredTask,
+  scanRestoredTasks,
+  type RestoredTaskCounts,
+} from '../restore/restored-tasks.ts'
+import { findSourceShard, ShardSplitter } from '../restore/shard-splitter.ts'
 
 /**
  * The amount that is added to log indexes and terms (BACKUP-6). It leaves room for two million
  * successive restores.
  */
 export const indexRaise: number = 2 ** 32
-const rowsPerBatch = 4_000
 /** How long a running restore retries when its S3 bucket is unavailable. */
 const retryForMs = 5 * 60_000
 
@@ -86,6 +94,8 @@ export interface RestoreRequest extends PointRequest {
    * assumed to have run until the new one starts.
    */
   readonly stoppedMs?: number | undefined
+  /** If true, the old cluster has refused writes since before the backup (CUTOVER-2). */
+  readonly isCutover?: boolean | undefined
   /** If true, the new cluster starts no attempt until it is resumed. */
   readonly isPaused?: boolean | undefined
   /**
@@ -115,6 +125,8 @@ export interface RestorePreview {
   readonly point: RestorePoint
   /** The metadata group and this node's shards. */
   readonly groups: readonly number[]
+  /** The number of shards of the new cluster. */
+  readonly shardCount: number
   /** The effect of the restore on the tasks of this node's shards. */
   readonly tasks: RestoredTaskCounts
   /** The tasks of this node's shards that the archive shows as created after the restored point. */
@@ -182,12 +194,14 @@ async function prepare(request: RestoreRequest): Promise<Restore> {
   // Try the bucket once without the long retries, so that a wrong address is reported at once.
   if (location.startsWith('s3:')) await openBackupStore(location, config.backup.s3).files('none')
   const source = openBackupStore(location, config.backup.s3, retryForMs)
-  const point = await choosePoint(source, request)
+  const ignoresArchive = request.ignoresArchive || request.isCutover
+  const point = await choosePoint(source, { ...request, ignoresArchive })
   const { manifest, archive } = point
   const nowMs = clock.wallMs()
   assertConfigMatchesBackup(config, manifest)
   assertValidTimes(request, point, nowMs)
   await assertCanDecrypt(source, manifest, identities)
+  if (request.isCutover) await assertNotResumed(source, manifest, identities)
   const reader = archive && new ArchiveReader(source, archive, identities)
   await reader?.assertReadable()
   request.onPoint?.(point)
@@ -212,44 +226,87 @@ function describeRestorePoint(
   const reach = archive?.groups.map(({ last, highest }) => [last, highest])
   const members = [topology.placement, chooseMetadataMembers(topology.nodes)]
   const inputs = [toMs, expireUntilMs, stoppedMs, isPaused, reach, archive?.endMs, members]
+  if (request.isCutover) inputs.push(true)
   const fingerprint = hash('sha256', JSON.stringify(inputs)).slice(0, 8)
   return `backup ${manifest.backupId} to ${formatIsoTime(completeMs)} (fingerprint ${fingerprint})`
 }
 
 async function restoreInto(restore: Restore, store: StateStore, log: LogStore): Promise<Restored> {
   const { config, point, reader, topology, nowMs, expireUntilMs, say = () => {} } = restore
-  const shards = topology.placement.flatMap((nodes, at) =>
+  const { manifest } = point
+  const ownShards = topology.placement.flatMap((nodes, at) =>
     nodes.includes(config.node.id) ? [(at + 1) as RaftGroupId] : [],
   )
-  const raftGroups = [metadataGroupId, ...shards]
-  const checkKeys = async (): Promise<string[]> => {
-    const lacked = await findMissingSecretKeys(config.secrets, store)
-    if (lacked.length > 0 && !restore.allowsLackedKeys) throw missingKeysError(lacked)
-    return lacked
-  }
-  let rows = await copyPart(restore, metadataGroupId, store)
+  const [oldCount, newCount] = [manifest.shards, topology.shards]
+  const sources = [...new Set(ownShards.map((shard) => findSourceShard(shard, oldCount)))]
+  const groups = [metadataGroupId, ...sources]
+  const outlook = { overdue: 0, mayRepeat: 0, inDoubt: 0 }
+  const lostUntilMs = restore.isCutover ? -Infinity : (restore.stoppedMs ?? nowMs)
+  const pass = { store, nowMs, lostUntilMs, expireUntilMs, outlook }
+  // A split decodes every task anyway, which saves the scan unless that has to change tasks.
+  const needsScan = oldCount === newCount || expireUntilMs !== undefined
+  const onTask = (task: TaskRecord): void => (needsScan ? undefined : countRestoredTask(task, pass))
+  const createSplitter = (source: RaftGroupId): ShardSplitter | undefined =>
+    oldCount === newCount
+      ? undefined
+      : new ShardSplitter({ source, oldCount, newCount, ownShards, onTask })
+
+  const copier = new PartCopier({ clock: systemClock, ...restore, manifest, store, groups })
+  await copier.copy(metadataGroupId)
   // Check the keys before copying the shards, which may take an hour. They are checked again later,
   // because the archive may add secrets that use other keys.
-  await checkKeys()
-  for (const shard of shards) rows += await copyPart(restore, shard, store)
-  if (reader !== undefined) say(`replaying ${point.archive?.segments.length} segments`)
+  let lackedKeys = await checkKeys(restore, store)
   const lostTasks = new LostTasks()
-  const replay = { ...point, store, groups: raftGroups, lostTasks }
-  const entries = reader ? await replayArchive({ ...replay, reader }) : 0
-  const lackedKeys = await checkKeys()
-  const outlook = { overdue: 0, mayRepeat: 0, inDoubt: 0 }
-  const pass = { store, nowMs, lostUntilMs: restore.stoppedMs ?? nowMs, expireUntilMs, outlook }
-  for (const shard of shards) await scanRestoredTasks(shard, pass)
+  let entries = 0
+  if (reader === undefined) {
+    await checkResources(restore, store)
+    for (const source of sources) await copier.copy(source, createSplitter(source))
+  } else {
+    // The archive's entries apply only to the old shards, so a split has to wait for them.
+    for (const source of sources) await copier.copy(source)
+    say(`replaying ${point.archive?.segments.length} segments`)
+    entries = await replayArchive({ ...point, store, groups, lostTasks, reader })
+    lackedKeys = await checkKeys(restore, store)
+    await checkResources(restore, store)
+    for (const source of oldCount === newCount ? [] : sources) {
+      say(`splitting shard ${source} of ${oldCount}`)
+      await createSplitter(source)?.splitStored(store)
+    }
+  }
+  if (needsScan) for (const shard of ownShards) await scanRestoredTasks(shard, pass)
+  const raftGroups = [metadataGroupId, ...ownShards]
   const found = {
     point,
     groups: raftGroups,
+    shardCount: newCount,
     tasks: outlook,
-    lostTasks: lostTasks.list(pass.lostUntilMs),
+    lostTasks: lostTasks.list(lostUntilMs),
     lackedKeys,
   }
   await restore.onOutlook?.(found)
   for (const raftGroup of raftGroups) await bootstrapRaftGroup(restore, raftGroup, { store, log })
-  return { ...found, clusterName: config.cluster.name, rows, entries }
+  return { ...found, clusterName: config.cluster.name, rows: copier.rowCount, entries }
+}
+
+/** Returns the ids of the missing keys, if the request allows any. */
+async function checkKeys(request: RestoreRequest, store: StateStore): Promise<string[]> {
+  const lacked = await findMissingSecretKeys(request.config.secrets, store)
+  if (lacked.length > 0 && !request.allowsLackedKeys) throw missingKeysError(lacked)
+  return lacked
+}
+
+/** Throws if the metadata at the restored point rules out the cutover or the split. */
+async function checkResources(restore: Restore, store: StateStore): Promise<void> {
+  const { point, topology, isCutover } = restore
+  const { resources } = await openMetadataMachine(store)
+  if (isCutover) assertWritesWereRefused(resources, point.manifest)
+  // An operation's cursor names a shard, so it would change some tasks twice.
+  const ids = listUnfinishedBulkOperations(resources)
+  if (ids.length === 0 || topology.shards === point.manifest.shards) return
+  throw new RestoreError(
+    `the shards can not be multiplied during ${ids.join(', ')}: back up again when that has ` +
+      'ended, or keep the number of shards',
+  )
 }
 
 function buildAuditRecord({
@@ -312,10 +369,10 @@ function assertConfigMatchesBackup({ node, cluster }: NodeConfig, manifest: Mani
         'setting, and give every node the same cluster.nodes',
     )
   }
-  if (cluster.shards !== manifest.shards) {
+  if (cluster.shards % manifest.shards !== 0) {
     throw new RestoreError(
       `cluster.shards is ${cluster.shards}, the backup has ${manifest.shards}: the number of ` +
-        'shards cannot change, so set it to that of the backup',
+        'shards must be that of the backup, or a multiple of it',
     )
   }
   if (cluster.name === manifest.clusterName) {
@@ -348,30 +405,6 @@ function assertValidTimes(request: RestoreRequest, point: RestorePoint, nowMs: n
   }
 }
 
-/** Copies a Raft group's part into the state store, and returns the number of rows. */
-async function copyPart(
-  restore: Restore,
-  raftGroup: RaftGroupId,
-  store: StateStore,
-): Promise<number> {
-  const { source, point, identities, onRows, say } = restore
-  const part = point.manifest.parts[raftGroup]
-  if (part === undefined) throw new RestoreError(`the backup has no part of group ${raftGroup}`)
-  say?.(`group ${raftGroup}: ${part.rows} rows, ${part.bytes} bytes`)
-  let batch = store.batch()
-  const take = async (rows: readonly Row[]): Promise<void> => {
-    onRows?.(raftGroup, rows)
-    for (const { key, value } of rows) batch.put(keys.liveKey(raftGroup, key), value)
-    if (batch.size < rowsPerBatch) return
-    await store.write(batch)
-    batch = store.batch()
-  }
-  await verifyPart(source, point.manifest, part, { identities, take })
-  await store.write(batch)
-  if (store.get(keys.metaKey(raftGroup)) !== undefined) return part.rows
-  throw new RestoreError(`the backup of Raft group ${raftGroup} has no meta row`)
-}
-
 /** Makes the restored state the first snapshot of the new cluster's Raft group. */
 async function bootstrapRaftGroup(
   restore: Restore,
@@ -381,14 +414,15 @@ async function bootstrapRaftGroup(
   const { point, topology: state, isPaused = false } = restore
   const key = keys.metaKey(id)
   const stored = defined(store.get(key), 'a copied part has a head')
-  const part = defined(point.manifest.parts[id], 'a copied group has a part')
   const isMetadata = id === metadataGroupId
+  const source = isMetadata ? id : findSourceShard(id, point.manifest.shards)
+  const part = defined(point.manifest.parts[source], 'a copied group has a part')
   const replayedTerm = isMetadata
     ? (await openMetadataMachine(store)).durable.term
     : decodeMeta(stored).shard.appliedTerm
   // Start from the highest archived index. Entries after the restored point or after a gap are not
   // applied, but their indexes were still used as fencing tokens.
-  const index = point.archive?.groups[id]?.highest ?? part.index
+  const index = point.archive?.groups[source]?.highest ?? part.index
   const term = Math.max(part.term, replayedTerm)
   const { voters, learners } = chooseMetadataMembers(state.nodes)
   const placed = state.placement[id - 1] as NodeId[]
@@ -415,11 +449,14 @@ async function bootstrapRaftGroup(
 function buildRestoredShardMeta(
   stored: Uint8Array,
   { index, term, membership }: SnapshotMeta,
-  { expireUntilMs, stoppedMs = 0 }: RestoreRequest,
+  { expireUntilMs, stoppedMs = 0, isCutover }: RestoreRequest,
 ): Uint8Array {
   const { shard: old, ...kept } = decodeMeta(stored)
   const shard = expireUntilMs === undefined ? old : mixCutoffIntoHash(old, expireUntilMs)
-  const lostPeriod = { belowNumber: old.nextNumber, untilMs: stoppedMs }
+  // A cutover adds no doubt, but tasks may still be in doubt from an earlier restore.
+  const lostPeriod = isCutover
+    ? old.lostPeriod
+    : { belowNumber: old.nextNumber, untilMs: stoppedMs }
   const restored = { ...shard, appliedIndex: index, appliedTerm: term, lostPeriod }
   return encodeMeta({ ...kept, shard: restored, membership })
 }

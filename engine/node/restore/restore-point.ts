@@ -91,7 +91,7 @@ export async function readCompleteManifest(
 }
 
 /** Returns the backups that were completed by `toMs`, newest first. */
-async function listCandidates(
+export async function listCandidates(
   source: BackupStore,
   { toMs = Infinity, fromCluster }: PointRequest,
 ): Promise<Manifest[]> {

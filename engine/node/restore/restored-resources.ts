@@ -2,7 +2,7 @@
 // its secrets need.
 
 import { readFileSync } from 'node:fs'
-import { readClusterPause, putClusterPause } from '#engine/catalog/cluster-pause'
+import { readClusterPause, putClusterPause, refusesWrites } from '#engine/catalog/cluster-pause'
 import { buildRuleStateChanges, decodeRuleState } from '#engine/catalog/notification-records'
 import {
   buildRemovals,
@@ -36,7 +36,8 @@ export function adjustResourcesForRestore(
     const alerts = state.alerts.map((alert) => ({ raisedBy: manifest.clusterName, ...alert }))
     change(buildRuleStateChanges(table, record.key, { ...state, alerts }))
   }
-  if (isPaused) {
+  // The new cluster inherits a pause, but not a refusal of writes.
+  if (isPaused || refusesWrites(table)) {
     const codec = apiCodec('PauseInfo')
     const reason = `restored from backup ${manifest.backupId}`
     const pause = codec.decode(codec.encode({ reason, pauseTime: toTimestamp(atMs) }))

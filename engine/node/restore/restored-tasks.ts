@@ -44,7 +44,7 @@ export async function scanRestoredTasks(raftGroup: RaftGroupId, pass: TaskPass):
   for await (const page of store.scan(keys.taskRange(raftGroup))) {
     const batch = store.batch()
     for (const { key, value } of page) {
-      count(decodeOrReportDamage(raftGroup, value), pass)
+      countRestoredTask(decodeOrReportDamage(raftGroup, value), pass)
       const ended = end?.({ key: keys.rowOfKey(key), value }).value ?? value
       if (ended !== value) batch.put(key, ended)
     }
@@ -52,7 +52,7 @@ export async function scanRestoredTasks(raftGroup: RaftGroupId, pass: TaskPass):
   }
 }
 
-function decodeOrReportDamage(raftGroup: RaftGroupId, value: Uint8Array): TaskRecord {
+export function decodeOrReportDamage(raftGroup: RaftGroupId, value: Uint8Array): TaskRecord {
   try {
     return decodeTask(value)
   } catch (error) {
@@ -63,7 +63,10 @@ function decodeOrReportDamage(raftGroup: RaftGroupId, value: Uint8Array): TaskRe
   }
 }
 
-function count(task: TaskRecord, { nowMs, lostUntilMs, outlook }: TaskPass): void {
+export function countRestoredTask(
+  task: TaskRecord,
+  { nowMs, lostUntilMs, outlook }: TaskPass,
+): void {
   if (hasEnded(task) || stageOf(task) === 'started') return
   const isUnderWay = task.lease !== undefined
   const earliestMs = isBlocked(task) ? dueAtMs(task.definition) : task.nextAttemptAtMs

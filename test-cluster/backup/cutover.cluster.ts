@@ -1,0 +1,105 @@
+// Multiplies the shards of a real node, as docs/operate/scale.md describes. A failure means that
+// the cutover loses or repeats work, or accepts a backup that lacks acknowledged writes.
+
+import assert from 'node:assert/strict'
+import { readFileSync, renameSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { loadConfig } from '#engine'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { SchedulerClient, Worker } from '#sdk'
+import { startReceiver } from '../receiver/receiver.ts'
+import { eventually } from '../rig/cluster-fixture.ts'
+import { type Machine, machineFor } from '../rig/machine.ts'
+
+function connectTo({ etc }: Machine): SchedulerClient {
+  const read = (name: string): string => readFileSync(join(etc, name), 'utf8').trim()
+  const { nodes } = loadConfig(join(etc, 'schedd.yaml'), {}).cluster
+  const security = { apiKey: read('root.key'), tls: { authority: read('authority.pem') } }
+  const endpoints = nodes.map(({ client }) => client)
+  return new SchedulerClient({ endpoints, deadlineMs: 120_000, ...security })
+}
+
+test('a cutover to more shards keeps tasks, keys and leases, and the client goes on', async (t) => {
+  const [machine, receiver] = [await machineFor(t, 'a'), await startReceiver()]
+  t.after(() => receiver.close())
+  const here = '--address 127.0.0.1'
+  const settings = `--shards 2 --allow-network 127.0.0.1/32 --backup ${temporaryDirectory(t)}`
+  await machine.setUp(`init ${here} ${settings}`)
+  await machine.start().event('backupCompleted')
+  const client = connectTo(machine)
+  t.after(() => client.close())
+  const backUp = async (): Promise<string> => {
+    await machine.run('backup create --wait')
+    const { backups } = await client.call('ListBackups', {})
+    const id = backups.find(({ backupId }) => !seen.has(backupId))?.backupId ?? ''
+    seen.add(id)
+    return id
+  }
+  const seen = new Set((await client.call('ListBackups', {})).backups.map((one) => one.backupId))
+  const rehearse = (options: string): Promise<string> =>
+    machine.run(`restore ${machine.etc}/recovery.yaml --dry-run ${options}`).catch(String)
+
+  const early = await backUp()
+  assert.match(await rehearse(`--cutover ${early}`), /began before every node refused writes/)
+  await machine.run('cluster pause --refuse-writes')
+  const abandoned = await backUp()
+  await machine.run('cluster resume')
+  assert.match(await rehearse(`--cutover ${early}`), /needs the last backup/)
+
+  const [started, mayEnd] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  let runCount = 0
+  const handler = (): Promise<void> => {
+    runCount += 1
+    started.resolve()
+    return mayEnd.promise
+  }
+  const worker = new Worker({ client, handlers: { handler }, leaseTtlMs: 120_000 })
+  t.after(() => worker.stop())
+  await worker.start()
+  await client.createTask({ taskId: 'long', worker: { handler: 'handler' } })
+  await started.promise
+  await machine.run('cluster pause')
+  const target = { webhook: { url: receiver.url } }
+  const keys = ['a', 'b', 'c', 'd', 'e', 'f']
+  for (const key of keys) {
+    await client.createTask({ webhook: receiver.url, deliveryGuarantee: 'AT_MOST_ONCE' })
+    await client.call('CreateTask', { task: { target, dedupe: { key } } })
+    await client.call('CreateTask', { task: { target, orderingKey: key } })
+    const children = [{ name: 'child', task: { target } }]
+    await client.call('CreateGroup', { task: { taskId: `group-${key}`, target }, children })
+  }
+  const { nextPageToken: pageToken } = await client.call('ListTasks', { pageSize: 3 })
+  await eventually('the archive has the tasks', async () => {
+    const report = await rehearse('--shards 4')
+    return /and its archive[^]*4, instead of 2\n +overdue: +24 tasks/.test(report) || report
+  })
+  assert.match(await rehearse(`--cutover ${abandoned}`), /prod was resumed after/)
+  assert.match(await rehearse('--shards 3'), /or a multiple/)
+
+  await machine.run('cluster pause --refuse-writes --force')
+  const last = await backUp()
+  mayEnd.resolve()
+  const retried = client.createTask({ taskId: 'retried', webhook: receiver.url })
+  await machine.run('cluster status')
+  await machine.kill()
+  for (const folder of [machine.etc, machine.data]) renameSync(folder, `${folder}.old`)
+  const restore = `restore ${machine.etc}.old/recovery.yaml --cutover ${last} --shards 6 ${here}`
+  assert.match(await machine.setUp(restore), /kept: +everything[^]*in doubt: +0 /)
+  await machine.start().event('ready')
+  await retried
+
+  await assert.rejects(client.call('ListTasks', { pageToken }), /shards were multiplied/)
+  for (const key of keys) {
+    const dedupe = { key, onConflict: 'DEDUPE_CONFLICT_REJECT' } as const
+    const duplicate = client.call('CreateTask', { task: { target, dedupe } })
+    await assert.rejects(duplicate, { code: 'DEDUPE_KEY_HELD' })
+  }
+  await machine.run('cluster resume')
+  await eventually('all tasks complete', async () => {
+    const { count } = await client.countTasks({ states: ['COMPLETED'] })
+    return count === 32 || `${count} have`
+  })
+  assert.deepEqual([receiver.stats().count, runCount], [31, 1])
+  await worker.stop()
+})
