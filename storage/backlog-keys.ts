@@ -1,7 +1,7 @@
 // The keys of the backlog index (engine/shard/backlog/). Each replica derives its own, so they lie
 // among the node's rows, where snapshots, backups and older builds do not look.
 //
-//   0xffff | 'q' | group u16 | table u8 | any number of u64
+//   0xffff | 'q' | group u16 | table u8 | any number of u64, or a text
 
 import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'

@@ -47,26 +47,51 @@ async function runBacklog(lab: Lab, options: ScenarioOptions): Promise<ScenarioR
   const { stored: backlog = 2_000_000 } = options
   using aged = await AgedLab.prepare(lab, { history: 0, midnight: 0, backlog }, options)
   const figures: Figure[] = []
+  // A full run is long, so its figures are also printed as they come.
+  const note = (prefix: string, some: readonly Figure[]): void => {
+    for (const figure of some) {
+      figures.push({ ...figure, name: prefix + figure.name })
+      if (options.smoke) continue
+      console.log(`  ${prefix}${figure.name}: ${Math.round(figure.value)} ${figure.unit}`)
+    }
+  }
   if (!options.smoke) {
     // The nodes have never seen this backlog, as after an upgrade or a restore.
     const firstMs = await aged.start()
-    const first = await timeStart(lab, firstMs, 'first-')
-    await waitUntilIdle(lab)
-    first.push({ name: 'idle after', value: performance.now() - firstMs, unit: 'ms' })
-    first.push(...(await measureMemory(lab, aged)))
-    figures.push(...first.map((one) => ({ ...one, name: `first start: ${one.name}` })))
+    note('first start: ', await timeStart(lab, firstMs, 'first-'))
+    await waitUntilSorted(lab)
+    note('first start: ', [
+      { name: 'sorted after', value: performance.now() - firstMs, unit: 'ms' },
+      { name: 'CPU until sorted', value: Math.max(...lab.cpuMs()), unit: 'ms' },
+      ...(await measureMemory(lab, aged)),
+    ])
+    // A node writes its profile only if it ends in order.
+    if (lab.isSampled) await Promise.all(lab.cluster.processes.map((node) => node.stop()))
     await lab.cluster.killAll()
   }
   const beganMs = await aged.start(Math.max(stoppedMs, Date.now()))
-  figures.push(...(await timeStart(lab, beganMs)))
-  if (!options.smoke) await waitUntilIdle(lab)
+  note('', await timeStart(lab, beganMs))
+  if (!options.smoke || lab.isSampled) await waitUntilSorted(lab)
   const { count } = await lab.client.countTasks({ queues: [backlogQueue], states: ['READY'] })
-  figures.push(...(await measureMemory(lab, aged)))
-  const drained = Math.min(backlog, drainedMax)
-  const fromMs = performance.now()
+  note('', await measureMemory(lab, aged))
+  const drained = Math.min(backlog, options.tasks ?? drainedMax)
+  const [fromMs, cpuFromMs] = [performance.now(), Math.max(...lab.cpuMs())]
   const value = (drained * 1_000) / ((await runJobs(lab, backlogQueue, drained)) - fromMs)
-  figures.push({ name: 'drain', value, unit: 'jobs/s' })
+  note('', [
+    { name: 'drain', value, unit: 'jobs/s' },
+    { name: 'CPU of the drain', value: Math.max(...lab.cpuMs()) - cpuFromMs, unit: 'ms' },
+  ])
   return await buildResult(lab, figures, backlog, count)
+}
+
+/** The use of the CPU cannot tell this, because a busy machine makes a node look idle. */
+async function waitUntilSorted(lab: Lab): Promise<void> {
+  for (let calmCount = 0; calmCount < 2; ) {
+    await pause(2_500)
+    // A node that is sorting may be too slow to answer.
+    const sortingCount = await lab.metric('backlog_sorting_shards').catch(() => 1)
+    calmCount = sortingCount === 0 ? calmCount + 1 : 0
+  }
 }
 
 async function timeStart(lab: Lab, beganMs: number, prefix = 'fresh-'): Promise<Figure[]> {
@@ -86,6 +111,7 @@ async function timeStart(lab: Lab, beganMs: number, prefix = 'fresh-'): Promise<
       unit: 'ms',
       bar: { atMost: 30_000 },
     },
+    { name: 'CPU until then', value: Math.max(...lab.cpuMs()), unit: 'ms' },
   ]
 }
 

@@ -98,7 +98,7 @@ function checkTimers(state: State): void {
   for (const row of rows.filter((one) => one !== undefined)) {
     const isLoaded = row.dueMs < state.timers.loadedUntilMs
     const turn = row.extra?.turn
-    if (turn !== undefined && (turn.isBetween || isLoaded)) {
+    if (turn !== undefined && (turn.isBetween || (isLoaded && !state.timers.mayBeOnDisk(row)))) {
       assert(state.order.has(row), 'ORDER-8: a due or retrying task is in the order', () => row)
     }
     if (!isLoaded || state.timers.mayBeOnDisk(row)) continue

@@ -57,6 +57,7 @@ export {
   waitDeadlineMs,
   scheduleDueMs,
   timerOfReservation,
+  qualifyOrderingKey,
   timerOfTask,
   buildInitialTask,
 } from './tasks/task-rules.ts'

@@ -152,7 +152,8 @@ export class WorkAnnouncer {
     for (const jobs of machine().paging.listUnreadJobs(joinKey(namespace, queue))) {
       const isWanted = !jobs.handler || handlers.length === 0 || handlers.includes(jobs.handler)
       const last = limits.waiting.find(jobs.lastKey)
-      if (!isWanted || (last !== undefined && last.line.offeredMax < Infinity)) continue
+      if (!isWanted || (last !== undefined && last.line.offeredMax <= last.line.tasks.size))
+        continue
       if (last === undefined) this.#planRenewal(jobs.queue)
       all.push(
         buildUnreadOffer(jobs, limits.waiting.agingMsOf(namespace, queue), machine().clockMs),

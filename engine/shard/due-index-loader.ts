@@ -5,6 +5,7 @@
 
 import type { Clock } from '#base/clock'
 import {
+  type CommandBatch,
   type DuePosition,
   type DueRow,
   dueTaskBytes,
@@ -12,12 +13,13 @@ import {
   limits,
   mayWaitOnDisk,
   positionAfter,
+  type RemovalKind,
   trimSpans,
   type UnreadSpan,
 } from '#machine'
 import { keys, scanIndex } from '#storage'
 import type { BacklogIndex } from './backlog/backlog-index.ts'
-import { decodeDueRow } from './codec/due-codec.ts'
+import { decodeDueRow, isUnorderedFire } from './codec/due-codec.ts'
 import type { TaskSource } from './state-rows.ts'
 
 /** How far ahead of the clock the wheel is filled at least, and in which steps. */
@@ -31,6 +33,9 @@ const recentMs = 300_000
 const largeShardTasks = 20_000
 /** This many removals are kept loaded, so that entries rarely wait for them (WHEEL-8). */
 const removalsAhead = 4 * limits.expiriesPerEntryMax
+const removalKinds: readonly RemovalKind[] = ['RETENTION', 'RESERVATION']
+
+type Allowances = Record<'overdue' | 'recent' | 'upcoming' | 'ordered' | RemovalKind, Allowance>
 
 interface LoaderSource extends TaskSource {
   readonly index: BacklogIndex
@@ -42,14 +47,17 @@ export class DueIndexLoader {
   private readonly source: LoaderSource
   private loading: Promise<void> | undefined
   private closed = false
+  /** Some tasks with ordering keys that were due before this time have been left unread. */
+  private unreadOrderUntilMs = 0
 
   constructor(source: LoaderSource) {
     this.source = source
-    const { frontier, removalsFromMs: dueMs } = source.index.stamp
+    const { frontier, removalsFromMs } = source.index.stamp
     // The first load begins at the frontier, and would miss the overdue removals before it.
-    if (!source.index.exists || dueMs > frontier.dueMs) return
-    const span = { from: { dueMs, number: 0 }, untilMs: frontier.dueMs + 1 }
-    source.machine.paging.unreadRemovals.spans.push(span)
+    for (const kind of source.index.exists ? removalKinds : []) {
+      const span = { from: { dueMs: removalsFromMs[kind], number: 0 }, untilMs: frontier.dueMs + 1 }
+      if (span.from.dueMs < span.untilMs) source.machine.paging.removals[kind].spans.push(span)
+    }
   }
 
   /** Starts a load if the window is about to run out. Returns the load in progress. */
@@ -72,46 +80,66 @@ export class DueIndexLoader {
   /** True during the first load of a large shard, which may have to pass over a whole backlog. */
   get isSearching(): boolean {
     const { loadedUntilMs, taskCount } = this.source.machine
-    return loadedUntilMs === 0 && taskCount >= largeShardTasks
+    return (loadedUntilMs === 0 && taskCount >= largeShardTasks) || this.lacksOrder
+  }
+
+  /** No grant may be applied until the unread tasks with ordering keys are sorted (ORDER-8). */
+  get lacksOrder(): boolean {
+    const { machine, index } = this.source
+    return machine.loadedUntilMs > 0 && index.stamp.frontier.dueMs < this.unreadOrderUntilMs
+  }
+
+  /** Returns the kind of removals of which more must be loaded before this entry (WHEEL-8). */
+  findShortage(batch: CommandBatch): RemovalKind | undefined {
+    const { paging, clockMs } = this.source.machine
+    for (const kind of removalKinds)
+      if (paging.removals[kind].isShortFor(batch, clockMs)) return kind
+    return undefined
   }
 
   close(): void {
     this.closed = true
   }
 
-  /** Returns a time before which no task is to be removed. */
-  findFirstRemovalMs(): number {
+  /** Returns times before which no task, and no reservation, is to be removed. */
+  findFirstRemovalMs(): Record<RemovalKind, number> {
     const { paging, loadedUntilMs } = this.source.machine
-    const { removalWheel, unreadRemovals } = paging
+    const { removalWheels, removals } = paging
     const unloadedMs = Math.max(loadedUntilMs, this.source.index.stamp.frontier.dueMs)
-    return Math.min(removalWheel.nextDueMs() ?? Infinity, unreadRemovals.fromMs, unloadedMs)
+    const find = (kind: RemovalKind): number =>
+      Math.min(removalWheels[kind].nextDueMs() ?? Infinity, removals[kind].fromMs, unloadedMs)
+    return { RETENTION: find('RETENTION'), RESERVATION: find('RESERVATION') }
   }
 
   /** Returns the kind of unread timers for which there is room now, if any. */
-  choosePiece(): 'FIRE' | 'RETENTION' | undefined {
+  choosePiece(): 'FIRE' | RemovalKind | undefined {
     const { paging, clockMs, loadedUntilMs } = this.source.machine
     if (this.closed || loadedUntilMs === 0) return undefined
     const fromMs = paging.unreadTasks[0]?.from.dueMs ?? 0
-    if (fromMs > clockMs) {
+    // After a long downtime the clock is about to jump. Overdue tasks that were loaded before that
+    // would be queued, only to be sorted and evicted again.
+    if (fromMs > clockMs && fromMs > this.source.clock.wallMs() - recentMs) {
       // A wheel that is full of later timers must not keep out those that come next.
       const isNext = fromMs < (paging.fireWheel.nextDueMs() ?? Infinity)
       if (isNext || paging.estimateWheelBytes() < this.source.bytesMax()) return 'FIRE'
     }
-    const { spans, valid } = paging.unreadRemovals
-    return spans.length > 0 && valid.size < removalsAhead ? 'RETENTION' : undefined
+    return removalKinds.find((kind) => {
+      const { spans, valid } = paging.removals[kind]
+      return spans.length > 0 && valid.size < removalsAhead
+    })
   }
 
   /** Loads the beginning of the first unread span. No flush may run at the same time. */
-  async loadPiece(kind: 'FIRE' | 'RETENTION'): Promise<void> {
+  async loadPiece(kind: 'FIRE' | RemovalKind): Promise<void> {
     const { store, group, machine } = this.source
-    const spans = kind === 'FIRE' ? machine.paging.unreadTasks : machine.paging.unreadRemovals.spans
+    const spans = kind === 'FIRE' ? machine.paging.unreadTasks : machine.paging.removals[kind].spans
     if (spans[0] === undefined || this.closed) return
     const { from, untilMs } = spans[0]
     const range = { ...keys.dueRangeFrom(group, from, untilMs), limitRows: pieceRows }
     const rows: DueRow[] = []
     for await (const page of scanIndex(store, range)) rows.push(...page.map(decodeDueRow))
     for (const row of rows) {
-      if (kind === 'FIRE' ? mayWaitOnDisk(row) : row.kind === kind) machine.paging.addUnread(row)
+      if (row.kind === kind && row.extra?.turn === undefined) machine.paging.addUnread(row)
     }
     const last = rows[pieceRows - 1]
     trimSpans(spans, last === undefined ? { dueMs: untilMs, number: 0 } : positionAfter(last))
@@ -125,34 +153,55 @@ export class DueIndexLoader {
     // goes to the wheel directly, so none is missed.
     machine.beginLoad(untilMs)
     const view = store.view()
-    const range = keys.dueRangeFrom(group, from, untilMs)
-    const { overdue, recent, upcoming, removals } = this.divideBudget()
+    const allowances = this.divideBudget()
+    const { overdue, recent, upcoming, ordered } = allowances
     const nowMs = this.source.clock.wallMs()
     const recentFromMs = Math.max(machine.clockMs + 1, nowMs - recentMs)
     const overdueRows: DueRow[] = []
     const fits = (row: DueRow): boolean => {
-      if (row.kind === 'RETENTION') return removals.take(row, dueTaskBytes.light)
+      if (row.kind === 'RETENTION' || row.kind === 'RESERVATION') {
+        return allowances[row.kind].take(row, dueTaskBytes.light)
+      }
       if (!mayWaitOnDisk(row)) return true
-      if (row.dueMs >= nowMs) return upcoming.take(row, estimateDueBytes(row))
-      if (row.dueMs >= recentFromMs) return recent.take(row, estimateDueBytes(row))
+      if (row.extra?.turn !== undefined) {
+        // Only due tasks can be sorted, and one entry may both pass this task's time and grant.
+        if (row.dueMs > machine.clockMs || ordered.take(row, dueTaskBytes.heavy)) return true
+        this.unreadOrderUntilMs = row.dueMs + 1
+        return overdue.take(row, Infinity)
+      }
+      if (row.dueMs >= recentFromMs) {
+        return (row.dueMs >= nowMs ? upcoming : recent).take(row, estimateDueBytes(row))
+      }
       if (overdue.take(row, estimateDueBytes(row))) overdueRows.push(row)
       return false
     }
+    const scan = async (first: DuePosition, endMs: number, isOverdue: boolean): Promise<void> => {
+      // Most rows of a backlog are refused, and decoding them would take most of the time.
+      const isWanted = (value: Uint8Array): boolean =>
+        !isOverdue || overdue.unread.length === 0 || !isUnorderedFire(value)
+      const range = keys.dueRangeFrom(group, first, endMs)
+      for await (const page of scanIndex(view, range, isWanted)) {
+        if (this.closed) return
+        machine.addLoaded(page.map(decodeDueRow).filter(fits))
+      }
+    }
+    const middle =
+      from.dueMs < recentFromMs ? { dueMs: Math.min(recentFromMs, untilMs), number: 0 } : from
     try {
       if (isFirst && index.exists) {
         for await (const rows of index.readTimers(view)) this.add(rows)
       }
-      for await (const page of scanIndex(view, range)) {
-        if (this.closed) return
-        machine.addLoaded(page.map(decodeDueRow).filter(fits))
-      }
+      if (middle !== from) await scan(from, middle.dueMs, true)
+      if (!this.closed) await scan(middle, untilMs, false)
       if (this.closed) return
       // If the overdue tasks do not all fit, all are sorted. Queuing some first would be wasted.
       const [backlog] = overdue.unread
       if (backlog === undefined) machine.addLoaded(overdueRows)
-      else backlog.from = overdueRows[0] ?? backlog.from
+      else [backlog.from, backlog.untilMs] = [overdueRows[0] ?? backlog.from, middle.dueMs]
       machine.paging.unreadTasks.push(...overdue.unread, ...recent.unread, ...upcoming.unread)
-      machine.paging.unreadRemovals.spans.push(...removals.unread)
+      for (const kind of removalKinds) {
+        machine.paging.removals[kind].spans.push(...allowances[kind].unread)
+      }
       machine.endLoad()
     } finally {
       this.loading = undefined
@@ -165,15 +214,19 @@ export class DueIndexLoader {
   }
 
   /** Recent and upcoming tasks have their own allowances, so that a backlog cannot delay them. */
-  private divideBudget(): Record<'overdue' | 'recent' | 'upcoming' | 'removals', Allowance> {
+  private divideBudget(): Allowances {
     const { paging } = this.source.machine
     const bytesMax = this.source.bytesMax()
     const taskBytes = Math.max(bytesMax - paging.estimateWheelBytes(), bytesMax / 4)
+    const allowRemovals = (kind: RemovalKind): Allowance =>
+      new Allowance(bytesMax - paging.removalWheels[kind].size * dueTaskBytes.light)
     return {
       overdue: new Allowance(taskBytes),
       recent: new Allowance(taskBytes),
       upcoming: new Allowance(taskBytes),
-      removals: new Allowance(bytesMax - paging.removalWheel.size * dueTaskBytes.light),
+      ordered: new Allowance(taskBytes),
+      RETENTION: allowRemovals('RETENTION'),
+      RESERVATION: allowRemovals('RESERVATION'),
     }
   }
 }

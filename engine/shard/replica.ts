@@ -314,9 +314,16 @@ export class ShardReplica implements StateMachine {
     const { machine, window } = this
     const needed = machine.loadNeeded(batch)
     if (needed !== undefined) return window.ensure(needed)
-    const isShort = (): boolean => machine.paging.unreadRemovals.isShortFor(batch, machine.clockMs)
-    if (!isShort()) return undefined
-    const load = async (): Promise<void> => (isShort() ? window.loadPiece('RETENTION') : undefined)
+    if (window.lacksOrder && batch.commands.some(({ type }) => type === 'GrantLeases')) {
+      return Promise.all([this.backlog.demandSorting(), nextTurn(this.clock)]).then(() =>
+        this.flush(),
+      )
+    }
+    if (window.findShortage(batch) === undefined) return undefined
+    const load = async (): Promise<void> => {
+      const kind = window.findShortage(batch)
+      if (kind !== undefined) await window.loadPiece(kind)
+    }
     return this.awaitUrgently(this.excludeFlushes(load))
   }
 

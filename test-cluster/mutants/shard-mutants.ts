@@ -109,8 +109,8 @@ export const shardMutants: readonly Mutant[] = [
     id: 'window-loads-too-little',
     rule: 'S-02',
     file: 'engine/shard/due-index-loader.ts',
-    find: 'const range = keys.dueRangeFrom(group, from, untilMs)',
-    replace: 'const range = keys.dueRangeFrom(group, from, untilMs - 1_000)',
+    find: 'scan(middle, untilMs, false)',
+    replace: 'scan(middle, untilMs - 1_000, false)',
     effect: 'tasks at the end of each window never fire',
   },
   {

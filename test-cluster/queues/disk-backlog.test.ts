@@ -97,6 +97,91 @@ test('more limited keys than fit into memory do not keep out the keys behind the
   })
 })
 
+test('keys that recover among many blocked ones start at once', async () => {
+  await playScene({ nodes: 1, shards: 1, backlog }, async (scene) => {
+    const defaultKeyLimit = { maxDispatchesPerSecond: 0.001, maxBurstSize: 1 }
+    await scene.call('CreateQueue', {
+      queue: { queueId: 'mail', slowStart: duration(0), defaultKeyLimit },
+    })
+    const limit = { maxDispatchesPerSecond: 0.1, maxBurstSize: 1 }
+    await scene.call('SetKeyLimit', { queueId: 'mail', key: 'slow', limit })
+    await scene.call('PauseKey', { queueId: 'mail', key: 'paused' })
+    await scene.createTasks('paused', 1, { queue: 'mail', concurrencyKey: 'paused' })
+    await scene.createTasks('slow', 4, { queue: 'mail', concurrencyKey: 'slow' })
+    await scene.createTasks('spent', 800, (at) => ({
+      queue: 'mail',
+      concurrencyKey: `c${at % 400}`,
+    }))
+    await scene.pass(32)
+    assert.equal(scene.requests('slow').length, 4)
+    await scene.call('ResumeKey', { queueId: 'mail', key: 'paused' })
+    await scene.pass(1)
+    assert.equal(scene.requests('paused').length, 1)
+  })
+})
+
+for (const isForWorkers of [false, true]) {
+  test(`a limit keeps its burst for urgent tasks on disk (workers: ${isForWorkers})`, async () => {
+    await playScene({ nodes: 1, shards: 1, backlog }, async (scene) => {
+      const rateLimit = { maxDispatchesPerSecond: 20, maxBurstSize: 60 }
+      await scene.call('CreateQueue', {
+        queue: { queueId: 'mail', slowStart: duration(0), rateLimit },
+      })
+      await scene.call('PauseQueue', { queueId: 'mail' })
+      const fields = {
+        queue: 'mail',
+        ...(isForWorkers && { target: { worker: { handler: 'send' } } }),
+      }
+      await scene.createTasks('low', 40, fields)
+      await scene.createTasks('high', 100, { ...fields, priority: 5 })
+      await scene.pass(4)
+      await scene.call('ResumeQueue', { queueId: 'mail' })
+      const poll = { workerId: 'w', queues: ['mail'], maxTasks: 50, wait: duration(1_000) }
+      const ids: string[] = []
+      await scene.waitUntil(async () => {
+        const { assignments } = await scene.call('LeaseTasks', poll)
+        ids.push(...assignments.map(({ task }) => task?.taskId ?? ''))
+        return ids.length + scene.requests().length > 100
+      })
+      ids.push(...scene.requests().map(({ taskId }) => taskId))
+      assert.equal(
+        ids.findIndex((id) => id.startsWith('low')),
+        100,
+      )
+    })
+  })
+}
+
+test('ordering keys keep their order on disk, and their waits are explained', async () => {
+  await playScene({ shards: 2, backlog }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
+    await scene.call('PauseQueue', { queueId: 'mail' })
+    const job = { task: { orderingKey: 'job', target: { worker: { handler: 'send' } } } }
+    await scene.call('CreateTask', job)
+    const second = await scene.call('CreateTask', job)
+    const ids: string[] = []
+    for (let at = 0; at < 150; at += 1) {
+      const fields = { queue: 'mail', orderingKey: `k${at % 30}`, ...webhookTo('app', `${at}`) }
+      ids.push((await scene.call('CreateTask', { task: fields })).task?.taskId ?? '')
+    }
+    await scene.pass(6)
+    assert.ok(countInMemory(scene) <= 2 * backlog.frontLengthMax)
+    assert.equal(await scene.sumMetric(/reason="ORDERING"/i), 121)
+    const { task } = await scene.call('GetTask', { taskId: second.task?.taskId ?? '' })
+    assert.ok(task?.blockedBy.includes('BLOCK_REASON_ORDERING'))
+    await scene.call('ResumeQueue', { queueId: 'mail' })
+    await scene.killEachNode()
+    const listStarts = () => [...new Set(scene.requests().map(({ taskId }) => ids.indexOf(taskId)))]
+    await scene.waitUntil(() => listStarts().length === ids.length)
+    for (const starts of Map.groupBy(listStarts(), (at) => at % 30).values()) {
+      assert.deepEqual(
+        starts,
+        starts.toSorted((a, b) => a - b),
+      )
+    }
+  })
+})
+
 test('a new customer gets its turn among more customers than fit into memory', async () => {
   await playScene({ nodes: 1, shards: 2, backlog }, async (scene) => {
     const rateLimit = { maxDispatchesPerSecond: 50, maxBurstSize: 1 }

@@ -4,7 +4,8 @@
 //       Every replica checks this in grants.ts, whatever the leader assumed.
 //   ORDER-8. A task between two attempts is always listed here, because it is loaded at startup. A
 //       task before its first attempt is listed by the time it is due, because its timer has been
-//       loaded from disk by then. So all replicas agree about every due task.
+//       loaded from disk by then, or else `findStored` sees it in the replica's backlog index. So
+//       all replicas agree about every due task.
 
 import { assert } from '#base/assert'
 import type { DueRow, Turn } from '../machine.ts'
@@ -15,23 +16,24 @@ export class Order {
   readonly #waiting = new Map<string, Waiting[]>()
   /** The latest due time of any task that was parked behind another. */
   lastDueMs = 0
-
-  get keyCount(): number {
-    return this.#waiting.size
-  }
+  /** The number of listed tasks that are between two attempts. */
+  betweenCount = 0
+  /** Returns a key's first task in the backlog index, unless its timer has changed. It is due. */
+  findStored: ((among: string) => DueRow | undefined) | undefined
 
   /** Inserts a task's timer. Adding the same timer again changes nothing. */
   add(row: DueRow): void {
     if (!hasTurn(row)) return
     const { among } = row.extra.turn
     const rows = this.#waiting.get(among)
+    this.betweenCount += countBetween(row)
     if (rows === undefined) {
       this.#waiting.set(among, [row])
       return
     }
     const at = findSortedIndex(rows, row)
-    if (rows[at]?.number === row.number) rows[at] = row
-    else rows.splice(at, 0, row)
+    const [replaced] = rows.splice(at, rows[at]?.number === row.number ? 1 : 0, row)
+    this.betweenCount -= countBetween(replaced)
   }
 
   remove(row: DueRow): void {
@@ -39,7 +41,7 @@ export class Order {
     const { among } = row.extra.turn
     const rows = this.#waiting.get(among) ?? []
     const at = findSortedIndex(rows, row)
-    if (rows[at]?.number === row.number) rows.splice(at, 1)
+    if (rows[at]?.number === row.number) this.betweenCount -= countBetween(rows.splice(at, 1)[0])
     if (rows.length === 0) this.#waiting.delete(among)
   }
 
@@ -50,7 +52,7 @@ export class Order {
 
   /** The first task that waits ahead of this one. */
   findAhead({ among, atMs }: Turn, number: number, clockMs: number): DueRow | undefined {
-    for (const row of this.#waiting.get(among) ?? []) {
+    for (const row of this.listWaiting(among)) {
       if (!isBefore(row, atMs, number)) return undefined
       // A task that is not due yet may be loaded on some replicas only, so none may count it.
       if (row.extra.turn.isBetween || row.dueMs <= clockMs) return row
@@ -58,9 +60,11 @@ export class Order {
     return undefined
   }
 
-  /** The key's waiting tasks, in order. */
-  listWaiting(among: string): readonly DueRow[] {
-    return this.#waiting.get(among) ?? []
+  /** Lists the key's waiting tasks in order, up to the first that is in the backlog index. */
+  listWaiting(among: string): Iterable<Waiting> {
+    const rows = this.#waiting.get(among) ?? []
+    const stored = this.findStored?.(among)
+    return stored !== undefined && hasTurn(stored) ? listUpTo(rows, stored) : rows
   }
 
   has(row: DueRow): boolean {
@@ -81,6 +85,18 @@ export class Order {
       }
     }
   }
+}
+
+function* listUpTo(rows: readonly Waiting[], last: Waiting): Generator<Waiting> {
+  for (const row of rows) {
+    if (!isBefore(row, last.extra.turn.atMs, last.number)) break
+    yield row
+  }
+  yield last
+}
+
+function countBetween(row: Waiting | undefined): number {
+  return row?.extra.turn.isBetween === true ? 1 : 0
 }
 
 function hasTurn(row: DueRow): row is Waiting {

@@ -10,7 +10,7 @@ import type { ReadyLanes } from './ready.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { buildDueExtra, timerOfTask } from '../tasks/task-rules.ts'
 import type { Timers } from '../timers/timers.ts'
-import { waitListKey } from './wait-list.ts'
+import { orderWaitList } from './wait-list.ts'
 
 /** The part of a shard's state that decides which task may start. */
 export interface QueueState {
@@ -20,8 +20,6 @@ export interface QueueState {
   readonly ready: ReadyLanes
   readonly order: Order
 }
-
-const orderWaitList = waitListKey({ type: 'order' })
 
 /**
  * Adds a task's new timer to the list of its ordering key. A first attempt that is too far in the
@@ -80,6 +78,8 @@ export function holdForTurn(
   waitList: string = orderWaitList,
 ): void {
   state.ready.hold(task.key, waitList, computeHeldPosition(task))
+  // The task must make way in the front of its line, which has tasks of other ordering keys too.
+  if (waitList === orderWaitList) state.ready.onLeave?.(task.key)
   state.order.lastDueMs = Math.max(state.order.lastDueMs, task.nextAttemptAtMs)
 }
 
@@ -95,6 +95,8 @@ export function wakeNext(state: QueueState, among: string | undefined): void {
       enqueue(state.ready, row)
       return
     }
+    // A task in the backlog index has no timer that would queue it.
+    if (!state.order.has(row)) enqueue(state.ready, row)
     if (row.extra?.turn?.isBetween === true || row.dueMs <= state.clockMs) return
   }
 }

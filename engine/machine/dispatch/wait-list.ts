@@ -51,6 +51,7 @@ const prefixes: Readonly<Record<Exclude<WaitListType, 'pause'>, string>> = {
 const prefixedTypes = Object.keys(prefixes) as (keyof typeof prefixes)[]
 
 export const backlogWaitList: string = prefixes.backlog
+export const orderWaitList: string = prefixes.order
 
 export function waitListKey(list: WaitList): string {
   switch (list.type) {

@@ -43,6 +43,10 @@ export interface BacklogGate {
   turnMsOf(key: string): number
   /** Returns since when a task from the disk has waited there for its host, or Infinity. */
   findHostWaitStartMs(task: TaskRecord): number
+  /** Counts the tasks that will follow from the disk in the line of this queued task. */
+  countComing(key: string): number
+  /** Counts the tasks that wait on disk for earlier ones with their ordering keys. */
+  countBehindHeads(): number
   listHidden(): HiddenTasks[]
   listUnreadJobs(queue: string): UnreadJobs[]
   /**
@@ -54,6 +58,9 @@ export interface BacklogGate {
   findProxy(task: TaskRecord): string
 }
 
+/** The kinds of timers that remove their records. */
+export type RemovalKind = 'RETENTION' | 'RESERVATION'
+
 interface WheelView {
   readonly size: number
   nextDueMs(): number | undefined
@@ -61,9 +68,9 @@ interface WheelView {
 
 export interface Paging extends Omit<BacklogGate, 'nextDeadlineMs' | 'holdsBack' | 'noteLeft'> {
   readonly unreadTasks: UnreadSpan[]
-  readonly unreadRemovals: UnreadRemovals
+  readonly removals: Readonly<Record<RemovalKind, UnreadRemovals>>
   readonly fireWheel: WheelView
-  readonly removalWheel: WheelView
+  readonly removalWheels: Readonly<Record<RemovalKind, WheelView>>
   /** Estimates the heap that the tasks in the wheel will take once they are due. */
   estimateWheelBytes(): number
   /** Estimates the heap that the queued tasks take, or would take if this replica led. */
@@ -75,6 +82,10 @@ export interface Paging extends Omit<BacklogGate, 'nextDeadlineMs' | 'holdsBack'
   /** Takes the frontier, and the counts of the tasks before it, as of the latest flush. */
   setFrontier(frontier: DuePosition, counts: DueCounts): void
   setGate(gate: BacklogGate | undefined): void
+  /** Takes the function that finds an ordering key's first task in the backlog index. */
+  setStoredOrder(findFirst: ((among: string) => DueRow | undefined) | undefined): void
+  /** Forgets a task that this function now sees. The head of a list stays queued. */
+  leaveOrderToDisk(row: DueRow, isHead: boolean): void
   /** Whether a record in memory shows that this timer is no longer its own. */
   isStale(row: DueRow): boolean
   /** Whether the task is ready, taken, or held by anything but the gate. */

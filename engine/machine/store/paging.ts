@@ -2,7 +2,7 @@
 // (engine/shard/backlog/). None of them changes replicated state.
 
 import { enqueueTask } from '../dispatch/queue-assignment.ts'
-import { backlogWaitList, waitListKey } from '../dispatch/wait-list.ts'
+import { backlogWaitList, orderWaitList } from '../dispatch/wait-list.ts'
 import type { BacklogGate, DueRow, Paging } from '../machine.ts'
 import { siblingKey } from '../qualified-name.ts'
 import type { DueCounts } from '../records/due-counts.ts'
@@ -19,31 +19,32 @@ export function estimateDueBytes(timer: DueRow): number {
   return isHeavyTimer(timer) ? dueTaskBytes.heavy : dueTaskBytes.light
 }
 
-/** Tasks with an ordering key stay in memory, because `apply` checks their order (ORDER-8). */
+/** A retry with an ordering key stays in memory, as it blocks even before it is due (ORDER-8). */
 export function mayWaitOnDisk({ kind, extra }: DueRow): boolean {
-  return kind === 'FIRE' && extra?.turn === undefined
+  return kind === 'FIRE' && extra?.turn?.isBetween !== true
 }
 
 export function createPaging(state: State): Paging {
-  const { timers, ready } = state
+  const { timers, ready, order } = state
   const sumBytes = (count: number, heavyCount: number): number =>
     (count - heavyCount) * dueTaskBytes.light + heavyCount * dueTaskBytes.heavy
   return {
     unreadTasks: timers.unreadTasks,
-    unreadRemovals: timers.unreadRemovals,
+    removals: { RETENTION: timers.unreadRemovals, RESERVATION: timers.unreadReservations },
     fireWheel: timers.fire,
-    removalWheel: timers.removal,
+    removalWheels: { RETENTION: timers.removal, RESERVATION: timers.expiry },
     estimateWheelBytes: () => sumBytes(timers.fire.size, timers.fire.heavyCount),
     estimateQueuedBytes() {
-      const count = ready.size + ready.heldSize - ready.heldCount(waitListKey({ type: 'order' }))
-      // The first task of each ordering key cannot go to the disk either.
+      const count = ready.size + ready.heldSize
       const bytes = sumBytes(count, count - ready.countUnkeyedBelow(workLane))
-      return bytes - state.order.keyCount * dueTaskBytes.heavy
+      // Neither a retry with an ordering key nor the task behind it can go to the disk.
+      return bytes - 2 * order.betweenCount * dueTaskBytes.heavy
     },
     addUnread(row) {
       if (differsFromRecord(state, row)) return
       timers.set(row)
       if (row.kind === 'RETENTION') timers.unreadRemovals.valid.add(row.number)
+      if (row.kind === 'RESERVATION') timers.unreadReservations.valid.add(row.number)
     },
     countWaiting() {
       const counts = new Map(ready.waitLists().map((list) => [list, ready.heldCount(list)]))
@@ -63,6 +64,20 @@ export function createPaging(state: State): Paging {
       state.gate = gate
       ready.onLeave = gate && ((key) => gate.noteLeft(key))
     },
+    setStoredOrder(findFirst) {
+      order.findStored = findFirst
+    },
+    leaveOrderToDisk(row, isHead) {
+      const { key, number, extra } = row
+      if (extra?.turn === undefined || differsFromRecord(state, row)) return
+      order.remove(row)
+      if (isHead || !ready.has(key)) return
+      // The task's turn may have come since the flush began.
+      const isHeld = ready.waitListOf(key) === orderWaitList
+      if (isHeld || order.isBehind(extra.turn, number, state.clockMs)) ready.leave(key)
+    },
+    countComing: (key) => state.gate?.countComing(key) ?? 0,
+    countBehindHeads: () => state.gate?.countBehindHeads() ?? 0,
     isStale: (row) => differsFromRecord(state, row),
     isQueued: (key) => ready.has(key) && ready.waitListOf(key) !== backlogWaitList,
     weightOf: (queue, key) => ready.weightOf(queue, key),

@@ -166,6 +166,7 @@ export function releaseUnused(state: State, { key, attempts, extra }: TaskRecord
 
 export function removeReservation(state: State, reservation: ReservationRecord): void {
   state.reservations.remove(reservation)
+  state.timers.unreadReservations.valid.delete(reservation.number)
   mix(state.stateHash, reservation.number)
   mix(state.stateHash, 0)
 }

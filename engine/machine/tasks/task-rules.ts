@@ -257,7 +257,10 @@ export function buildDueExtra(task: TaskRecord): DueExtra | undefined {
 }
 
 /** The ordering key, qualified by namespace and queue. */
-export function qualifyOrderingKey({ key, definition }: TaskRecord): string | undefined {
+export function qualifyOrderingKey({
+  key,
+  definition,
+}: Pick<TaskRecord, 'key' | 'definition'>): string | undefined {
   const orderingKey = definition.extra?.orderingKey
   if (orderingKey === undefined) return undefined
   return `${siblingKey(key, definition.queue)}\n${orderingKey}`

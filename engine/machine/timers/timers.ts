@@ -20,6 +20,7 @@ export class Timers {
   /** The parts of the window whose FIRE timers have not been loaded, in order. */
   readonly unreadTasks: UnreadSpan[] = []
   readonly unreadRemovals: UnreadRemovals = new UnreadRemovals()
+  readonly unreadReservations: UnreadRemovals = new UnreadRemovals()
   /** The due tasks before this position are listed in the replica's backlog index. */
   frontier: DuePosition = firstPosition
   #loadedUntilMs = 0
@@ -59,6 +60,7 @@ export class Timers {
   /** Whether a timer within the window may have been left on disk. */
   mayBeOnDisk(row: DueRow): boolean {
     if (row.kind === 'RETENTION') return row.dueMs >= this.unreadRemovals.fromMs
+    if (row.kind === 'RESERVATION') return row.dueMs >= this.unreadReservations.fromMs
     if (row.kind !== 'FIRE') return false
     const unreadMs = this.unreadTasks[0]?.from.dueMs ?? Infinity
     return row.dueMs >= unreadMs || comparePositions(row, this.frontier) < 0
@@ -97,8 +99,8 @@ export class Timers {
    * then by record number (WHEEL-5).
    */
   popExpired(clockMs: number, withRemovals: boolean): DueRow | undefined {
-    const { fromMs, valid } = this.unreadRemovals
-    assert(fromMs > clockMs || valid.size > 0, 'WHEEL-8: the next removal is loaded')
+    this.unreadRemovals.assertNextIsLoaded(clockMs)
+    this.unreadReservations.assertNextIsLoaded(clockMs)
     const removal = withRemovals ? this.removal.peek(clockMs) : undefined
     if (removal === undefined) return this.expiry.pop(clockMs)
     const other = this.expiry.peek(clockMs) ?? removal

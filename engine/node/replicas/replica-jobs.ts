@@ -5,7 +5,7 @@
 import { getHeapStatistics } from 'node:v8'
 import { nextTurn } from '#base/clock'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
-import { classifyWait } from '#engine/scheduler/backlog/task-hold'
+import { createWaitSource } from '#engine/scheduler/backlog/task-hold'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import { Prefetcher, prefetchLimits } from '#engine/scheduler/prefetcher'
 import { preparedStepsOf } from '#engine/scheduler/schedules/prepared-steps'
@@ -42,7 +42,7 @@ export function createBacklogJobs(
   const check = (): void => {
     for (const { replica, reasons } of shards.values()) {
       const isPeak = (): boolean => replica.isPostponed
-      replica.backlog.tick((key) => classifyWait(replica.machine, key, reasons), isPeak)
+      replica.backlog.tick(createWaitSource(replica.machine, reasons, clock), isPeak)
     }
   }
   const page = async (): Promise<void> => {

@@ -1,11 +1,14 @@
 // Explains why a due task has not started. The shard's leader keeps such tasks in wait lists, one
 // for each pause, limit, host and so on, and the reason (a "hold") is derived from the list's name.
 
+import type { Clock } from '#base/clock'
 import { clusterScope } from '#engine/catalog/holds'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 import type { ConnectionUse } from '#engine/delivery/host-connections'
+import type { WaitSource } from '#engine/shard/backlog/feeder'
 import { hostOfTask } from '#engine/shard/task-host'
 import {
+  isWaitList,
   joinKey,
   type Machine,
   parseWaitList,
@@ -29,6 +32,8 @@ export interface WaitReasons {
   readonly limitWaitOf: (key: string) => LimitWait | undefined
   /** Returns the lines that such limits hold back, optionally in one `namespace/queue`. */
   readonly limitWaits: (queue?: string) => readonly LimitWait[]
+  /** Returns a number that changes whenever a limit does. */
+  readonly limitsVersion?: () => number
   /** Returns the wall-clock time until which `namespace/queue/key` is throttled, or 0. */
   readonly throttledUntilMs: (key: string) => number
   /** Returns why tasks wait for `namespace/host`. */
@@ -64,6 +69,8 @@ export function toLimitReason({ scope, kind }: LimitWait): HoldReason {
  * Returns undefined for the tasks that wait for permits, whose reasons differ from line to line.
  */
 export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason | undefined {
+  // A backlog asks this for thousands of lines each second, so the usual case is not parsed.
+  if (isWaitList(waitList, 'work')) return 'NO_WORKER'
   const list = parseWaitList(waitList)
   switch (list.type) {
     case 'order':
@@ -95,6 +102,8 @@ export function countHeldByReason(machine: Machine, reasons: WaitReasons): Map<H
     if (reason !== undefined) found.set(reason, (found.get(reason) ?? 0) + count)
   }
   for (const list of machine.waitLists()) add(toHoldReason(list, reasons), machine.heldCount(list))
+  const behindCount = machine.paging.countBehindHeads()
+  if (behindCount > 0) add('ORDERING', behindCount)
   for (const wait of reasons.limitWaits()) {
     add(toLimitReason(wait), wait.count)
     // Tasks for workers stay on their wait list while a limit holds them back.
@@ -113,8 +122,22 @@ function findReason(machine: Machine, key: string, reasons: WaitReasons): HoldRe
   return waitList === undefined ? undefined : toHoldReason(waitList, reasons)
 }
 
-/** Returns whether a task waits for its own key or route, for its host, or for neither. */
-export function classifyWait(
+/** Tells a backlog on disk why, and for how long, the first tasks of its lines wait. */
+export function createWaitSource(machine: Machine, reasons: WaitReasons, clock: Clock): WaitSource {
+  return {
+    get limitsVersion() {
+      return reasons.limitsVersion?.() ?? 0
+    },
+    classify: (key) => classifyWait(machine, key, reasons),
+    findWaitMs(key) {
+      const list = parseWaitList(machine.heldAt(key) ?? '')
+      if (list.type !== 'throttle') return reasons.limitWaitOf(key)?.waitMs ?? 0
+      return Math.max(0, reasons.throttledUntilMs(list.breaker) - clock.wallMs())
+    },
+  }
+}
+
+function classifyWait(
   machine: Machine,
   key: string,
   reasons: WaitReasons,
@@ -160,6 +183,8 @@ export function findHold(
   reasons: WaitReasons,
 ): TaskHold | undefined {
   if (machine.stateOf(task) !== 'READY') return undefined
+  const isOnDisk = !machine.paging.isQueued(task.key)
+  if (isOnDisk && machine.findOrderBlocker(task) !== undefined) return { reason: 'ORDERING' }
   const reason = findReason(machine, machine.paging.findProxy(task), reasons)
   // Check the host even for a task in no wait list, because most of a busy host's backlog has not
   // been moved to its list yet.

@@ -168,6 +168,15 @@ export class Ledger {
     return waiters.reduce((sum, { count }) => sum + count, 0)
   }
 
+  /** Returns the time until a slow rate has earned its next token, and 0 for any other limit. */
+  measureWaitMs(scope: LimitScope): number {
+    const limit = this.#options.view.limitOf(scope)
+    if (limit === undefined || limit.ratePerSecond >= 1 || this.allowances !== undefined) return 0
+    const { bucket, unspent } = this.#balanceOf(scope)
+    bucket.refill(limit, this.#options.clock.monotonicMs(), unspent)
+    return Math.max(0, ((1 - bucket.tokens) * 1_000) / limit.ratePerSecond)
+  }
+
   measureRampMs(scope: LimitScope): number {
     return this.#balanceOf(scope).bucket.measureRampMs(this.#options.clock.monotonicMs())
   }

@@ -21,11 +21,13 @@ export class LineDemand implements Demand {
   readonly target: string
   /** The tasks that are reserved for workers, and wait for the coordinator's answer. */
   readonly asking: Set<WaitingTask> = new Set()
-  /** The permits that wait for a worker. */
+  /** The permits that wait for a worker, or for their tasks to be read from the disk. */
   readonly offered: Permit[] = []
   /** True if all tasks of the line want permits, and not only those in `asking`. */
   isQueued: boolean
   blocker: Blocker | undefined
+  /** The monotonic time before which the blocker has no token. */
+  blockedUntilMs = 0
   readonly #view: LimitView
   /** The count and the due time that the coordinator has. */
   #known = { count: 0, dueMs: 0 }
@@ -45,7 +47,9 @@ export class LineDemand implements Demand {
 
   /** The number of permits that the line wants. */
   get count(): number {
-    return this.asking.size + this.queuedCount
+    const { tasks, comingCount } = this.line
+    const lackingCount = Math.max(0, tasks.size + comingCount - this.offered.length)
+    return this.asking.size + (this.isQueued ? lackingCount : 0)
   }
 
   get hasChanged(): boolean {
@@ -54,7 +58,7 @@ export class LineDemand implements Demand {
   }
 
   get isOver(): boolean {
-    return this.asking.size === 0 && (!this.isQueued || this.line.memberCount === 0)
+    return this.asking.size === 0 && (!this.isQueued || this.line.isEmpty)
   }
 
   get #dueMs(): number {

@@ -26,6 +26,8 @@ export const permitLimits = {
   validMs: 2_000,
   /** A permit waits at least this long for a worker. */
   offeredMs: 100,
+  /** It waits this much longer if its task has yet to be read from the disk. */
+  unreadMs: 300,
   /** A worker's free slot waits this long for the coordinator's answer. */
   askMs: 500,
 } as const
@@ -76,6 +78,8 @@ export interface PermitGrant {
 export interface Blocker {
   readonly scope: LimitScope
   readonly kind: LimitKind
+  /** The time until a slow rate has its next token. Coordinators before 0.9.0 do not send it. */
+  readonly waitMs?: number
 }
 
 export interface PermitAnswer {

@@ -1,5 +1,7 @@
 // Gets the permits that a shard's limited tasks need, and gives back those that it cannot spend.
 //   LIMIT-4. A task in a limited scope starts only with a permit for exactly its scopes.
+//   LIMIT-23. A line that queues also asks for its tasks on disk, and keeps their permits while
+//       they are read. Otherwise the rest of a large burst would go to less urgent lines.
 //
 // A line of webhooks or messages always queues at the coordinator, and each permit makes one of its
 // tasks ready again. A line for workers asks only once a worker wants one of its tasks, so tasks
@@ -58,6 +60,8 @@ export class Permits {
   readonly #byTask = new Map<string, Permit>()
   /** The permits whose leases are in the log entry in flight. */
   #planned: Permit[] = []
+  /** The lines of webhooks or messages in which tasks have arrived for waiting permits. */
+  readonly #arrived = new Set<LineDemand>()
   #lineCount = 0
   #viewVersion = -1
   #isReportPlanned = false
@@ -76,6 +80,7 @@ export class Permits {
     for (const link of this.#links.values()) link.stop()
     for (const line of this.#demands.keys()) {
       line.offeredMax = Infinity
+      line.comingCount = 0
       this.#options.waiting.update(line)
     }
   }
@@ -85,6 +90,11 @@ export class Permits {
     if (this.#isStopped) return
     const demand = line.handler === undefined ? this.#demandOf(line) : this.#demands.get(line)
     if (demand === undefined) return
+    const first = line.tasks.first()
+    if (first !== undefined && demand.isQueued) {
+      line.comingCount = this.#options.machine.paging.countComing(first.key)
+      if (line.handler === undefined && demand.offered.length > 0) this.#arrived.add(demand)
+    }
     if (demand.hasChanged) demand.link.changed.add(demand)
     if (demand.isOver) {
       this.#demands.delete(line)
@@ -193,7 +203,9 @@ export class Permits {
   findWait(line: TaskLine | undefined): LimitWait | undefined {
     const demand = line && this.#demands.get(line)
     const blocker = demand?.findBlocker()
-    return demand && blocker && { ...blocker, line: demand.line, count: demand.queuedCount }
+    if (demand === undefined || blocker === undefined) return undefined
+    const waitMs = Math.max(0, demand.blockedUntilMs - this.#options.clock.monotonicMs())
+    return { ...blocker, waitMs, line: demand.line, count: demand.queuedCount }
   }
 
   listWaits(queue?: string): LimitWait[] {
@@ -206,6 +218,8 @@ export class Permits {
   #report(): void {
     const { view, machine, homeOf } = this.#options
     if (view.version !== this.#viewVersion) this.#followView()
+    for (const demand of this.#arrived) this.#releaseOffered(demand)
+    this.#arrived.clear()
     if ([...this.#links.values()].every(({ isSending }) => isSending)) return
     const uses = new Map<Link, Map<LimitScope, ScopeUse>>()
     const count = (link: Link, scope: LimitScope, more: ScopeUse): void => {
@@ -246,7 +260,9 @@ export class Permits {
     for (const grant of grants) this.#takeGrant(link, grant)
     for (const [id, blocker] of blockers) {
       const demand = link.demands.get(id)
-      if (demand !== undefined) demand.blocker = blocker
+      if (demand === undefined) continue
+      demand.blocker = blocker
+      demand.blockedUntilMs = this.#options.clock.monotonicMs() + (blocker.waitMs ?? 0)
     }
     for (const demand of dismissed.flatMap((id) => link.demands.get(id) ?? [])) {
       link.changed.add(demand)
@@ -256,29 +272,40 @@ export class Permits {
   }
 
   #takeGrant(link: Link, { id, scopes, count }: PermitGrant): void {
-    const { clock, waiting, pump } = this.#options
+    const { clock } = this.#options
     const demand = link.demands.get(id)
     const neededCount = Math.min(count, demand?.count ?? 0)
     refund(link, scopes, count - neededCount)
     if (demand === undefined) return
     demand.noteGranted(count)
-    const { offeredMs, validMs } = permitLimits
+    const { offeredMs, unreadMs, validMs } = permitLimits
     // A permit waits longer if the nodes are slow, or if its lapse would dismiss many lines.
     const waitMs = offeredMs + 4 * link.roundTripMs + link.demands.size
-    const untilMs = clock.monotonicMs() + Math.min(waitMs, validMs)
+    const nowMs = clock.monotonicMs()
     for (let i = 0; i < neededCount; i += 1) {
+      const isForUnread = demand.offered.length >= demand.line.tasks.size
+      const untilMs = nowMs + Math.min(waitMs + (isForUnread ? unreadMs : 0), validMs)
       const permit: Permit = { demand, scopes, untilMs, key: undefined }
       const [asking] = demand.asking
       this.#unspent.add(permit)
       link.unspentCount += 1
       if (asking !== undefined) demand.asking.delete(asking)
-      const key =
-        demand.line.handler === undefined ? waiting.releaseFirst(demand.line) : asking?.key
-      if (key === undefined) demand.offered.push(permit)
+      if (asking === undefined) demand.offered.push(permit)
+      else this.#assign(permit, asking.key)
+    }
+    if (demand.line.handler === undefined) this.#releaseOffered(demand)
+    else this.#update(demand)
+  }
+
+  /** Makes one webhook or message of the line ready for each of its permits. */
+  #releaseOffered({ line, offered }: LineDemand): void {
+    const { waiting, pump } = this.#options
+    for (const permit of offered.splice(0, line.tasks.size)) {
+      const key = waiting.releaseFirst(line)
+      if (key === undefined) this.#giveBack(permit)
       else this.#assign(permit, key)
     }
-    if (demand.line.handler === undefined) pump()
-    else this.#update(demand)
+    pump()
   }
 
   #planExpiry(): void {
@@ -291,7 +318,7 @@ export class Permits {
         if (permit.untilMs > nowMs) continue
         const { demand, key } = permit
         if (key === undefined) {
-          demand.link.unclaimed.add(demand.target)
+          if (demand.line.handler !== undefined) demand.link.unclaimed.add(demand.target)
           this.#leaveQueue(demand)
           continue
         }
@@ -328,11 +355,16 @@ export class Permits {
     }
   }
 
-  /** Makes a line offer all of its tasks again, and ask when a worker wants one. */
+  /**
+   * Gives back the permits that wait in a line. A line for workers then offers all of its tasks
+   * again, and asks when a worker wants one.
+   */
   #leaveQueue(demand: LineDemand): void {
-    if (demand.line.handler === undefined) return
+    const { line, offered } = demand
+    line.comingCount = 0
+    for (const permit of offered.splice(0)) this.#giveBack(permit)
+    if (line.handler === undefined) return this.#options.waiting.update(line)
     demand.isQueued = false
-    for (const permit of demand.offered.splice(0)) this.#giveBack(permit)
     this.#update(demand)
   }
 

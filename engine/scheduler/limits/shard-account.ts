@@ -153,7 +153,8 @@ export class ShardAccount implements LineOwner {
   #findBlocker(id: number): [number, Blocker][] {
     for (const scope of this.#lines.get(id)?.scopes ?? []) {
       const kind = this.#ledger.findBlockingLimit(scope)
-      if (kind !== undefined) return [[id, { scope, kind }]]
+      if (kind === undefined) continue
+      return [[id, { scope, kind, waitMs: this.#ledger.measureWaitMs(scope) }]]
     }
     return []
   }

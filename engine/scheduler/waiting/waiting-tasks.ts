@@ -48,6 +48,8 @@ export class TaskLine implements Line {
   readonly tasks: Heap<WaitingTask> = new Heap(byDueTime)
   /** The number of its tasks, including those that are reserved for a worker. */
   memberCount = 0
+  /** The number of further tasks on disk, while the line queues for permits (LIMIT-23). */
+  comingCount = 0
   /** How many tasks the line's limits let it offer to workers. */
   offeredMax: number = Number.POSITIVE_INFINITY
   /** The fairness weight that the newest task asked for. */
@@ -75,6 +77,10 @@ export class TaskLine implements Line {
     this.key = buildDueExtra(task)?.fairnessKey ?? ''
     this.concurrencyKey = extra?.concurrencyKey
     this.#options = options
+  }
+
+  get isEmpty(): boolean {
+    return this.memberCount + this.comingCount === 0
   }
 
   get weight(): number {
@@ -205,7 +211,6 @@ export class WaitingTasks {
     this.#tasks.delete(key)
     line.tasks.remove(task)
     line.memberCount -= 1
-    if (line.memberCount === 0) this.#lines.delete(line.name)
     this.update(line)
   }
 
@@ -214,6 +219,7 @@ export class WaitingTasks {
     const { queue, handler, tasks, countInRoom } = line
     const count = Math.min(tasks.size, line.offeredMax)
     line.dueMs = Math.max(tasks.first()?.dueMs ?? line.dueMs, line.returnedMs)
+    if (line.isEmpty && this.#lines.get(line.name) === line) this.#lines.delete(line.name)
     if (handler !== undefined && count + countInRoom > 0) {
       const rooms = this.#rooms.get(queue) ?? new Map<string, WaitingRoom<TaskLine>>()
       const room = rooms.get(handler) ?? new WaitingRoom<TaskLine>()

@@ -9,6 +9,7 @@
 //   timers    | due time, record's number               | as in the due index
 //   counts    | hash of a queue                         | its name, and its due counts
 //
+// order-lists.ts describes the two tables for ordering keys.
 // A line's rank says when it came into being, so a section lists its lines in order of arrival.
 // `timers` has the few timers before the frontier that must be in memory, such as a due schedule's.
 // With it, a start need not search the backlog for them.
@@ -21,6 +22,7 @@ import {
   type DuePosition,
   type DueRow,
   firstPosition,
+  type RemovalKind,
   type SectionKind,
   type ShardMeta,
 } from '#machine'
@@ -45,13 +47,19 @@ export const tables = {
   deadlines: 4,
   timers: 5,
   counts: 6,
+  orderRoots: 7,
+  orderPages: 8,
 } as const
 
 export interface Stamp {
   readonly frontier: DuePosition
+  /** The next rank of a line, or id of a page. */
   readonly nextRank: number
-  /** No stored task is to be removed before this time. */
-  readonly removalsFromMs: number
+  /** No stored task, or reservation, is to be removed before these times. */
+  readonly removalsFromMs: Readonly<Record<RemovalKind, number>>
+  /** The numbers of the listed tasks that have ordering keys, and of those keys. */
+  readonly orderedCount: number
+  readonly orderingKeyCount: number
 }
 
 export interface SectionRow {
@@ -88,7 +96,13 @@ const rowsPerSearch = 128
 export class BacklogIndex {
   readonly store: StateStore
   readonly group: RaftGroupId
-  stamp: Stamp = { frontier: firstPosition, nextRank: 0, removalsFromMs: 0 }
+  stamp: Stamp = {
+    frontier: firstPosition,
+    nextRank: 0,
+    removalsFromMs: { RETENTION: 0, RESERVATION: 0 },
+    orderedCount: 0,
+    orderingKeyCount: 0,
+  }
   /** True while the store has rows of an index that cannot be used (BACKLOG-2). */
   isOutdated = false
   readonly sections: Map<number, SectionRow> = new Map()
@@ -103,10 +117,10 @@ export class BacklogIndex {
   static async open(store: StateStore, group: RaftGroupId, meta: ShardMeta): Promise<BacklogIndex> {
     const index = new BacklogIndex(store, group)
     const bytes = store.get(backlogKey(group, tables.stamp))
-    const [state, dueMs, number, nextRank, removalsFromMs] = bytes ? packr.unpack(bytes) : []
+    const [state, stamp] = bytes ? packr.unpack(bytes) : []
     index.isOutdated = bytes !== undefined && state !== identifyState(meta)
     if (state !== identifyState(meta)) return index
-    index.stamp = { frontier: { dueMs, number }, nextRank, removalsFromMs }
+    index.stamp = JSON.parse(stamp)
     for await (const rows of store.scan(index.rangeOf([tables.sections]))) {
       for (const { key, value } of rows) {
         const [count, lineCount, target, queue, priority, handler] = packr.unpack(value)
@@ -125,6 +139,11 @@ export class BacklogIndex {
   /** False until the shard first has more due tasks than fit into memory. */
   get exists(): boolean {
     return this.stamp.frontier !== firstPosition
+  }
+
+  /** The number of tasks that are listed only under their ordering keys, and not in lines. */
+  get behindHeadsCount(): number {
+    return this.stamp.orderedCount - this.stamp.orderingKeyCount
   }
 
   /** Deletes all rows, unless it is stopped. Meanwhile, the stamp matches no state. */
@@ -204,14 +223,7 @@ export class BacklogIndex {
 }
 
 export function encodeStamp(stamp: Stamp, meta: ShardMeta): Uint8Array {
-  const { frontier, nextRank, removalsFromMs } = stamp
-  return packr.pack([
-    identifyState(meta),
-    frontier.dueMs,
-    frontier.number,
-    nextRank,
-    removalsFromMs,
-  ])
+  return packr.pack([identifyState(meta), JSON.stringify(stamp)])
 }
 
 export function encodeSection({ kind, count, lineCount, target }: SectionRow): Uint8Array {

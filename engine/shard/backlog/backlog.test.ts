@@ -12,7 +12,8 @@ import { type Command, DueCounts, plainDefinition, type TaskDefinition } from '#
 import type { Entry } from '#raft/core'
 import { listSeeds } from '#seeds'
 import { DueCounter } from '../query/due-counter.ts'
-import type { ClassifyWait } from './feeder.ts'
+import { unlimitedBudget } from './backlog.ts'
+import type { WaitSource } from './feeder.ts'
 
 const tinyBudget = { bytesMax: 0, frontTasksMax: 40, frontLengthMax: 8 }
 
@@ -20,7 +21,7 @@ const tinyBudget = { bytesMax: 0, frontTasksMax: 40, frontLengthMax: 8 }
 class Shard {
   readonly log: Entry[] = []
   readonly driven: DrivenReplica
-  classifyWait: ClassifyWait = () => undefined
+  readonly waits: WaitSource = { classify: () => undefined, findWaitMs: () => 0, limitsVersion: 0 }
 
   constructor(driven: DrivenReplica) {
     this.driven = driven
@@ -60,7 +61,7 @@ class Shard {
     const { replica, fatal } = this.driven
     await replica.loadAhead()
     replica.machine.collectDue(Infinity)
-    replica.backlog.tick(this.classifyWait, () => false)
+    replica.backlog.tick(this.waits, () => false)
     await replica.backlog.clearing
     for (let step = replica.pageOnce(); step !== undefined; step = replica.pageOnce()) await step
     while (replica.backlog.isFeeding && fatal.length === 0) await setImmediate()
@@ -101,6 +102,17 @@ function ofCustomer(key: string, weight = 1): Partial<TaskDefinition> {
   return { extra: { ...plainDefinition, fairness: { key, weight } } }
 }
 
+function inOrder(orderingKey: string): Partial<TaskDefinition> {
+  return { extra: { ...plainDefinition, orderingKey } }
+}
+
+function grant(keys: readonly string[]): Command[] {
+  return [
+    { type: 'OpenSession', sessionId: 5, nodeId: 1, ttlMs: 60_000 },
+    { type: 'GrantLeases', sessionId: 5, start: true, keys },
+  ]
+}
+
 test('a follower keeps no due task in memory, and a leader only the front', async (t) => {
   const shard = await openShard(t)
   const keys = await shard.create('old', 100)
@@ -139,7 +151,7 @@ test('too many customers for memory take turns in order of arrival, by their wei
 test('a key behind many blocked ones is found soon, and stays while its tasks start', async (t) => {
   const shard = await openShard(t)
   shard.driven.backlogBudget = { ...tinyBudget, frontTasksMax: 2_000 }
-  shard.classifyWait = () => 'LINE'
+  shard.waits.classify = () => 'LINE'
   await shard.create('blocked', 1_200, (at) => ofCustomer(`c${at}`))
   const keys = await shard.create('busy', 12, () => ofCustomer('busy'))
   await shard.settle()
@@ -218,7 +230,7 @@ test('overdue removals load in pieces, and every replica removes the same tasks'
   await shard.apply(ended.map(cancel))
   await driven.replica.flush()
   await shard.apply([], 86_400_000)
-  assert.ok(shard.machine.paging.removalWheel.size < 2_000)
+  assert.ok(shard.machine.paging.removalWheels.RETENTION.size < 2_000)
   await shard.create('due', 1)
   await shard.settle()
   // The frontier has now passed the removals that are left.
@@ -229,6 +241,68 @@ test('overdue removals load in pieces, and every replica removes the same tasks'
   assert.equal(driven.stateHash, whole.stateHash)
 })
 
+test('overdue reservations load in pieces, and every replica removes the same ones', async (t) => {
+  const shard = await openShard(t)
+  const { driven, log } = shard
+  const whole = await DrivenReplica.open(await temporaryStore(t), driven.clock)
+  const definition = { ...anyDefinition, fireAtMs: driven.clock.wallMs() + 2 * 86_400_000 }
+  const reserve = (name: string, count: number): Command[] =>
+    Array.from({ length: count }, (_, at) => {
+      const reservation = {
+        key: `default/unique-${at}`,
+        windowMs: 3_600_000,
+        onConflict: 'REJECT' as const,
+      }
+      return {
+        type: 'CreateTask',
+        key: `default/${name}${at}`,
+        definition,
+        reservation,
+        requestHash: 0,
+      }
+    })
+  await shard.apply(reserve('old', 7_000))
+  await driven.replica.flush()
+  await shard.apply(reserve('new', 2_100), 86_400_000)
+  assert.ok(shard.machine.paging.removalWheels.RESERVATION.size < 2_000)
+  await shard.create('due', 1)
+  await shard.settle()
+  await driven.restart()
+  for (let count = 0; count < 5; count += 1) await shard.apply([])
+  assert.equal(shard.machine.readReservation('default/unique-6999'), undefined)
+  await whole.follow(log)
+  assert.equal(driven.stateHash, whole.stateHash)
+})
+
+test('tasks with ordering keys wait on disk, and no replica grants one out of turn', async (t) => {
+  const shard = await openShard(t)
+  const createEverySecondMs = (name: string, fromMs: number): Promise<string[]> =>
+    shard.create(name, 200, (at) => ({ ...inOrder('long'), fireAtMs: fromMs + 2 * at }))
+  const odd = await createEverySecondMs('odd', 1_001)
+  const short = await shard.create('short', 60, (at) => inOrder(`k${at % 30}`))
+  await shard.settle()
+  const even = await createEverySecondMs('even', 1_000)
+  await shard.settle()
+  assert.deepEqual([shard.machine.readyCount, shard.machine.waitLists()], [0, []])
+  const long = even.flatMap((key, at) => [key, odd[at] ?? ''])
+  const other = await openShard(t, shard.driven.clock)
+  await other.driven.install(shard.driven)
+  await shard.driven.restart()
+  await shard.apply([...long.splice(0, 250).map(cancel), ...grant(long.toReversed())])
+  assert.deepEqual(
+    shard.machine.leasesOf(5).map(({ key }) => key),
+    long.slice(0, 1),
+  )
+  await other.driven.follow(shard.log)
+  assert.equal(other.driven.stateHash, shard.driven.stateHash)
+  assert.equal(other.driven.replica.backlog.taskCount, 460, 'a new replica sorts before a grant')
+  assert.deepEqual(await shard.drain(), short)
+  await shard.apply(long.splice(0, 1).map(cancel))
+  await shard.apply([], 3_600_000)
+  assert.deepEqual(await shard.drain(), long)
+  assert.equal(shard.driven.replica.backlog.taskCount, 0)
+})
+
 test('no task is stranded by changes, crashes, snapshots and changes of leader', async (t) => {
   for (const seed of listSeeds(1)) {
     const prng = createPrng(seed)
@@ -236,7 +310,7 @@ test('no task is stranded by changes, crashes, snapshots and changes of leader',
     const { driven, log } = shard
     const whole = await DrivenReplica.open(await temporaryStore(t), driven.clock)
     const drawFields = (): Partial<TaskDefinition> => ({
-      ...ofCustomer(`c${prng.range(0, 30)}`),
+      ...prng.pick([ofCustomer(`c${prng.range(0, 30)}`), inOrder(`o${prng.range(0, 8)}`)]),
       queue: prng.pick(['a', 'b']),
       fireAtMs: driven.clock.wallMs() + prng.pick([-500_000, 0, 0, 150_000]),
     })
@@ -253,7 +327,11 @@ test('no task is stranded by changes, crashes, snapshots and changes of leader',
         ])
         const definition = { ...task.definition, ...change }
         const update = { key: task.key, definition, expectedVersion: task.version, requestHash: 0 }
-        await shard.apply([{ type: 'UpdateTask', ...update }, cancel(prng.pick(keys))])
+        await shard.apply([
+          { type: 'UpdateTask', ...update },
+          cancel(prng.pick(keys)),
+          ...grant([prng.pick(keys), task.key]),
+        ])
         await whole.follow(log)
       }
       const event = prng.range(0, 16)
@@ -267,11 +345,16 @@ test('no task is stranded by changes, crashes, snapshots and changes of leader',
     assert.equal(driven.stateHash, whole.stateHash, `seed ${seed}`)
     await shard.apply([])
     await whole.follow(log)
-    whole.replica.machine.collectDue(Infinity)
-    const due = whole.replica.machine.takeReady(Infinity).map(({ key }) => key)
     const [counted, expected] = await Promise.all([driven, whole].map(countDue))
     assert.deepEqual(counted, expected, `seed ${seed}`)
+    const plain = new Shard(whole)
+    whole.backlogBudget = unlimitedBudget
+    plain.log.push(...log)
+    const due = await plain.drain()
     assert.deepEqual((await shard.drain()).toSorted(), due.toSorted(), `seed ${seed}`)
+    // Only the tasks behind an attempt or a retry with their ordering key are left.
+    await shard.apply(keys.map(cancel), 0)
+    await driven.replica.flush()
     assert.equal(driven.replica.backlog.taskCount, 0, `seed ${seed}`)
   }
 })

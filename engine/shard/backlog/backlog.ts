@@ -15,9 +15,10 @@
 
 import type { Clock } from '#base/clock'
 import { dueTaskBytes, type Machine } from '#machine'
-import { type ClassifyWait, Feeder } from './feeder.ts'
+import { Feeder, type WaitSource } from './feeder.ts'
 import type { FrontReader } from './front.ts'
 import { IndexUpdate } from './index-update.ts'
+import { OrderReader } from './order-lists.ts'
 
 /** A flush of an idle shard moves the frontier past this many timers. */
 const sortedPerFlush = 2_048
@@ -71,7 +72,7 @@ export class Backlog {
 
   constructor(options: BacklogOptions) {
     this.#options = options
-    options.machine.paging.setFrontier(options.index.stamp.frontier, options.index.counts)
+    this.#publishIndex()
   }
 
   /** Whether the next flush will move the frontier. */
@@ -82,7 +83,8 @@ export class Backlog {
 
   /** The number of tasks in the backlog index. */
   get taskCount(): number {
-    return [...this.#options.index.sections.values()].reduce((sum, { count }) => sum + count, 0)
+    const { sections, behindHeadsCount } = this.#options.index
+    return [...sections.values()].reduce((sum, { count }) => sum + count, behindHeadsCount)
   }
 
   close(): void {
@@ -105,9 +107,9 @@ export class Backlog {
   }
 
   /** Decides, at every tick, whether to sort. In a peak, only a lack of memory is a reason. */
-  tick(classifyWait: ClassifyWait, isPeak: () => boolean): void {
-    const { machine, clock, budget, index } = this.#options
-    if (index.isOutdated) this.clearing ??= index.clear(() => this.#isClosed).catch(this.#fail)
+  tick(waits: WaitSource, isPeak: () => boolean): void {
+    const { machine, clock, budget } = this.#options
+    this.#clearIfOutdated()
     const { paging, clockMs, loadedUntilMs } = machine
     this.follow()
     const feeder = this.#feeder
@@ -115,7 +117,7 @@ export class Backlog {
     if (isCheckDue) {
       this.#checkAtMs = clock.monotonicMs() + checkEveryMs
       // The shard's clock stands still while nothing starts.
-      feeder.check(classifyWait, Math.max(clockMs, clock.wallMs()))
+      feeder.check(waits, Math.max(clockMs, clock.wallMs()))
       this.#wake()
     }
     // The first load after a start relies on a frontier that stands still.
@@ -126,6 +128,13 @@ export class Backlog {
     if (bytes > budget().bytesMax || hasUnread || hasParked) this.#sortUntilMs = clockMs + 1
   }
 
+  /** Resolves when the next flushes will sort all due tasks, whether or not they fit. */
+  async demandSorting(): Promise<void> {
+    this.#sortUntilMs = this.#options.machine.clockMs + 1
+    this.#clearIfOutdated()
+    await this.clearing
+  }
+
   /** Prepares the index's part of a flush, if it has one. No other flush may be under way. */
   prepareUpdate(): Promise<IndexUpdate> | undefined {
     if (this.#isClosed) return undefined
@@ -134,11 +143,14 @@ export class Backlog {
 
   /** Call this when the flush has been written, while its records are still in memory. */
   commit(update: IndexUpdate): void {
-    const { machine, index } = this.#options
+    const { machine } = this.#options
     update.commit()
-    machine.paging.setFrontier(index.stamp.frontier, index.counts)
+    this.#publishIndex()
     // Only a queued task can be evicted, so none may remain in the wheel.
     if (update.added.size > 0) machine.collectDue(Infinity)
+    for (const timer of update.ordered) {
+      machine.paging.leaveOrderToDisk(timer, update.added.has(timer.number))
+    }
     this.follow()
     if (this.#feeder === undefined) {
       for (const { timer } of update.added.values()) {
@@ -149,6 +161,19 @@ export class Backlog {
     this.#feeder.noteFlushed(update)
     this.#options.onQueued()
     this.#wake()
+  }
+
+  #publishIndex(): void {
+    const { machine, index } = this.#options
+    const { paging } = machine
+    const reader = new OrderReader(index, (row) => paging.isStale(row))
+    paging.setFrontier(index.stamp.frontier, index.counts)
+    paging.setStoredOrder(index.stamp.orderedCount > 0 ? (key) => reader.findFirst(key) : undefined)
+  }
+
+  #clearIfOutdated(): void {
+    const { index } = this.#options
+    if (index.isOutdated) this.clearing ??= index.clear(() => this.#isClosed).catch(this.#fail)
   }
 
   async #prepare(): Promise<IndexUpdate> {

@@ -13,6 +13,7 @@ import {
   isTooLateToStart,
   type Machine,
   mayWaitOnDisk,
+  orderWaitList,
   siblingKey,
   type TaskRecord,
   timerOfTask,
@@ -33,8 +34,15 @@ const linesPerStepMax = 128
 /** A section with at most this many tasks takes too little memory to reduce the others' shares. */
 const smallSectionMax = 4
 
-/** Says whether a task waits for its own key or route, for its host, or for neither. */
-export type ClassifyWait = (key: string) => 'LINE' | 'HOST' | undefined
+/** What the scheduler knows about the tasks that it holds back. */
+export interface WaitSource {
+  /** Says whether a task waits for its own key or route, for its host, or for neither. */
+  classify(key: string): 'LINE' | 'HOST' | undefined
+  /** Returns how long a task will wait for its key at least, or 0 if that is unknown. */
+  findWaitMs(key: string): number
+  /** This number changes whenever a limit does. */
+  readonly limitsVersion: number
+}
 
 export interface FeederOptions extends FrontReader {
   readonly machine: Machine
@@ -53,7 +61,7 @@ export class Feeder implements BacklogGate {
   readonly #pending = new Set<OpenLine>()
   readonly #parked = new ParkedTasks()
   /** The tasks that were read into fronts, but that the scheduler has not taken yet. */
-  readonly #untaken = new Set<string>()
+  readonly #untaken = new Map<string, OpenLine>()
   readonly #expired = new Front([tables.deadlines])
   readonly #scouts = new Map<OpenLine, Scout>()
   /** The scout of each task that one has queued. */
@@ -61,6 +69,7 @@ export class Feeder implements BacklogGate {
   /** The sections of webhooks and messages, most urgent first. */
   #delivered: Section[] = []
   #byQueue = new Map<string, Section[]>()
+  #limitsVersion: number | undefined
   #mayUnpark = false
   #isStopped = false
 
@@ -91,9 +100,9 @@ export class Feeder implements BacklogGate {
 
   holdsBack(task: TaskRecord): boolean {
     const { key, number, nextAttemptAtMs: dueMs, definition } = task
-    this.#untaken.delete(key)
+    this.#noteTaken(key)
     if (this.#sections.size === 0 && !this.hasParked) return false
-    if (definition.extra?.orderingKey !== undefined) return false
+    if (definition.extra?.orderingKey !== undefined && task.state === 'RETRYING') return false
     // By the next turn, the task has started or is held, and its scout can go on.
     if (this.#scoutOf.has(key)) this.#options.wake()
     if (this.#lineOf.has(key) || this.#scoutOf.has(key) || this.#expired.keys.has(key)) return false
@@ -112,7 +121,7 @@ export class Feeder implements BacklogGate {
 
   noteLeft(key: string): void {
     this.#parked.delete(key)
-    this.#untaken.delete(key)
+    this.#noteTaken(key)
     this.#expired.keys.delete(key)
     const line = this.#removeFromFront(key)
     if (line === undefined) return
@@ -132,6 +141,15 @@ export class Feeder implements BacklogGate {
   findProxy({ key, definition }: TaskRecord): string {
     if (this.#options.machine.paging.isQueued(key)) return key
     return this.#findProxyAt(computePlace(key, definition)) ?? key
+  }
+
+  countComing(key: string): number {
+    const line = this.#lineOf.get(key)
+    return line?.section.countComing(line) ?? 0
+  }
+
+  countBehindHeads(): number {
+    return this.#options.index.behindHeadsCount
   }
 
   listHidden(): HiddenTasks[] {
@@ -187,18 +205,23 @@ export class Feeder implements BacklogGate {
   }
 
   /** Rotates the blocked lines of crowded sections (BACKLOG-4). Call it about once a second. */
-  check(classifyWait: ClassifyWait, nowMs: number): void {
+  check(waits: WaitSource, nowMs: number): void {
+    const hasNewLimits = waits.limitsVersion !== (this.#limitsVersion ?? waits.limitsVersion)
+    this.#limitsVersion = waits.limitsVersion
     for (const section of this.#sections.values()) {
       section.checkHostWaits(this.#options.machine, nowMs)
-      const closing = section.checkBlocked(({ front }) => {
-        const [first] = front.keys
-        const wait = first === undefined ? undefined : classifyWait(first)
-        return wait === 'LINE' || (wait === 'HOST' && section.row.target === 0)
-      })
+      if (hasNewLimits) section.searchAgain()
+      const findWaitMs = ({ front }: OpenLine): number | undefined => {
+        const [first = ''] = front.keys
+        const wait = waits.classify(first)
+        if (wait === 'LINE') return waits.findWaitMs(first)
+        return wait === 'HOST' && section.row.target === 0 ? 0 : undefined
+      }
+      const closing = section.checkBlocked(findWaitMs, nowMs)
       for (const line of closing) if (this.#scouts.get(line)?.isDone !== false) this.#close(line)
       for (const line of section.lines.values()) {
         this.#review(line)
-        this.#checkRoutes(line)
+        if (section.row.kind.handler === undefined) this.#checkRoutes(line)
       }
     }
   }
@@ -255,7 +278,7 @@ export class Feeder implements BacklogGate {
     if (expiryMs !== undefined) this.#expired.noteLeftOnDisk({ dueMs: expiryMs, number })
     // If the task has changed again since, it may be queued under a timer that the index lacks.
     if (!paging.isStale(timer)) {
-      if (line?.front.keys.has(key) === true) return
+      if (line?.front.keys.has(key) === true || this.#waitsForOrder(key)) return
       const fits = line && !line.front.isUnread(timer) && line.section.measureRoom(line) > 0
       if (fits && paging.isQueued(key)) return this.#addToFront(line, key)
       paging.evict(key)
@@ -317,17 +340,26 @@ export class Feeder implements BacklogGate {
     line.fairnessKey = fairnessKey
     line.weight = machine.paging.weightOf(queue, fairnessKey) || weight
     this.#addToFront(line, task.key)
-    if (!machine.paging.isQueued(task.key)) this.#untaken.add(task.key)
+    if (!machine.paging.isQueued(task.key)) {
+      this.#untaken.set(task.key, line)
+      line.untakenCount += 1
+    }
     machine.paging.admit(task)
     return true
   }
 
   #readIfWanted(line: OpenLine, listed: ListedTask): TaskRecord | undefined {
     if (!this.#isOpen(line) || line.front.keys.has(listed.key)) return undefined
+    if (this.#waitsForOrder(listed.key)) return undefined
     // The index does not know of the changes since the last flush.
     const task = this.#options.machine.readTask(listed.key)
     const timer = task && timerOfTask(task)
     return timer && mayWaitOnDisk(timer) && comparePositions(timer, listed) === 0 ? task : undefined
+  }
+
+  /** A head waits outside its front while its ordering key has an attempt or a retry under way. */
+  #waitsForOrder(key: string): boolean {
+    return this.#options.machine.heldAt(key) === orderWaitList
   }
 
   #checkRoutes(line: OpenLine): void {
@@ -355,6 +387,7 @@ export class Feeder implements BacklogGate {
     const { machine } = this.#options
     const task = this.#isStopped ? undefined : machine.readTask(key)
     if (task === undefined || !isTooLateToStart(task, machine.clockMs, machine.level)) return false
+    if (this.#waitsForOrder(key)) return false
     this.#parked.delete(key)
     this.#expired.keys.add(key)
     machine.paging.admit(task)
@@ -378,6 +411,12 @@ export class Feeder implements BacklogGate {
     line.front.keys.delete(key)
     this.#review(line)
     return line
+  }
+
+  #noteTaken(key: string): void {
+    const line = this.#untaken.get(key)
+    if (line !== undefined) line.untakenCount -= 1
+    this.#untaken.delete(key)
   }
 
   #isOpen(line: OpenLine): boolean {

@@ -11,9 +11,11 @@ import {
   type DueRow,
   mayWaitOnDisk,
   positionAfter,
+  qualifyOrderingKey,
   type RecordChange,
   siblingKey,
   type StoredTaskPart,
+  type TaskRecord,
   timerOfTask,
 } from '#machine'
 import { backlogKey, keys, scanIndex, type StateBatch } from '#storage'
@@ -31,6 +33,7 @@ import {
   type Stamp,
   tables,
 } from './backlog-index.ts'
+import { buildRootKey, rewriteList } from './order-lists.ts'
 import { computeExpiryMs, computePlace, type Place } from './placement.ts'
 
 /** Records may be large, so only this many are read at once. */
@@ -49,13 +52,22 @@ export interface ChangedLine extends LineRow {
   readonly isNew: boolean
 }
 
+/** The tasks that enter and leave the lines or an ordering key's list, by their numbers. */
+interface Changes {
+  readonly added: Map<number, IndexEntry>
+  readonly removed: Map<number, IndexEntry>
+}
+
 export class IndexUpdate {
-  /** The tasks that enter the index, by their numbers. */
+  /** The tasks that enter the lists of their ordering keys, or are no longer their heads. */
+  readonly ordered: DueRow[] = []
+  /** The tasks that enter lines, by their numbers. */
   readonly added: Map<number, IndexEntry> = new Map()
   /** The new rows of the lines that change. A line with a count of 0 is deleted. */
   readonly lines: Map<number, ChangedLine> = new Map()
   readonly #index: BacklogIndex
-  readonly #removed: IndexEntry[] = []
+  readonly #ofLines: Changes = { added: this.added, removed: new Map() }
+  readonly #ofOrderingKeys = new Map<string, Changes>()
   readonly #timers: { readonly timer: DueRow; readonly isAdded: boolean }[] = []
   readonly #counted: Parameters<BacklogIndex['counts']['adjust']>[] = []
   readonly #sections = new Map<number, SectionRow>()
@@ -79,18 +91,22 @@ export class IndexUpdate {
     this.#stamp.frontier = isBurst ? positionAfter(last) : { dueMs: endMs, number: 0 }
     for (const timer of timers) if (timer.kind !== 'FIRE') this.#add(timer, undefined)
     const tasks = timers.filter((timer) => timer.kind === 'FIRE' && this.#covers(timer))
-    for (const some of split(tasks, recordsPerRead)) {
+    await this.#readTasks(tasks, (task) => this.#add(timerOfTask(task), task))
+  }
+
+  async #readTasks(timers: readonly DueRow[], visit: (task: TaskRecord) => void): Promise<void> {
+    const { store, group } = this.#index
+    for (const some of split(timers, recordsPerRead)) {
       const rowKeys = some.map(({ key }) => keys.taskKey(group, key))
       const values = await store.getMany(rowKeys, 'soon')
       for (const [at, { key }] of some.entries()) {
-        const task = decodeTask(defined(values[at], 'a stored timer has a task'), key)
-        this.#add(timerOfTask(task), task)
+        visit(decodeTask(defined(values[at], 'a stored timer has a task'), key))
       }
     }
   }
 
-  /** Takes the time of the first removal, at the moment when the flush takes its changes. */
-  noteFirstRemoval(dueMs: number): void {
+  /** Takes the times of the first removals, at the moment when the flush takes its changes. */
+  noteFirstRemoval(dueMs: Stamp['removalsFromMs']): void {
     this.#stamp.removalsFromMs = dueMs
   }
 
@@ -104,7 +120,10 @@ export class IndexUpdate {
       const key = backlogKey(group, tables.timers, timer.dueMs, timer.number)
       write(batch, key, isAdded ? encodeDueValue(timer) : undefined)
     }
-    await this.#encodeTasks(batch, this.#removed, -1)
+    for (const some of split([...this.#ofOrderingKeys], recordsPerRead)) {
+      await this.#encodeOrder(batch, some)
+    }
+    await this.#encodeTasks(batch, [...this.#ofLines.removed.values()], -1)
     await this.#encodeTasks(batch, this.listAdded(), 1)
     for (const [at, some] of split([...this.lines], 2 * tasksPerTurn).entries()) {
       if (at > 0) await nextTurn()
@@ -147,20 +166,65 @@ export class IndexUpdate {
     const [before, after] = [removeDue ?? kept, putDue ?? kept]
     if (before !== undefined) this.#remove(before, stored)
     if (after !== undefined) this.#add(after, task)
+    if (this.#stamp.orderedCount === 0) return
+    // The end of an attempt queues the head of its key's list. Listing that head anew lets the
+    // replica decide again whether it belongs into memory.
+    const definition = (stored ?? task)?.definition
+    if (definition) this.#changesOf(qualifyOrderingKey({ key: change.key, definition }))
+  }
+
+  #changesOf(among: string | undefined): Changes {
+    if (among === undefined) return this.#ofLines
+    const changes = this.#ofOrderingKeys.get(among) ?? { added: new Map(), removed: new Map() }
+    this.#ofOrderingKeys.set(among, changes)
+    return changes
+  }
+
+  /** Rewrites the lists of some ordering keys, and replaces their heads in the lines. */
+  async #encodeOrder(batch: StateBatch, lists: [among: string, Changes][]): Promise<void> {
+    const [index, stamp] = [this.#index, this.#stamp]
+    const writer = { index, batch, takeId: (): number => stamp.nextRank++ }
+    const rootKeys = lists.map(([among]) => buildRootKey(index.group, among))
+    const roots = await index.store.getMany(rootKeys, 'soon')
+    const unchanged: Record<keyof Changes, DueRow[]> = { added: [], removed: [] }
+    const moveHead = (side: keyof Changes, changes: Changes, head: DueRow): void => {
+      const entry = changes[side].get(head.number)
+      if (entry === undefined) unchanged[side].push(head)
+      else this.#ofLines[side].set(head.number, entry)
+      stamp.orderingKeyCount += side === 'added' ? 1 : -1
+    }
+    for (const [at, [, changes]] of lists.entries()) {
+      const [added, removed] = [listTimers(changes.added), listTimers(changes.removed)]
+      const root = { key: rootKeys[at] as Uint8Array, value: roots[at] }
+      if (root.value === undefined && added.length === 0) continue
+      const [before, after] = await rewriteList(writer, root, { added, removed })
+      if (before !== undefined) moveHead('removed', changes, before)
+      if (after !== undefined) moveHead('added', changes, after)
+      stamp.orderedCount += added.length - removed.length
+      for (const timer of added) this.ordered.push(timer)
+    }
+    this.ordered.push(...unchanged.removed)
+    for (const side of ['removed', 'added'] as const) {
+      await this.#readTasks(unchanged[side], (task) => {
+        this.#ofLines[side].set(task.number, buildEntry(timerOfTask(task), task))
+      })
+    }
   }
 
   #add(timer: DueRow, task: StoredTaskPart | undefined): void {
     if (!this.#covers(timer)) return
     this.#countDue(timer, task, 1)
-    if (mayWaitOnDisk(timer)) this.added.set(timer.number, buildEntry(timer, task))
+    const { added } = this.#changesOf(timer.extra?.turn?.among)
+    if (mayWaitOnDisk(timer)) added.set(timer.number, buildEntry(timer, task))
     else this.#timers.push({ timer, isAdded: true })
   }
 
   #remove(timer: DueRow, task: StoredTaskPart | undefined): void {
     if (!this.#covers(timer)) return
     this.#countDue(timer, task, -1)
+    const { added, removed } = this.#changesOf(timer.extra?.turn?.among)
     if (!mayWaitOnDisk(timer)) this.#timers.push({ timer, isAdded: false })
-    else if (!this.added.delete(timer.number)) this.#removed.push(buildEntry(timer, task))
+    else if (!added.delete(timer.number)) removed.set(timer.number, buildEntry(timer, task))
   }
 
   #countDue({ kind, key, dueMs }: DueRow, task: StoredTaskPart | undefined, by: 1 | -1): void {
@@ -170,7 +234,8 @@ export class IndexUpdate {
   }
 
   #covers(timer: DueRow): boolean {
-    return timer.kind !== 'RETENTION' && comparePositions(timer, this.#stamp.frontier) < 0
+    if (timer.kind === 'RETENTION' || timer.kind === 'RESERVATION') return false
+    return comparePositions(timer, this.#stamp.frontier) < 0
   }
 
   async #encodeTasks(batch: StateBatch, entries: IndexEntry[], by: 1 | -1): Promise<void> {
@@ -215,6 +280,10 @@ function buildEntry(timer: DueRow, part: StoredTaskPart | undefined): IndexEntry
   const task = defined(part, 'a FIRE timer belongs to a task')
   const place = computePlace(timer.key, task.definition)
   return { timer, place, expiryMs: computeExpiryMs(task, timer.dueMs) }
+}
+
+function listTimers(entries: Map<number, IndexEntry>): DueRow[] {
+  return Array.from(entries.values(), ({ timer }) => timer)
 }
 
 function write(batch: StateBatch, key: Uint8Array, value: Uint8Array | undefined): void {

@@ -17,7 +17,7 @@ import {
 import { locateAddress } from '../codec/spec-parts.ts'
 import { decodeSpec } from '../codec/task-spec.ts'
 
-export const indexVersion = 3
+export const indexVersion = 4
 /** Sections stay in memory, so the receivers of a queue share this many, however many they are. */
 const receiverSectionsMax = 64
 /** A host's paths are told apart by this many classes of directories, and of last segments. */

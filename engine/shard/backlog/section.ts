@@ -4,12 +4,15 @@
 //
 // A section with too many lines for that is "crowded". Its lines are then opened in rounds, in
 // order of arrival, and each is closed again once it has had as many starts as its weight.
-//   BACKLOG-4. Every line is opened in each round. Lines that are blocked for a reason of their
-//       own, such as a paused key, are closed unserved, so they cannot keep the others out.
+//   BACKLOG-4. Every line is opened in each round. A line that is blocked for a reason of its own
+//       makes way for the others, and need not wait for the next round when it recovers. If the
+//       end of its wait is known, it is closed until then. Otherwise it stays open beside the
+//       round, as long as there is room for that.
 
 import { isWaitList, type Machine } from '#machine'
 import { type BacklogIndex, type LineRow, type SectionRow, tables } from './backlog-index.ts'
 import { Front } from './front.ts'
+import { LineAlarms } from './line-alarms.ts'
 
 /** A line gets at least this many places of its section's share, which limits the open lines. */
 const frontMin = 4
@@ -22,6 +25,11 @@ const closedPerCheckMax = 64
 const graceChecks = 30
 /** Every open line is checked once a second. */
 const openLinesMax = 1_024
+/** A section may have this many alarms for each task of its share. */
+const alarmsPerTask = 8
+/** A line is opened this long before its wait ends, since alarms ring only at checks. */
+const alarmLeadMs = 1_500
+const linesPerRead = 128
 const noRow: SectionRow = {
   kind: { queue: '', priority: 0, handler: undefined },
   count: 0,
@@ -39,6 +47,8 @@ export interface OpenLine {
   count: number
   /** The number of those that have left the front, but whose change is not flushed yet. */
   goneCount: number
+  /** The tasks that were read into the front, but that the scheduler has not taken yet. */
+  untakenCount: number
   admittedCount: number
   /** The key of the task that entered the front last, or ''. */
   lastKey: string
@@ -62,6 +72,9 @@ export class Section {
   readonly refilling: Set<OpenLine> = new Set()
   /** The open lines that did not wait for their round. They take no place from those that do. */
   readonly #outOfTurn = new Set<number>()
+  /** The blocked lines that stay open beside the round. They take no place in it either. */
+  readonly #aside = new Set<number>()
+  readonly #alarms = new LineAlarms()
   readonly #id: number
   readonly #frontMax: number
   readonly #index: BacklogIndex
@@ -102,11 +115,13 @@ export class Section {
   }
 
   get wantsLines(): boolean {
+    if (this.#wantsRungLines) return true
     const { nextRank, untilRank } = this.#round
     if (!this.hasClosedLines || (nextRank >= untilRank && !this.#mayBeginRound)) return false
     // A crowded section waits until a read is worthwhile.
-    const roomMin = this.isCrowded ? Math.min(closedPerCheckMax, this.#linesMax) / 4 : 1
-    return this.#freeCount >= roomMin
+    if (!this.isCrowded) return this.#freeCount >= 1
+    const worthwhile = this.#isMostlyBlocked ? closedPerCheckMax / 4 : linesPerRead
+    return this.#freeCount >= Math.min(worthwhile, this.#linesMax / 4)
   }
 
   /** Returns how many more tasks the line's front may take now. */
@@ -114,6 +129,12 @@ export class Section {
     const length = Math.floor(this.share / Math.max(1, this.row.lineCount))
     const room = Math.min(Math.max(length, frontMin), this.#frontMax) - front.keys.size
     return this.#takesTurns ? Math.min(room, weight - admittedCount) : room
+  }
+
+  /** Counts the tasks that the line will bring to the scheduler before it has to make way. */
+  countComing({ count, goneCount, untakenCount, front }: OpenLine): number {
+    const hasMore = front.unreadFrom !== undefined && !this.#takesTurns
+    return untakenCount + (hasMore ? Math.max(0, count - goneCount - front.keys.size) : 0)
   }
 
   /** Whether the line should make way for another. */
@@ -147,20 +168,36 @@ export class Section {
     this.lines.delete(line.id)
     this.refilling.delete(line)
     this.#outOfTurn.delete(line.id)
+    this.#aside.delete(line.id)
+  }
+
+  /** Looks through all lines at full speed, because a changed limit may have freed any of them. */
+  searchAgain(): void {
+    if (!this.#isMostlyBlocked) return
+    this.#round = { nextRank: 0, newRank: 0, untilRank: 0 }
+    this.#unseenUntilRank = this.#index.stamp.nextRank
   }
 
   #open(id: number, { rank, count }: LineRow, turnMs: number): OpenLine {
     const front = new Front([tables.tasks, this.#id, rank])
-    const progress = { goneCount: 0, admittedCount: 0, weight: 1, wasBlocked: false }
+    const progress = {
+      goneCount: 0,
+      untakenCount: 0,
+      admittedCount: 0,
+      weight: 1,
+      wasBlocked: false,
+    }
     const last = { lastKey: '', fairnessKey: undefined, idleChecks: Infinity }
     const hostWaitSinceMs = this.#hostWaitSinceMs
     const line = { id, section: this, front, turnMs, count, hostWaitSinceMs, ...progress, ...last }
     this.lines.set(id, line)
+    this.#alarms.delete(id)
     return line
   }
 
   /** Opens the next few lines of the round, and returns them. Calls must not overlap. */
   async openNext(clockMs: number): Promise<OpenLine[]> {
+    if (this.#wantsRungLines) return await this.#openRung()
     if (this.#round.nextRank >= this.#round.untilRank) {
       const untilRank = this.#index.stamp.nextRank
       this.#round = { nextRank: 0, newRank: this.#round.untilRank, untilRank }
@@ -186,8 +223,24 @@ export class Section {
     return opened
   }
 
+  async #openRung(): Promise<OpenLine[]> {
+    const count = Math.min(this.#linesMax - this.#outOfTurn.size, linesPerRead)
+    const ids = [...this.#alarms.rung].slice(0, count)
+    const changed = (this.#changed = new Map())
+    const rows = await this.#index.readLines(ids)
+    this.#changed = undefined
+    return ids.flatMap((id) => {
+      this.#alarms.delete(id)
+      const row = changed.get(id) ?? rows.get(id)
+      if (row === undefined || row.count === 0 || this.lines.has(id)) return []
+      this.#outOfTurn.add(id)
+      return [this.#open(id, row, 0)]
+    })
+  }
+
   /** Notes which lines wait for their hosts, since their tasks on disk age meanwhile (LIMIT-11). */
   checkHostWaits(machine: Machine, nowMs: number): void {
+    if (this.row.kind.handler !== undefined) return
     let latestMs = 0
     for (const line of this.lines.values()) {
       const waitList = machine.heldAt(line.lastKey)
@@ -199,21 +252,49 @@ export class Section {
     if (latestMs > 0) this.#hostWaitSinceMs = latestMs
   }
 
-  /** Returns the lines to close, because they were blocked at this check and at the last. */
-  checkBlocked(isBlocked: (line: OpenLine) => boolean): OpenLine[] {
+  /**
+   * Returns the blocked lines that are to be closed. `findWaitMs` says how long a line is blocked
+   * at least, which may be 0, or returns undefined if it is not.
+   */
+  checkBlocked(findWaitMs: (line: OpenLine) => number | undefined, nowMs: number): OpenLine[] {
+    const alarmsMax = alarmsPerTask * this.share
     this.#mayBeginRound = true
+    this.#alarms.ring(nowMs, alarmsMax)
     const lines = this.isCrowded ? [...this.lines.values()] : []
-    const blocked = new Set(lines.filter(isBlocked))
-    const moving = [...blocked].filter(({ idleChecks }) => idleChecks < graceChecks)
-    const spared = new Set(moving.slice(0, this.#linesMax / 2))
-    const closing = [...blocked].filter((line) => line.wasBlocked && !spared.has(line))
-    for (const line of lines) {
-      line.wasBlocked = blocked.has(line)
-      line.idleChecks += 1
-    }
-    this.#isMostlyBlocked = 2 * blocked.size > lines.length
     const hasUnseen = Math.max(this.#round.newRank, this.#round.nextRank) < this.#unseenUntilRank
-    return hasUnseen ? closing : closing.slice(0, closedPerCheckMax)
+    let closableCount = hasUnseen ? Infinity : closedPerCheckMax
+    let sparableCount = this.#linesMax / 2
+    let blockedMajority = 0
+    const closing: OpenLine[] = []
+    for (const line of lines) {
+      const { id, wasBlocked } = line
+      const waitMs = findWaitMs(line)
+      const isInRound = !this.#aside.has(id) && !this.#outOfTurn.has(id)
+      line.wasBlocked = waitMs !== undefined
+      line.idleChecks += 1
+      if (isInRound) blockedMajority += line.wasBlocked ? 1 : -1
+      if (waitMs === undefined) continue
+      if (waitMs > 2 * alarmLeadMs) this.#alarms.set(id, nowMs + waitMs - alarmLeadMs, alarmsMax)
+      // A line that has been opened by its alarm is about to start.
+      else if (!wasBlocked || (waitMs > 0 && line.idleChecks === Infinity && !isInRound)) continue
+      else if (this.#trySetAside(id)) continue
+      else if (line.idleChecks <= graceChecks && sparableCount-- > 0) continue
+      if (!isInRound || closableCount-- > 0) closing.push(line)
+    }
+    this.#isMostlyBlocked = blockedMajority > 0
+    return closing
+  }
+
+  #trySetAside(id: number): boolean {
+    if (this.#aside.size < this.#linesMax) {
+      this.#outOfTurn.delete(id)
+      this.#aside.add(id)
+    }
+    return this.#aside.has(id)
+  }
+
+  get #wantsRungLines(): boolean {
+    return this.#alarms.rung.size > 0 && this.#outOfTurn.size < this.#linesMax
   }
 
   get #linesMax(): number {
@@ -221,7 +302,7 @@ export class Section {
   }
 
   get #freeCount(): number {
-    return this.#linesMax - this.lines.size + this.#outOfTurn.size
+    return this.#linesMax - this.lines.size + this.#outOfTurn.size + this.#aside.size
   }
 
   get #takesTurns(): boolean {
