@@ -29,7 +29,7 @@ export async function makeDebianPackage(target: Target): Promise<string> {
   const control = readFileSync(join(sources, 'control'), 'utf8')
   installProgram(target, machine)
   copy(join(target.home, 'share'), join(machine, 'usr/share'))
-  for (const unit of ['schedd.service', 'schedd@.service']) {
+  for (const unit of ['schedd.service', 'schedd@.service', 'schedd.target']) {
     copy(join(target.home, 'deploy', unit), join(machine, 'usr/lib/systemd/system', unit))
   }
   copy(join(sources, 'lintian-overrides'), join(machine, 'usr/share/lintian/overrides/schedd'))

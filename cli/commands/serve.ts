@@ -5,6 +5,7 @@
 import { flushCompileCache } from 'node:module'
 import type { Command } from 'commander'
 import { errorMessage } from '../process/failure.ts'
+import { restartWithHeapFor } from '../process/heap-share.ts'
 import { restartWithTunedMalloc } from '../process/malloc-tuning.ts'
 import { createStopListener } from '../process/stop-requests.ts'
 
@@ -58,7 +59,7 @@ async function serve(path: string): Promise<number> {
   // Ignore SIGHUP while the engine loads, which takes a while. Node.js restores the default action
   // even under nohup, so the signal would end the process.
   process.on('SIGHUP', () => {})
-  const { exitCodeOf, loadConfig, restartExit, startNode } = await import('#engine')
+  const { exitCodeOf, loadConfig, restartExit, setupTools, startNode } = await import('#engine')
   // Node.js would save the compiled code only at exit. A killed node never gets there, and by then
   // the node has changed V8's flags, so that the next start would reject the code.
   flushCompileCache()
@@ -93,6 +94,9 @@ async function serve(path: string): Promise<number> {
       running?.reload(read)
     })
     let config = read()
+    const { countOnMachine = 1 } = config.node
+    setupTools.shareMemory(countOnMachine)
+    if (countOnMachine > 1) restartWithHeapFor(setupTools.readMemoryBytes())
     let code = restartExit
     while (code === restartExit) {
       running = await startNode(config, {

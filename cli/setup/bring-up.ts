@@ -6,6 +6,7 @@
 // its number on this machine, counted from 1.
 
 import { readFileSync } from 'node:fs'
+import { basename } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseDocument } from 'yaml'
 import { type NodeConfig, setupTools } from '#engine'
@@ -15,6 +16,7 @@ import { rememberMembers } from '../settings/known-members.ts'
 import { UsageError } from '../process/failure.ts'
 import type { Output } from '../output/output.ts'
 import { assertNoData, type MachineFiles, suffixOf } from './machine-files.ts'
+import { chooseNodeCount } from './machine-size.ts'
 import {
   assertCanListen,
   type Member,
@@ -42,6 +44,9 @@ export async function bringUp(
   options: MachineOptions,
   invited: readonly number[] = [],
 ): Promise<number> {
+  const count = parseNodeCount(options)
+  if (files.config(count) === undefined) divideMachine(out, files, count)
+  else if (options.nodes === undefined && files.config(2) === undefined) suggestMoreNodes(out)
   const first = files.firstConfig()
   const starts = options.start !== false && hasServices(files)
   const start = (ordinal: number, config: NodeConfig, hasChanged: boolean): void => {
@@ -55,7 +60,6 @@ export async function bringUp(
   )
   start(1, first, false)
   let status = starts ? await waitForNodes(registry, []) : await tryGetStatus(registry)
-  const count = parseNodeCount(options)
   if (status === undefined) {
     if (count > 1) out.line('Once it runs, run this command again to add the other nodes.')
     return machineCount(first.cluster.nodes)
@@ -79,6 +83,31 @@ export async function bringUp(
   const members = status.nodes.map(toMember)
   await storeContext(out, first, members, { isQuiet: true })
   return machineCount(members)
+}
+
+/** Tells the existing nodes how many will share the memory. New nodes inherit that setting. */
+function divideMachine(out: Output, files: MachineFiles, count: number): void {
+  for (let ordinal = 1; files.config(ordinal) !== undefined; ordinal += 1) {
+    if (files.config(ordinal)?.node.countOnMachine === count) continue
+    setNodeSetting(files, ordinal, 'countOnMachine', count)
+  }
+  const { connectionsPerOrigin: each } = files.firstConfig().webhook
+  out.line(
+    `${count} nodes share this machine's memory; restart any that were running before.\n` +
+      `Together they may open ${count * each} connections to a receiver without its own limit.`,
+  )
+}
+
+function suggestMoreNodes(out: Output): void {
+  const count = chooseNodeCount()
+  if (count === 1) return
+  out.line(`A node uses about two cores. "schedd init --nodes auto" runs ${count} on this machine.`)
+}
+
+function setNodeSetting(files: MachineFiles, ordinal: number, name: string, value: unknown): void {
+  const document = parseDocument(readFileSync(files.configFile(ordinal), 'utf8'))
+  document.setIn(['node', name], value)
+  files.rewriteConfig(ordinal, document)
 }
 
 function reportFaultTolerance(out: Output, status: Status, ownIds: readonly number[]): void {
@@ -107,13 +136,10 @@ async function inviteAgain(
   { ordinal, config }: { readonly ordinal: number; readonly config: NodeConfig },
 ): Promise<void> {
   const joinToken = await registry.inviteAgain(ownMember(config))
-  if (joinToken === undefined) return
-  const document = parseDocument(readFileSync(files.configFile(ordinal), 'utf8'))
-  document.setIn(['node', 'joinToken'], joinToken)
-  files.rewriteConfig(ordinal, document)
+  if (joinToken !== undefined) setNodeSetting(files, ordinal, 'joinToken', joinToken)
 }
 
-/** Registers another node on this machine, with the settings of the machine's first node. */
+/** Registers another node on this machine, which reads its settings from the first node's file. */
 async function addNode(
   files: MachineFiles,
   registry: Registry,
@@ -125,10 +151,9 @@ async function addNode(
   assertNoData(dataDirectory)
   await assertCanListen(place)
   const { id, joinToken, nodes } = await registry.invite(place)
-  const written = setupTools.readConfigFile(files.configFile(1)) as { readonly cluster: object }
   files.makeDataDirectory(dataDirectory)
-  const node = { id, dataDirectory, joinToken }
-  return files.writeConfig(ordinal, { ...written, node, cluster: { ...written.cluster, nodes } })
+  const node = { id, dataDirectory, joinToken, sharedFile: basename(files.configFile(1)) }
+  return files.writeFurtherConfig(ordinal, { node, cluster: { nodes } })
 }
 
 /**

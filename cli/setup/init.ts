@@ -10,6 +10,7 @@ import type { Output } from '../output/output.ts'
 import { findBackups, planBackups, prepareBackupDirectory } from './backup-location.ts'
 import { bringUp, storeContext } from './bring-up.ts'
 import { assertNoData, runWithUsageErrors, claimName, MachineFiles } from './machine-files.ts'
+import { chooseNodeCount, chooseShardCount, shardsDefault } from './machine-size.ts'
 import { attachFiles, storeFiles } from './named-files.ts'
 import {
   assertOptionsMatchConfig,
@@ -67,7 +68,8 @@ async function createCluster(
   files: MachineFiles,
   options: InitOptions,
 ): Promise<void> {
-  const { name = 'prod', shards = '16', allowNetwork: allowNetworks = [], forRestore } = options
+  const { name = 'prod', shards, allowNetwork: allowNetworks = [], forRestore } = options
+  const fitting = options.nodes === 'auto' ? chooseShardCount(chooseNodeCount()) : shardsDefault
   // An interrupted `schedd join` has left another cluster's keys here. If we reused its CA and root
   // key, the two clusters would accept each other's nodes.
   if (files.has(claimName) && files.has(keyFileNames.authority)) {
@@ -86,7 +88,7 @@ async function createCluster(
     node: { id: 1, dataDirectory, mayFoundCluster: false },
     cluster: {
       name,
-      shards: parseShardCount(shards),
+      shards: shards === undefined ? fitting : parseShardCount(shards),
       replicationFactor: 3,
       autoRebalance: true,
       nodes: [{ id: 1, ...place }],
@@ -122,7 +124,7 @@ async function createCluster(
   const recovery = buildRecovery(files, node, backupKey ? [backupKey.identity] : [])
   writeRecoveryFile(out, files.pathOf(recoveryFileName), recovery)
   stampRecoveryFile(node.config)
-  files.writeConfig(1, node.written)
+  files.writeFirstConfig(node.written)
 }
 
 /** Makes the key pair for encrypted backups. Only the recovery file holds its private half. */

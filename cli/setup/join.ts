@@ -79,7 +79,7 @@ async function joinCluster(
     ...bundle.settings,
     ...(backup && { backup }),
   }
-  const config = files.writeConfig(1, attachFiles(files, written, bundle.files))
+  const config = files.writeFirstConfig(attachFiles(files, written, bundle.files))
   const { location = '', s3 } = config.backup
   if (isBucket(location) && (s3.endpoint === undefined || !(s3.accessKeyId || s3.nodeRole))) {
     out.note(`backups need the AWS_* variables of ${token.address}: set them here, and restart`)
@@ -87,7 +87,7 @@ async function joinCluster(
   const notCopied = bundle.notCopied.filter((path) => !(backup && path.startsWith('backup.')))
   if (notCopied.length === 0) return
   const settings = notCopied.join(', ')
-  const where = `the file of each node in ${files.directory}`
+  const where = files.configFile(1)
   out.note(`${token.address} also sets ${settings}: add them to ${where}, and restart`)
 }
 

@@ -16,6 +16,7 @@ const { keyFileNames } = setupTools
 /** The example configuration, which the Debian package installs in place of a real one. */
 const exampleFile = join(import.meta.dirname, '..', '..', 'deploy', 'schedd.yaml')
 const heading = ' Yours to edit. "schedd --check-config" checks it and shows every setting.'
+const furtherHeading = ' The settings of all nodes of this machine are in schedd.yaml.'
 
 /**
  * The file with a random value that this machine sends along with its join token. It binds the
@@ -109,14 +110,16 @@ export class MachineFiles {
     throw new UsageError('this machine is in no cluster', why, 'run this on one that is')
   }
 
-  writeConfig(ordinal: number, settings: object): NodeConfig {
-    const config = runWithUsageErrors(() => parseConfig(settings, this.configFile(ordinal)))
-    const document = new Document(settings, { aliasDuplicateObjects: false })
-    document.commentBefore = heading
-    const nodes = document.getIn(['cluster', 'nodes'])
-    for (const node of isSeq(nodes) ? nodes.items : []) if (isMap(node)) node.flow = true
-    this.rewriteConfig(ordinal, document)
+  writeFirstConfig(settings: object): NodeConfig {
+    const config = runWithUsageErrors(() => parseConfig(settings, this.configFile(1)))
+    this.rewriteConfig(1, buildDocument(settings, heading))
     return config
+  }
+
+  /** Writes the few settings in which a further node differs from the first. */
+  writeFurtherConfig(ordinal: number, settings: object): NodeConfig {
+    this.rewriteConfig(ordinal, buildDocument(settings, furtherHeading))
+    return defined(this.config(ordinal), 'the file was just written')
   }
 
   rewriteConfig(ordinal: number, document: Document): void {
@@ -172,6 +175,14 @@ export class MachineFiles {
     const secretMode = this.user === undefined ? 0o600 : 0o640
     fs.chmodSync(path, name === keyFileNames.authority ? 0o644 : secretMode)
   }
+}
+
+function buildDocument(settings: object, comment: string): Document {
+  const document = new Document(settings, { aliasDuplicateObjects: false })
+  document.commentBefore = comment
+  const nodes = document.getIn(['cluster', 'nodes'])
+  for (const node of isSeq(nodes) ? nodes.items : []) if (isMap(node)) node.flow = true
+  return document
 }
 
 /** Writes a file atomically and durably. Only its owner can read it, unless `share` allows. */

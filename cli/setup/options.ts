@@ -15,7 +15,7 @@ export const machineOptions = {
   '--zone <zone>': 'availability zone; the replicas of a shard are spread over zones',
   '--host <name>': 'name of this machine in the cluster (default: its host name)',
   '--port <port>': 'client port; the next two are for peers and operators (default: 7400)',
-  '--nodes <count>': 'nodes on this machine, each ten ports above the one before (default: 1)',
+  '--nodes <count>': 'nodes on this machine, ten ports apart; "auto" fills it (default: 1)',
   '--tls-name <host>': repeatable("a further host for the certificate, such as a load balancer's"),
   ...directoryOption,
   '--data-directory <path>':
@@ -25,7 +25,8 @@ export const machineOptions = {
 
 export const initOptions = {
   '--name <name>': 'name of the cluster (default: prod)',
-  '--shards <count>': 'number of shards, which only a restore can raise (default: 16)',
+  '--shards <count>':
+    'number of shards, which only a restore can raise (default: 16, or more with --nodes auto)',
   '--allow-network <network>': repeatable('private network that webhooks and brokers may be in'),
   '--backup <location>': 'shared directory or s3://BUCKET/PREFIX for continuous backups',
   '--backup-every <duration>': 'time between full backups (default: 6h)',

@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { defined } from '#base/assert'
 import { type NodeConfig, setupTools } from '#engine'
 import { resolveLocation } from './backup-location.ts'
+import { chooseNodeCount } from './machine-size.ts'
 import type { InitOptions, MachineOptions } from './options.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
 
@@ -27,12 +28,12 @@ export const resolveDataDirectory = ({
 }: MachineOptions): string => resolve(dataDirectory)
 
 export const parseNodeCount = ({ nodes = '1' }: MachineOptions): number =>
-  parsePositiveInteger(nodes, '--nodes', nodesPerMachineMax)
+  nodes === 'auto' ? chooseNodeCount() : parsePositiveInteger(nodes, '--nodes', nodesPerMachineMax)
 
 export const parseShardCount = (text: string): number =>
   parsePositiveInteger(text, '--shards', 1_024)
 
-export function parsePositiveInteger(text: string, flag: string, max: number): number {
+function parsePositiveInteger(text: string, flag: string, max: number): number {
   if (/^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text)
   throw new UsageError(`${flag}: "${text}" is not valid`, `it must be 1 to ${max}`, 'correct it')
 }

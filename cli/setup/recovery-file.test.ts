@@ -56,6 +56,8 @@ test('every setting that names a file travels with that file', () => {
   const named = allSettings().flatMap(({ path }) => (/Files?$/.test(path) ? [path] : []))
   // The first two exclude tls.authorityKeyFile, which a cluster with a recovery file has.
   const others = ['tls.certificateFile', 'tls.keyFile', 'secrets.oldKeyFiles']
+  // The recovery file holds the settings of this one instead.
+  others.push('node.sharedFile')
   assert.deepEqual(named.sort(), [...Object.values(fileSettings), ...others].sort())
 })
 

@@ -71,7 +71,7 @@ export async function restoreCluster(
   const recoveryFile = machine.pathOf(recoveryFileName)
   writeRecoveryFile(out, recoveryFile, buildRecovery(machine, { written, config }, identities))
   stampRecoveryFile(config)
-  machine.writeConfig(1, written)
+  machine.writeFirstConfig(written)
   out.line(`This machine has restored the cluster as ${config.cluster.name}. It is paused.`)
   prepareBackupDirectory(out, machine, config.backup)
   printJoinCommands(out, config, await bringUp(out, machine, options))

@@ -1,4 +1,5 @@
-// Starts a machine's nodes under systemd: `schedd`, then `schedd@2` and so on.
+// Starts a machine's nodes under systemd: `schedd`, then `schedd@2` and so on. They are all part
+// of `schedd.target`.
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -36,6 +37,8 @@ export function startService(
   // `enable` also makes systemd reload the unit's files.
   systemctl('enable', unit)
   systemctl(hasChanged ? 'restart' : 'start', unit)
+  // Only an active target passes a reload on. An installation from an older tarball has none.
+  spawnSync('systemctl', ['enable', '--now', 'schedd.target'])
 }
 
 /** Writes a drop-in that lets a unit write to a path. All others are read-only for it. */

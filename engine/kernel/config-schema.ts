@@ -53,6 +53,20 @@ const node = z.strictObject({
         '`schedd init` sets it to false, so that a node that loses its disk does not create a ' +
         'second cluster.',
     ),
+  sharedFile: text
+    .optional()
+    .meta({ since: '0.9.0' })
+    .describe(
+      "Another node's configuration, relative to this file. It supplies each setting that this " +
+        'file lacks, but of the section `node` only `countOnMachine`.',
+    ),
+  countOnMachine: z
+    .int()
+    .min(1)
+    .max(101)
+    .optional()
+    .meta({ since: '0.9.0' })
+    .describe("The number of nodes that divide this machine's memory among them."),
 })
 
 const member = z.strictObject({

@@ -200,3 +200,23 @@ test('a file that is not there or not YAML is named', (t) => {
   writeFileSync(path, JSON.stringify(least()))
   assert.equal(loadConfig(path, {}).node.id, 1, 'JSON is YAML')
 })
+
+test("a shared file supplies the settings that a node's file lacks, but not its identity", (t) => {
+  const folder = temporaryDirectory(t)
+  const load = (name: string, settings: object): NodeConfig => {
+    writeFileSync(join(folder, name), stringify(settings))
+    return loadConfig(join(folder, name), {})
+  }
+  const first = { ...least()['node'], mayFoundCluster: false, countOnMachine: 2 }
+  load('a.yaml', { ...least(), node: first, webhook: { concurrency: 77, batchSize: 5 } })
+  const node = { id: 2, dataDirectory: '/b', sharedFile: 'a.yaml' }
+  const own = { node, cluster: { nodes: [nodeAt(2)] }, webhook: { batchSize: 9 } }
+  assert.partialDeepStrictEqual(load('b.yaml', own), {
+    node: { ...node, mayFoundCluster: true, countOnMachine: 2 },
+    cluster: { name: 'tests' },
+    webhook: { concurrency: 77, batchSize: 9 },
+  })
+  const share = (sharedFile: string) => () => load('c.yaml', { node: { ...node, sharedFile } })
+  assert.throws(share('b.yaml'), /must name a file with settings of its own/)
+  assert.throws(share('none.yaml'), /none.yaml: can not be read/)
+})

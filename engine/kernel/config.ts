@@ -1,7 +1,8 @@
 // Reads and checks a node's configuration; every error names the field and its fix.
-// Precedence: environment > file > defaults. config-schema.ts has the settings.
+// Precedence: environment > file > shared file > defaults. config-schema.ts has the settings.
 
 import { readFileSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
 import { parse as parseYaml, parseDocument, visit } from 'yaml'
 import type { z } from 'zod'
 import { readText } from '#proto'
@@ -137,8 +138,34 @@ export function loadConfig(path: string, env: Environment): NodeConfig {
   return parseConfig(withEnvironment(readConfigFile(path), env), path)
 }
 
-/** Reads and parses the file without validating its settings. */
+type Section = Record<string, unknown>
+
+const isSection = (value: unknown): value is Section =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+const nodeSectionOf = (file: unknown): Section =>
+  isSection(file) && isSection(file['node']) ? file['node'] : {}
+
+/** Reads the file, together with its `node.sharedFile`, without validating the settings. */
 export function readConfigFile(path: string): unknown {
+  const own = parseFile(path)
+  const { sharedFile } = nodeSectionOf(own)
+  if (typeof sharedFile !== 'string') return own
+  const shared = parseFile(resolve(dirname(path), sharedFile))
+  const { countOnMachine, sharedFile: next } = nodeSectionOf(shared)
+  if (!isSection(shared) || next !== undefined) {
+    throw new ConfigError(path, ['node.sharedFile: must name a file with settings of its own'])
+  }
+  return overlay({ ...shared, node: countOnMachine === undefined ? {} : { countOnMachine } }, own)
+}
+
+function overlay(below: unknown, above: unknown): unknown {
+  if (!isSection(below) || !isSection(above)) return above
+  const merged = Object.entries(above).map(([name, value]) => [name, overlay(below[name], value)])
+  return { ...below, ...Object.fromEntries(merged) }
+}
+
+function parseFile(path: string): unknown {
   let bytes: Buffer
   try {
     bytes = readFileSync(path)

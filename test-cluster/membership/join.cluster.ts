@@ -115,7 +115,15 @@ test('a cluster is set up with one command on each machine', { timeout: 600_000 
 
   await t.test('without the first machine, another one joins with two nodes', async () => {
     await d.setUp(`join ${await b.token()} --nodes 2`)
-    await Promise.all([d.start().event('ready'), d.start('schedd-2.yaml').event('ready')])
+    // The second node follows the first one's file, here as if it had about 2 GiB.
+    const count = Math.ceil(Math.min(setupTools.readMemoryBytes() / 2 ** 31, 101))
+    const shared = join(d.etc, 'schedd.yaml')
+    const text = fs.readFileSync(shared, 'utf8')
+    fs.writeFileSync(shared, text.replace('countOnMachine: 2', `countOnMachine: ${count}`))
+    const second = d.start('schedd-2.yaml')
+    await Promise.all([d.start().event('ready'), second.event('ready')])
+    const { heapBytesMax } = await second.event('starting')
+    assert.ok(Number(heapBytesMax) < setupTools.readMemoryBytes() / count)
     await b.run('node remove 1 --force --wait')
     await b.run('cluster rebalance --wait')
     // This node's configuration lists only the node that is gone.

@@ -62,6 +62,8 @@ export async function machineFor(
       fs.readdirSync(etc).map((file) => [file, fs.readFileSync(join(etc, file), 'utf8')]),
     start(file = 'schedd.yaml'): NodeProcess {
       const config = setupTools.readConfigFile(join(etc, file)) as { node: { id: number } }
+      // The node runs from a copy, which has the shared settings already.
+      Reflect.deleteProperty(config.node, 'sharedFile')
       const node = new NodeProcess({
         id: config.node.id,
         directory: join(root, file),

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '#fast-check'
 import { placeShards } from './placement.ts'
-import { placementAfterMove, nextMove, chooseReplacement } from './rebalance.ts'
+import { placementAfterMove, nextMove, chooseReplacement, findLeaderChange } from './rebalance.ts'
 import {
   emptyTopology,
   machineCount,
@@ -82,4 +82,39 @@ test('from three machines on, each has at most one vote in the metadata (TOPOLOG
     }),
   )
   assert.deepEqual(chooseMetadataMembers(clusterOf('aaa').nodes).voters, [1, 2, 3])
+})
+
+function spreadLeaders(state: Topology): Topology {
+  const change = findLeaderChange(state, everybody)
+  if (change === undefined) return state
+  const { group, node } = change
+  const others = state.placement[group - 1]?.filter((id) => id !== node) ?? []
+  return spreadLeaders({ ...state, placement: state.placement.with(group - 1, [node, ...others]) })
+}
+
+test('leaders are spread over machines and nodes, at the founding and after joins', () => {
+  for (const [each, shards] of [
+    [2, 16],
+    [3, 18],
+    [4, 16],
+    [4, 24],
+    [8, 16],
+  ] as const) {
+    const hosts = ['a', 'b', 'c'].map((host) => host.repeat(each)).join('')
+    const founded = placeShards(clusterOf(hosts).nodes, shards, 3)
+    let joined: Topology['placement'] = placeShards(clusterOf('a').nodes, shards, 3)
+    for (let count = 2; count <= hosts.length; count += 1) {
+      joined = spreadLeaders(rebalanced(clusterOf(hosts.slice(0, count), joined))).placement
+    }
+    for (const placement of [founded, joined]) {
+      const countMost = (keyOf: (id: number) => unknown): number => {
+        const led = Map.groupBy(placement, ([id = 0]) => keyOf(id))
+        return Math.max(...[...led.values()].map(({ length }) => length))
+      }
+      assert.deepEqual(
+        [each, countMost((id) => hosts[id - 1]), countMost((id) => id)],
+        [each, Math.ceil(shards / 3), Math.ceil(shards / hosts.length)],
+      )
+    }
+  }
 })

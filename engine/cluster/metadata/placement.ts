@@ -8,6 +8,7 @@
 import { assert } from '#base/assert'
 import { compareText } from '#base/order'
 import type { NodeConfig } from '#engine/kernel/config'
+import { LeaderCounts } from './leader-counts.ts'
 import { hostOf, machineCount, type PlacedNode, type Topology } from './topology.ts'
 import { ownVersion } from './version-in-force.ts'
 
@@ -27,7 +28,7 @@ export function placeShards(
   const replicas = Math.min(replicationFactor, machineCount(nodes))
   assert(replicas >= 1, 'a cluster has nodes')
   const held = new Map<number, number>(nodes.map((node) => [node.id, 0]))
-  const led = new Map<number, number>(nodes.map((node) => [node.id, 0]))
+  const led = new LeaderCounts(nodes)
   const placement: number[][] = []
   for (let shard = 0; shard < shards; shard += 1) {
     const chosen: PlacedNode[] = []
@@ -35,9 +36,9 @@ export function placeShards(
       const candidates = nodes.filter((node) => mayHold(node, chosen))
       chosen.push(chooseBestNode(candidates, chosen, held) as PlacedNode)
     }
-    chosen.sort((a, b) => (led.get(a.id) ?? 0) - (led.get(b.id) ?? 0) || a.id - b.id)
+    chosen.sort((a, b) => led.compare(a.id, b.id) || a.id - b.id)
     const leader = chosen[0] as PlacedNode
-    led.set(leader.id, (led.get(leader.id) ?? 0) + 1)
+    led.add(leader.id, 1)
     for (const node of chosen) held.set(node.id, (held.get(node.id) ?? 0) + 1)
     placement.push(chosen.map((node) => node.id))
   }

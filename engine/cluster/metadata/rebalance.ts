@@ -7,6 +7,7 @@
 //       node holds at least two replicas fewer than its source. With a difference of only one, the
 //       replica would move back and forth.
 
+import { LeaderCounts } from './leader-counts.ts'
 import { chooseBestNode, mayHold } from './placement.ts'
 import {
   isRemovalPending,
@@ -126,17 +127,17 @@ export function findLeaderChange(
   state: Topology,
   isFit: IsFit,
 ): { readonly group: number; readonly node: number } | undefined {
-  const led = new Map(state.nodes.map(({ id }) => [id, 0]))
-  for (const [first] of state.placement) {
-    if (first !== undefined) led.set(first, (led.get(first) ?? 0) + 1)
-  }
+  const led = new LeaderCounts(state.nodes)
+  for (const [first = 0] of state.placement) led.add(first, 1)
   for (const [position, [first, ...others]] of state.placement.entries()) {
-    const fit = others.filter(isFit)
-    fit.sort((a, b) => (led.get(a) ?? 0) - (led.get(b) ?? 0) || a - b)
-    const [least] = fit
-    if (first === undefined || least === undefined) continue
-    const isBetter = (led.get(first) ?? 0) - (led.get(least) ?? 0) > 1 || !isFit(first)
-    if (isBetter) return { group: position + 1, node: least }
+    if (first === undefined) continue
+    // Take the shard from its leader, and see who should get it.
+    led.add(first, -1)
+    const [least] = others.filter(isFit).sort((a, b) => led.compare(a, b) || a - b)
+    if (least !== undefined && (led.compare(least, first) < 0 || !isFit(first))) {
+      return { group: position + 1, node: least }
+    }
+    led.add(first, 1)
   }
   return undefined
 }

@@ -29,3 +29,4 @@ export {
 } from '#engine/kernel/recovery-stamp'
 export { openDataDirectory } from '#storage'
 export { memberFilePath } from '../process/member-file.ts'
+export { readMemoryBytes, shareMemory } from '../process/heap.ts'

@@ -11,9 +11,16 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8'
  */
 const ample = { memoryBytes: 3.5 * 2 ** 30, heapBytes: 1.5 * 2 ** 30 } as const
 
-/** Returns the memory of the machine, or the limit of the process's container if that is lower. */
+let nodesOnMachine = 1
+
+/** Declares how many nodes share the memory. Call it before anything is sized. */
+export function shareMemory(nodeCount: number): void {
+  nodesOnMachine = nodeCount
+}
+
+/** Returns this node's share of the machine's memory, or of its container's lower limit. */
 export function readMemoryBytes(): number {
-  return Math.min(totalmem(), process.constrainedMemory() || Infinity)
+  return Math.min(totalmem(), process.constrainedMemory() || Infinity) / nodesOnMachine
 }
 
 function isMemoryScarce(): boolean {
