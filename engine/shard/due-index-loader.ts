@@ -47,8 +47,6 @@ export class DueIndexLoader {
   private readonly source: LoaderSource
   private loading: Promise<void> | undefined
   private closed = false
-  /** Some tasks with ordering keys that were due before this time have been left unread. */
-  private unreadOrderUntilMs = 0
 
   constructor(source: LoaderSource) {
     this.source = source
@@ -80,13 +78,7 @@ export class DueIndexLoader {
   /** True during the first load of a large shard, which may have to pass over a whole backlog. */
   get isSearching(): boolean {
     const { loadedUntilMs, taskCount } = this.source.machine
-    return (loadedUntilMs === 0 && taskCount >= largeShardTasks) || this.lacksOrder
-  }
-
-  /** No grant may be applied until the unread tasks with ordering keys are sorted (ORDER-8). */
-  get lacksOrder(): boolean {
-    const { machine, index } = this.source
-    return machine.loadedUntilMs > 0 && index.stamp.frontier.dueMs < this.unreadOrderUntilMs
+    return loadedUntilMs === 0 && taskCount >= largeShardTasks
   }
 
   /** Returns the kind of removals of which more must be loaded before this entry (WHEEL-8). */
@@ -166,7 +158,7 @@ export class DueIndexLoader {
       if (row.extra?.turn !== undefined) {
         // Only due tasks can be sorted, and one entry may both pass this task's time and grant.
         if (row.dueMs > machine.clockMs || ordered.take(row, dueTaskBytes.heavy)) return true
-        this.unreadOrderUntilMs = row.dueMs + 1
+        machine.paging.noteUnreadOrder(row)
         return overdue.take(row, Infinity)
       }
       if (row.dueMs >= recentFromMs) {

@@ -314,10 +314,9 @@ export class ShardReplica implements StateMachine {
     const { machine, window } = this
     const needed = machine.loadNeeded(batch)
     if (needed !== undefined) return window.ensure(needed)
-    if (window.lacksOrder && batch.commands.some(({ type }) => type === 'GrantLeases')) {
-      return Promise.all([this.backlog.demandSorting(), nextTurn(this.clock)]).then(() =>
-        this.flush(),
-      )
+    if (machine.paging.lacksOrderFor(batch)) {
+      const loaded = window.ensure(machine.clockMs + 1).then(() => nextTurn(this.clock))
+      return loaded.then(() => this.backlog.demandSorting()).then(() => this.flush())
     }
     if (window.findShortage(batch) === undefined) return undefined
     const load = async (): Promise<void> => {

@@ -153,12 +153,17 @@ function takeFromLane(
       enqueueTask(state.ready, task)
     } else if (isOutOfTurn(state, task, asOfMs)) {
       holdForTurn(state, task)
-    } else if (state.gate?.holdsBack(task) === true) {
+    } else if (waitsForDisk(state, task)) {
       holdForTurn(state, task, backlogWaitList)
     } else {
       taken.push(task)
     }
   }
+}
+
+function waitsForDisk({ gate, order }: State, task: TaskRecord): boolean {
+  if (gate?.holdsBack(task) === true) return true
+  return order.unreadUntilMs > 0 && task.definition.extra?.orderingKey !== undefined
 }
 
 function isMisplaced({ definition }: TaskRecord, lane: number): boolean {
@@ -198,7 +203,7 @@ export function takeTask(state: State, key: string, asOfMs: number): TaskRecord 
   const task = state.tasks.read(key)
   if (task === undefined || !isReady(task, asOfMs)) dropHeld(state, key, task)
   else if (isOutOfTurn(state, task, asOfMs)) holdForTurn(state, task)
-  else if (state.gate?.holdsBack(task) === true) holdForTurn(state, task, backlogWaitList)
+  else if (waitsForDisk(state, task)) holdForTurn(state, task, backlogWaitList)
   else return task
   return undefined
 }

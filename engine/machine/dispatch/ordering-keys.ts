@@ -18,6 +18,11 @@ export class Order {
   lastDueMs = 0
   /** The number of listed tasks that are between two attempts. */
   betweenCount = 0
+  /**
+   * Some tasks that were due before this time are neither here nor in the backlog index yet. Until
+   * this is 0 again, a leader grants no task with an ordering key, and such a grant is not applied.
+   */
+  unreadUntilMs = 0
   /** Returns a key's first task in the backlog index, unless its timer has changed. It is due. */
   findStored: ((among: string) => DueRow | undefined) | undefined
 

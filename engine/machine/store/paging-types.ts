@@ -1,6 +1,7 @@
 // The interfaces between the state machine and the code that keeps its backlog on disk
 // (engine/shard/backlog/, whose backlog.ts explains the terms).
 
+import type { CommandBatch } from '../command.ts'
 import type { DueCounts } from '../records/due-counts.ts'
 import type { TaskRecord } from '../records/records.ts'
 import type { DueRow } from '../records/rows.ts'
@@ -82,6 +83,10 @@ export interface Paging extends Omit<BacklogGate, 'nextDeadlineMs' | 'holdsBack'
   /** Takes the frontier, and the counts of the tasks before it, as of the latest flush. */
   setFrontier(frontier: DuePosition, counts: DueCounts): void
   setGate(gate: BacklogGate | undefined): void
+  /** Notes that a due task with an ordering key is not loaded. Call it in order of time. */
+  noteUnreadOrder(row: DueRow): void
+  /** Whether the entry must wait until such tasks are sorted (ORDER-8). */
+  lacksOrderFor(batch: CommandBatch): boolean
   /** Takes the function that finds an ordering key's first task in the backlog index. */
   setStoredOrder(findFirst: ((among: string) => DueRow | undefined) | undefined): void
   /** Forgets a task that this function now sees. The head of a list stays queued. */

@@ -1,6 +1,8 @@
 // The operations by which a replica keeps part of its timers and due tasks on disk
 // (engine/shard/backlog/). None of them changes replicated state.
 
+import type { Command, CommandBatch } from '../command.ts'
+import { releaseHeld } from '../dispatch/leader-view.ts'
 import { enqueueTask } from '../dispatch/queue-assignment.ts'
 import { backlogWaitList, orderWaitList } from '../dispatch/wait-list.ts'
 import type { BacklogGate, DueRow, Paging } from '../machine.ts'
@@ -57,6 +59,10 @@ export function createPaging(state: State): Paging {
     setFrontier(frontier, counts) {
       timers.frontier = frontier
       trimSpans(timers.unreadTasks, frontier)
+      if (order.unreadUntilMs > 0 && frontier.dueMs >= order.unreadUntilMs) {
+        order.unreadUntilMs = 0
+        releaseHeld(state, backlogWaitList, Infinity)
+      }
       // The due counts can cover only whole milliseconds.
       if (frontier.number === 0) adoptCounts(state, counts, frontier.dueMs)
     },
@@ -64,6 +70,10 @@ export function createPaging(state: State): Paging {
       state.gate = gate
       ready.onLeave = gate && ((key) => gate.noteLeft(key))
     },
+    noteUnreadOrder({ dueMs }) {
+      order.unreadUntilMs = dueMs + 1
+    },
+    lacksOrderFor: (batch) => order.unreadUntilMs > 0 && mayGrantInOrder(state, batch),
     setStoredOrder(findFirst) {
       order.findStored = findFirst
     },
@@ -93,6 +103,20 @@ export function createPaging(state: State): Paging {
     },
     evict: (key) => ready.leave(key),
   }
+}
+
+/** A granted task may have an ordering key already, or get one within the entry. */
+function mayGrantInOrder({ tasks }: State, { commands }: CommandBatch): boolean {
+  const granted = commands.flatMap((one) => (one.type === 'GrantLeases' ? one.keys : []))
+  if (granted.length === 0) return false
+  const hasKey = (key: string): boolean =>
+    tasks.read(key)?.definition.extra?.orderingKey !== undefined
+  const addsKey = (one: Command): boolean => {
+    if (!('definition' in one) || one.definition?.extra?.orderingKey === undefined) return false
+    // A dedupe key lets a command edit another task, but only one with the same ordering key.
+    return granted.includes(one.key)
+  }
+  return granted.some(hasKey) || commands.some(addsKey)
 }
 
 /** Moves the bound of the due counts without a scan, which takes minutes for a large backlog. */

@@ -303,6 +303,41 @@ test('tasks with ordering keys wait on disk, and no replica grants one out of tu
   assert.equal(shard.driven.replica.backlog.taskCount, 0)
 })
 
+test('a leader that has yet to sort its ordering keys starts only other tasks', async (t) => {
+  const shard = await openShard(t)
+  const old = await shard.create('old', 20, () => inOrder('k'))
+  await shard.driven.replica.flush()
+  await shard.driven.restart()
+  shard.driven.isLeader = true
+  const fresh = await shard.create('fresh', 1, () => inOrder('k'))
+  const free = await shard.create('free', 1, () => inOrder('other'))
+  const plain = await shard.create('plain', 1)
+  assert.deepEqual(
+    shard.machine.takeReady(Infinity).map(({ key }) => key),
+    plain,
+  )
+  await shard.apply(grant(plain))
+  assert.equal(shard.driven.replica.backlog.taskCount, 0, 'the grant did not wait for the sort')
+  const order = await shard.drain()
+  assert.equal(order.length, 22)
+  assert.deepEqual(
+    order.filter((key) => !free.includes(key)),
+    [...old, ...fresh],
+  )
+})
+
+test('an old task that joins a line goes ahead of its full front', async (t) => {
+  const shard = await openShard(t)
+  shard.driven.isLeader = true
+  const later = await shard.create('later', 20)
+  await shard.settle()
+  for (const { key } of shard.machine.takeReady(Infinity)) shard.machine.holdReady(key, 'default/')
+  const old = await shard.create('old', 1, () => ({ fireAtMs: 1 }))
+  await shard.driven.replica.flush()
+  shard.machine.releaseHeld('default/', Infinity)
+  assert.deepEqual(await shard.drain(), [...old, ...later])
+})
+
 test('no task is stranded by changes, crashes, snapshots and changes of leader', async (t) => {
   for (const seed of listSeeds(1)) {
     const prng = createPrng(seed)

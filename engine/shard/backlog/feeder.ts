@@ -9,6 +9,7 @@ import {
   backlogWaitList,
   buildDueExtra,
   comparePositions,
+  type DuePosition,
   type HiddenTasks,
   isTooLateToStart,
   type Machine,
@@ -57,6 +58,7 @@ export class Feeder implements BacklogGate {
   readonly #sections = new Map<number, Section>()
   /** The line of each task that is in a front. */
   readonly #lineOf = new Map<string, OpenLine>()
+  readonly #positionOf = new Map<string, DuePosition>()
   /** The lines that may need to be refilled or closed. */
   readonly #pending = new Set<OpenLine>()
   readonly #parked = new ParkedTasks()
@@ -280,13 +282,29 @@ export class Feeder implements BacklogGate {
     if (!paging.isStale(timer)) {
       if (line?.front.keys.has(key) === true || this.#waitsForOrder(key)) return
       const fits = line && !line.front.isUnread(timer) && line.section.measureRoom(line) > 0
-      if (fits && paging.isQueued(key)) return this.#addToFront(line, key)
+      if (fits && paging.isQueued(key)) return this.#addToFront(line, timer)
       paging.evict(key)
+      if (line?.front.isUnread(timer) === false) this.#cutFront(line, timer)
     }
     if (line === undefined) return
     line.front.noteLeftOnDisk(timer)
     this.#scouts.get(line)?.front.noteLeftOnDisk(timer)
     this.#review(line)
+  }
+
+  /**
+   * An update can bring an old task into a line whose front is full of later ones. Those go back
+   * to the disk (BACKLOG-5), unless they are ready, since they may then hold permits.
+   */
+  #cutFront(line: OpenLine, from: DuePosition): void {
+    const { machine } = this.#options
+    for (const key of line.front.keys) {
+      const isLater = comparePositions(this.#positionOf.get(key) ?? from, from) > 0
+      if (!isLater || machine.heldAt(key) === undefined) continue
+      line.admittedCount -= 1
+      this.#removeFromFront(key)
+      machine.paging.evict(key)
+    }
   }
 
   /** Schedules a line for the next step, if its turn has ended or half of its front has gone. */
@@ -339,7 +357,7 @@ export class Feeder implements BacklogGate {
     const queue = siblingKey(task.key, task.definition.queue)
     line.fairnessKey = fairnessKey
     line.weight = machine.paging.weightOf(queue, fairnessKey) || weight
-    this.#addToFront(line, task.key)
+    this.#addToFront(line, listed)
     if (!machine.paging.isQueued(task.key)) {
       this.#untaken.set(task.key, line)
       line.untakenCount += 1
@@ -394,10 +412,12 @@ export class Feeder implements BacklogGate {
     return true
   }
 
-  #addToFront(line: OpenLine, key: string): void {
+  #addToFront(line: OpenLine, task: ListedTask): void {
+    const { key } = task
     this.#parked.delete(key)
     this.#removeFromFront(key)
     this.#lineOf.set(key, line)
+    this.#positionOf.set(key, task)
     line.front.keys.add(key)
     line.section.noteAdmitted(line, key)
   }
@@ -408,6 +428,7 @@ export class Feeder implements BacklogGate {
     const line = this.#lineOf.get(key)
     if (line === undefined) return undefined
     this.#lineOf.delete(key)
+    this.#positionOf.delete(key)
     line.front.keys.delete(key)
     this.#review(line)
     return line
@@ -432,7 +453,10 @@ export class Feeder implements BacklogGate {
   #forget(line: OpenLine): void {
     line.section.remove(line)
     this.#scouts.delete(line)
-    for (const key of line.front.keys) this.#lineOf.delete(key)
+    for (const key of line.front.keys) {
+      this.#lineOf.delete(key)
+      this.#positionOf.delete(key)
+    }
   }
 
   #findProxyAt(place: Pick<Place, 'section' | 'line'>): string | undefined {

@@ -63,6 +63,7 @@ export class Front {
       let [offeredCount, admittedCount] = [0, 0]
       for (const task of tasks) {
         if (admittedCount === count) break
+        if (this.#firstLeft !== undefined && comparePositions(task, this.#firstLeft) > 0) break
         offeredCount += 1
         if (admit(task)) admittedCount += 1
       }

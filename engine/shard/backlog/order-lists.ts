@@ -18,6 +18,8 @@ import { type BacklogIndex, tables } from './backlog-index.ts'
 const tasksPerPageMax = 128
 /** A reader keeps about this many decoded tasks. */
 const cachedTasksMax = 4_096
+/** It also keeps each list in which it had to pass this many. Unflushed changes bound those. */
+const passedMin = 32
 
 /** A task's scheduled time and number decide its place in the list. */
 type Position = readonly [atMs: number, number: number, ...rest: unknown[]]
@@ -55,6 +57,7 @@ export class OrderReader {
   readonly #isStale: (row: DueRow) => boolean
   /** What is left of each list. Without it, a bulk cancel would pass the same tasks many times. */
   readonly #rests = new Map<string, Root>()
+  readonly #advanced = new Map<string, Root>()
   #cachedCount = 0
 
   constructor(index: BacklogIndex, isStale: (row: DueRow) => boolean) {
@@ -64,19 +67,23 @@ export class OrderReader {
 
   findFirst(among: string): DueRow | undefined {
     const { store, group } = this.#index
-    let rest = this.#rests.get(among) ?? this.#readRoot(among)
+    let passedCount = 0
+    let rest = this.#advanced.get(among) ?? this.#rests.get(among) ?? this.#readRoot(among)
     let missingId: number | undefined
     for (;;) {
       const [items, links] = rest
       for (; items[0] !== undefined; items.shift()) {
         const row = toRow(items[0])
         if (!this.#isStale(row)) return row
+        passedCount += 1
+        if (passedCount === passedMin) this.#advanced.set(among, rest)
       }
       const id = links.shift()?.[2]
       if (id === undefined) return undefined
       const page = store.get(backlogKey(group, tables.orderPages, id))
       if (page === undefined && id !== missingId) {
         missingId = id
+        this.#advanced.delete(among)
         rest = this.#readRoot(among)
       } else rest[0] = decodePage(page)
     }
