@@ -76,6 +76,7 @@ const comparableWithVersions = [
   'limits',
   'sustained',
   'aged-midnight',
+  'aged-removals',
   'aged-start',
   'aged-backlog',
   ...sceneNames,

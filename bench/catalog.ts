@@ -1,6 +1,7 @@
 // Lists the scenarios and micro benchmarks that `npm run bench` can run.
 
 import { agedMidnight } from './aged/midnight.ts'
+import { agedRemovals } from './aged/removals.ts'
 import { agedBacklog, agedStart } from './aged/restarts.ts'
 import { agedSplit } from './aged/split.ts'
 import { agedTransfer } from './aged/transfer.ts'
@@ -51,6 +52,7 @@ export const scenarios: readonly Scenario[] = [
   reads,
   queries,
   agedMidnight,
+  agedRemovals,
   agedStart,
   agedBacklog,
   agedTransfer,

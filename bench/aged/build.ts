@@ -74,7 +74,6 @@ async function encodeShard(
     group,
     store: new MemoryStateStore(),
     nextSlice: async () => {},
-    deferredCount: 0,
   }
   const counts = new TaskCounts([])
   let taskCount = 0

@@ -29,6 +29,7 @@ export const nodeKind: MessageKind = {
     ['replicas', text(node['replicaCount'] ?? 0)],
     ['leads', text(node['leaderCount'] ?? 0)],
     ['attempts', describeAttempts(node)],
+    ['main thread', describeLoad(node)],
     ['memory', formatBytes(node['memoryBytes'])],
     [
       'disk',
@@ -39,6 +40,13 @@ export const nodeKind: MessageKind = {
     ['time zones', text(node['tzdataVersion'])],
     ...list(node['warnings']).map((warning): [string, string] => ['warning', text(warning)]),
   ],
+}
+
+function describeLoad(node: Readonly<Record<string, unknown>>): string {
+  if (node['threadUtilization'] === undefined) return ''
+  const percent = (field: string): string => `${Math.round(100 * Number(node[field] ?? 0))}%`
+  const peak = `, in a peak, with postponed work at ${percent('postponedWork')} of its limit`
+  return `${percent('threadUtilization')} busy${node['inPeak'] === true ? peak : ''}`
 }
 
 function formatP99(p99: unknown): string {

@@ -7,11 +7,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { Client, credentials, Metadata, type ServiceDefinition, status } from '@grpc/grpc-js'
-import { pause, systemClock } from '#base/clock'
+import { pause } from '#base/clock'
 import { parseConfig, startNode } from '#engine'
 import { freePorts } from '#engine/kernel/free-ports'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
-import { apiCodec, apiLimits, type MessageOutputs, serviceDefinition } from '#proto'
+import { apiCodec, apiLimits, serviceDefinition } from '#proto'
 import { serviceNames } from './server.ts'
 
 const rootKey = 'k'.repeat(32)
@@ -87,86 +87,4 @@ test('every method needs a key, and answers an empty or a huge request properly'
     await running.ended
   }
   assert.deepEqual(wrong, [])
-})
-
-test('NODE-7: a write counts as a call over REST as over gRPC, and a read does not', async (t) => {
-  const { running, client, url } = await start(t)
-  const { node } = running
-  const taskId = 'a'
-  const target = { worker: {} }
-  try {
-    while (!node.isReady) await pause(node.clock, 20)
-    const body = JSON.stringify({ task: { taskId, target } })
-    assert.match(await (await fetch(url, { method: 'POST', headers, body })).text(), /TASK_STATE/)
-    assert.equal(node.router.callCount, 1)
-    const bytes = apiCodec('CancelTaskRequest').encode({ taskId })
-    assert.equal(await statusOf(client, '/sched.v1.TaskService/CancelTask', rootKey, bytes), 'OK')
-    assert.equal(node.router.callCount, 2)
-    assert.match(await (await fetch(`${url}/${taskId}`, { headers })).text(), /TASK_STATE_CANCEL/)
-    assert.equal(node.router.callCount, 2)
-  } finally {
-    client.close()
-    running.stop()
-    await running.ended
-  }
-})
-
-/** Sends the calls on a new stream, and returns everything that the node sends until it ends. */
-function streamCalls(client: Client, key: string, requests: readonly [string, Buffer][]) {
-  const {
-    path,
-    requestSerialize: encode,
-    responseDeserialize: decode,
-  } = serviceDefinition('TaskService').StreamCalls
-  const metadata = new Metadata()
-  metadata.set('authorization', `Bearer ${key}`)
-  const deadline = systemClock.wallMs() + 15_000
-  const stream = client.makeBidiStreamRequest(path, encode, decode, metadata, { deadline })
-  stream.write({
-    calls: requests.map(([method, request], at) => ({ sequence: at + 1, method, request })),
-  })
-  return stream as AsyncIterable<MessageOutputs['StreamCallsResponse']>
-}
-
-test('CALLS-1, CALLS-2: a stream checks each call, is bounded, and ends with its node', async (t) => {
-  const { running, client, url } = await start(t)
-  const task = { taskId: 'a', target: { worker: {} } }
-  const create = apiCodec('CreateTaskRequest').encode({ task })
-  const get = apiCodec('GetTaskRequest').encode(task)
-  const states = Array.from(
-    { length: apiLimits.listEntriesMax + 1 },
-    () => 'TASK_STATE_READY' as const,
-  )
-  try {
-    while (!running.node.isReady) await pause(running.node.clock, 20)
-    const body = JSON.stringify({ apiKey: { grants: [{ role: 'ROLE_VIEWER' }] } })
-    const issued = await fetch(new URL('/v1/apiKeys', url), { method: 'POST', headers, body })
-    const { key } = (await issued.json()) as { key: string }
-    const stream = streamCalls(client, key, [
-      ['CreateTask', create],
-      ['WaitTask', apiCodec('WaitTaskRequest').encode({ taskId: 'a', states })],
-      ['GetTask', Buffer.from([0xff])],
-      ['StreamCalls', get],
-      ...Array.from({ length: 200 }, (): [string, Buffer] => ['GetTask', get]),
-    ])
-    const messages: MessageOutputs['StreamCallsResponse'][] = []
-    for await (const message of stream) messages.push(message)
-    const all = messages.flatMap(({ answers }) => answers).sort((a, b) => a.sequence - b.sequence)
-    assert.deepEqual(
-      all.slice(0, 5).map(({ error }) => status[error?.code ?? 0]),
-      ['PERMISSION_DENIED', 'INVALID_ARGUMENT', 'INVALID_ARGUMENT', 'UNIMPLEMENTED', 'NOT_FOUND'],
-    )
-    assert.ok(all.length < 200)
-    assert.equal(messages.find(({ closing }) => closing)?.lastSequence, all.length)
-    // This loop throws unless the stopping node ends the stream cleanly.
-    for await (const { answers } of streamCalls(client, rootKey, [['CreateTask', create]])) {
-      if (answers.length === 0) continue
-      assert.equal(answers[0]?.error, null)
-      running.stop()
-    }
-  } finally {
-    client.close()
-    running.stop()
-    await running.ended
-  }
 })

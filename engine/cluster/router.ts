@@ -12,7 +12,6 @@ import type {
   ShardHandlers,
   WriteRequest,
 } from '#engine/scheduler/shard-calls'
-import { isReport } from '#engine/shard/codec/command-codec'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import { DiskFailure, StateDamageError } from '#storage'
 import { allowsAt, commandLevel, type ShardFeature } from './metadata/feature-levels.ts'
@@ -58,8 +57,6 @@ export class Router {
   private stopped = false
   /** The lease requests in flight. Each may still start attempts when its response arrives. */
   readonly leaseRequests = new Set<object>()
-  /** The number of client writes that this node has routed since it started. */
-  callCount = 0
 
   constructor(options: RouterOptions) {
     this.options = options
@@ -90,7 +87,6 @@ export class Router {
     const write = request as WriteRequest
     const commands = downgrade(write.commands, this.level)
     if (commands instanceof SchedulerError) return Promise.reject(commands)
-    if (!isReport(commands)) this.callCount += 1
     const sent = commands === write.commands ? request : { ...request, commands }
     return this.callWithRetries(raftGroup, { name, request: sent }, deadlineMs)
   }

@@ -256,7 +256,7 @@ const webhook = z.strictObject({
     .max(10_000)
     .default(128)
     .meta({ since: '0.4.0' })
-    .describe('How many attempts this node starts per commit while clients are writing.'),
+    .describe('How many attempts this node starts per commit while it is busy.'),
   allowNetworks: z
     .array(network)
     .max(256)

@@ -40,8 +40,8 @@ export async function leaveShards(node: NodeParts, isHealthy: () => boolean): Pr
     return !isAlone && waitedMs < handOverMs && shards.handles().some(({ isLeader }) => isLeader)
   }
   while (isBusy() && isHealthy()) {
-    shards.sweepLeases()
-    shards.driveSessions()
+    shards.leases.sweep()
+    shards.leases.driveSessions()
     await pause(clock, pollMs)
   }
 }

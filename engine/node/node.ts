@@ -276,10 +276,9 @@ export class SchedNode implements NodeParts {
   }
 
   private createLeaderships(): Leaderships {
-    const { self, clock, config } = this
+    const { self } = this
     return new Leaderships({
       self,
-      clock,
       aside: this.health.aside,
       replicas: () => [
         ...this.shards.handles().map((handle) => ({ handle, nodes: this.replicasOf(handle.id) })),
@@ -288,11 +287,7 @@ export class SchedNode implements NodeParts {
       isFit: (peer) =>
         this.isAlive(peer) && !this.isDrained(peer) && this.peers.get(peer)?.isDraining === false,
       isDrained: () => this.isDrained() || this.finishing !== undefined,
-      isLagging: () => this.host.stats().tickDelayMs > 2 * config.timing.tickMs,
-      hasPeakWork: () =>
-        this.background.isOverloaded ||
-        this.background.postpones('move leaderships') ||
-        this.shards.handles().some((handle) => handle.hasBacklog),
+      isOverloaded: () => this.background.load.isOverloaded,
     })
   }
 

@@ -7,11 +7,13 @@
 //       clock, plus clockLagMaxMs. When the approved time jumps (a late ping, a clock that was
 //       set), at once or gradually, the sessions are extended (clock-jumps.ts).
 
+import { rulesSince } from '#base/feature-levels'
+import { RemovalBudget } from '#engine/kernel/load/removal-budget'
+import type { EntrySummary } from '#engine/shard/entry-summary'
 import type { TaskRecord } from '#machine'
 import { trackAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
 import { clockLagMaxMs } from './executor-session.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
-import { computeRemovalLimit } from './removal-pace.ts'
 import type { StallWatch } from './stall-watch.ts'
 import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
 
@@ -27,9 +29,13 @@ export const advanceIntervalMs = 3
 const heldWaitMs = 25
 const heldIntervalMs = 100
 
+/** This bounds the work of applying one entry, and the rows that are loaded for it. */
+const removalsPerEntryMax = 256
+
 export class ClockAdvancer {
   readonly #options: LeaderSchedulerOptions
   readonly #stalls: StallWatch
+  readonly #removals: RemovalBudget
   #advancedAtMs = Number.NEGATIVE_INFINITY
   /** The longest TTL among the sessions found in the machine in this term. */
   #inheritedTtlMs = 0
@@ -46,6 +52,7 @@ export class ClockAdvancer {
   constructor(options: LeaderSchedulerOptions, stalls: StallWatch) {
     this.#options = options
     this.#stalls = stalls
+    this.#removals = new RemovalBudget(options.replica.background.load)
   }
 
   lead(): void {
@@ -64,6 +71,13 @@ export class ClockAdvancer {
     this.#inheritedTtlMs = Math.max(this.#inheritedTtlMs, ttlMs)
   }
 
+  /** Must be called for each entry that the leader applies. */
+  noteApplied({ queues }: EntrySummary): void {
+    for (const { finished } of queues.values()) {
+      for (const { count } of finished) this.#removals.noteFinished(count)
+    }
+  }
+
   /** Must be called for each task that is moved to a wait list. */
   noteHeld(task: TaskRecord): void {
     const { clockMs } = this.#options.replica.machine
@@ -74,17 +88,15 @@ export class ClockAdvancer {
   /**
    * Adds a clock advance to the plan if one is needed, and otherwise schedules the next step. The
    * clock advances when something is due, and ahead of any other command: a session's TTL counts
-   * from the shard clock, which must therefore be current (LEADER-4). `startCount` is the number of
-   * attempts that the plan starts on this node.
+   * from the shard clock, which must therefore be current (LEADER-4).
    */
   addAdvance(
     others: WorkPlan | undefined,
     nowMs: number | undefined,
     startedMs: number,
-    startCount: number,
   ): WorkPlan | undefined {
     const { machine } = this.#options.replica
-    const removalsMax = this.#chooseRemovalLimit(Math.max(nowMs ?? 0, machine.clockMs), startCount)
+    const removalsMax = this.#chooseRemovalLimit(Math.max(nowMs ?? 0, machine.clockMs))
     const paced = {
       type: 'AdvanceClock',
       ...(removalsMax !== undefined && { removalsMax }),
@@ -100,6 +112,7 @@ export class ClockAdvancer {
       const stale = machine.sessionLeaseCount > 0 && nowMs - machine.clockMs >= clockLagMaxMs
       if (due || stale || machine.isLostPeriodOpen || hasOthers) {
         this.#advancedAtMs = startedMs
+        this.#removals.spend(removalsMax)
         const { spares, jumps } = trackAdvance(this.#jumps, {
           from: machine.clockMs,
           to: { clockMs: nowMs, atMs: startedMs },
@@ -122,6 +135,7 @@ export class ClockAdvancer {
     if (!moves && dueMs !== undefined && dueMs <= machine.clockMs) {
       // One entry fires a bounded number of timers; the rest need another entry (WHEEL-4).
       const { clockMs } = machine
+      this.#removals.spend(removalsMax)
       return mergePlans([plan, createPlan([{ ...paced, clockMs, sparesSessions: false }])])
     }
     if (dueMs === undefined) return plan
@@ -130,9 +144,14 @@ export class ClockAdvancer {
     return plan
   }
 
-  #chooseRemovalLimit(clockMs: number, startCount: number): number | undefined {
+  /** Returns how many tasks an advance to `clockMs` may remove, or undefined for no limit. */
+  #chooseRemovalLimit(clockMs: number): number | undefined {
     const { replica } = this.#options
-    const limit = computeRemovalLimit(replica, clockMs, startCount)
+    const { machine } = replica
+    if (clockMs < machine.nextRemovalMs() || machine.level < rulesSince.removalsArePaced) {
+      return undefined
+    }
+    const limit = Math.min(this.#removals.limit, removalsPerEntryMax)
     return limit && !replica.prepareRemovals(clockMs, limit) ? 0 : limit
   }
 
@@ -174,7 +193,7 @@ export class ClockAdvancer {
   /** The longest session TTL. */
   get #ttlMs(): number {
     const { session, work, stealing } = this.#options
-    const openedMs = Math.max(work?.longestTtlMs ?? 0, stealing?.longestTtlMs ?? 0)
+    const openedMs = Math.max(work.longestTtlMs, stealing.longestTtlMs)
     return Math.max(session.ttlMs, this.#inheritedTtlMs, openedMs)
   }
 }

@@ -53,8 +53,6 @@ interface Leader {
 export class GrantPlanner {
   /** True if this step found ready tasks, but other shards had taken all executor slots. */
   isWaitingItsTurn = false
-  /** The number of tasks that this step grants to this node's executor. */
-  startCount = 0
   readonly #options: LeaderSchedulerOptions
   readonly #leader: Leader
   readonly #contender: Contender
@@ -64,8 +62,8 @@ export class GrantPlanner {
   readonly #backlog: InheritedBacklog
   readonly #lanes: LaneFiller
   readonly #conditions: StartConditions
-  readonly #archiveWait: ArchiveWait | undefined
-  readonly #waitTimeouts: WaitTimeouts | undefined
+  readonly #archiveWait: ArchiveWait
+  readonly #waitTimeouts: WaitTimeouts
   /** The resources that attempts occupy: hosts and concurrency keys. */
   readonly #resources: readonly ResourceQueues[]
 
@@ -80,15 +78,16 @@ export class GrantPlanner {
     this.#remoteLine = new SlotLine(this.#contender)
     this.#remoteLine.join()
     this.#backlog = new InheritedBacklog(machine, () => this.#localLine.shardCount)
-    this.#lanes = new LaneFiller({ machine, clock, wakeAt, isActive })
-    this.#resources = [hosts, keys].filter((queues) => queues !== undefined)
-    this.#waitTimeouts = hosts && new WaitTimeouts({ machine, clock, wakeAt }, hosts)
+    const { background } = options.replica
+    this.#lanes = new LaneFiller({ background, machine, clock, wakeAt, isActive })
+    this.#resources = [hosts, keys]
+    this.#waitTimeouts = new WaitTimeouts({ machine, clock, wakeAt }, hosts)
     const appliedIndex = (): number => machine().appliedIndex
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
-    this.#archiveWait = archive && new ArchiveWait({ archive, appliedIndex, wakeIn })
+    this.#archiveWait = new ArchiveWait({ archive, appliedIndex, wakeIn })
     this.#conditions = new StartConditions([
       pauseCondition(holds),
-      ...(this.#archiveWait ? [this.#archiveWait] : []),
+      this.#archiveWait,
       externalWaitLists,
       ...this.#resources.map((queues) => queues.condition(machine)),
       limits.condition,
@@ -100,7 +99,7 @@ export class GrantPlanner {
     this.#backlog.lead()
     for (const queues of this.#resources) queues.lead(this.#contender)
     const { limits, replica, session, hosts } = this.#options
-    session.onSuccess = (key, token) => hosts?.noteSuccess(key, token)
+    session.onSuccess = (key, token) => hosts.noteSuccess(key, token)
     replica.machine.setWeightOverrides((queue, key) => limits.view.weightOf(queue, key))
   }
 
@@ -126,7 +125,6 @@ export class GrantPlanner {
     for (const queues of this.#resources) queues.begin(machine, this.#backlog.readsMax)
     this.#options.limits.begin(term)
     this.isWaitingItsTurn = false
-    this.startCount = 0
   }
 
   /** Must be called once the plan of a proposed entry has been settled. */
@@ -149,10 +147,10 @@ export class GrantPlanner {
     if (asOfMs > machine.clockMs && startedMs < this.#leader.advancer.earliestMs) {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
       this.#lanes.fill(machine.clockMs)
-      const mayRelease = this.waitsForResources || this.#archiveWait?.isInUse === true
+      const mayRelease = this.waitsForResources || this.#archiveWait.isInUse
       if (machine.readyCount === 0 && !mayRelease) return undefined
     }
-    this.#archiveWait?.expire(asOfMs)
+    this.#archiveWait.expire(asOfMs)
     this.#releaseHeld()
     this.#lanes.fill(asOfMs)
     if (machine.readyCount === 0) return undefined
@@ -181,16 +179,16 @@ export class GrantPlanner {
   /** Plans the grants for the nodes that have asked to steal work. */
   planRemote(asOfMs: number, startedMs: number): WorkPlan | undefined {
     const { hosts, stealing } = this.#options
-    return stealing?.plan(asOfMs, (count) => {
+    return stealing.plan(asOfMs, (count) => {
       this.#remoteLine.begin(startedMs)
       const taken = this.#takeStartable(this.#remoteLine, count, asOfMs)
-      hosts?.markRemote(taken)
+      hosts.markRemote(taken)
       return taken
     })
   }
 
   planWaitTimeouts(asOfMs: number): WorkPlan | undefined {
-    return this.#waitTimeouts?.plan(asOfMs)
+    return this.#waitTimeouts.plan(asOfMs)
   }
 
   #planExpiry(keys: readonly string[]): WorkPlan | undefined {
@@ -207,7 +205,6 @@ export class GrantPlanner {
     const { sessionId } = session
     const keys = tasks.map((task) => task.key)
     this.#leader.onGrant(startedMs)
-    this.startCount = keys.length
     const grant = commandToFields({ type: 'GrantLeases', sessionId, start: true, keys })
     const settle: WorkPlan['settle'] = (error, [, outcome]) => {
       const { machine } = replica
@@ -229,7 +226,7 @@ export class GrantPlanner {
 
   #hold(task: TaskRecord, waitList: string): void {
     const { limits, hosts } = this.#options
-    limits.hold(task, waitList, () => hosts?.describeOpenBreaker(waitList) === '')
+    limits.hold(task, waitList, () => hosts.describeOpenBreaker(waitList) === '')
     this.#leader.advancer.noteHeld(task)
   }
 
@@ -239,7 +236,7 @@ export class GrantPlanner {
   #takeStartable(line: SlotLine, slots: number, asOfMs: number): TaskRecord[] {
     const { machine } = this.#options.replica
     const taken: TaskRecord[] = []
-    const isOverBudget = (): boolean => this.#options.hosts?.isOverBudget === true
+    const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
     let batchSize = firstBatchSize
     let examined = 0
     let isExhausted = false
@@ -268,7 +265,7 @@ export class GrantPlanner {
         if (waitList === undefined) taken.push(task)
         else {
           this.#hold(task, waitList)
-          this.#waitTimeouts?.note(task, waitList, asOfMs)
+          this.#waitTimeouts.note(task, waitList, asOfMs)
         }
       }
       for (const key of behind.toReversed()) machine.putBackReady(key)
@@ -276,7 +273,7 @@ export class GrantPlanner {
     // More tasks may be ready than one step examines, or other shards may not use their slots.
     const hasMore = line.end() || !isExhausted
     if (hasMore && taken.length < slots)
-      this.#options.wakeAt(this.#options.clock.wallMs() + (this.#options.hosts?.restMs ?? 1))
+      this.#options.wakeAt(this.#options.clock.wallMs() + this.#options.hosts.restMs)
     return taken
   }
 
@@ -284,7 +281,6 @@ export class GrantPlanner {
   #routeWorkerTasks(asOfMs: number): void {
     const { machine } = this.#options.replica
     const { work, holds, clock } = this.#options
-    if (work === undefined) return
     for (let count = 0, bytes = 0; this.#fitsStep(count, bytes); count += 1) {
       const [task] = machine.takeWork(1, asOfMs)
       if (task === undefined) return
@@ -293,11 +289,11 @@ export class GrantPlanner {
       const { queue, extra } = task.definition
       const held =
         holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
-        this.#archiveWait?.waitListFor(task, asOfMs)
+        this.#archiveWait.waitListFor(task, asOfMs)
       this.#leader.advancer.noteHeld(task)
       if (held === undefined) work.hold(task)
       else this.#hold(task, held)
-      if (held !== undefined) this.#waitTimeouts?.note(task, held, asOfMs)
+      if (held !== undefined) this.#waitTimeouts.note(task, held, asOfMs)
     }
     this.#options.wakeAt(clock.wallMs() + 1)
   }

@@ -11,13 +11,11 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { nextTurn, soloRaftGroup, soloNode } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
-import { createSoloLimits } from '#engine/testing/solo-limits'
+import { buildSoloLeader } from '#engine/testing/solo-leader'
 import type { TaskDefinition, TaskRecord } from '#machine'
-import { ClockQuorum } from './clock-quorum.ts'
 import { ExecutorSession } from './executor-session.ts'
-import { LeaderScheduler } from './leader-scheduler.ts'
+import type { LeaderScheduler } from './leader-scheduler.ts'
 import { concurrencyKeys, hostMovesPerStepMax, ResourceQueues } from './limits/resource-queues.ts'
-import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
 
 const concurrency = 64
 const perHostMax = 4
@@ -62,7 +60,7 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
   const common = { monotonicMs: () => clock.monotonicMs(), onRoom: () => {} }
   const hostQueues = new ResourceQueues({ breakers, ...common })
   const keys = new ResourceQueues({ breakers: free, of: concurrencyKeys, ...common })
-  const scheduler = new LeaderScheduler({
+  const scheduler = buildSoloLeader({
     handle,
     replica,
     proposer,
@@ -77,7 +75,6 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
       random: () => 0,
       onResult: () => {},
     }),
-    clocks: new ClockQuorum(soloNode, clock),
     slots: {
       reserve: (wanted) => {
         const taken = Math.max(0, Math.min(wanted, executor.room - reserved))
@@ -88,19 +85,8 @@ async function startHosts(t: TestContext, ofHost = perHostMax): Promise<Fixture>
         reserved -= count
       },
     },
-    currentSession: () => 5,
-    schedules: new ScheduleCache(plainSources),
-    warn: () => {},
-    holds: {
-      pausedScopeOf: () => undefined,
-      isHeld: () => false,
-      nextEndMs: Number.POSITIVE_INFINITY,
-    },
-    limits: createSoloLimits({ clock, replica }),
     hosts: hostQueues,
     keys,
-    agingMsOf: () => 60_000,
-    wakeAt: () => {},
   })
   scheduler.lead(replica.appliedTerm)
   return { ...shard, scheduler, breakers, hostQueues, running, startedCount: () => started }

@@ -1,14 +1,16 @@
-// Tests the pause between the batches in which due tasks are queued. A failure means that one stall
-// of the process could leave urgent tasks waiting behind a burst for half an hour.
+// Tests the batches in which due tasks are queued. A failure means that a burst blocks the event
+// loop, or that urgent tasks wait behind it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
+import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
+import { until } from '#engine/testing/solo-raft-group'
 import { ModelShell } from '#engine/machine/testing/model-shell'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import type { Command, Machine } from '#machine'
-import { collectAgainMs, collectAgainMsMax, LaneFiller } from './lane-filler.ts'
+import { LaneFiller } from './lane-filler.ts'
 
 const taskCount = 2_000
 const dueMs = 1_000
@@ -29,33 +31,16 @@ function machineWithBurst(): Machine {
   return shell.machine
 }
 
-/** Returns the pause that follows a batch that took `tookMs`. */
-function restAfter(tookMs: number): number {
+test('a burst is queued in batches, which go on without further steps', async () => {
   const machine = machineWithBurst()
-  const rests: number[] = []
-  let nowMs = 0
-  const clock = {
-    ...systemClock,
-    // The clock is read before and after each batch.
-    monotonicMs: () => (nowMs += tookMs),
-    after: (delayMs: number) => {
-      rests.push(delayMs)
-      return { cancel: () => {} }
-    },
-  }
   const filler = new LaneFiller({
+    background: new BackgroundScheduler(systemClock, assert.ifError),
     machine: () => machine,
-    clock,
+    clock: systemClock,
     isActive: () => true,
     wakeAt: () => {},
   })
   filler.fill(dueMs)
-  assert.equal(rests.length, 1)
-  return rests[0] ?? Number.NaN
-}
-
-test('the pause after a batch follows its duration, within bounds', () => {
-  assert.equal(restAfter(0), collectAgainMs)
-  assert.equal(restAfter(2), 60)
-  assert.equal(restAfter(60_000), collectAgainMsMax)
+  assert.ok(machine.readyCount < taskCount)
+  await until(() => machine.readyCount === taskCount)
 })

@@ -3,6 +3,7 @@
 import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { Holds } from '#engine/catalog/holds'
+import type { Slots } from '#engine/kernel/load/dispatch-window'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { RaftGroupHandle } from '#raft/host'
 import type { ClockQuorum } from './clock-quorum.ts'
@@ -16,13 +17,6 @@ import type { ScheduleCache } from './schedules/schedule-times.ts'
 import type { WorkStealingSource } from './work-stealing.ts'
 import type { WorkerMatcher } from './worker-matcher.ts'
 
-/** A pool of capacity that the node's shards share, such as the executor's slots for attempts. */
-export interface Slots {
-  /** Takes up to `wanted` slots, and returns how many it got. */
-  reserve(wanted: number): number
-  release(count: number): void
-}
-
 export interface LeaderSchedulerOptions {
   readonly handle: RaftGroupHandle
   readonly replica: ShardReplica
@@ -30,46 +24,44 @@ export interface LeaderSchedulerOptions {
   readonly session: ExecutorSession
   readonly clock: Clock
   readonly clocks: ClockQuorum
+  /** A lease needs room in the node's dispatch window, in its slow start and in its executor. */
   readonly slots: Slots
-  /** The turns at `slots` that the node's shards share. By default the shard has its own. */
-  readonly slotTurns?: LaneTurns
-  /** Limits how many schedules the node's shards advance at once. By default there is no limit. */
-  readonly scheduleSteps?: Slots
+  /** The turns at `slots` that the node's shards share. */
+  readonly slotTurns: LaneTurns
+  /** Limits how many schedules the node's shards advance at once. */
+  readonly scheduleSteps: Slots
   /** Returns the executor session of a node's current process, or undefined if it is not known. */
   readonly currentSession: (node: NodeId) => number | undefined
   readonly schedules: ScheduleCache
-  /**
-   * Returns whether all nodes support queuing a schedule's piled-up runs (SCHEDULE-12). The
-   * default is true.
-   */
-  readonly allowsOwedRuns?: () => boolean
-  /** Matches due tasks with pull workers. If it is absent, no workers are served. */
-  readonly work?: WorkerMatcher
-  /** Hands due tasks to other nodes with free slots. If it is absent, they cannot steal work. */
-  readonly stealing?: WorkStealingSource
+  /** Returns whether all nodes support queuing a schedule's piled-up runs (SCHEDULE-12). */
+  readonly allowsOwedRuns: () => boolean
+  /** Matches due tasks with pull workers. */
+  readonly work: WorkerMatcher
+  /** Hands due tasks to other nodes with free slots. */
+  readonly stealing: WorkStealingSource
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   /** The pauses in force. */
   readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld' | 'nextEndMs'>
   /** Rate and concurrency limits. */
   readonly limits: ShardLimits
-  /** The hosts' connection limits and circuit breakers. If this is absent, there are none. */
-  readonly hosts?: ResourceQueues
+  /** The hosts' connection limits and circuit breakers. */
+  readonly hosts: ResourceQueues
   /**
    * Slows down the tasks of a concurrency key after a receiver has asked for fewer requests, for
-   * example with HTTP 429. If this option is absent, such a response does not affect the key.
+   * example with HTTP 429.
    */
-  readonly keys?: ResourceQueues
-  /** The log archive of continuous backup. If it is absent, no task waits for the archive. */
-  readonly archive?: ShardArchive
+  readonly keys: ResourceQueues
+  /** The log archive of continuous backup. */
+  readonly archive: ShardArchive
   /** Returns how long a task in this queue must wait for its priority to rise by one. */
   readonly agingMsOf: (namespace: string, queue: string) => number
-  /** Returns the cluster's feature level. If this is absent, the shard's level is never raised. */
-  readonly clusterLevel?: () => number
+  /** Returns the cluster's feature level. */
+  readonly clusterLevel: () => number
   /**
    * A longer gap between two scheduler steps is treated as a stall of the leader, which does not
-   * count against sessions (LEADER-11). By default no gap is a stall.
+   * count against sessions (LEADER-11).
    */
-  readonly stepGapMsMax?: number | undefined
+  readonly stepGapMsMax: number
   /** Runs the scheduler again at this time. */
   readonly wakeAt: (wallMs: number) => void
 }

@@ -25,8 +25,6 @@ const entryTimeoutMs = 5_000
 const afterRefusalMs = 20
 /** The node's other shards leave no room for a shard whose entry takes longer than this. */
 const stuckAfterMs = 500
-/** During a load peak, results wait up to this long to share an entry with other commands. */
-export const resultsWaitMsMax = 50
 
 /** The approximate size of an entry without its commands. */
 const entryBytes = 64
@@ -41,7 +39,6 @@ export class LeaderScheduler {
   private leading = false
   private term = 0
   private inFlight: WorkPlan | undefined
-  private reportedAtMs = Number.NEGATIVE_INFINITY
   private reconcile = false
   /** The monotonic time from which this shard counts as unable to grant leases. */
   private stuckFromMs = Infinity
@@ -53,9 +50,9 @@ export class LeaderScheduler {
 
   constructor(options: LeaderSchedulerOptions) {
     this.options = options
-    const { clock, warn, schedules: cache, holds, hosts, allowsOwedRuns = () => true } = options
+    const { clock, warn, schedules: cache, holds, hosts, allowsOwedRuns } = options
     const machine = (): Machine => options.replica.machine
-    this.stalls = new StallWatch(options.stepGapMsMax ?? Number.POSITIVE_INFINITY)
+    this.stalls = new StallWatch(options.stepGapMsMax)
     this.advancer = new ClockAdvancer(options, this.stalls)
     this.grants = new GrantPlanner(options, {
       advancer: this.advancer,
@@ -69,7 +66,9 @@ export class LeaderScheduler {
     this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns, holds })
     options.replica.listen({
       applied: (_entry, summary) => {
-        if (this.leading) hosts?.receivers.note(summary)
+        if (!this.leading) return
+        hosts.receivers.note(summary)
+        this.advancer.noteApplied(summary)
       },
     })
   }
@@ -81,15 +80,15 @@ export class LeaderScheduler {
     this.advancer.lead()
     this.stalls.lead()
     this.grants.lead()
-    this.options.work?.lead(term)
-    this.options.stealing?.lead()
+    this.options.work.lead(term)
+    this.options.stealing.lead()
   }
 
   follow(): void {
     this.leading = false
     this.grants.follow()
-    this.options.work?.follow()
-    this.options.stealing?.follow()
+    this.options.work.follow()
+    this.options.stealing.follow()
   }
 
   /** True if this node leads and has applied an entry of its term, so the machine is up to date. */
@@ -117,7 +116,7 @@ export class LeaderScheduler {
 
   /** True if workers wait for this shard's tasks, or for its answers. */
   get hasWorkers(): boolean {
-    return this.options.work?.isAwaited === true
+    return this.options.work.isAwaited
   }
 
   /**
@@ -126,7 +125,7 @@ export class LeaderScheduler {
    */
   serveWorkers(): void {
     const { work, replica, clocks, handle } = this.options
-    if (!this.active || work?.hasStepped !== true) return
+    if (!this.active || !work.hasStepped) return
     const nowMs = clocks.approvedMs(handle.voters.map(nodeOf))
     if (nowMs === undefined) return
     this.grants.offerToWorkers(Math.max(nowMs, replica.machine.clockMs))
@@ -146,10 +145,9 @@ export class LeaderScheduler {
     // Grants need an approved time: a session opened against the clock from before an outage would
     // expire as soon as the clock advances.
     const due = nowMs === undefined ? undefined : this.planDue(nowMs, startedMs)
-    const report = this.shouldDeferReport(due, startedMs) ? undefined : this.planReport(nowMs)
-    if (report !== undefined) this.reportedAtMs = startedMs
+    const report = this.planReport(nowMs)
     const others = mergePlans([oldSessions, report, due])
-    const plan = this.advancer.addAdvance(others, nowMs, startedMs, this.grants.startCount)
+    const plan = this.advancer.addAdvance(others, nowMs, startedMs)
     if (plan === undefined || plan.commands.length === 0) {
       this.stuckFromMs = nowMs === undefined ? startedMs : Infinity
       // Callers that requested work still get an empty answer.
@@ -182,7 +180,7 @@ export class LeaderScheduler {
     const { clock, replica, work } = this.options
     const { clockMs, appliedIndex } = replica.machine
     const hasStalled = this.stalls.step(clock.monotonicMs(), Math.max(nowMs, clockMs), appliedIndex)
-    if (hasStalled) work?.postponeTimeouts()
+    if (hasStalled) work.postponeTimeouts()
   }
 
   private planDue(nowMs: number, startedMs: number): WorkPlan | undefined {
@@ -196,19 +194,17 @@ export class LeaderScheduler {
       occurrences,
       planLevel(replica.machine, clusterLevel),
       elsewhere,
-      work?.plan(asOfMs),
+      work.plan(asOfMs),
       this.grants.planWaitTimeouts(asOfMs),
     ])
   }
 
   private planOccurrences(asOfMs: number, startedMs: number): WorkPlan {
-    const { scheduleSteps, wakeAt, clock } = this.options
-    if (scheduleSteps === undefined) return this.schedules.plan(asOfMs)
+    const { scheduleSteps } = this.options
     const allowed = scheduleSteps.reserve(scheduleDriverLimits.schedulesMax)
     const plan = this.schedules.plan(asOfMs, allowed)
     const count = plan.commands.length
     scheduleSteps.release(allowed - count)
-    if (allowed === 0) wakeAt(clock.wallMs() + 1)
     if (count === 0) return plan
     // A shard that used all allowed schedule steps lets the other shards go first next time, unless
     // it is still waiting for its turn at the executor slots.
@@ -218,18 +214,6 @@ export class LeaderScheduler {
       plan.settle(error)
     }
     return { ...plan, settle }
-  }
-
-  /**
-   * Returns whether to hold results back for a later entry. This saves work during a load peak,
-   * because an entry costs every replica the same for one result as for a hundred.
-   */
-  private shouldDeferReport(due: WorkPlan | undefined, startedMs: number): boolean {
-    const { replica, wakeAt, clock } = this.options
-    const leftMs = this.reportedAtMs + resultsWaitMsMax - startedMs
-    if (!this.grants.isWaitingItsTurn || leftMs <= 0 || !replica.isPostponed) return false
-    wakeAt(clock.wallMs() + Math.ceil(leftMs))
-    return due === undefined || due.commands.length === 0
   }
 
   /** Closes the sessions of dead processes, and releases this node's leases without an attempt. */
@@ -269,7 +253,7 @@ export class LeaderScheduler {
     if (!this.active) {
       // No task may be read while a snapshot is being installed.
       const isInstalling = handle.appliedMeta() === undefined
-      return hosts?.sweepAsFollower(isInstalling ? undefined : replica.machine, session)
+      return hosts.sweepAsFollower(isInstalling ? undefined : replica.machine, session)
     }
     if (session.hasIdleLease(replica.machine)) this.reconcile = true
     this.pump()

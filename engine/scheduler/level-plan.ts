@@ -6,8 +6,8 @@ import { latestLevel, shardsSince } from '#base/feature-levels'
 import type { Machine } from '#machine'
 import { createPlan, type WorkPlan } from './work-plan.ts'
 
-export function planLevel(machine: Machine, clusterLevel?: () => number): WorkPlan | undefined {
-  if (machine.level >= latestLevel || clusterLevel === undefined) return undefined
+export function planLevel(machine: Machine, clusterLevel: () => number): WorkPlan | undefined {
+  if (machine.level >= latestLevel) return undefined
   const level = Math.min(clusterLevel(), latestLevel)
   if (level < shardsSince.raiseLevel || level <= machine.level) return undefined
   return createPlan([{ type: 'RaiseLevel', level }])

@@ -6,6 +6,7 @@ import { type RaftGroupId, nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { RetentionCounts } from '#engine/catalog/retention-counts'
 import { notLeaderError, overloaded, type SchedulerError } from '#engine/kernel/errors'
+import type { ProducerWait } from '#engine/kernel/load/producer-wait'
 import { countCreations, isWaitBegun } from '#engine/shard/codec/command-codec'
 import { findDeadLetters } from '#engine/shard/query/dead-letters'
 import { DueCounter } from '#engine/shard/query/due-counter'
@@ -121,7 +122,7 @@ interface LocalShardOptions {
   readonly reasons?: WaitReasons
   /** The calendars that forecasts evaluate schedules with. By default there are none. */
   readonly timeSources?: TimeSources
-  readonly backpressure?: { readonly msPerTask: number }
+  readonly producerWait?: ProducerWait
   /** Called with the number of tasks that a client's committed write has asked to create. */
   readonly onCreations?: (count: number) => void
   readonly isSlowStart?: (atMs: number) => boolean
@@ -177,7 +178,7 @@ export class LocalShard implements ShardHandlers {
         }
         const { machine } = this.replica
         this.options.onCreations?.(countCreations(commands))
-        const throttleMsPerTask = this.options.backpressure?.msPerTask ?? 0
+        const throttleMsPerTask = this.options.producerWait?.msPerTask ?? 0
         resolve({
           outcomes,
           tasks: request.returnTasks.map((key) => machine.readTask(key)),
@@ -303,15 +304,6 @@ export class LocalShard implements ShardHandlers {
     return answer
   }
 
-  /** The number of client writes since this replica started. */
-  get callCount(): number {
-    return this.options.proposer.callCount
-  }
-
-  get createdCount(): number {
-    return this.options.proposer.createdCount
-  }
-
   leadershipChanged(): void {
     this.conditionReader.reset()
   }
@@ -336,7 +328,7 @@ export class LocalShard implements ShardHandlers {
 
   async usage(request: RequestOf<'usage'>, timeoutMs: number): Promise<Usage> {
     await this.prepareRead(request, timeoutMs)
-    this.replica.flushPolicy.keepRecent()
+    this.replica.flusher.policy.keepRecent()
     if (request.countsSchedules) await this.replica.flush()
     const scheduleCount = request.countsSchedules ? await countSchedules(this.source, request) : 0
     const { machine, rates, durable } = this.replica
@@ -428,7 +420,7 @@ export class LocalShard implements ShardHandlers {
   }
 
   private readonly awaitWritten = (isFirst: boolean): Promise<void> =>
-    isFirst ? this.replica.waitUntilFlushed() : this.replica.flushEarlierTerms()
+    isFirst ? this.replica.waitUntilFlushed() : this.replica.flusher.flushEarlierTerms()
 
   private assertIsLeader(): void {
     const { handle } = this

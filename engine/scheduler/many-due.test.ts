@@ -6,11 +6,8 @@ import { test } from 'node:test'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
-import { createSoloLimits } from '#engine/testing/solo-limits'
-import { ClockQuorum } from './clock-quorum.ts'
+import { buildSoloLeader } from '#engine/testing/solo-leader'
 import { ExecutorSession } from './executor-session.ts'
-import { LeaderScheduler } from './leader-scheduler.ts'
-import { plainSources, ScheduleCache } from './schedules/schedule-times.ts'
 
 const taskCount = 10_000
 
@@ -27,12 +24,11 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
     proposer.propose(creations, { bytes: 100, deadlineMs }, () => resolve())
   })
   let isWoken = true
-  const scheduler = new LeaderScheduler({
+  const scheduler = buildSoloLeader({
     handle,
     replica,
     proposer,
     clock,
-    clocks: new ClockQuorum(soloNode, clock),
     session: new ExecutorSession({
       group: soloRaftGroup,
       sessionId: 5,
@@ -44,16 +40,6 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
       onResult: () => {},
     }),
     slots: { reserve: () => 0, release: () => {} },
-    currentSession: () => 5,
-    schedules: new ScheduleCache(plainSources),
-    warn: () => {},
-    holds: {
-      pausedScopeOf: () => undefined,
-      isHeld: () => false,
-      nextEndMs: Number.POSITIVE_INFINITY,
-    },
-    limits: createSoloLimits({ clock, replica }),
-    agingMsOf: () => 60_000,
     wakeAt: () => {
       isWoken = true
     },

@@ -7,11 +7,8 @@
 //       Records that were not pinned are read when they are due.
 
 import type { Clock } from '#base/clock'
-import {
-  type BackgroundJob,
-  backgroundLimits,
-  type BackgroundScheduler,
-} from '#engine/kernel/background/scheduler'
+import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/background/scheduler'
+import { loadLimits } from '#engine/kernel/load/load-limits'
 import type { RowCache } from '#engine/shard/row-cache'
 import { type DueRow, type Machine, occurrenceKey } from '#machine'
 import type { PreparedSteps } from './schedules/prepared-steps.ts'
@@ -93,14 +90,14 @@ export class Prefetcher implements BackgroundJob {
       )
       if (loads.length > 0) await Promise.all(loads)
       else if (!hasMore) return
-      await background.nextSlice()
+      await background.nextUrgentSlice()
     }
   }
 
   /** Pins records for one time slice. Returns true if work and memory budget both remain. */
   private runSlice(): boolean {
     const { clock, shards, steps, bytesMax } = this.options
-    const [nowMs, endMs] = [clock.wallMs(), clock.monotonicMs() + backgroundLimits.sliceMs]
+    const [nowMs, endMs] = [clock.wallMs(), clock.monotonicMs() + loadLimits.sliceMs]
     let timersLeft: number = prefetchLimits.sliceTimersMax
     let roomBytes = bytesMax - this.pinnedBytes
     for (const { machine, rows, isLeader } of shards()) {

@@ -169,13 +169,11 @@ test('clients and the leader scheduler do not wait for each other', limits, asyn
   log.hold()
   const leaderEntry = ask(fixture, { numbers: [1], isLeaderCommand: true })
   await until(() => core.lastIndex === 2)
-  assert.equal(proposer.callCount, 0)
   const client = new Promise<void>((resolve) => {
     const options = { bytes: 10, deadlineMs: clock.monotonicMs() + 1e9 }
     proposer.propose([commandToFields(cancel)], options, () => resolve())
   })
   await until(() => core.lastIndex === 3)
-  assert.equal(proposer.callCount, 1)
   // An executor's report, for which nobody waits.
   const late = ask(fixture, { numbers: [3] })
   for (let turn = 0; turn < 20; turn += 1) await nextTurn()
@@ -186,7 +184,6 @@ test('clients and the leader scheduler do not wait for each other', limits, asyn
   await Promise.all([leaderEntry, client, late, next])
   // The leader's entry included the waiting clients.
   assert.deepEqual(fixture.machine.batches, [[1], [], [4, 3]])
-  assert.equal(proposer.callCount, 1, 'reports and leader commands are not calls')
 })
 
 test(

@@ -7,12 +7,7 @@
 import { nodeOf } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { notLeaderError, overloaded, SchedulerError } from '#engine/kernel/errors'
-import {
-  type CommandFields,
-  countCreations,
-  encodeBatch,
-  isReport,
-} from '#engine/shard/codec/command-codec'
+import { type CommandFields, encodeBatch } from '#engine/shard/codec/command-codec'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import type { Outcome } from '#machine'
 import type { RaftGroupHandle, ProposalOutcome } from '#raft/host'
@@ -55,10 +50,6 @@ export class Proposer {
   private inFlight = 0
   /** The number of entries in flight that contain commands of clients. */
   private clientsInFlight = 0
-  /** The number of client proposals so far, not counting executors' reports. */
-  callCount = 0
-  /** The number of tasks that clients have proposed to create so far. */
-  createdCount = 0
   private scheduled = false
 
   /**
@@ -98,8 +89,6 @@ export class Proposer {
       settle(this.buildOverloadError(tooMany), [])
       return
     }
-    if (!isLeaderCommand && !isReport(commands)) this.callCount += 1
-    this.createdCount += countCreations(commands)
     const waiting = { commands, bytes, deadlineMs, isLeaderCommand, settle }
     if (isLeaderCommand) this.queue.unshift(waiting)
     else this.queue.push(waiting)

@@ -90,7 +90,7 @@ export interface WriteAnswer {
   readonly schedules: readonly (ScheduleRecord | undefined)[]
   /** The shard's replicated clock at the response. It decides which of the tasks are READY. */
   readonly clockMs: number
-  /** An overloaded leader asks producers to wait this long for each created task (PEAK-5). */
+  /** An overloaded leader asks producers to wait this long for each created task (PEAK-6). */
   readonly throttleMsPerTask?: number
   /** The router sets this if an earlier try of the write may have been applied. */
   readonly isResent?: boolean

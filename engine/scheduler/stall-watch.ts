@@ -15,11 +15,11 @@ import { limits, type SparedLeases } from '#machine'
 const stallMsMin = 1_000
 
 /**
- * Returns the longest gap between steps that is not a stall. Returns undefined for a test cluster's
+ * Returns the longest gap between steps that is not a stall. It is infinite for a test cluster's
  * clock, which skips time without any stall.
  */
-export function chooseStepGapMsMax(clock: Clock): number | undefined {
-  return clock.expect === undefined ? stallMsMin : undefined
+export function chooseStepGapMsMax(clock: Clock): number {
+  return clock.expect === undefined ? stallMsMin : Infinity
 }
 
 export class StallWatch {

@@ -92,13 +92,13 @@ async function disturb(prng: Prng, driven: DrivenReplica, other: DrivenReplica):
   const { replica } = driven
   const events = [
     () => replica.flush(),
-    () => replica.backfill(),
-    () => Promise.all([replica.backfill(), replica.flush()]),
-    () => Promise.all([replica.flush(), replica.backfill()]),
+    () => replica.flusher.backfill(),
+    () => Promise.all([replica.flusher.backfill(), replica.flush()]),
+    () => Promise.all([replica.flush(), replica.flusher.backfill()]),
     () => driven.install(other),
     () => {
       // The process dies during the step, whose write is never made.
-      void replica.backfill()
+      void replica.flusher.backfill()
       return driven.restart()
     },
   ]
@@ -148,7 +148,7 @@ async function finish(driven: DrivenReplica): Promise<number> {
   let stepCount = 0
   for (; lacksEntries(driven.replica.durable, 3); stepCount += 1) {
     assert.ok(stepCount < 20, 'the backfill comes to an end')
-    await driven.replica.backfill()
+    await driven.replica.flusher.backfill()
   }
   return stepCount
 }

@@ -91,6 +91,7 @@ export class DueRowReader implements BackgroundJob {
     }
     const range = keys.dueRange(group, { fromMs, untilMs: plan.countedUntilMs })
     for await (const page of store.scan({ ...range, bytesPerRead, priority: 'ahead' })) {
+      await background.nextUrgentSlice()
       if (background.isStopped) break
       for (const row of page) visitDueEntries(row, count)
     }
@@ -106,6 +107,7 @@ export class DueRowReader implements BackgroundJob {
     const range = keys.dueRange(group, { fromMs, untilMs: fromMs + bucketMs })
     for await (const page of scanIndex(store, { ...range, priority: 'ahead' })) {
       for (let at = 0; at < page.length; at += timersPerLoad) {
+        await background.nextUrgentSlice()
         if (!mayRead()) return
         await rows.loadAhead(page.slice(at, at + timersPerLoad).map(decodeDueRow))
       }

@@ -103,7 +103,7 @@ test('INDEX-5: a period finds its tasks in order, before, during and after an up
       times.push((times.at(-1) ?? 0) + prng.pick([0, 300, 70_000, hourMs]))
       append(log, drawChanges(prng), times.at(-1))
       if (round === 10) driven.stateFormat = 4
-      if (round % 5 === 0) await driven.replica.backfill()
+      if (round % 5 === 0) await driven.replica.flusher.backfill()
       if (round % 7 === 0) await driven.restart()
       await driven.follow(log)
       await driven.replica.flush()

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EntrySummary, lateStartMs } from './entry-summary.ts'
+import { EntrySummary } from './entry-summary.ts'
 import { hostOfTask } from './task-host.ts'
 import { attempted, started } from './testing/sample-measurements.ts'
 
@@ -28,9 +28,8 @@ test('attempts are summed by queue, host and outcome', () => {
   ])
 })
 
-test('starts are summed by their delay, and the late ones are counted', () => {
-  const summary = new EntrySummary(1, [lateStartMs, lateStartMs, lateStartMs - 1].map(started))
-  assert.equal(summary.lateStartCount, 2)
+test('starts are summed by their delay', () => {
+  const summary = new EntrySummary(1, [100, 100, 99].map(started))
   assert.deepEqual(
     summary.queues.get('shop/mail')?.starts.map(({ count }) => count),
     [2, 1],

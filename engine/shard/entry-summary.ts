@@ -14,9 +14,6 @@ import {
 } from '#machine'
 import { hostOfTask } from './task-host.ts'
 
-/** An attempt is late if it starts this long after it was due, or later. */
-export const lateStartMs = 100
-
 /** The attempts of one queue that went to the same host and ended in the same way. */
 export interface AttemptGroup {
   /** The name that `hostOfTask` gives, which is '' for a worker's attempts. */
@@ -74,8 +71,6 @@ export class EntrySummary {
   readonly queues: Map<string, QueueSummary> = new Map()
   /** Changes of the kinds that clients make to tasks and schedules, by `namespace/`. */
   readonly writes: Counted<string>[] = []
-  /** How many attempts started at least `lateStartMs` late. */
-  lateStartCount = 0
   #last: QueueSummary | undefined
   #lastQueue = ''
 
@@ -102,7 +97,6 @@ export class EntrySummary {
         queue.createdCount += 1
         return
       case 'started':
-        if (measurement.delayMs >= lateStartMs) this.lateStartCount += 1
         return addStart(queue, measurement.delayMs)
       case 'attempted':
         return addAttempt(queue, measurement)

@@ -5,70 +5,27 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import type { Term } from '#base/brand'
-import { Peak, peakLimits } from '#engine/kernel/background/peak'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
 import { nextTurn, FrozenClock, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
 import type { MachineEvent } from '#machine'
 import type { Entry } from '#raft/core'
 import { eventsPerRow } from './event-log.ts'
-import {
-  flushAgeMaxMs,
-  FlushPolicy,
-  flushRecordsMax,
-  urgentFlushRecords,
-  wideChangesMax,
-} from './flush-policy.ts'
+import { flushAgeMaxMs, FlushPolicy, flushRecordsMax, wideChangesMax } from './flush-policy.ts'
 import { deferralLimits, FlushScheduler } from './flush-scheduler.ts'
 
-const { lateCount, windowMs } = peakLimits
-const many = { dirtyCount: urgentFlushRecords, dirtyBytes: 0 }
+const many = { dirtyCount: 4 * flushRecordsMax, dirtyBytes: 0 }
 const task = { key: 'default/a', queue: 'default' }
 
 function nodeOf({ shards = 1, heapBytes = 2 ** 32 } = {}) {
   const clock = new FrozenClock()
   const node = new FlushScheduler(heapBytes)
-  const others = Array.from({ length: shards - 1 }, () => new FlushPolicy(clock, node, () => true))
+  const others = Array.from({ length: shards - 1 }, () => new FlushPolicy(clock, node))
   for (const other of others) other.recordApplied(many, 0, [])
-  const peak = new Peak()
-  /** Lets `count` attempts start late in every second. */
-  const run = (forMs: number, count: number = lateCount): void => {
-    for (let ms = 0; ms < forMs; ms += 1_000) {
-      clock.pass(1_000)
-      peak.noteLateStarts(count, clock.monotonicMs())
-    }
-  }
-  const isPostponed = () => peak.postpones('shard', clock.monotonicMs())
-  return { run, others, policy: new FlushPolicy(clock, node, isPostponed) }
+  return { clock, others, policy: new FlushPolicy(clock, node) }
 }
 
-test('a flush waits for the end of the peak, and then for its turn', () => {
-  const { run, policy } = nodeOf()
-  const verdict = (): boolean[] => [policy.isFull(many), policy.isWanted(many)]
-  run(1_000)
-  policy.recordApplied(many, 0, [])
-  run(2 * flushAgeMaxMs)
-  assert.deepEqual(verdict(), [false, false])
-  run(windowMs, 0)
-  assert.deepEqual(verdict(), [false, true])
-  policy.reset()
-  policy.recordApplied(many, 0, [])
-  assert.deepEqual(verdict(), [true, true])
-})
-
-test('a flush is left to the background until that falls behind, or a quota needs it', () => {
-  const { policy } = nodeOf()
-  const some = { ...many, dirtyCount: flushRecordsMax }
-  policy.recordApplied(some, 0, [])
-  assert.deepEqual([policy.isWanted(some), policy.isFull(some)], [true, false])
-  assert.equal(policy.isFull(many), true)
-  policy.keepRecent()
-  assert.equal(policy.isFull(some), true)
-  assert.equal(nodeOf({ shards: 256 }).policy.isFull(some), true, "the node's budget is used up")
-})
-
-test('PEAK-2: no flush waits beyond the bounds of memory, log and batch', () => {
+test('FLUSH-2: no flush waits beyond the bounds of memory, log and batch', () => {
   const { shardBytesMax } = deferralLimits
   const event: MachineEvent = {
     ...task,
@@ -80,11 +37,10 @@ test('PEAK-2: no flush waits beyond the bounds of memory, log and batch', () => 
   const eventsOf = (own: Partial<MachineEvent>, count = wideChangesMax) =>
     Array.from({ length: count }, () => ({ ...event, ...own }))
   const waits = ({ node = {}, dirty = many, logBytes = 0, events = eventsOf({}) }): boolean => {
-    const { run, policy } = nodeOf(node)
-    run(1_000)
+    const { policy } = nodeOf(node)
     policy.recordApplied(many, 0, [])
     policy.recordApplied(dirty, logBytes, events)
-    return !policy.isFull(dirty) || !policy.isWanted(dirty)
+    return !policy.isUrgent(dirty)
   }
   assert.equal(waits({}), true)
   const beyond = {
@@ -101,22 +57,22 @@ test('PEAK-2: no flush waits beyond the bounds of memory, log and batch', () => 
 })
 
 test('a shard that flushes makes room for the others to wait', () => {
-  const { run, policy, others } = nodeOf({ shards: 2, heapBytes: 40 << 20 })
-  run(1_000)
+  const { policy, others } = nodeOf({ shards: 2, heapBytes: 40 << 20 })
   policy.recordApplied(many, 0, [])
-  assert.equal(policy.isWanted(many), true)
+  assert.equal(policy.isUrgent(many), true)
   others[0]?.reset()
-  assert.equal(policy.isWanted(many), false)
+  assert.equal(policy.isUrgent(many), false)
 })
 
 test('a state that a quota is counted from stays recent in a peak', () => {
-  const { run, policy } = nodeOf()
-  run(1_000)
-  policy.recordApplied(many, 0, [])
+  const { clock, policy } = nodeOf()
+  const one = { dirtyCount: 1, dirtyBytes: 0 }
+  policy.recordApplied(one, 0, [])
+  assert.equal(policy.isWanted(one), false)
+  clock.pass(flushAgeMaxMs)
+  assert.deepEqual([policy.isWanted(one), policy.isUrgent(one)], [true, false])
   policy.keepRecent()
-  assert.equal(policy.isWanted(many), false)
-  run(flushAgeMaxMs)
-  assert.equal(policy.isWanted(many), true)
+  assert.equal(policy.isUrgent(one), true)
 })
 
 const taskCount = eventsPerRow + 500
@@ -125,7 +81,7 @@ const taskCount = eventsPerRow + 500
 async function inPeak(t: TestContext) {
   const clock = new FrozenClock()
   const driven = await DrivenReplica.open(await temporaryStore(t), clock)
-  driven.replica.ledTerm = 1 as Term
+  driven.replica.background.load.utilization = 1
   const log: Entry[] = []
   const keys = Array.from({ length: taskCount }, (_, i) => `default/${i}`)
   const definition = { ...anyDefinition, fireAtMs: clock.wallMs() }
@@ -152,9 +108,8 @@ async function inPeak(t: TestContext) {
   return { clock, driven, log }
 }
 
-test('a replica writes nothing in a peak, survives a crash in it, and catches up in slices', async (t) => {
+test('a replica survives a crash in a peak, and catches up in slices', async (t) => {
   const { clock, driven, log } = await inPeak(t)
-  driven.startBackgroundWork()
   assert.equal(driven.replica.machine.dirtyCount, taskCount)
   const seen = async () => {
     const events = await driven.replica.events.after({ index: 0, place: 0 }, Infinity)
@@ -163,11 +118,9 @@ test('a replica writes nothing in a peak, survives a crash in it, and catches up
   const before = await seen()
   await driven.restart()
   assert.equal(driven.replica.appliedIndex, 1)
-  driven.replica.ledTerm = 1 as Term
   await driven.follow(log)
 
   const turns = t.mock.method(clock, 'soon')
-  clock.pass(windowMs)
   driven.startBackgroundWork()
   assert.equal(driven.replica.machine.dirtyCount, 0)
   assert.ok((await seen()) === before, 'during the flush')
@@ -181,7 +134,6 @@ test('a replica writes nothing in a peak, survives a crash in it, and catches up
 test('a background flush rests between its slices, until a caller waits for it', async (t) => {
   const { clock, driven } = await inPeak(t)
   const rests = t.mock.method(clock, 'after').mock
-  clock.pass(windowMs)
   driven.startBackgroundWork()
   await until(() => rests.callCount() >= 2)
   const restCount = rests.callCount()
@@ -190,31 +142,4 @@ test('a background flush rests between its slices, until a caller waits for it',
     rests.callCount() <= restCount + 2 && restCount < taskCount / 200,
     `${rests.callCount()}`,
   )
-})
-
-test('FLUSH-2: an urgent flush outruns the changes that are made meanwhile', async (t) => {
-  const { driven, log } = await inPeak(t)
-  const writes = t.mock.method(driven.store, 'write').mock
-  const flushed = driven.replica.flush()
-  const fields = { type: 'CreateTask', definition: anyDefinition, requestHash: 0 } as const
-  let createdCount = 0
-  while (writes.callCount() === 0 && createdCount < taskCount) {
-    const create = () => ({ ...fields, key: `default/new-${createdCount++}` })
-    append(log, Array.from({ length: 500 }, create))
-    await driven.follow(log)
-    await nextTurn()
-  }
-  await flushed
-  assert.ok(createdCount < taskCount, `${createdCount} tasks were created meanwhile`)
-  assert.ok(createdCount > 1_000, 'the flush still yields')
-  await driven.replica.stop()
-})
-
-test('a replica that only follows or replays late starts is in no peak', async (t) => {
-  const { driven, log } = await inPeak(t)
-  assert.equal(driven.replica.isPostponed, true)
-  await driven.restart()
-  await driven.follow(log)
-  assert.equal(driven.replica.isPostponed, false)
-  await driven.replica.stop()
 })

@@ -1,8 +1,8 @@
 // Decides when a replica flushes its changes to the state store. Normally that is after a thousand
-// changes or a few seconds. During a peak, when many tasks are late, flushes are postponed for as
-// long as memory allows. The Raft log keeps every change durable meanwhile.
-//   PEAK-2. A flush waits only while the unflushed records, events and log fit the budgets of the
-//       shard and of the node. That also bounds the replay after a crash.
+// changes or a few seconds. A flush is upkeep, so it crawls during a peak until the unflushed
+// changes near their budgets (kernel/load/). The Raft log keeps every change durable meanwhile.
+//   FLUSH-2. A flush is urgent once the unflushed records, events and log exceed the budget of the
+//       shard or of the node. That also bounds the replay after a crash.
 //   FLUSH-1. No entry is applied while the changed records exceed those budgets. A small command
 //       can change large records, so the bounds of the log do not limit them.
 
@@ -12,11 +12,6 @@ import { deferralLimits, type FlushScheduler } from './flush-scheduler.ts'
 
 /** The number of changed records that triggers a flush in the background. */
 export const flushRecordsMax = 1_000
-/**
- * With this many, the background has not kept up, and a flush runs without rests. Until then a busy
- * node flushes less often, which saves writes: more of a task's changes fall into one flush.
- */
-export const urgentFlushRecords = 4_000
 /** The number of changed bytes that triggers a flush. */
 export const flushBytesMax: number = 4 << 20
 /** The age of the oldest unflushed change that triggers a flush. */
@@ -38,14 +33,12 @@ type Dirty = Pick<Machine, 'dirtyCount' | 'dirtyBytes'>
 export class FlushPolicy {
   readonly #clock: Clock
   readonly #node: FlushScheduler
-  readonly #isPostponed: () => boolean
   /** Statistics of the entries that were applied since the last flush began. */
   #since = createEmptyStats()
   /** The size of the records of the flush in progress. */
   #writingBytes = 0
 
-  constructor(clock: Clock, node: FlushScheduler, isPostponed: () => boolean) {
-    this.#isPostponed = isPostponed
+  constructor(clock: Clock, node: FlushScheduler) {
     this.#clock = clock
     this.#node = node
   }
@@ -66,9 +59,6 @@ export class FlushPolicy {
     since.heldBytes = heldBytes
     this.#node.unwrittenBytes += dirty.dirtyBytes - since.recordBytes
     since.recordBytes = dirty.dirtyBytes
-    this.#node.noteChanged(dirty.dirtyCount - since.recordCount)
-    since.recordCount = dirty.dirtyCount
-    if (this.#isPostponed() && this.#fitsBudgets()) since.deferredCount = dirty.dirtyCount
   }
 
   /** Whether applying must pause until a flush has freed memory (FLUSH-1). */
@@ -84,23 +74,30 @@ export class FlushPolicy {
     return recordBytes >= shardBytesMax
   }
 
-  /** Returns whether a flush must begin now. A postponed flush is left to the background job. */
-  isFull(dirty: Dirty): boolean {
+  /** The share of the shard's or the node's budget that is used, whichever is larger. */
+  get debt(): number {
+    const { heldBytes, wideCount } = this.#since
+    return Math.max(
+      this.#node.heldBytes / this.#node.budgetBytes,
+      heldBytes / deferralLimits.shardBytesMax,
+      wideCount / wideChangesMax,
+    )
+  }
+
+  /** Returns whether a flush must begin now, even in a peak (FLUSH-2). */
+  isUrgent(dirty: Dirty): boolean {
     if (this.#exceedsShardBounds()) return true
     // A shard without changed records would free nothing of the node's budget.
     if (this.isOverBudget && dirty.dirtyCount > 0) return true
-    if (this.#since.deferredCount > 0 && this.#fitsBudgets()) return false
-    const mayWait = !this.#since.isRead && this.#fitsBudgets()
-    return isLarge(dirty, mayWait ? urgentFlushRecords : flushRecordsMax)
+    return (this.debt >= 1 || this.#since.isRead) && this.isWanted(dirty)
   }
 
   /** Whether a flush should begin in the background. */
-  isWanted(dirty: Dirty): boolean {
-    const { dirtyMs, entryCount, isRead } = this.#since
-    const nowMs = this.#clock.monotonicMs()
-    const isOld = dirtyMs !== undefined && nowMs - dirtyMs >= flushAgeMaxMs
-    if (this.#isPostponed() && this.#fitsBudgets()) return isOld && isRead
-    return isOld || entryCount >= flushEntriesMax || isLarge(dirty, flushRecordsMax)
+  isWanted({ dirtyCount, dirtyBytes }: Dirty): boolean {
+    const { dirtyMs, entryCount } = this.#since
+    const isOld = dirtyMs !== undefined && this.#clock.monotonicMs() - dirtyMs >= flushAgeMaxMs
+    const isLarge = dirtyCount >= flushRecordsMax || dirtyBytes >= flushBytesMax
+    return isOld || isLarge || entryCount >= flushEntriesMax
   }
 
   /**
@@ -111,15 +108,12 @@ export class FlushPolicy {
     this.#since.isRead = true
   }
 
-  /**
-   * Starts over after a flush or a snapshot has taken all changes. Returns how many were postponed.
-   */
-  reset(): number {
-    const { deferredCount, heldBytes, recordBytes } = this.#since
+  /** Starts over after a flush or a snapshot has taken all changes. */
+  reset(): void {
+    const { heldBytes, recordBytes } = this.#since
     this.#node.heldBytes -= heldBytes
     this.#writingBytes += recordBytes
     this.#since = createEmptyStats()
-    return deferredCount
   }
 
   /** Notes that the changes taken at `reset` have been written or discarded. */
@@ -128,20 +122,6 @@ export class FlushPolicy {
     this.#writingBytes = 0
     this.#node.free(bytes)
   }
-
-  /**
-   * Returns whether the unflushed changes fit the budgets. When the node's budget is used up, one
-   * shard flushes, which lets the others wait longer.
-   */
-  #fitsBudgets(): boolean {
-    const { heldBytes, wideCount } = this.#since
-    if (this.#node.heldBytes >= this.#node.budgetBytes) return false
-    return heldBytes < deferralLimits.shardBytesMax && wideCount < wideChangesMax
-  }
-}
-
-function isLarge({ dirtyCount, dirtyBytes }: Dirty, recordsMax: number): boolean {
-  return dirtyCount >= recordsMax || dirtyBytes >= flushBytesMax
 }
 
 function createEmptyStats() {
@@ -152,9 +132,7 @@ function createEmptyStats() {
     bytes: 0,
     heldBytes: 0,
     recordBytes: 0,
-    recordCount: 0,
     wideCount: 0,
-    deferredCount: 0,
     isRead: false,
   }
 }

@@ -2,9 +2,6 @@
 // time. Shards fill up at the same pace and so flush at the same moments. Encoding them
 // concurrently delayed the node's requests by up to 30 ms.
 // It also accounts for the memory that the shards' unflushed changes may fill.
-//   FLUSH-2. Urgent flushes encode faster than the node changes records, however long its turns of
-//       the event loop are. Otherwise the last shards in the queue would stop applying (FLUSH-1).
-//       A flush of large records still yields whenever a slice reaches its limit of bytes.
 
 import { getHeapStatistics } from 'node:v8'
 
@@ -22,9 +19,6 @@ export const deferralLimits = {
   shardBytesMax: 64 << 20,
 } as const
 
-/** A change costs one row and part of an index page, so two rows for each shrink the backlog. */
-const rowsPerChange = 2
-
 export class FlushScheduler {
   /** The estimated memory of the unflushed changes of all shards. Their policies update it. */
   heldBytes = 0
@@ -36,8 +30,6 @@ export class FlushScheduler {
    * too.
    */
   urgentCount = 0
-  /** The rows that urgent flushes have yet to encode before they may yield (FLUSH-2). */
-  private owedRows = 0
   private isTaken = false
   private readonly paused = new Set<() => void>()
   private readonly waiting: (() => void)[] = []
@@ -59,17 +51,6 @@ export class FlushScheduler {
     for (const resume of paused) resume()
   }
 
-  /** Adds to the owed rows for newly changed records, if a flush is urgent. */
-  noteChanged(count: number): void {
-    this.owedRows = this.isTaken && this.urgentCount > 0 ? this.owedRows + count * rowsPerChange : 0
-  }
-
-  /** Deducts a slice from the owed rows, and returns whether the next must follow at once. */
-  isBehindAfter(rowCount: number): boolean {
-    this.owedRows = Math.max(0, this.owedRows - rowCount)
-    return this.owedRows > 0
-  }
-
   /** Acquires the lock: at once if the result is undefined, otherwise when it resolves. */
   begin(): Promise<void> | undefined {
     if (this.isTaken) return new Promise((resolve) => this.waiting.push(resolve))
@@ -81,6 +62,5 @@ export class FlushScheduler {
     const next = this.waiting.shift()
     if (next !== undefined) return next()
     this.isTaken = false
-    this.owedRows = 0
   }
 }

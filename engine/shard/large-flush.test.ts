@@ -83,7 +83,7 @@ test('FLUSH-1: a replay waits for a flush when cancels or deletes have used up t
 
 test("FLUSH-1: one shard's records count against the node's budget until they are written", () => {
   const node = new FlushScheduler(100 * mebibyte)
-  const createPolicy = () => new FlushPolicy(new FrozenClock(), node, () => false)
+  const createPolicy = () => new FlushPolicy(new FrozenClock(), node)
   const [busy, idle] = [createPolicy(), createPolicy()]
   busy.recordApplied({ dirtyCount: 1, dirtyBytes: node.budgetBytes }, 10, [])
   const seen = [idle.isOverBudget]
@@ -156,10 +156,10 @@ test('from level 12 on, one entry removes fewer expired tasks if they are large'
 test("only shards with changed records flush for the node's budget", () => {
   const node = new FlushScheduler(100 * mebibyte)
   const mustFlush = (dirtyBytes: number, logBytes: number): boolean => {
-    const policy = new FlushPolicy(new FrozenClock(), node, () => false)
+    const policy = new FlushPolicy(new FrozenClock(), node)
     const dirty = { dirtyCount: Math.sign(dirtyBytes), dirtyBytes }
     policy.recordApplied(dirty, logBytes, [])
-    return policy.isFull(dirty)
+    return policy.isUrgent(dirty)
   }
   assert.equal(mustFlush(node.budgetBytes, 10), true)
   assert.equal(mustFlush(1, 10), true)

@@ -15,7 +15,7 @@ import { listSeeds } from '#seeds'
 import { keys } from '#storage'
 import { encodeMeta } from './codec/record-codec.ts'
 import { encodeSpec } from './codec/task-spec.ts'
-import { flushRecordsMax } from './flush-policy.ts'
+import { flushRecordsMax, wideChangesMax } from './flush-policy.ts'
 
 const seeds = listSeeds(3)
 const entriesPerSeed = 120
@@ -158,7 +158,7 @@ test('a flush comes by itself before memory fills, and by age', async (t) => {
   const clock = new FrozenClock()
   const leader = await open(t, clock)
   const log: Entry[] = []
-  for (let i = 0; i < 5; i += 1) {
+  for (let i = 0; i < wideChangesMax / 1_000; i += 1) {
     const commands = Array.from({ length: 1_000 }, (_, n) => ({
       type: 'CreateTask' as const,
       key: `default/${i}-${n}`,
@@ -169,7 +169,8 @@ test('a flush comes by itself before memory fills, and by age', async (t) => {
   }
   await leader.follow(log)
   assert.ok(leader.replica.machine.dirtyCount >= flushRecordsMax)
-  while (leader.replica.flushCount === 0) await new Promise((resolve) => setImmediate(resolve))
+  while (leader.replica.flusher.flushCount === 0)
+    await new Promise((resolve) => setImmediate(resolve))
   assert.equal(leader.replica.machine.dirtyCount, 0)
 
   append(log, [{ type: 'CreateTask', key: 'default/x', definition: anyDefinition, requestHash: 0 }])
@@ -178,7 +179,8 @@ test('a flush comes by itself before memory fills, and by age', async (t) => {
   assert.equal(leader.replica.machine.dirtyCount, 1, 'young changes wait')
   clock.pass(3_000)
   leader.startBackgroundWork()
-  while (leader.replica.flushCount === 1) await new Promise((resolve) => setImmediate(resolve))
+  while (leader.replica.flusher.flushCount === 1)
+    await new Promise((resolve) => setImmediate(resolve))
   assert.equal(leader.replica.durable.shard.appliedIndex, log.length)
   assert.deepEqual(leader.fatal, [])
 })

@@ -53,17 +53,9 @@ export function recordReader(store: StateStore, raftGroup: RaftGroupId): RecordR
   }
 }
 
-/**
- * The number of changes encoded per turn of the event loop, unless `flushTurnsMax` requires more.
- */
-const changesPerTurn = 100
-/** The minimum number of index blocks that are written per turn of the event loop. */
-const blocksPerTurnMin = 250
-/**
- * The number of event-loop turns that each phase of a flush may take. Changes that are made
- * meanwhile go into the next flush.
- */
-const flushTurnsMax = 16
+/** A slice encodes this many changes, or writes this many index blocks. */
+const changesPerSlice = 100
+const blocksPerSlice = 250
 /** A slice ends early when it has encoded this many bytes. */
 const sliceBytesMax = 8 << 20
 /**
@@ -78,13 +70,8 @@ interface FlushOptions {
   readonly store: StateStore
   /** The new meta row. Its format is the one that is written. */
   readonly stored: StoredMeta
-  /** Resolves when the next slice may be encoded. `rowCount` is the work that the last one did. */
-  readonly nextSlice: (rowCount: number) => Promise<void>
-  /**
-   * How many of the changes were postponed on purpose. They do not mean that flushes are falling
-   * behind, so the flush may take more turns for them.
-   */
-  readonly deferredCount: number
+  /** Resolves when the next slice may be encoded. */
+  readonly nextSlice: () => Promise<void>
 }
 
 /** Where the changes of one flush go. */
@@ -119,29 +106,23 @@ export async function encodeChanges(
   const maySplit = (stored.shard.level ?? 0) >= shardsSince.largeWrites
   const overflow = maySplit ? new LargeWrite(store, group, batch) : undefined
   const to = { batch, overflow, group, format, stored, due, terms, dead }
-  const freshCount = Math.max(1, changes.length - options.deferredCount)
-  const turnsMax = flushTurnsMax * (1 + options.deferredCount / freshCount)
-  const perTurn = Math.max(changesPerTurn, Math.ceil(changes.length / turnsMax))
   for (let from = 0; from < changes.length; ) {
-    const count = encodeSlice(to, changes.slice(from, from + perTurn))
-    from += count
+    from += encodeSlice(to, changes.slice(from, from + changesPerSlice))
     if (overflow !== undefined && overflow.partBytes > 0) await overflow.writePart()
-    // A slice that has reached `sliceBytesMax` is enough for one turn, however few rows it has.
-    if (from < changes.length) await nextSlice(count < perTurn ? Infinity : count)
+    if (from < changes.length) await nextSlice()
   }
   for (const writer of [due, terms, to.dead.index]) {
-    const blocksPerTurn = Math.max(blocksPerTurnMin, Math.ceil(writer.blocksLeft / turnsMax))
-    if (store.isCold) await writer.loadPages(store, blocksPerTurn)
-    writer.writeTo(batch, blocksPerTurn)
+    if (store.isCold) await writer.loadPages(store, blocksPerSlice)
+    writer.writeTo(batch, blocksPerSlice)
     while (writer.blocksLeft > 0 && !writer.isFull) {
-      await nextSlice(blocksPerTurn)
-      if (store.isCold) await writer.loadPages(store, blocksPerTurn)
-      writer.writeTo(batch, blocksPerTurn)
+      await nextSlice()
+      if (store.isCold) await writer.loadPages(store, blocksPerSlice)
+      writer.writeTo(batch, blocksPerSlice)
     }
     while (writer.blocksLeft > 0) {
-      if (store.isCold) await writer.loadPages(store, blocksPerTurn)
+      if (store.isCold) await writer.loadPages(store, blocksPerSlice)
       const earlier = store.batch()
-      writer.writeAsRows(batch, earlier, blocksPerTurn)
+      writer.writeAsRows(batch, earlier, blocksPerSlice)
       await store.write(earlier)
     }
   }

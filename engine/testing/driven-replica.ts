@@ -19,7 +19,8 @@ import {
 import { computeEndTerm, readEndedKey, toHourStartMs } from '#engine/shard/end-index'
 import { indexTermOf } from '#engine/shard/index-terms'
 import { EntryCoder } from '#engine/shard/entry-coder'
-import { asMembership, ShardReplica } from '#engine/shard/replica'
+import { asMembership } from '#engine/shard/flusher'
+import { ShardReplica } from '#engine/shard/replica'
 import { type AttemptResult, type Command, namespaceOf, type TaskDefinition } from '#machine'
 import type { Entry } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
@@ -124,7 +125,7 @@ export class DrivenReplica {
     const { replica } = this
     const onError = (error: unknown): void => void this.fatal.push(error)
     replica.loadAhead()?.catch(onError)
-    if (replica.wantsFlush) replica.flushInBackground().catch(onError)
+    if (replica.flusher.wantsFlush) replica.flusher.flushInBackground().catch(onError)
   }
 
   async install(from: DrivenReplica): Promise<boolean> {

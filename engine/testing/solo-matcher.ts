@@ -2,25 +2,17 @@
 // to pull workers. Nothing is executed, and the tests make the workers' calls themselves.
 
 import type { TestContext } from 'node:test'
-import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import { ExecutorSession } from '#engine/scheduler/executor-session'
-import type { LeaderSchedulerOptions } from '#engine/scheduler/leader-options'
-import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
+import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { LocalShard } from '#engine/scheduler/local-shard'
-import { plainSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import { WorkerMatcher } from '#engine/scheduler/worker-matcher'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { type Command, plainDefinition, type TaskDefinition } from '#machine'
+import { buildSoloLeader, noPauses } from './solo-leader.ts'
 import { createSoloLimits } from './solo-limits.ts'
 import { soloRaftGroup, soloNode } from './solo-raft-group.ts'
 import { anyDefinition, type SoloShard, startSoloShard } from './solo-shard.ts'
-
-const noPauses: LeaderSchedulerOptions['holds'] = {
-  pausedScopeOf: () => undefined,
-  isHeld: () => false,
-  nextEndMs: Number.POSITIVE_INFINITY,
-}
 
 export interface SoloMatcher extends SoloShard {
   readonly matcher: WorkerMatcher
@@ -34,7 +26,7 @@ export async function startSoloMatcher(
   t: TestContext,
   {
     room = 10,
-    stepGapMsMax,
+    stepGapMsMax = Infinity,
     level = Infinity,
   }: { readonly level?: number; readonly room?: number; readonly stepGapMsMax?: number } = {},
 ): Promise<SoloMatcher> {
@@ -74,25 +66,17 @@ export async function startSoloMatcher(
       free += count
     },
   }
-  const scheduler: LeaderScheduler = new LeaderScheduler({
+  const scheduler: LeaderScheduler = buildSoloLeader({
     handle,
     replica,
     proposer,
     session,
     clock,
     work: matcher,
-    holds: noPauses,
     limits,
-    clocks: new ClockQuorum(soloNode, clock),
     slots,
     stepGapMsMax,
-    currentSession: () => 5,
-    schedules: new ScheduleCache(plainSources),
-    warn: () => {},
     clusterLevel: () => level,
-    agingMsOf: () => 60_000,
-    // No timers are set. The scheduler runs only after a test's call or an applied entry.
-    wakeAt: () => {},
   })
   replica.bind(handle, pump)
   scheduler.lead(replica.appliedTerm)

@@ -12,8 +12,6 @@ import type { RaftGroup } from './raft-group.ts'
 
 /** The time that one turn may spend on lazy followers. It always applies at least one slice. */
 const lazyMsPerTurn = 1
-/** One slice of a backlog is applied this often, so that the speed of catching up is known. */
-export const sampleEveryTicks = 8
 
 export class Applier {
   readonly #clock: Clock
@@ -30,7 +28,6 @@ export class Applier {
   readonly #budget = new BacklogBudget()
   /** The number of bytes that each follower with a backlog may leave in its queue. */
   #shares = new Map<RaftGroup, number>()
-  #tickCount = 0
 
   constructor(clock: Clock, onApplied: (group: RaftGroup) => void) {
     this.#clock = clock
@@ -43,6 +40,12 @@ export class Applier {
 
   hasBacklog(group: RaftGroup): boolean {
     return this.#backlogged.has(group) && !group.applyQueue.isEmpty
+  }
+
+  computeBacklogShare(group: RaftGroup): number {
+    return this.hasBacklog(group)
+      ? group.applyQueue.bytes / (this.#shares.get(group) ?? Infinity)
+      : 0
   }
 
   /** Registers a Raft group that has committed entries in its queue. */
@@ -59,7 +62,6 @@ export class Applier {
   }
 
   tick(): void {
-    this.#tickCount += 1
     for (const group of this.#lazy) {
       if (group.mayPostpone()) this.#backlogged.add(group)
       else if (!this.hasBacklog(group)) this.#due.add(group)
@@ -75,12 +77,6 @@ export class Applier {
     for (const [group, shareBytes] of this.#shares) {
       if (group.applyQueue.bytes > shareBytes) this.#due.add(group)
     }
-    const [first] = this.#backlogged
-    if (first === undefined || this.#tickCount % sampleEveryTicks !== 0) return
-    this.#due.add(first)
-    // Move the Raft group to the end of the set, so that another one is sampled next.
-    this.#backlogged.delete(first)
-    this.#backlogged.add(first)
   }
 
   applyAwaited(untilMs: number): void {

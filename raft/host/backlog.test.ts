@@ -3,7 +3,6 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { sampleEveryTicks } from './applier.ts'
 import { BacklogBudget, backlogLimits } from './backlog-budget.ts'
 import { applySliceBytes, type RaftGroup } from './raft-group.ts'
 import { PacedTrio } from './testing/paced-trio.ts'
@@ -46,17 +45,12 @@ test('HOST-11: when a peak ends, the backlog is applied only at the pace of its 
   assert.deepEqual([handle.hasBacklog, behind()[1]], [false, 0])
 })
 
-test('a slice of the backlog is applied now and then, to measure its speed', async (t) => {
-  const { trio, behind } = await startWithBacklog(t)
-  await trio.tick(sampleEveryTicks)
-  assert.deepEqual(behind(), [0, entryCount - 1, entryCount - 1])
-})
-
 test('HOST-12: under a load that never ends, followers keep pace at the bound', async (t) => {
-  const { commit, behind } = await startWithBacklog(t)
+  const { trio, commit, behind } = await startWithBacklog(t)
   for (let tick = 0; tick < 4; tick += 1) {
     await commit(8, backlogLimits.groupBytesMax / 8)
     assert.deepEqual(behind(), [0, 7, 7])
+    assert.equal(trio.node(2).handle.backlogShare.toFixed(1), '0.9')
   }
 })
 

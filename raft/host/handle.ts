@@ -37,6 +37,8 @@ export interface RaftGroupHandle {
   read(deadlineMs: number, settle: (outcome: ReadOutcome) => void): void
   /** Whether this replica has postponed entries as a follower, and not applied them all since. */
   readonly hasBacklog: boolean
+  /** The size of that backlog, as a share of its bound (HOST-12). */
+  readonly backlogShare: number
   /** Applies a few milliseconds' worth of the backlog. */
   applyFromBacklog(): void
   /** Applies the backlog as fast as possible. Await this before reading a follower's state. */
@@ -129,6 +131,10 @@ export class HostedRaftGroup implements RaftGroupHandle {
 
   get hasBacklog(): boolean {
     return this.#host.runner.applier.hasBacklog(this.#group)
+  }
+
+  get backlogShare(): number {
+    return this.#host.runner.applier.computeBacklogShare(this.#group)
   }
 
   applyFromBacklog(): void {

@@ -112,11 +112,11 @@ async function startSending(t: TestContext, state = 'snapshot') {
   const sender = { isSending: true }
   const leaderships = new Leaderships({
     self: leader.id,
-    clock,
     aside,
     replicas: () =>
       sender.isSending ? [{ handle: sending, nodes: [others[0] as NodeId] }] : replicas(others[0]),
     isFit: () => true,
+    isOverloaded: () => false,
     isDrained: () => false,
   })
   const tick = createTicker(clock, leaderships.backgroundJobs())
@@ -159,13 +159,11 @@ test(
     const aside = { isAside: true, isUrgent: false }
     const leaderships = new Leaderships({
       self: leader.id,
-      clock,
       aside,
       replicas,
       isFit: (node) => node === others[1],
       isDrained: () => false,
-      isLagging: () => true,
-      hasPeakWork: () => true,
+      isOverloaded: () => true,
     })
     const tick = createTicker(clock, leaderships.backgroundJobs())
     tick()
@@ -182,16 +180,14 @@ test('NODE-8: an overloaded leader stays until the work of the peak is done', li
   const { trio, leader, others, replicas } = await start(t)
   const clock = new FrozenClock()
   const aside = { isAside: false, isUrgent: false }
-  const load = { isLagging: true, hasPeakWork: true }
+  const load = { isOverloaded: true }
   const leaderships = new Leaderships({
     self: leader.id,
-    clock,
     aside,
     replicas: () => replicas(others[0]),
     isFit: () => true,
     isDrained: () => false,
-    isLagging: () => load.isLagging,
-    hasPeakWork: () => load.hasPeakWork,
+    isOverloaded: () => load.isOverloaded,
   })
   const tick = createTicker(clock, leaderships.backgroundJobs())
   const passMinute = () => {
@@ -201,11 +197,10 @@ test('NODE-8: an overloaded leader stays until the work of the peak is done', li
     }
   }
   tick()
-  load.isLagging = false
   passMinute()
   for (let turn = 0; turn < turnsToWait; turn += 1) await nextTurn()
   assert.equal(leader.core.role, 'leader')
-  load.hasPeakWork = false
+  load.isOverloaded = false
   passMinute()
   await until(() => trio.leader?.id === others[0])
 })

@@ -46,7 +46,7 @@ export const countingMutants: readonly Mutant[] = [
   {
     id: 'follower-keeps-stale-timers',
     rule: 'LANES-1',
-    file: 'engine/shard/replica.ts',
+    file: 'engine/shard/flusher.ts',
     find: 'while (collects() && ',
     replace: 'while (false && ',
     effect: 'the timing wheel of a follower grows without bound',

@@ -41,9 +41,9 @@ export const creationIndexMutants: readonly Mutant[] = [
   {
     id: 'backfill-beside-flush',
     rule,
-    file: 'engine/shard/replica.ts',
-    find: '    while (this.flushing !== undefined) await this.flushing\n    if (this.stopped ||',
-    replace: '    if (this.stopped ||',
+    file: 'engine/shard/flusher.ts',
+    find: '    while (this.#flushing !== undefined) await this.#flushing\n    if (this.#stopped ||',
+    replace: '    if (this.#stopped ||',
     effect: 'a step writes an older meta row over that of a flush, whose entries are applied twice',
   },
   {

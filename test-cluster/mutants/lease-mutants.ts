@@ -31,7 +31,7 @@ export const leaseMutants: readonly Mutant[] = [
     id: 'stall-times-workers-out',
     rule: 'LEADER-11',
     file: 'engine/scheduler/leader-scheduler.ts',
-    find: 'if (hasStalled) work?.postponeTimeouts()',
+    find: 'if (hasStalled) work.postponeTimeouts()',
     replace: '',
     effect: 'a handler that ended in time is timed out, because its report was held up',
   },

@@ -23,10 +23,10 @@ export const shardMutants: readonly Mutant[] = [
     id: 'meta-with-every-record',
     rule: 'cost',
     file: 'engine/shard/state-rows.ts',
-    find: '    from += count\n',
-    replace: `    from += count
-    for (let at = 0; at < count; at += 1) batch.put(keys.metaKey(group), encodeMeta(stored))
-`,
+    find: '    from += encodeSlice(',
+    replace:
+      'for (let i = 0; i < 99; i++) batch.put(keys.metaKey(group), encodeMeta(stored))\n' +
+      'from += encodeSlice(',
     effect: 'the state store writes more rows for each task',
   },
   {
@@ -151,9 +151,9 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'page-of-new-leader-misses',
     rule: 'INDEX-2',
-    file: 'engine/shard/replica.ts',
-    find: 'if (this.stored.shard.appliedTerm !== this.term) await this.waitUntilFlushed()',
-    replace: '',
+    file: 'engine/shard/flusher.ts',
+    find: 'this.stored.shard.appliedTerm !== this.#replica.appliedTerm',
+    replace: 'false',
     effect: 'a list or an operation that goes on at a new leader misses acknowledged tasks',
   },
   {

@@ -78,8 +78,8 @@ export const stateFormatMutants: readonly Mutant[] = [
   {
     id: 'packed-before-finalization',
     rule: 'FORMAT-1',
-    file: 'engine/shard/replica.ts',
-    find: 'chooseNextFormat(this.stored, this.stateFormat())',
+    file: 'engine/shard/flusher.ts',
+    find: 'chooseNextFormat(this.stored, this.#options.stateFormat())',
     replace: 'chooseNextFormat(this.stored, 3)',
     effect: 'a node that is rolled back cannot read its state',
   },

@@ -1,16 +1,15 @@
 // Checks that a node's components are wired together correctly for a burst. A failure means that a
-// scrub starts during it, the wrong calls slow it down, or a host's connection limit is not
-// applied.
+// scrub starts during it, or that a host's connection limit is not applied.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defined } from '#base/assert'
 import type { Clock } from '#base/clock'
 import type { Attempt, Executor } from '#engine/delivery/attempt'
-import { peakLimits } from '#engine/kernel/background/peak'
+import { loadLimits } from '#engine/kernel/load/load-limits'
 import { type Settings, VirtualCluster } from './virtual-cluster.ts'
 import { buildReport } from './receivers.ts'
-import { duration, timestamp } from './workload/wire.ts'
+import { timestamp } from './workload/wire.ts'
 
 const host = 'http://receiver'
 const target = { webhook: { url: `${host}/hook` } }
@@ -51,48 +50,20 @@ function sceneOf(nodeCount: number, settings: Settings = {}) {
 }
 
 test('a scrub that falls due in a peak starts after it', async () => {
-  const { cluster, node, create, live } = sceneOf(1)
+  const { cluster, node, create, live } = sceneOf(1, { webhook: { connectionsPerOrigin: 30 } })
   await live(async () => {
     let scrubCount = 0
     // The simulated store has no files to scrub.
     node().store.scrub = () => new Promise(() => void (scrubCount += 1))
-    await create(3 * peakLimits.lateCount, due)
+    await create(1_000, due - 0.2)
+    await create(1_000, due - 0.1)
+    for (const machine of cluster.machines) machine.utilization = 0.7
     await cluster.until(due - 4)
     node().scrubber.scheduleSoon()
     await cluster.until(due + 2)
-    assert.deepEqual([node().background.postpones('scrub'), scrubCount], [true, 0])
-    await cluster.until(due + 4 + peakLimits.calmMs / 1_000)
-    assert.deepEqual([node().background.postpones('scrub'), scrubCount], [false, 1])
-  })
-})
-
-test('NODE-7: a write paces the node that only forwards it; reads and polls do not', async () => {
-  const batchSize = 16
-  const settings = { replicationFactor: 1, webhook: { batchSize } }
-  const { attempts, cluster, node, create, live } = sceneOf(2, settings)
-  await live(async () => {
-    const [local] = node().shards.locals.values()
-    const isHere = (id: string) => local?.replica.machine.readTask(`default/${id}`) !== undefined
-    // The attempts of one grant have the same token.
-    const largestGrant = (): number => {
-      const here = attempts.splice(0).filter(({ taskId }) => isHere(taskId))
-      const grants = [...Map.groupBy(here, ({ token }) => token).values()]
-      return Math.max(...grants.map(({ length }) => length))
-    }
-    await create(4 * batchSize, due)
-    const ids = await create(4 * batchSize, due + 3)
-
-    await cluster.until(due - 0.5)
-    await cluster.call('TaskService/GetTask', { taskId: ids.find(isHere) })
-    await cluster.call('TaskService/ListTasks', {})
-    const poll = { workerId: 'w', queues: ['default'], wait: duration(100) }
-    await cluster.call('WorkerService/LeaseTasks', poll)
-    await cluster.until(due + 2.5)
-    assert.ok(largestGrant() > batchSize)
-
-    await cluster.call('TaskService/CancelTask', { taskId: ids.find((id) => !isHere(id)) })
-    await cluster.until(due + 4)
-    assert.equal(largestGrant(), batchSize)
+    assert.deepEqual([node().background.load.isPeak, scrubCount], [true, 0])
+    await cluster.until(due + 8 + loadLimits.calmMs / 1_000)
+    assert.deepEqual([node().background.load.isPeak, scrubCount], [false, 1])
   })
 })
 

@@ -39,7 +39,7 @@ export interface Production {
 
 const dayMs = 86_400_000
 const tasksPerBatch = 100
-const producersPerNode = 8
+const producersPerNode = 4
 const workersPerNode = 8
 
 export async function playLoad<T>(

@@ -1,84 +1,91 @@
-// Checks how a cluster shares its time when it gets more tasks than it can start. A failure means
-// that creations or removals starve the deliveries, or that producers are slowed without need.
+// Checks in a closed loop how nodes divide their time, with simulated CPU. A failure means that
+// calls, creations or removals starve the due tasks, or that something is slowed without need.
 // Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { peakLimits } from '#engine/kernel/background/peak'
-import { durationMs } from '#engine/kernel/wire-time'
-import { playScene, type Scene, webhookTo } from './scene.ts'
+import type { SchedNode } from '#engine/node/node'
+import { type Load, type LoadOptions, playLoad } from './loads.ts'
 import { duration } from './workload/wire.ts'
 
-/** A node starts about 150 tasks a second. */
-const slow = { webhook: { batchSize: 8, concurrency: 16 }, answer: () => ({ delayMs: 100 }) }
-
-/** Sends ten batches a second, or fewer if it is asked to wait. */
-async function produce(scene: Scene, seconds: number, perBatch: number) {
-  const tasks = Array.from({ length: perBatch }, () => webhookTo('app'))
-  const total = { count: 0, waitedMs: 0 }
-  for (const untilMs = scene.nowMs + seconds * 1_000; scene.nowMs < untilMs; ) {
-    const { succeededCount, throttleTime } = await scene.call('BatchCreateTasks', { tasks })
-    assert.equal(succeededCount, perBatch)
-    const waitMs = durationMs(throttleTime) ?? 0
-    total.count += perBatch
-    total.waitedMs += waitMs
-    await scene.pass(0.1 + waitMs / 1_000)
-  }
-  return total
+/** This node is saturated by a few hundred tasks a second. */
+const small: LoadOptions = {
+  kind: 'webhooks',
+  nodes: 1,
+  shards: 2,
+  syncMs: 2,
+  cpuSlowdown: 8,
+  webhook: { batchSize: 16 },
 }
 
-function makeBusy({ cluster }: Scene): void {
-  for (const machine of cluster.machines) machine.utilization = 1
+function listNodes({ scene }: Load): SchedNode[] {
+  return scene.cluster.machines.flatMap(({ process }) => process?.node ?? [])
 }
 
-test('PEAK-5: producers wait until the backlog shrinks, and no longer once it is gone', () =>
-  playScene({ ...slow, shards: 1 }, async (scene) => {
-    makeBusy(scene)
-    const first = await produce(scene, 25, 100)
-    for (const { process } of scene.cluster.machines) {
-      assert.equal(process?.node?.background.postpones('shard 1'), false, 'PEAK-7')
-    }
-    const startedBefore = scene.requests().length
-    const second = await produce(scene, 10, 100)
-    const startedCount = scene.requests().length - startedBefore
-    assert.ok(second.count < startedCount, `${second.count} created, ${startedCount} started`)
-    assert.ok(second.count > startedCount / 4, `only ${second.count} were created`)
-    await scene.awaitArrivals('', first.count + second.count)
-    for (const machine of scene.cluster.machines) machine.utilization = 0
-    await scene.pass(12)
-    assert.equal((await produce(scene, 1, 100)).waitedMs, 0)
-  }))
+function countStored(load: Load): number {
+  const shards = [...(listNodes(load)[0]?.shards.locals.values() ?? [])]
+  return shards.reduce((sum, { replica }) => sum + replica.machine.taskCount, 0)
+}
 
-test('PEAK-5: nobody waits for an idle node, for a few creations, or if the setting is off', () =>
-  playScene({ ...slow, nodes: 1, shards: 2 }, async (scene) => {
-    assert.equal((await produce(scene, 10, 100)).waitedMs, 0)
-    await scene.pass(2)
-    makeBusy(scene)
-    assert.equal((await produce(scene, 10, 5)).waitedMs, 0)
-    const settings = scene.cluster.machines[0]?.process?.node?.config.tasks ?? assert.fail()
-    Object.assign(settings, { throttleProducers: false })
-    assert.equal((await produce(scene, 3, 50)).waitedMs, 0)
-    Object.assign(settings, { throttleProducers: true })
-    assert.ok((await produce(scene, 3, 50)).waitedMs > 0)
-  }))
+test('a burst beside calls uses the thread despite slow syncs, and the calls stay fast', async () => {
+  const options = { ...small, shards: 4, cpuSlowdown: 4 }
+  const fast = await playLoad({ ...options, syncMs: 0.2 }, (load) => load.burst(3_000))
+  const slow = await playLoad({ ...options, syncMs: 10 }, (load) => load.burst(3_000))
+  const seen = JSON.stringify({ fast, slow })
+  assert.ok(slow.startsPerSecond > 0.65 * fast.startsPerSecond, seen)
+  assert.ok(Math.max(fast.callP99Ms, slow.callP99Ms) < 100, seen)
+})
 
-test('PEAK-6: a long overload removes one task for each start, and the rest afterwards', () =>
-  playScene({ nodes: 1, shards: 1 }, async (scene) => {
-    const { background, shards } = scene.cluster.machines[0]?.process?.node ?? assert.fail()
-    const countStored = () => [...shards.locals.values()][0]?.replica.machine.taskCount
-    const overload = async (seconds: number) => {
-      for (let second = 0; second < seconds; second += 1) {
-        background.noteLateStarts(peakLimits.lateCount)
-        background.noteOverload()
-        await scene.pass(1)
+test('PEAK-1: a backlog that leaves the nodes idle postpones nothing and slows no producer', () =>
+  playLoad(
+    { kind: 'webhooks', shards: 3, syncMs: 5, hosts: 1, webhook: { connectionsPerOrigin: 20 } },
+    async (load) => {
+      const { delayP99Ms } = await load.produce({ perSecond: 1_200, seconds: 4, awaits: true })
+      assert.ok(delayP99Ms > 1_000)
+      assert.equal(load.throttledMs, 0)
+      for (const { background, shards } of listNodes(load)) {
+        assert.ok(background.load.isCalm)
+        assert.ok(!shards.handles().some(({ hasBacklog }) => hasBacklog))
       }
-    }
-    await scene.createTasks('old', 300, { retention: duration(60_000) })
-    await overload(peakLimits.postponeMsMax / 1_000 + 5)
-    assert.equal(countStored(), 300)
-    await scene.createTasks('new', 50)
-    await overload(3)
-    assert.equal(countStored(), 300)
+    },
+  ))
+
+for (const kind of ['webhooks', 'jobs'] as const) {
+  test(`PEAK-6: ${kind} keep their rate under twice the load that a node can sustain`, () =>
+    playLoad({ ...small, kind }, async (load) => {
+      const perSecond = { webhooks: 400, jobs: 260 }[kind]
+      const steady = await load.produce({ perSecond, seconds: 6, awaits: true })
+      assert.ok(steady.utilization > 0.8 && load.throttledMs === 0, JSON.stringify(steady))
+      const over = await load.produce({ perSecond: 2 * perSecond, seconds: 30, awaits: true })
+      assert.ok(over.startsPerSecond > 0.9 * perSecond, JSON.stringify(over))
+      assert.ok(over.creationsPerSecond < 1.1 * over.startsPerSecond, JSON.stringify(over))
+      await load.scene.pass(30)
+      assert.equal(listNodes(load)[0]?.shards.dispatch.producerWait.msPerTask, 0)
+    }))
+}
+
+test('producers are not slowed if the setting is off', () =>
+  playLoad(small, async (load) => {
+    const [node = assert.fail()] = listNodes(load)
+    Object.assign(node.config.tasks, { throttleProducers: false })
+    await load.produce({ perSecond: 800, seconds: 6, awaits: true })
+    assert.ok(node.leaderships.isOverloaded, 'NODE-8')
+    assert.deepEqual([node.background.load.isPeak, load.throttledMs], [true, 0])
+  }))
+
+test('PEAK-5: due tasks go before overdue removals, which follow afterwards', () =>
+  playLoad(small, async (load) => {
+    const { scene } = load
+    const count = 3_000
+    const alone = await load.burst(count)
+    await scene.createTasks('late', count, { delay: duration(90_000) })
+    scene.kill(1)
+    await scene.pass(3_600)
+    await scene.start()
+    const late = await scene.awaitArrivals('late', count)
+    const perSecond = (1_000 * count) / ((late.at(-1)?.fromMs ?? 0) - (late[0]?.fromMs ?? 0))
+    assert.ok(perSecond > 0.7 * alone.startsPerSecond, `${perSecond} of ${alone.startsPerSecond}`)
+    assert.ok(countStored(load) > 1.3 * count, `${countStored(load)} are stored`)
     await scene.pass(10)
-    assert.equal(countStored(), 50)
+    assert.ok(countStored(load) < 1.1 * count)
   }))

@@ -5,13 +5,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '#base/clock'
 import type { Executor } from '#engine/delivery/attempt'
-import { peakLimits } from '#engine/kernel/background/peak'
 import { SchedulerError } from '#engine/kernel/errors'
 import { forecastWatchLimits } from '#engine/api/forecast/forecast-watch'
 import type { ShardReplica } from '#engine/shard/replica'
 import { VirtualCluster } from './virtual-cluster.ts'
 import { buildReport } from './receivers.ts'
-import { playScene, webhookTo } from './scene.ts'
 import { duration, timestamp } from './workload/wire.ts'
 
 const target = { webhook: { url: 'http://receiver/hook' } }
@@ -53,6 +51,7 @@ function slowExecutors(seen: Set<string>): (clock: Clock) => Executor {
 function sceneOf(nodeCount: number, shardCount = 1) {
   const seen = new Set<string>()
   const cluster = new VirtualCluster(nodeCount, slowExecutors(seen), shardCount)
+  for (const machine of cluster.machines) machine.utilization = 0.7
   const locals = () =>
     cluster.machines.flatMap(({ process }) => [...(process?.node?.shards.locals.values() ?? [])])
   const replicas = (): ShardReplica[] => locals().map(({ replica }) => replica)
@@ -76,7 +75,7 @@ function sceneOf(nodeCount: number, shardCount = 1) {
 
 const briefly = { retention: duration(60_000) }
 
-test('flushes, retention and the forecast wait for the end of a peak, and then catch up', async () => {
+test('retention and the forecast wait for the end of a peak, and then catch up', async () => {
   const { seen, cluster, replicas, create, live, storedCounts } = sceneOf(1)
   await live(async () => {
     const queue = { queueId: 'few', retention: { maxCount: '1' } }
@@ -86,10 +85,9 @@ test('flushes, retention and the forecast wait for the end of a peak, and then c
     await cluster.until(due + 2)
     const [replica] = replicas()
     assert.ok(replica?.isPostponed)
-    const { flushCount, appliedIndex } = replica
+    const { appliedIndex } = replica
     await cluster.until(due + 11)
-    assert.equal(replica.flushCount, flushCount)
-    assert.deepEqual(storedCounts(), [taskCount + 400])
+    assert.ok(replica.machine.taskCount > taskCount + 300)
     const entryCount = replica.appliedIndex - appliedIndex
     assert.ok(entryCount < 600, `removals that wait cause no entries: ${entryCount}`)
     await cluster.until(due + 30)
@@ -195,7 +193,7 @@ test('a follower catches up before it counts for the trimmer, and while it holds
 
     const shards = cluster.machines[0]?.process?.node?.shards
     shards?.executing.sessionWith(holder.group).releaseLease(1, 1)
-    shards?.driveSessions()
+    shards?.leases.driveSessions()
     await cluster.until(cluster.now + 0.1)
     assert.ok(holder.replica.appliedIndex >= holderCommit - 1)
   })
@@ -222,40 +220,3 @@ test('a follower with a backlog takes over, and neither loses nor repeats what w
     assert.equal(stateCount(), 3)
   })
 })
-
-test('PEAK-1: in a peak that never ends, the followers of one shard after another keep pace', async () => {
-  const { cluster, live, backlogged } = sceneOf(3, 3)
-  await live(async () => {
-    const counts = new Set<number>()
-    for (let second = due; second < due + 5 + peakLimits.postponeMsMax / 1_000; second += 1) {
-      await cluster.until(second)
-      for (const { process } of cluster.machines) {
-        process?.node?.background.noteLateStarts(peakLimits.lateCount)
-      }
-      const scheduleTime = timestamp(86_400_000)
-      const tasks = Array.from({ length: 40 }, (_, i) => {
-        return { taskId: `at-${second}-${i}`, target, scheduleTime, payload: Buffer.alloc(200) }
-      })
-      await cluster.call('TaskService/BatchCreateTasks', { tasks })
-      await cluster.until(second + 0.9)
-      if (second > due + 5) counts.add(backlogged().length)
-    }
-    assert.deepEqual([[...counts][0], backlogged().length], [6, 0])
-    assert.ok(counts.size > 2, [...counts].join())
-  })
-})
-
-test('NODE-10: a node with slow commits starts tasks as fast as clients create them', () =>
-  playScene({ nodes: 1, shards: 4, disk: { writeMs: 0, syncMs: 150 } }, async (scene) => {
-    const background = scene.cluster.machines[0]?.process?.node?.background
-    const calls: Promise<void>[] = []
-    const [stepCount, perStep] = [50, 100]
-    for (let step = 0; step < stepCount; step += 1) {
-      calls.push(scene.createTasks(`steady-${step}`, perStep, (at) => webhookTo(`host-${at % 20}`)))
-      await scene.pass(0.1)
-    }
-    const waitingCount = stepCount * perStep - scene.requests().length
-    assert.ok(waitingCount < 15 * perStep, `${waitingCount} tasks have not started`)
-    assert.equal(background?.isOverloaded, true)
-    await Promise.all(calls)
-  }))

@@ -1,10 +1,10 @@
 // Puts the nodes of a simulation into peaks, so that faults strike while followers have a backlog
 // and flushes wait. A real peak takes thousands of late tasks, which are too slow to simulate in
-// many seeds. So this file reports late starts to the nodes, and fills the log with large tasks.
+// many seeds. So this file reports busy threads and late starts, and fills the log with large
+// tasks.
 
-import { peakLimits } from '#engine/kernel/background/peak'
+import { loadLimits } from '#engine/kernel/load/load-limits'
 import type { LocalShard } from '#engine/scheduler/local-shard'
-import { sampleEveryTicks } from '../../raft/host/applier.ts'
 import { applySliceBytes } from '../../raft/host/raft-group.ts'
 import type { VirtualMachine } from './virtual-machine.ts'
 import type { RecordingClient } from './workload/recording-client.ts'
@@ -35,8 +35,7 @@ export class Peaks {
   constructor(api: RecordingClient, machines: readonly VirtualMachine[], tickMs: number) {
     this.api = api
     this.machines = machines
-    // A follower applies one slice every few ticks even in a peak. The ballast must outrun that.
-    this.stepMs = (tickMs * sampleEveryTicks) / 3
+    this.stepMs = (tickMs * 8) / 3
   }
 
   async run(isOver: () => boolean): Promise<void> {
@@ -47,12 +46,12 @@ export class Peaks {
       { isFirm: true },
     )
     while (!isOver()) {
-      if (api.nowMs % cycle.lengthMs < cycle.lateMs) {
-        for (const { process } of this.machines) {
-          process?.node?.background.noteLateStarts(peakLimits.lateCount)
-        }
-        this.addBallast()
+      const isLate = api.nowMs % cycle.lengthMs < cycle.lateMs
+      for (const machine of this.machines) {
+        machine.utilization = isLate ? loadLimits.windowAim : 0
+        if (isLate) machine.process?.node?.background.load.noteStarts(1_000, loadLimits.lateMs)
       }
+      if (isLate) this.addBallast()
       this.countBacklogEvents()
       await api.sim.pause(this.stepMs)
     }

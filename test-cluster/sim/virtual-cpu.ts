@@ -5,12 +5,14 @@
 
 import type { Executor } from '#engine/delivery/attempt'
 import type { ShardReplica } from '#engine/shard/replica'
+import type { LogStore } from '#raft/host/ports'
 import type { StateStore } from '#storage'
 import type { EventQueue } from './event-queue.ts'
 
 /**
  * The main thread's microseconds for each piece of work, including its share of minor garbage
- * collections. They are rounded from profiles of the `midnight` and `sustained` benchmarks.
+ * collections. They are rounded from a profile of the `midnight` benchmark on one node. The
+ * costs of messages, creations and removals are estimates.
  */
 export const cpuCosts = {
   /** Any callback of the event loop. */
@@ -18,21 +20,23 @@ export const cpuCosts = {
   /** Sending or receiving one message between nodes. */
   message: 50,
   /** One API call, and each task or schedule in it. */
-  call: 300,
+  call: 500,
   callItem: 25,
+  /** One write of the log, for all Raft groups together. */
+  logWrite: 250,
   /** A leader pays for an entry twice, because it also plans and encodes it. */
   entry: 80,
   /** Every replica pays these when it applies an entry. */
   creation: 15,
-  start: 15,
-  result: 15,
+  start: 12,
+  result: 12,
   removal: 10,
   /** Choosing a task and handing it to the executor or a worker, and taking its result. */
-  send: 25,
-  receive: 10,
+  send: 40,
+  receive: 20,
   /** Reading and decoding a row, and encoding one. */
   rowRead: 15,
-  rowWrite: 12,
+  rowWrite: 10,
 } as const
 
 export class VirtualCpu {
@@ -122,6 +126,10 @@ export class VirtualCpu {
       batch.del = this.#charging('rowWrite', batch.del.bind(batch))
       return batch
     }
+  }
+
+  chargeForLog(log: LogStore): void {
+    log.write = this.#charging('logWrite', log.write.bind(log))
   }
 
   chargeForResults(executor: Executor): void {

@@ -374,6 +374,7 @@ export class VirtualProcess {
           files: disk.filesFor(this, () => sim.endMarkerWriteBegins(machine)),
           newMark: () => random(1, 2 ** 32),
         })
+        cpu?.chargeForLog(log)
         return sim.watchLog(machine, log)
       },
       measure: async () => ({

@@ -4,7 +4,7 @@
 //       work is recorded, or when the wait for its receiver or worker has timed out.
 
 import { systemClock } from '#base/clock'
-import { stepMs } from '#engine/node/dispatch/wakeup-scheduler'
+import { loadLimits } from '#engine/kernel/load/load-limits'
 import { advanceIntervalMs } from '#engine/scheduler/clock-advancer'
 import type { Machine } from '#machine'
 import type { ManualClock } from './manual-clock.ts'
@@ -88,7 +88,7 @@ export class TimeDriver {
       workers.keepAlive(nextMs - nowMs)
       onMove(nextMs)
       clock.moveTo(nextMs)
-      await this.settle(stepMs)
+      await this.settle(loadLimits.stepMs)
     }
     await this.settle(maintenanceMs)
   }

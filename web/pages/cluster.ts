@@ -117,6 +117,7 @@ function nodeTable({ nodes = [], answeringNodeId }: Status, changed?: Reload): C
     { title: 'State', cell: state },
     figure('Leads', (node) => `${node.leaderCount ?? 0} of ${node.replicaCount ?? 0}`),
     figure('In flight', (node) => count(node.attemptCount)),
+    { title: 'Busy', isNumber: true, cell: renderLoad },
     figure('Memory', (node) => bytes(node.memoryBytes)),
     figure('Data', (node) => bytes(node.diskUsedBytes)),
     figure('Disk free', (node) => bytes(node.diskFreeBytes)),
@@ -125,6 +126,17 @@ function nodeTable({ nodes = [], answeringNodeId }: Status, changed?: Reload): C
       ? [{ title: '', isActions: true, cell: (node: Node) => renderDrainButton(node, changed) }]
       : []),
   ])
+}
+
+function renderLoad({ threadUtilization = 0, inPeak, postponedWork = 0 }: Node): ComponentChildren {
+  // A node that is down, or runs an older version, reports nothing.
+  if (threadUtilization === 0) return '–'
+  const percent = (share: number): string => `${Math.round(100 * share)}%`
+  const note = { class: 'note', title: 'The postponed work, as a share of its limit' }
+  return [
+    percent(threadUtilization),
+    inPeak === true && h('div', note, `peak, ${percent(postponedWork)} postponed`),
+  ]
 }
 
 function renderDrainButton({ nodeId, state }: Node, after: Reload): ComponentChildren {

@@ -177,6 +177,9 @@ function buildNodeView(
     attemptCount: report?.attempts?.running ?? 0,
     attemptsForOthers: report?.attempts?.forOthers ?? 0,
     attemptSlots: report?.attempts?.slots ?? 0,
+    threadUtilization: report?.load?.utilization ?? 0,
+    inPeak: report?.load?.isPeak === true,
+    postponedWork: report?.load?.debt ?? 0,
   }
 }
 

@@ -52,6 +52,14 @@ const creatingKinds: readonly OperationKind[] = [
   'OPERATION_KIND_RERUN_TASKS',
 ]
 
+const relievingKinds: readonly OperationKind[] = [
+  'OPERATION_KIND_CANCEL_TASKS',
+  'OPERATION_KIND_PAUSE_SCHEDULES',
+  'OPERATION_KIND_DELETE_SCHEDULES',
+  'OPERATION_KIND_PURGE_QUEUE',
+  'OPERATION_KIND_DELETE_QUEUE',
+]
+
 /** The delay before a failed page is retried. */
 const failureDelayMs = 500
 /** A rate-limited operation checks for a cancellation this often while it waits. */
@@ -114,6 +122,8 @@ interface RunnerOptions {
   readonly leads: () => boolean
   /** Returns a node whose disk is too full for new work, if there is one. */
   readonly findFullNode?: () => number | undefined
+  /** Whether this node is in a peak, in which due tasks go first. */
+  readonly isPostponing?: () => boolean
   /** Whether the cluster's feature level allows storing a page's `transfer`. */
   readonly storesTransfers?: () => boolean
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -210,7 +220,7 @@ export class OperationRunner {
         checkpoint.record = { ...checkpoint.record, operation: failed, begun: undefined }
       }
       const { record } = checkpoint
-      const waitMs = this.paceMs(record, start, startedMs)
+      const waitMs = Math.max(this.paceMs(record, start, startedMs), this.chooseRestMs(record))
       const isDue = startedMs + waitMs - checkpoint.writtenAtMs >= operationLimits.recordIntervalMs
       if (hasEnded(record.operation) || this.waitsForDisk(record))
         return await checkpoint.write(record)
@@ -245,6 +255,13 @@ export class OperationRunner {
     const page = await step(request, cursor, options)
     const known = this.options.storesTransfers?.() ? page : { ...page, transfer: undefined }
     return applyPageResult({ ...record, begun: undefined }, known, this.options.clock.wallMs())
+  }
+
+  /** Operations rest between their pages in a peak, unless they may be meant to end it. */
+  private chooseRestMs({ request }: OperationRecord): number {
+    return this.options.isPostponing?.() === true && !relievingKinds.includes(request.kind)
+      ? paceStepMs
+      : 0
   }
 
   /** Computes the wait that keeps the operation within `max_per_second`. */

@@ -13,7 +13,7 @@ import {
   type StoredResources,
 } from '#engine/catalog/resource-table'
 import { EventLog } from '#engine/shard/event-log'
-import { asMembership } from '#engine/shard/replica'
+import { asMembership } from '#engine/shard/flusher'
 import { installStream, openShardSnapshot, stageStream } from '#engine/shard/shard-snapshot'
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'

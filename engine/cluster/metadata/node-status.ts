@@ -57,6 +57,8 @@ export interface NodeReport extends DiskReport {
   readonly backup?: BackupReport | undefined
   /** The 99th percentile latency of recent synced log writes. It is absent if there were none. */
   readonly writeP99Ms?: number | undefined
+  /** Older builds omit it. */
+  readonly load?: { readonly utilization: number; readonly isPeak: boolean; readonly debt: number }
   /** When each peer last answered the node's ping, by the node's own clock. */
   readonly heard?: readonly (readonly [node: number, atMs: number])[]
   readonly warnings: readonly string[]
@@ -189,7 +191,7 @@ function buildShardReport({ replica }: LocalShard): ShardReport {
   }
   return {
     clockMs: machine.clockMs,
-    // Leave out the deletion of finished tasks. It may be postponed (PEAK-3), which is not clock
+    // Leave out the deletion of finished tasks. It may be postponed (PEAK-5), which is not clock
     // lag.
     dueMs: machine.nextDueMs(false),
     live,

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Clock, nextTurn, pause, systemClock, type Timer } from '#base/clock'
-import { peakLimits } from './peak.ts'
-import { type BackgroundJob, backgroundLimits, BackgroundScheduler } from './scheduler.ts'
+import { loadLimits } from '../load/load-limits.ts'
+import { type BackgroundJob, BackgroundScheduler } from './scheduler.ts'
 
 /** An event loop in virtual time. Work takes time by adding to `nowMs`. */
 class VirtualLoop implements Clock {
@@ -87,7 +87,7 @@ test('jobs start in order, and let a call through when they have used up a slice
   for (const name of ['a', 'b', 'c']) {
     const run = (): void => {
       order.push(name)
-      loop.nowMs += backgroundLimits.sliceMs / 2
+      loop.nowMs += loadLimits.sliceMs / 2
     }
     add({ run })
   }
@@ -118,22 +118,64 @@ test('after a stop no job starts, even in the same tick, but long work finishes'
   assert.equal(slicesMs.length, 2)
 })
 
-test('BACKGROUND-2: long jobs take turns, and together use a third of the time', async () => {
-  const { loop, beginLongWork } = start()
-  const [first, second] = [beginLongWork(2), beginLongWork(2)]
-  await loop.runUntil(100)
-  assert.deepEqual({ first, second }, { first: [0, 12], second: [6, 18] })
-  const later = beginLongWork(2)
-  await loop.runUntil(200)
-  assert.deepEqual(later, [100, 106])
+/** Keeps the node in a peak until `untilMs`, with this much debt. */
+function holdPeak(
+  { loop, add, scheduler }: ReturnType<typeof start>,
+  untilMs: number,
+  flushes = 0,
+) {
+  const run = (): void => {
+    scheduler.load.noteStarts(1_000, loadLimits.lateMs)
+    scheduler.load.sample({ utilization: Number(loop.nowMs < untilMs), flushes, entries: 0 })
+  }
+  add({ run })
+  return loop.runUntil(1_000)
+}
+
+/** Returns the percentage of a second that endless upkeep gets, beside calls in every turn. */
+async function measureShare({ isPeak = true, debt = 0, callMs = 2, isUrgent = false }) {
+  const node = start()
+  const { loop, scheduler } = node
+  await holdPeak(node, isPeak ? Infinity : 0, debt)
+  const call = (): void => {
+    loop.nowMs += callMs
+    loop.soon(call)
+  }
+  let usedMs = 0
+  const work = async (): Promise<void> => {
+    for (; ; usedMs += 2, loop.nowMs += 2) await scheduler.nextSlice(() => isUrgent)
+  }
+  call()
+  void work()
+  await loop.runUntil(2_000)
+  return usedMs / 10
+}
+
+test('PEAK-3: the share of upkeep rises with the debt, however long the turns are', async () => {
+  const cases = [
+    [{ isPeak: false }, 50],
+    [{}, 3],
+    [{ isUrgent: true }, 50],
+    [{ debt: 0.5 }, 11],
+    [{ debt: 1 }, 67],
+    [{ isPeak: false, callMs: 18 }, 50],
+    [{ callMs: 8, debt: 1 }, 67],
+  ] as const
+  for (const [scene, expected] of cases) {
+    const share = await measureShare(scene)
+    assert.ok(Math.abs(share - expected) < 2, `${JSON.stringify(scene)}: ${share} %`)
+  }
 })
 
-test('PEAK-1: a peak slows long work, and postpones only the jobs that wait for it', async () => {
-  const { loop, add, scheduler, beginLongWork } = start()
-  scheduler.noteLateStarts(peakLimits.lateCount)
-  const jobs = [add({ everyMs: 60_000 }), add({ everyMs: 60_000, waitsForPeak: true })]
-  const slicesMs = beginLongWork(1)
-  await loop.runUntil(peakLimits.windowMs + peakLimits.calmMs)
-  assert.deepEqual(jobs, [[100], [peakLimits.windowMs + peakLimits.calmMs]])
-  assert.deepEqual(slicesMs, [0, 1 + backgroundLimits.restMsMax])
+test('PEAK-2: a job waits for the calm after a peak, but not for ever', async () => {
+  const { calmMs, postponeMsMax } = loadLimits
+  for (const untilMs of [5_000, Infinity]) {
+    const node = start()
+    await holdPeak(node, untilMs)
+    const startsMs = node.add({ waitsForPeak: true })
+    const expectedMs = Math.min(untilMs + calmMs, postponeMsMax)
+    await node.loop.runUntil(expectedMs + 1_000)
+    assert.ok((startsMs[0] ?? 0) >= expectedMs, `it began at ${startsMs[0]}`)
+    assert.equal(node.scheduler.load.isPostponing, false)
+  }
 })

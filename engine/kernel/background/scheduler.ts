@@ -1,27 +1,17 @@
 // The background scheduler runs all the work of a node that neither a call nor a due task waits
-// for. It starts periodic jobs, lets long work proceed one slice at a time, and postpones work
-// during a peak. Calls and due tasks never pass through it: they have the event loop in between.
+// for. It starts periodic jobs, and lets long work proceed in the slices that the load control
+// grants (../load/). Calls and due tasks never pass through it.
 //   BACKGROUND-1. Two runs of one job never overlap.
-//   BACKGROUND-2. At most one slice of long work runs in a turn of the event loop, and a rest
-//       follows it. So long work takes at most a third of the time, however much of it is waiting.
 
 import type { Clock, Timer } from '#base/clock'
-import { Peak, peakLimits } from './peak.ts'
+import { loadLimits } from '../load/load-limits.ts'
+import { LoadMeter } from '../load/load-meter.ts'
+import { UpkeepBudget } from '../load/upkeep-budget.ts'
 
-export const backgroundLimits = {
-  /** The scheduler looks for jobs that are due this often. */
-  tickMs: 100,
-  /** A slice should take about this long. Jobs that are due together are divided likewise. */
-  sliceMs: 2,
-  /** A rest is this many times as long as the turn of the event loop that held the slice. */
-  restPerTurn: 2,
-  restMsMin: 1,
-  /** This is also the length of every rest in a peak. */
-  restMsMax: 30,
-} as const
+/** The scheduler looks for jobs that are due this often. */
+export const backgroundTickMs = 100
 
 export interface BackgroundJob {
-  /** The name decides how long a peak may postpone the job (PEAK-1). */
   readonly name: string
   /** The time from the end of one run to the next. By default the job runs at every tick. */
   readonly everyMs?: number
@@ -45,19 +35,19 @@ interface ScheduledJob {
 }
 
 export class BackgroundScheduler {
+  readonly load: LoadMeter
+  readonly #upkeep: UpkeepBudget
   readonly #clock: Clock
   readonly #onFatal: (error: unknown) => void
-  readonly #peak = new Peak()
   readonly #jobs: ScheduledJob[] = []
-  /** Long work that waits for its next slice, in the order of its arrival. */
-  readonly #waiting: (() => void)[] = []
-  #isGrantingSlices = false
   #tickTimer: Timer | undefined
   #isStopped = false
 
   constructor(clock: Clock, onFatal: (error: unknown) => void) {
     this.#clock = clock
     this.#onFatal = onFatal
+    this.load = new LoadMeter(clock)
+    this.#upkeep = new UpkeepBudget(clock, this.load)
   }
 
   get clock(): Clock {
@@ -72,7 +62,7 @@ export class BackgroundScheduler {
 
   start(): void {
     if (this.#isStopped) return
-    this.#tickTimer = this.#clock.after(backgroundLimits.tickMs, () => this.#runDueJobs(0))
+    this.#tickTimer = this.#clock.after(backgroundTickMs, () => this.#runDueJobs(0))
   }
 
   /** Starts no more jobs. Work that is under way still gets slices, so that it can finish. */
@@ -86,57 +76,18 @@ export class BackgroundScheduler {
     return this.#isStopped
   }
 
-  /** Takes the number of attempts that have just started late in a shard that this node leads. */
-  noteLateStarts(count: number): void {
-    if (count > 0) this.#peak.noteLateStarts(count, this.#clock.monotonicMs())
+  /** Long work awaits this before each of its slices (PEAK-3). */
+  nextSlice(isUrgent?: () => boolean): Promise<void> {
+    return this.#upkeep.nextSlice(() => this.#isStopped || isUrgent?.() === true)
   }
 
-  /** Takes the number of tasks that clients have created in the shards that this node leads. */
-  noteCreations(count: number): void {
-    this.#peak.noteCreations(count)
-  }
-
-  /** Notes that a whole batch of tasks has had to wait for one step of the node's schedulers. */
-  noteOverload(): void {
-    this.#peak.noteOverload(this.#clock.monotonicMs())
-  }
-
-  /** Whether many tasks are late because this node cannot start them faster (PEAK-4). */
-  get isOverloaded(): boolean {
-    return this.#peak.isOverloaded(this.#clock.monotonicMs())
-  }
-
-  /** Returns whether the kind of work with this name should wait because many tasks are late. */
-  postpones(name: string): boolean {
-    return this.#peak.postpones(name, this.#clock.monotonicMs())
-  }
-
-  /** Long work awaits this before each of its slices (BACKGROUND-2). */
-  nextSlice(): Promise<void> {
-    if (!this.#isGrantingSlices) {
-      this.#isGrantingSlices = true
-      this.#clock.soon(this.#grantSlice)
-    }
-    return new Promise((resolve) => this.#waiting.push(resolve))
-  }
-
-  readonly #grantSlice = (): void => {
-    const resume = this.#waiting.shift()
-    this.#isGrantingSlices = resume !== undefined
-    if (resume === undefined) return
-    const fromMs = this.#clock.monotonicMs()
-    resume()
-    // The measured turn includes the calls that were served in it, so a busy node rests longer.
-    this.#clock.soon(() => {
-      const { restPerTurn, restMsMin, restMsMax } = backgroundLimits
-      const turnMs = this.#clock.monotonicMs() - fromMs
-      const restMs = this.postpones('slices') ? restMsMax : turnMs * restPerTurn
-      this.#clock.after(Math.min(Math.max(restMs, restMsMin), restMsMax), this.#grantSlice)
-    })
+  /** Work that due tasks depend on awaits this instead. A peak does not postpone it. */
+  nextUrgentSlice(): Promise<void> {
+    return this.#upkeep.nextSlice(() => true)
   }
 
   #runDueJobs(from: number): void {
-    const untilMs = this.#clock.monotonicMs() + backgroundLimits.sliceMs
+    const untilMs = this.#clock.monotonicMs() + loadLimits.sliceMs
     for (let at = from; at < this.#jobs.length && !this.#isStopped; at += 1) {
       const nowMs = this.#clock.monotonicMs()
       if (at > from && nowMs >= untilMs) return this.#clock.soon(() => this.#runDueJobs(at))
@@ -153,7 +104,7 @@ export class BackgroundScheduler {
     }
     try {
       if (job.isEnabled?.() === false) return
-      if (job.waitsForPeak === true && this.#isBeforeCalm(job)) return
+      if (job.waitsForPeak === true && !this.load.allowsLongWork) return
       scheduled.dueMs = Number.POSITIVE_INFINITY
       const running = job.run()
       if (running === undefined) scheduleNext()
@@ -161,10 +112,6 @@ export class BackgroundScheduler {
     } catch (error) {
       this.#fail(error)
     }
-  }
-
-  #isBeforeCalm({ name }: BackgroundJob): boolean {
-    return this.#peak.postpones(name, this.#clock.monotonicMs(), peakLimits.calmMs)
   }
 
   /** A node that stops closes its store and its connections, which makes running jobs fail. */

@@ -10,12 +10,12 @@ import type { ExecutorReport } from '#engine/cluster/metadata/node-status'
 import type { Router } from '#engine/cluster/router'
 import type { Executor } from '#engine/delivery/attempt'
 import type { HostConnections } from '#engine/delivery/host-connections'
+import type { Slots } from '#engine/kernel/load/dispatch-window'
 import {
   ExecutorSession,
   type SessionReport,
   type TargetGuard,
 } from '#engine/scheduler/executor-session'
-import type { Slots } from '#engine/scheduler/leader-options'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { RevokedLease } from '#machine'
 import type { SlowStart } from './slow-start.ts'

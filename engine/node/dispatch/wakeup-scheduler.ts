@@ -5,19 +5,6 @@
 import type { Clock, Timer } from '#base/clock'
 
 export const sleepMaxMs = 1_000
-/**
- * The minimum interval between runs. It lets the tasks of all shards share one round of the Raft
- * host, with one log write and one frame per peer. Without it, at 1,000 tasks a second, each task
- * cost two log writes and 1,900 µs of CPU.
- */
-export const stepMs = 5
-/**
- * The interval between runs is this multiple of the last run's duration, kept between `stepMs` and
- * `stepMsMax`. Under load the batches therefore grow, and the event loop stays available for
- * clients.
- */
-const restPerRun = 4
-export const stepMsMax = 50
 
 export interface Pumped {
   /** The monotonic time at which the scheduler last took executor slots. */
@@ -27,13 +14,6 @@ export interface Pumped {
   pump(): void
   /** Does the part of a run for which workers are waiting. */
   serveWorkers?(): void
-}
-
-/** A pacer is notified of each run, and can delay the next one. */
-export interface Pacer {
-  beginStep(): void
-  /** Returns the ms for which the next run waits, unless `resumeAt` is called. */
-  endStep(): number
 }
 
 export class WakeupScheduler {
@@ -46,9 +26,7 @@ export class WakeupScheduler {
   private scheduled = false
   /** The earliest monotonic time of the next run. */
   private nextMs = Number.NEGATIVE_INFINITY
-  private pausedUntilMs = Number.NEGATIVE_INFINITY
-  private pacer: Pacer | undefined
-  private runTimer: Timer | undefined
+  private endStep = (): number => 0
   private stopped = false
 
   constructor(clock: Clock, onError: (error: unknown) => void) {
@@ -62,16 +40,9 @@ export class WakeupScheduler {
     this.due.delete(pumped)
   }
 
-  paceBy(pacer: Pacer): void {
-    this.pacer = pacer
-  }
-
-  /** Shortens the wait that the pacer asked for. */
-  resumeAt(atMs: number): void {
-    this.pausedUntilMs = Math.min(this.pausedUntilMs, atMs)
-    if (this.runTimer === undefined) return
-    this.runTimer.cancel()
-    this.schedule()
+  /** `endStep` is called after each run, and returns the time from its start to the next. */
+  paceBy(endStep: () => number): void {
+    this.endStep = endStep
   }
 
   /**
@@ -102,9 +73,9 @@ export class WakeupScheduler {
 
   private schedule(): void {
     this.scheduled = true
-    const waitMs = Math.max(this.nextMs, this.pausedUntilMs) - this.clock.monotonicMs()
-    this.runTimer = waitMs > 0 ? this.clock.after(waitMs, this.run) : undefined
-    if (waitMs <= 0) this.clock.soon(this.run)
+    const waitMs = this.nextMs - this.clock.monotonicMs()
+    if (waitMs > 0) this.clock.after(waitMs, this.run)
+    else this.clock.soon(this.run)
   }
 
   /** Runs a scheduler at `wallMs`, or earlier. It must then ask again for any later time. */
@@ -129,22 +100,18 @@ export class WakeupScheduler {
   }
 
   private readonly run = (): void => {
-    this.runTimer = undefined
     if (this.stopped) return
     const beganMs = this.clock.monotonicMs()
     // Run the shard that has waited longest first. When slots are scarce it takes them all, and is
     // last in the next run.
     const due = [...this.due].sort((a, b) => a.grantedAtMs - b.grantedAtMs)
     this.due.clear()
-    this.pacer?.beginStep()
     try {
       for (const pumped of due) pumped.pump()
     } catch (error) {
       this.onError(error)
     }
-    const restMs = (this.clock.monotonicMs() - beganMs) * restPerRun
-    this.nextMs = beganMs + Math.min(Math.max(stepMs, restMs), stepMsMax)
-    this.pausedUntilMs = beganMs + (this.pacer?.endStep() ?? 0)
+    this.nextMs = beganMs + this.endStep()
     this.scheduled = false
     if (this.due.size > 0) this.schedule()
   }

@@ -9,18 +9,16 @@ import { answerLocally, Router } from '#engine/cluster/router'
 import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
 import { mayBeSent } from '#engine/delivery/lease-deadline'
 import { SchedulerError } from '#engine/kernel/errors'
-import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import { ExecutorSession } from '#engine/scheduler/executor-session'
-import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
+import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { LocalShard } from '#engine/scheduler/local-shard'
-import { plainSources, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import { WaitReports } from '#engine/scheduler/wait-reports'
 import { WorkStealingSource } from '#engine/scheduler/work-stealing'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { nextTurn, soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
-import { createSoloLimits } from '#engine/testing/solo-limits'
+import { buildSoloLeader } from '#engine/testing/solo-leader'
 import type { Command, TaskRecord } from '#machine'
 import { NodeExecutor } from './node-executor.ts'
 import { SlowStart } from './slow-start.ts'
@@ -116,14 +114,13 @@ async function start(t: TestContext): Promise<Fixture> {
     pump,
     isFull: () => own.room <= 0,
   })
-  const scheduler: LeaderScheduler = new LeaderScheduler({
+  const scheduler: LeaderScheduler = buildSoloLeader({
     handle,
     replica,
     proposer,
     clock,
     stealing,
     holds: unheld,
-    limits: createSoloLimits({ clock, replica }),
     session: new ExecutorSession({
       group: soloRaftGroup,
       sessionId: leaderSession,
@@ -134,13 +131,8 @@ async function start(t: TestContext): Promise<Fixture> {
       random: () => 0,
       onResult: () => {},
     }),
-    clocks: new ClockQuorum(soloNode, clock),
     slots: { reserve: (wanted) => Math.min(wanted, own.room), release: () => {} },
     currentSession: (node) => (node === soloNode ? leaderSession : otherSession),
-    schedules: new ScheduleCache(plainSources),
-    warn: () => {},
-    agingMsOf: () => 60_000,
-    wakeAt: () => {},
   })
   replica.bind(handle, pump)
   scheduler.lead(replica.appliedTerm)

@@ -7,7 +7,7 @@
 // (ASIDE-1). So pauses are not counted. A node that alone is starved is found by its slow answers.
 
 import type { Clock } from '#base/clock'
-import { backgroundLimits } from '#engine/kernel/background/scheduler'
+import { backgroundTickMs } from '#engine/kernel/background/scheduler'
 import { RecentMedian } from '#engine/kernel/recent-median'
 import type { LogStore } from '#raft/host/ports'
 import { WriteTimes } from '../counters/write-times.ts'
@@ -22,7 +22,7 @@ const writesKept = 9
 /** A write pending for this long counts as hanging. */
 export const hangMsMin = 5_000
 /** A longer time between two ticks is a pause of the process. */
-const tickGapMsMax = 1.5 * backgroundLimits.tickMs
+const tickGapMsMax = 1.5 * backgroundTickMs
 /**
  * A write needs only a few turns of the event loop. One that outlasts this many pauses is waiting
  * for the disk, so a hanging disk is found on a starved node too.

@@ -15,6 +15,7 @@ import { type PeerRegistry, spikeLimits } from '#engine/cluster/peer-registry'
 import type { WireVitals } from '#engine/cluster/transport/wire'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
+import { loadLimits } from '#engine/kernel/load/load-limits'
 import { RecentEvents } from '#engine/kernel/recent-events'
 import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import type { Host, RaftGroupHandle } from '#raft/host'
@@ -49,6 +50,7 @@ interface Node {
   readonly keyring: Keyring
   readonly resources: MetadataClient
   readonly topology: Topology
+  readonly background: { readonly load: { readonly utilization: number } }
   readonly leaderships: { readonly isOverloaded: boolean }
   readonly shards: {
     readonly locals: ReadonlyMap<RaftGroupId, { readonly handle: RaftGroupHandle }>
@@ -121,6 +123,7 @@ export class NodeHealth {
       own: this.readVitals(),
       peers: new Map(living.map((id) => [id, peers.get(id)?.vitals])),
       noiseMs: config.timing.tickMs,
+      isSaturated: this.#node.background.load.utilization >= loadLimits.saturated,
     }
     const disk = findSlowDisk(comparison, this.disk)
     // A node that is slow because of its own peak would only pass the peak on (NODE-8).

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { findSlowAnswers } from './symptoms.ts'
+import { findSlowAnswers, findSlowDisk } from './symptoms.ts'
 
 function isSlow(ownMs: number, othersMs: number, wasSlow: boolean): boolean {
   const seenBeside = (other: number) => ({
@@ -22,4 +22,17 @@ test('a slow node has recovered only when it answers about as fast as its peers'
   assert.equal(isSlow(80, 2, true), true)
   assert.equal(isSlow(10, 2, true), false)
   assert.equal(isSlow(80, 60, true), false)
+})
+
+test('slow writes are blamed on the disk only if the thread has time, or if they hang', () => {
+  const peers = new Map([[2, { writeMs: 1 }]])
+  const judge = (isSaturated: boolean, isHanging: boolean) => {
+    const comparison = { own: { links: [], writeMs: 400 }, peers, noiseMs: 50, isSaturated }
+    return findSlowDisk(comparison as never, { isStalling: true, isHanging, medianMs: 400 })
+      ?.severity
+  }
+  assert.deepEqual(
+    [judge(false, false), judge(true, false), judge(true, true)],
+    ['MILD', undefined, 'GRAVE'],
+  )
 })

@@ -21,6 +21,8 @@ export interface Comparison {
   readonly peers: ReadonlyMap<number, WireVitals | undefined>
   /** Smaller differences are noise. It is one Raft tick, so patient clusters tolerate more. */
   readonly noiseMs: number
+  /** Whether this node's main thread has hardly any idle time. */
+  readonly isSaturated?: boolean
 }
 
 function findLink(from: WireVitals | undefined, to: number): WireLink | undefined {
@@ -71,6 +73,8 @@ export function findSlowDisk(comparison: Comparison, disk: DiskFacts): Symptom |
   const { own, noiseMs } = comparison
   const words = { text: 'its disk is slow', remedy: 'look at that disk' }
   if (disk.isHanging) return { ...words, patienceMs: 0, severity: 'GRAVE' }
+  // A saturated thread sees the end of each write late. One that waited for its disk would idle.
+  if (comparison.isSaturated === true) return undefined
   // A lag of the event loop that is too short to count as a pause delays pings as much as writes.
   const diskMs = disk.medianMs - findLeastDelayMs(own, 0)
   const isThrottled = holdsForMostPeers(
@@ -91,15 +95,16 @@ export function findSlowDisk(comparison: Comparison, disk: DiskFacts): Symptom |
 
 /** Relies on the peers' measurements, because a throttled process pings only while it runs. */
 export function findSlowAnswers(comparison: Comparison, wasSlow = false): Symptom | undefined {
-  const { self, peers, noiseMs } = comparison
+  const { self, peers, noiseMs, isSaturated = false } = comparison
   // A starved node answers faster once it has shed its work, but that is no recovery.
   const toleratedMs = wasSlow ? noiseMs / 4 : 2 * noiseMs
   const findsMeSlow = (peer: WireVitals | undefined): boolean =>
     (findLink(peer, self)?.delayMs ?? 0) > toleratedMs + oddFactor * findLeastDelayMs(peer, self)
   if (peers.size < 2 || ![...peers.values()].every(findsMeSlow)) return undefined
+  const cause = isSaturated ? ', because its main thread is busy' : ''
   return {
-    text: 'it answers much more slowly than its peers',
-    remedy: 'look at its CPU and its network',
+    text: `it answers much more slowly than its peers${cause}`,
+    remedy: isSaturated ? 'look at its CPU and its load' : 'look at its CPU and its network',
     patienceMs: 8_000,
     severity: 'MILD',
   }

@@ -162,7 +162,7 @@ function addStorage(page: MetricsPage, node: NodeParts): void {
   page.counter(
     'schedd_state_flushes_total',
     'Batches written to the state store',
-    replicas.map(({ group, flushCount }) => [{ shard: group }, flushCount]),
+    replicas.map(({ group, flusher }) => [{ shard: group }, flusher.flushCount]),
   )
   page.gauge(
     'schedd_records_unflushed',

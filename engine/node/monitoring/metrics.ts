@@ -41,6 +41,7 @@ export function createMetricsCollector(
     // Nothing is awaited until all values are read, so that a deprecated metric and its replacement
     // have the same value.
     addDispatch(page, node)
+    addLoad(page, node)
     addRaftMetrics(page, node)
     disk.addTo(page)
     addProcess(page, node)
@@ -68,6 +69,25 @@ export function createMetricsCollector(
     addAliases(page, node, { droppedLines, refused })
     return await page.text()
   }
+}
+
+function addLoad(page: MetricsPage, { background: { load }, shards }: SchedNode): void {
+  page.gauge('schedd_thread_utilization_ratio', 'How busy the main thread is', load.utilization)
+  page.gauge(
+    'schedd_peak',
+    '1 while the main thread is busy and many tasks start late',
+    Number(load.isPeak),
+  )
+  page.gauge(
+    'schedd_postponed_work_ratio',
+    'Postponed flushes and entries, and the time in a peak, as shares of their limits',
+    Object.entries(load.debts).map(([kind, share]) => [{ kind }, share]),
+  )
+  page.gauge(
+    'schedd_dispatch_window_tasks',
+    'Attempts that may be starting at once',
+    shards.dispatch.leaseWindow.size,
+  )
 }
 
 function addDispatch(page: MetricsPage, node: SchedNode): void {
@@ -115,7 +135,7 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
   page.gauge(
     'schedd_producer_throttle_seconds',
     'How long this node asks producers to wait for each task of a batch, because of overload',
-    shards.backpressure.msPerTask / 1_000,
+    shards.dispatch.producerWait.msPerTask / 1_000,
   )
   page.gauge('schedd_executor_slots', 'Attempts that this node can run at the same time', slots)
   page.gauge('schedd_executor_in_flight', 'Attempts that this node runs', running)

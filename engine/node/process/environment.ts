@@ -39,7 +39,7 @@ import {
   recordFile,
   type StateStore,
 } from '#storage'
-import { type HeapGoal, readMemoryBytes, setHeapGoal } from './heap.ts'
+import { readMemoryBytes } from './heap.ts'
 import { memberFilePath } from './member-file.ts'
 import { measureMemory } from './memory-use.ts'
 
@@ -82,8 +82,6 @@ export interface NodeEnvironment {
    * 1. If it is absent, the event loop counts as idle.
    */
   watchEventLoop?(): () => number
-  /** Tunes the process's garbage collector. If it is absent, the collector is left alone. */
-  setHeapGoal?(goal: HeapGoal): void
   /** If this is absent, memory never runs short. */
   readonly measureMemory?: () => Promise<MemoryUse[]>
   /** Returns the memory for the due tasks of each replica. If it is absent, there is no limit. */
@@ -129,7 +127,6 @@ export const realEnvironment: NodeEnvironment = {
       return performance.eventLoopUtilization(last, before).utilization
     }
   },
-  setHeapGoal,
   measureMemory,
   backlogBudget: (replicaCount) => computeBacklogBudget(heapBytes, replicaCount),
   openDirectory: openDataDirectory,

@@ -28,19 +28,6 @@ function isMemoryScarce(): boolean {
   return memoryBytes < ample.memoryBytes || getHeapStatistics().heap_size_limit < ample.heapBytes
 }
 
-/** How full the young generation is when a scavenge begins, in percent. */
-const scavengeAt = { shortPauses: 25, throughput: 80 } as const
-
-export type HeapGoal = keyof typeof scavengeAt
-
-/**
- * Trades the length of scavenges against their total cost. If they are rarer, fewer objects are
- * still alive and have to be copied. On an overloaded node that saves about a third of their time.
- */
-export function setHeapGoal(goal: HeapGoal): void {
-  setFlagsFromString(`--minor-gc-task-trigger=${scavengeAt[goal]}`)
-}
-
 /** Sets V8's flags for the whole process. Call it before starting a node. */
 export function tuneHeap(): void {
   // By default, V8 starts a full collection for every 32 MiB of new buffers. While replicating 100
@@ -65,7 +52,7 @@ export function tuneHeap(): void {
   // objects are still alive and must be copied, so a scavenge held up API calls for 30 to 100 ms in
   // the `midnight` benchmark. Scavenging when the generation is a quarter full keeps the pauses
   // short, and leaves the rest of its memory untouched.
-  setHeapGoal('shortPauses')
+  setFlagsFromString('--minor-gc-task-trigger=25')
   // On a machine with much memory, V8 lets the heap grow to as much as four times its live objects
   // before it collects again. A lower limit saves memory, but each full collection holds up calls
   // for 100 to 500 ms on two busy cores. With 60 %, the `sustained` benchmark has one every seven

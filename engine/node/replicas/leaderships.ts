@@ -6,22 +6,17 @@
 //       symptom, such as a hanging disk, overrides this.
 //   NODE-8. The same holds for a leader that a peak overloads. Its writes look slow because its
 //       event loop lags. A successor would first apply its backlog, lag too, and pass the shard on.
-//       The overload therefore counts until this node has worked off its own backlog.
 
 import { type NodeId, nodeOf } from '#base/brand'
-import type { Clock } from '#base/clock'
 import { promotionLagMax } from '#engine/cluster/membership/membership-step'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { RaftGroupHandle } from '#raft/host'
-import { windowMs } from '../health/disk-health.ts'
-import { asideLimits, type StandAside } from '../health/stand-aside.ts'
+import type { StandAside } from '../health/stand-aside.ts'
 
 const balanceIntervalMs = 2_000
 /** A transfer is given up after an election timeout; then it may be tried again. */
 const giveWayIntervalMs = 1_000
-/** An overload is remembered for as long as it can make the disk look slow. */
-const overloadRestMs = windowMs + asideLimits.restMsMin
 /** Entries that a node may lag behind and still be given the leadership. */
 const lagEntriesMax = 100
 
@@ -34,22 +29,18 @@ export interface Replica {
 
 export interface LeadershipsOptions {
   readonly self: NodeId
-  readonly clock: Clock
   readonly aside: Pick<StandAside, 'isAside' | 'isUrgent'>
   readonly replicas: () => readonly Replica[]
   /** Whether a peer is alive and takes leaderships. */
   readonly isFit: (peer: NodeId) => boolean
   /** An operator has drained this node or is stopping it, so it should lead nothing. */
   readonly isDrained: () => boolean
-  /** Whether the node's event loop lags. */
-  readonly isLagging?: () => boolean
-  /** Whether the node is in a peak, or its followers still have a backlog from one. */
-  readonly hasPeakWork?: () => boolean
+  /** Whether a peak, or catching up after it, has just saturated the node's thread. */
+  readonly isOverloaded: () => boolean
 }
 
 export class Leaderships {
   private readonly options: LeadershipsOptions
-  private overloadedUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(options: LeadershipsOptions) {
     this.options = options
@@ -61,14 +52,13 @@ export class Leaderships {
   }
 
   get isOverloaded(): boolean {
-    return this.options.clock.monotonicMs() < this.overloadedUntilMs
+    return this.options.isOverloaded()
   }
 
   backgroundJobs(): BackgroundJob[] {
     const { self, replicas, isFit } = this.options
     return [
       { name: 'campaign as the only voter', run: () => leadAlone(replicas()) },
-      { name: 'check the load', run: () => this.noteLoad() },
       {
         name: 'shed leaderships',
         everyMs: giveWayIntervalMs,
@@ -87,14 +77,6 @@ export class Leaderships {
     const { self, replicas, isFit } = this.options
     const isUrgent = this.options.aside.isUrgent || this.options.isDrained()
     giveWay(self, isUrgent ? replicas() : this.listMovable(), isFit)
-  }
-
-  private noteLoad(): void {
-    const { isLagging, hasPeakWork, clock } = this.options
-    if (hasPeakWork?.() !== true) return
-    const nowMs = clock.monotonicMs()
-    const wasOverloaded = nowMs < this.overloadedUntilMs
-    if (wasOverloaded || isLagging?.() === true) this.overloadedUntilMs = nowMs + overloadRestMs
   }
 
   /** Returns the leaderships that may move without an urgent reason (NODE-6, NODE-8). */

@@ -4,7 +4,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { peakLimits } from '#engine/kernel/background/peak'
 import { creationIndexFormat, lacksEntries } from '#engine/shard/creation-index'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
@@ -28,12 +27,12 @@ test('a backfill stops for a peak, and goes on after it', async (t) => {
 
   driven.stateFormat = creationIndexFormat
   // The peak begins during the job's first step, which is a flush.
-  replica.listen({ flushed: () => background.noteLateStarts(peakLimits.lateCount) })
+  replica.listen({ flushed: () => (background.load.isPeak = true) })
   await job.run()
   await job.run()
   assert.equal(replica.durable.backfill?.afterKey, '', 'it neither goes on nor starts again')
 
-  clock.pass(peakLimits.windowMs)
+  background.load.isPeak = false
   assert.equal(job.isEnabled?.(), true)
   await job.run()
   assert.equal(lacksEntries(replica.durable, creationIndexFormat), false)

@@ -3,7 +3,6 @@
 // a load peak, and backfill the indexes of tasks by creation and end time.
 
 import { getHeapStatistics } from 'node:v8'
-import { nextTurn } from '#base/clock'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { createWaitSource } from '#engine/scheduler/backlog/task-hold'
 import type { LocalShard } from '#engine/scheduler/local-shard'
@@ -49,7 +48,8 @@ export function createBacklogJobs(
     while (!background.isStopped) {
       const steps = [...shards.values()].flatMap(({ replica }) => replica.pageOnce() ?? [])
       if (steps.length === 0) return
-      await Promise.all([...steps, nextTurn(clock)])
+      await Promise.all(steps)
+      await background.nextUrgentSlice()
     }
   }
   return [
@@ -58,14 +58,20 @@ export function createBacklogJobs(
   ]
 }
 
-export function createFlushJob({ background }: Node, shards: Shards): BackgroundJob {
+export function createFlushJobs({ background }: Node, shards: Shards): BackgroundJob[] {
+  const check = (): void => {
+    for (const { replica } of shards.values()) replica.flusher.flushIfUrgent()
+  }
   const run = async (): Promise<void> => {
     for (const { replica } of shards.values()) {
-      if (background.isStopped) return
-      if (replica.wantsFlush) await replica.flushInBackground()
+      if (background.isStopped || background.load.isBorrowing) return
+      if (replica.flusher.wantsFlush) await replica.flusher.flushInBackground()
     }
   }
-  return { name: 'flush', run }
+  return [
+    { name: 'start urgent flushes', run: check },
+    { name: 'flush', run },
+  ]
 }
 
 /**
@@ -75,11 +81,11 @@ export function createFlushJob({ background }: Node, shards: Shards): Background
 export function createCatchUpJob({ background }: Node, shards: Shards): BackgroundJob {
   const run = async (): Promise<void> => {
     for (const { replica, handle } of shards.values()) {
-      while (handle.hasBacklog && !replica.isPostponed && !background.isStopped) {
+      while (handle.hasBacklog && !background.load.isBorrowing && !background.isStopped) {
         await background.nextSlice()
         handle.applyFromBacklog()
         // Without this wait, changed records would pile up faster than they are flushed.
-        if (replica.machine.dirtyCount >= flushRecordsMax) await replica.flushInBackground()
+        if (replica.machine.dirtyCount >= flushRecordsMax) await replica.flusher.flushInBackground()
       }
     }
   }
@@ -105,10 +111,10 @@ export function createBackfillJob(
       // others.
       const lacking = findLacking()
       const replica = lacking[turn % lacking.length]?.replica
-      if (replica === undefined || background.isStopped || background.postpones(name)) return
+      if (replica === undefined || background.isStopped || background.load.isPostponing) return
       // A shard starts its index at its next flush. Force that flush, because an idle shard would
       // never make one.
-      await (replica.durable.backfill === undefined ? replica.flush() : replica.backfill())
+      await (replica.durable.backfill === undefined ? replica.flush() : replica.flusher.backfill())
     }
   }
   const isEnabled = () => node.stateFormat() >= creationIndexFormat && findLacking().length > 0

@@ -48,7 +48,7 @@ export class SpaceReclaimer {
   async #reclaimIfDue(compactor: StateCompactor): Promise<void> {
     const { clock, diskSpace, background } = this.#node
     const mustWait = (): boolean =>
-      !diskSpace.isFull && (background.postpones(name) || compactor.hasOpenViews)
+      !diskSpace.isFull && (background.load.isPostponing || compactor.hasOpenViews)
     const sample = {
       nowMs: clock.monotonicMs(),
       liveBytes: this.#estimateLiveBytes(),
@@ -73,7 +73,7 @@ export class SpaceReclaimer {
     for (const { replica } of shards.locals.values()) {
       if (background.isStopped) return
       if (replica.appliedIndex > replica.durable.shard.appliedIndex)
-        await replica.flushInBackground()
+        await replica.flusher.flushInBackground()
     }
     // Entries are released by the next write, and an idle node would make none.
     await host.write([])

@@ -27,7 +27,7 @@ export function createRelayDesk(node: NodeParts, local: Executor): RelayDesk {
       node.startedMetadata?.isCurrent === true &&
       !node.isDrained() &&
       node.shards.executing.room > 0,
-    onEnd: () => node.shards.onSlotFree(),
+    onEnd: () => node.shards.dispatch.onSlotFree(),
   })
 }
 

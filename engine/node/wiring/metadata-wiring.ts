@@ -117,7 +117,8 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
   const storesTransfers = () => node.allows('transferProgress')
-  const operations = new OperationRunner({ ...context, steps, storesTransfers })
+  const isPostponing = () => node.background.load.isPostponing
+  const operations = new OperationRunner({ ...context, steps, storesTransfers, isPostponing })
   const mayEmit = () => isKnown(raftGroup.levels, 'FORECAST_LATE')
   const forecast = new ForecastWatch({ ...context, mayEmit })
   const downloads = new IcalDownloads(context)

@@ -121,6 +121,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
   if (node.isShuttingDown) warnings.push('it is stopping')
   const drain = drainOf(node.topology, self)
   if (drain) warnings.push(`it is drained${drain.reason === '' ? '' : `: ${drain.reason}`}`)
+  const { utilization, isPeak, debt } = node.background.load
   return {
     startedMs: node.startedMs,
     memoryShortages: health.memory.listShortages(),
@@ -141,6 +142,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
     warnings,
     attempts: shards.executing.status(),
     writeP99Ms: health.disk.times.p99Ms(),
+    load: { utilization, isPeak, debt },
     heard: node.peers.listLastSeen(),
     groups: raftGroups.map((one) => ({ ...one, stateBytes: stateBytes.get(one.group) ?? 0 })),
   }

@@ -9,7 +9,6 @@ import { createRecoveryReportJob } from '#engine/cluster/recovery/recovery-order
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { LeaderWork } from './metadata-wiring.ts'
 import { createNewTablesJob } from '../health/scrub.ts'
-import { createHeapJob } from '../process/heap-job.ts'
 import type { ReplicaManager } from '../replicas/replica-manager.ts'
 import { createRestoreReportJob } from './restored-start.ts'
 import type { NodeParts } from '../replicas/shard-set.ts'
@@ -65,7 +64,6 @@ export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[
     ...node.health.backgroundJobs(),
     ...node.health.memory.backgroundJobs(node.environment.measureMemory),
     ...node.leaderships.backgroundJobs(),
-    createHeapJob(node.background, node.environment),
     {
       name: 'announce readiness',
       isEnabled: () => !node.isReady,

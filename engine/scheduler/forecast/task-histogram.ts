@@ -161,7 +161,7 @@ export class TaskHistogram {
     let cut: { view: ReadView; plan: QueuePlan } | undefined
     // Open the view and move the bound while no flush is in progress. Each change is then either in
     // the view or corrected by `flushed`, never both.
-    await replica.betweenFlushes(() => {
+    await replica.flusher.betweenFlushes(() => {
       cut = { view: store.view(), plan: this.#plan(span, replica.durable.shard, isFew) }
       this.#boundMs = span.untilMs
     })

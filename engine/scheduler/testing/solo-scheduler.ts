@@ -8,13 +8,12 @@ import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { soloRaftGroup, soloNode } from '#engine/testing/solo-raft-group'
 import { propose } from '#engine/testing/solo-matcher'
 import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
+import { buildSoloLeader } from '#engine/testing/solo-leader'
 import { createSoloLimits } from '#engine/testing/solo-limits'
 import { apiCodec, type MessageInputs } from '#proto'
-import { ClockQuorum } from '../clock-quorum.ts'
 import { ExecutorSession } from '../executor-session.ts'
 import type { LeaderSchedulerOptions } from '../leader-options.ts'
-import { LeaderScheduler } from '../leader-scheduler.ts'
-import { plainSources, ScheduleCache } from '../schedules/schedule-times.ts'
+import type { LeaderScheduler } from '../leader-scheduler.ts'
 
 export const ttlMs = 3_000
 export const ownSession = 5
@@ -76,25 +75,20 @@ export async function startScheduler(
   const release = (count: number): void => {
     taken -= count
   }
-  const scheduler = new LeaderScheduler({
+  const scheduler = buildSoloLeader({
     handle,
     replica,
     proposer,
     session,
     clock,
-    clocks: new ClockQuorum(soloNode, clock),
     slots: { reserve, release },
     currentSession: () => fixture.current,
-    schedules: new ScheduleCache(plainSources),
-    warn: () => {},
     holds: {
       pausedScopeOf: (_, queue) => (queue === fixture.heldQueue ? queue : undefined),
       isHeld: (place) => place === fixture.heldQueue,
       nextEndMs: Number.POSITIVE_INFINITY,
     },
     limits: createSoloLimits(shard, catalog),
-    agingMsOf: () => 60_000,
-    wakeAt: () => {},
     ...own,
   })
   const seen = { taken: () => taken, asked, proposed: () => core.lastIndex as number }

@@ -1,0 +1,59 @@
+// Tests what a peak is, and what follows from it. A failure means that an idle node postpones work,
+// that a long peak fills the store, or that a small producer waits for somebody else's burst.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { systemClock } from '#base/clock'
+import { loadLimits } from './load-limits.ts'
+import { LoadMeter } from './load-meter.ts'
+import { ProducerWait } from './producer-wait.ts'
+import { RemovalBudget } from './removal-budget.ts'
+
+function measure({ seconds = 1, utilization = 1, perSecond = 1_000, delayMs = 5_000 }): LoadMeter {
+  let nowMs = 0
+  const load = new LoadMeter({ ...systemClock, monotonicMs: () => nowMs })
+  for (nowMs = 1_000; nowMs <= seconds * 1_000; nowMs += 1_000) {
+    load.noteStarts(perSecond, delayMs)
+    load.sample({ utilization, flushes: 0, entries: 0 })
+  }
+  return load
+}
+
+test('PEAK-1, PEAK-2: only a busy thread with many late starts postpones work, and not for ever', () => {
+  assert.equal(measure({}).isPostponing, true)
+  for (const scene of [
+    { utilization: 0.3 },
+    { perSecond: 10 },
+    { delayMs: 50 },
+    { seconds: 250 },
+  ]) {
+    assert.equal(measure(scene).isPostponing, false, JSON.stringify(scene))
+  }
+})
+
+test('steps grow apart while a peak saturates the thread', () => {
+  const { stepMs, peakStepMs, batchMsMax } = loadLimits
+  const steps = [0.3, 0.6, 1].map((utilization) => measure({ seconds: 20, utilization }).stepMs)
+  assert.deepEqual(steps, [stepMs, peakStepMs, batchMsMax])
+})
+
+test('PEAK-5: removals stop in a peak, and keep pace with finishing tasks if it lasts', () => {
+  const limits = [{ utilization: 0 }, {}, { seconds: 121 }, { seconds: 250 }].map((scene) => {
+    const budget = new RemovalBudget(measure(scene))
+    budget.noteFinished(100)
+    return budget.limit
+  })
+  assert.deepEqual(limits, [100 + loadLimits.removalsPerEntry, 0, 50, 100])
+})
+
+test('PEAK-6: producers wait only if they outrun a saturated node, and the setting is on', () => {
+  const waits = ({ utilization = 1, createdCount = 1_000, isEnabled = true }): boolean => {
+    const wait = new ProducerWait(measure({ utilization }))
+    wait.noteStarts(1_000)
+    wait.noteCreations(createdCount)
+    wait.adjust(isEnabled)
+    return wait.msPerTask > 0
+  }
+  const scenes = [{}, { utilization: 0.6 }, { createdCount: 500 }, { isEnabled: false }]
+  assert.deepEqual(scenes.map(waits), [true, false, false, false])
+})

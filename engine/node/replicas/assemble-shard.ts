@@ -1,0 +1,194 @@
+// Connects one replica to its Raft group, to its leader scheduler, and to what all shards share.
+// The scheduler is driven from here: each entry that a leader applies calls `pump`, which asks the
+// node's dispatch loop for a step.
+
+import type { Holds } from '#engine/catalog/holds'
+import type { ResourceView } from '#engine/catalog/resource-view'
+import { RetentionCounts } from '#engine/catalog/retention-counts'
+import type { NodeHistory } from '#engine/shard/history/node-history'
+import type { LaneTurns } from '#engine/scheduler/limits/lane-turns'
+import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
+import { LocalShard } from '#engine/scheduler/local-shard'
+import { Proposer } from '#engine/scheduler/proposer'
+import { type ScheduleCache, createTimeSources } from '#engine/scheduler/schedules/schedule-times'
+import { chooseStepGapMsMax } from '#engine/scheduler/stall-watch'
+import { WorkStealingSource } from '#engine/scheduler/work-stealing'
+import { WorkerMatcher, type WorkerMatcherOptions } from '#engine/scheduler/worker-matcher'
+import type { ShardReplica } from '#engine/shard/replica'
+import { createRaftNode, type RestoredState } from '#raft/core'
+import type { RaftGroupHandle } from '#raft/host'
+import type { TaskCounters } from '../counters/metrics-counters.ts'
+import type { NodeContext } from './node-context.ts'
+import type { NodeLimits } from './node-limits.ts'
+import type { NodeExecutor } from '../dispatch/node-executor.ts'
+import type { RunningMember } from './replica-manager.ts'
+import type { SlowStart } from '../dispatch/slow-start.ts'
+import type { DispatchLoop } from '../dispatch/dispatch-loop.ts'
+import type { LeaseUpkeep, RunningShard } from './lease-upkeep.ts'
+
+/** The parts that exist once for all shards of a node. */
+interface SharedParts {
+  readonly node: NodeContext
+  readonly dispatch: DispatchLoop
+  readonly executing: NodeExecutor
+  readonly leases: LeaseUpkeep
+  readonly limits: NodeLimits
+  readonly holds: Holds
+  readonly queues: ResourceView
+  readonly schedules: ScheduleCache
+  readonly slotTurns: LaneTurns
+  readonly slowStart: SlowStart
+  readonly counters: TaskCounters
+  readonly history: NodeHistory
+  readonly jitter: () => number
+  readonly agingMsOf: (namespace: string, queue: string) => number
+}
+
+/** Nothing here is awaited, so `onLeadership` cannot be called before the scheduler exists. */
+export function assembleShard(
+  shared: SharedParts,
+  replica: ShardReplica,
+  id: RunningMember['id'],
+  restored: RestoredState,
+): RunningShard {
+  const { node, dispatch } = shared
+  const { clock, store } = node
+  const raftGroup = replica.group
+  const pump = (): void => dispatch.wake(scheduler)
+  const wakeAt = (wallMs: number): void => node.wakeups.wakeAt(scheduler, wallMs)
+  const countTerm = shared.counters.watch(replica)
+  const handle = node.host.addRaftGroup({
+    id: raftGroup,
+    core: createRaftCore(shared, id, restored),
+    machine: replica,
+    followsLazily: true,
+    mayPostpone: () => replica.isPostponed && !shared.executing.sessionWith(raftGroup).hasWork,
+    onLeadership: ({ role, term }) => {
+      const leading = role === 'leader'
+      local.leadershipChanged()
+      if (leading) countTerm(term)
+      if (leading) replica.ledTerm = term
+      if (leading) scheduler.lead(term)
+      else scheduler.follow()
+      node.emit({ type: 'leader', group: raftGroup, leading, term })
+      if (leading) node.metadata.recordLeader(raftGroup, term)
+      pump()
+    },
+  })
+  const proposer = createProposer(shared, handle, replica)
+  const session = shared.executing.sessionWith(raftGroup)
+  const limits = shared.limits.createShardLimits(raftGroup, replica, proposer, pump)
+  const { hosts, keys } = shared.limits.createResourceQueues()
+  const sources = createWorkSources(shared, handle, replica, { pump, wakeAt, limits, keys })
+  const scheduler = new LeaderScheduler({
+    ...sources,
+    handle,
+    replica,
+    proposer,
+    session,
+    clock,
+    clocks: node.clocks,
+    slots: dispatch.leaseWindow.createSlots(shared.executing.slots),
+    slotTurns: shared.slotTurns,
+    scheduleSteps: dispatch.scheduleWindow.createSlots(),
+    currentSession: (peer) => node.peers.sessionOf(peer),
+    holds: shared.holds,
+    limits,
+    hosts,
+    keys,
+    archive: node.archiver.ofRaftGroup(raftGroup),
+    agingMsOf: shared.agingMsOf,
+    clusterLevel: node.level,
+    stepGapMsMax: chooseStepGapMsMax(clock),
+    schedules: shared.schedules,
+    allowsOwedRuns: () => node.allows('owedRuns'),
+    warn: node.warn,
+    wakeAt,
+  })
+  replica.bind(handle, () => scheduler.active && pump())
+  listenTo(shared, replica, handle, sources.work)
+  const local = new LocalShard({
+    handle,
+    replica,
+    proposer,
+    store,
+    clock,
+    ...sources,
+    limits: shared.limits.view,
+    limiter: limits,
+    timeSources: createTimeSources(() => shared.queues, node.environment.random),
+    producerWait: dispatch.producerWait,
+    onCreations: (count) => dispatch.noteCreations(count),
+    isSlowStart: (atMs) => shared.slowStart.rateAt(atMs) < Infinity,
+    hostRateOf: (host) => shared.limits.connections.estimateRateMax(host),
+    nodeId: node.self,
+    bounds: new RetentionCounts(shared.queues),
+    reasons: shared.limits.createWaitReasons(replica, limits, hosts),
+  })
+  return { local, scheduler, session, limits, ...sources }
+}
+
+/**
+ * Creates a shard's Raft core. Followers learn of a commit only with the next message or
+ * heartbeat. That is soon enough, because the leader answers the calls and sends lease
+ * revocations itself.
+ */
+function createRaftCore(shared: SharedParts, self: RunningMember['id'], restored: RestoredState) {
+  const seed = shared.node.environment.random(0, 2 ** 31)
+  return createRaftNode(
+    { ...shared.node.raftConfig, self, seed, announcesCommits: false },
+    restored,
+  )
+}
+
+function listenTo(
+  shared: SharedParts,
+  replica: ShardReplica,
+  handle: RaftGroupHandle,
+  work: WorkerMatcher,
+): void {
+  replica.listen({
+    revoked: (leases) => shared.leases.onRevoked(handle, work, leases),
+    applied: ({ term }, summary) => {
+      if (term === replica.ledTerm) shared.dispatch.noteStarts(summary)
+    },
+  })
+  shared.history.follow(replica, () => handle.isLeader && replica.appliedTerm === replica.ledTerm)
+}
+
+function createProposer(
+  shared: SharedParts,
+  handle: RaftGroupHandle,
+  replica: ShardReplica,
+): Proposer {
+  // After a restart, the shard may know of a higher feature level than this node's metadata
+  // replica has applied.
+  const level = (): number => Math.max(shared.node.level(), replica.machine.level)
+  return new Proposer(handle, shared.node.quorumBoundedClock, level, replica.entries.encode)
+}
+
+/**
+ * Creates the components that hand a shard's due tasks to workers and to the executors of other
+ * nodes.
+ */
+function createWorkSources(
+  shared: SharedParts,
+  handle: RaftGroupHandle,
+  replica: ShardReplica,
+  of: Pick<WorkerMatcherOptions, 'pump' | 'wakeAt' | 'limits' | 'keys'>,
+): { readonly work: WorkerMatcher; readonly stealing: WorkStealingSource } {
+  const { clock } = shared.node
+  const machine = (): ShardReplica['machine'] => replica.machine
+  const work = new WorkerMatcher({
+    handle,
+    machine,
+    clock,
+    holds: shared.holds,
+    rows: () => replica.rows,
+    random: shared.jitter,
+    ...of,
+  })
+  const isFull = (): boolean => shared.executing.room <= 0
+  const stealing = new WorkStealingSource({ handle, machine, clock, isFull, pump: of.pump })
+  return { work, stealing }
+}
