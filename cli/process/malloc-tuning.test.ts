@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
@@ -28,7 +29,8 @@ function run(env: NodeJS.ProcessEnv): string[] {
 }
 
 test('the process re-executes with the tunables and its arguments', () => {
-  const settings = 'glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1'
+  const arenas = availableParallelism() < 4 ? ':glibc.malloc.arena_max=1' : ''
+  const settings = `glibc.malloc.hugetlb=1${arenas}`
   assert.deepEqual(run({}), ['begins', 'begins', `${settings} serve --config a b kept`])
 })
 

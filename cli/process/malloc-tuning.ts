@@ -1,12 +1,14 @@
 // Tunes glibc's malloc for a node's process. V8 is tuned in engine/node/process/heap.ts.
 //
-// The first access to a memory page is expensive, especially on virtual machines: we measured 9 µs,
-// a tenth of the cost of a task. LevelDB and Node.js allocate new pages all the time. These
-// settings make malloc use huge pages of 2 MiB and one arena for all threads, which saves a third
-// of the CPU time of libuv's threads.
+// The first access to a memory page is expensive, especially on virtual machines, and LevelDB and
+// Node.js allocate new pages all the time. Huge pages of 2 MiB make such accesses rarer. So does
+// one arena for all threads, but on many cores they would queue for its lock.
+
+import { hasSpareCores } from '#base/cores'
 
 const variable = 'GLIBC_TUNABLES'
-const settings = 'glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1'
+const hugePages = 'glibc.malloc.hugetlb=1'
+const oneArena = 'glibc.malloc.arena_max=1'
 /** libuv too reads the size of its pool only once. Half of it may wait for the disk (READ-1). */
 const poolThreads = 16
 
@@ -20,6 +22,6 @@ export function restartWithTunedMalloc(): void {
   process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)], {
     UV_THREADPOOL_SIZE: String(poolThreads),
     ...env,
-    [variable]: settings,
+    [variable]: hasSpareCores() ? hugePages : `${hugePages}:${oneArena}`,
   })
 }
