@@ -157,9 +157,12 @@ export class DueIndexLoader {
       if (!mayWaitOnDisk(row)) return true
       if (row.extra?.turn !== undefined) {
         // Only due tasks can be sorted, and one entry may both pass this task's time and grant.
-        if (row.dueMs > machine.clockMs || ordered.take(row, dueTaskBytes.heavy)) return true
+        if (row.dueMs > machine.clockMs) return true
+        // These tasks cannot start while any is unread, so the other overdue ones make room first.
+        overdue.take(row, dueTaskBytes.heavy)
+        if (ordered.take(row, dueTaskBytes.heavy)) return true
         machine.paging.noteUnreadOrder(row)
-        return overdue.take(row, Infinity)
+        return false
       }
       if (row.dueMs >= recentFromMs) {
         return (row.dueMs >= nowMs ? upcoming : recent).take(row, estimateDueBytes(row))

@@ -8,7 +8,13 @@ import { createPrng } from '#base/prng'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
-import { type Command, DueCounts, plainDefinition, type TaskDefinition } from '#machine'
+import {
+  type Command,
+  DueCounts,
+  dueTaskBytes,
+  plainDefinition,
+  type TaskDefinition,
+} from '#machine'
 import type { Entry } from '#raft/core'
 import { listSeeds } from '#seeds'
 import { DueCounter } from '../query/due-counter.ts'
@@ -324,6 +330,17 @@ test('a leader that has yet to sort its ordering keys starts only other tasks', 
     order.filter((key) => !free.includes(key)),
     [...old, ...fresh],
   )
+})
+
+test('a start counts overdue tasks with and without ordering keys against one budget', async (t) => {
+  const shard = await openShard(t)
+  shard.driven.backlogBudget = { ...tinyBudget, bytesMax: 12 * dueTaskBytes.heavy }
+  await shard.create('old', 20, (at) => (at < 10 ? ofCustomer('c') : inOrder('k')))
+  await shard.driven.replica.flush()
+  await shard.driven.restart()
+  await shard.driven.replica.loadAhead()
+  assert.equal(shard.machine.paging.fireWheel.size, 10)
+  assert.equal((await shard.drain()).length, 20)
 })
 
 test('an old task that joins a line goes ahead of its full front', async (t) => {
