@@ -330,3 +330,15 @@ test('a recovery shows the possible loss, and requires --accept-loss', async () 
   await run(['cluster', 'recover', '--lost', '1,2', '--accept-loss'])
   assert.partialDeepStrictEqual(lastOf('RecoverCluster'), { lostNodeIds: [1, 2], acceptLoss: true })
 })
+
+test('a pause that should refuse writes fails unless every node has confirmed that', async () => {
+  for (const [unheardNodeIds, why] of [
+    [[3], /node 3 did not/],
+    [[], /older than/],
+  ] as const) {
+    node.answers = { PauseCluster: { unheardNodeIds }, GetClusterStatus: {} }
+    const { code, stderr } = await run(['cluster', 'pause', '--refuse-writes'])
+    assert.equal(code, 1)
+    assert.match(stderr, why)
+  }
+})

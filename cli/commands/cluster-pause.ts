@@ -69,7 +69,9 @@ async function refuseWrites(
 async function waitForAttempts({ call, out }: Session): Promise<void> {
   for (let reported = 0; ; await sleep(pollMs)) {
     const { shards } = await call('GetClusterStatus', {})
-    const count = shards.reduce((sum, { leaseCount }) => sum + Number(leaseCount), 0)
+    // A receiver that has taken a task over may need days, and can report to the new cluster.
+    const running = shards.map((shard) => Number(shard.leaseCount) - Number(shard.awaitedCount))
+    const count = running.reduce((sum, one) => sum + one, 0)
     // A shard without a leader reports no leases.
     if (count === 0 && shards.every(({ available }) => available)) return
     if (count !== reported) out.note(`waiting for running attempts: ${count} (--force does not)`)

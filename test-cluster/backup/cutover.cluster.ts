@@ -8,16 +8,21 @@ import { test } from 'node:test'
 import { loadConfig } from '#engine'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { SchedulerClient, Worker } from '#sdk'
-import { startReceiver } from '../receiver/receiver.ts'
+import { headerOf, startReceiver } from '../receiver/receiver.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { type Machine, machineFor } from '../rig/machine.ts'
 
-function connectTo({ etc }: Machine): SchedulerClient {
+function connectTo({ etc }: Machine, attemptsMax = Infinity): SchedulerClient {
   const read = (name: string): string => readFileSync(join(etc, name), 'utf8').trim()
   const { nodes } = loadConfig(join(etc, 'schedd.yaml'), {}).cluster
   const security = { apiKey: read('root.key'), tls: { authority: read('authority.pem') } }
   const endpoints = nodes.map(({ client }) => client)
-  return new SchedulerClient({ endpoints, deadlineMs: 120_000, ...security })
+  return new SchedulerClient({
+    endpoints,
+    deadlineMs: 600_000,
+    retry: { attemptsMax },
+    ...security,
+  })
 }
 
 test('a cutover to more shards keeps tasks, keys and leases, and the client goes on', async (t) => {
@@ -40,9 +45,24 @@ test('a cutover to more shards keeps tasks, keys and leases, and the client goes
   const rehearse = (options: string): Promise<string> =>
     machine.run(`restore ${machine.etc}/recovery.yaml --dry-run ${options}`).catch(String)
 
+  // This receiver takes its task over. No pause waits for it, and it reports to the new cluster.
+  const takenOver = Promise.withResolvers<string>()
+  const slow = await startReceiver({
+    respond: ({ head }) => {
+      takenOver.resolve(headerOf(head, 'task-report-token') ?? '')
+      return { status: 202, headers: { 'task-report-within': '3600' } }
+    },
+  })
+  t.after(() => slow.close())
+  await client.createTask({ webhook: slow.url })
+  const awaited = { report: { reportToken: await takenOver.promise } }
+
   const early = await backUp()
   assert.match(await rehearse(`--cutover ${early}`), /began before every node refused writes/)
   await machine.run('cluster pause --refuse-writes')
+  const impatient = connectTo(machine, 1)
+  t.after(() => impatient.close())
+  await assert.rejects(impatient.call('HeartbeatTask', awaited), /refuses writes/)
   const abandoned = await backUp()
   await machine.run('cluster resume')
   assert.match(await rehearse(`--cutover ${early}`), /needs the last backup/)
@@ -57,7 +77,11 @@ test('a cutover to more shards keeps tasks, keys and leases, and the client goes
   const worker = new Worker({ client, handlers: { handler }, leaseTtlMs: 120_000 })
   t.after(() => worker.stop())
   await worker.start()
-  await client.createTask({ taskId: 'long', worker: { handler: 'handler' } })
+  await client.createTask({
+    taskId: 'long',
+    worker: { handler: 'handler' },
+    attemptTimeoutMs: 600_000,
+  })
   await started.promise
   await machine.run('cluster pause')
   const target = { webhook: { url: receiver.url } }
@@ -88,6 +112,7 @@ test('a cutover to more shards keeps tasks, keys and leases, and the client goes
   assert.match(await machine.setUp(restore), /kept: +everything[^]*in doubt: +0 /)
   await machine.start().event('ready')
   await retried
+  await client.call('CompleteTask', awaited)
 
   await assert.rejects(client.call('ListTasks', { pageToken }), /shards were multiplied/)
   for (const key of keys) {
@@ -98,7 +123,7 @@ test('a cutover to more shards keeps tasks, keys and leases, and the client goes
   await machine.run('cluster resume')
   await eventually('all tasks complete', async () => {
     const { count } = await client.countTasks({ states: ['COMPLETED'] })
-    return count === 32 || `${count} have`
+    return count === 33 || `${count} have`
   })
   assert.deepEqual([receiver.stats().count, runCount], [31, 1])
   await worker.stop()

@@ -228,6 +228,7 @@ function buildShardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGrou
     scheduleCount: '0',
     readyCount: String(tasks?.ready ?? 0),
     leaseCount: String(tasks?.leases ?? 0),
+    awaitedCount: String(tasks?.awaited ?? 0),
     clockLag: tasks === undefined ? null : toDuration(clockLagMs(tasks, node.clock.wallMs())),
   }
 }

@@ -62,7 +62,7 @@ export interface GatewayOptions extends InputOptions {
   readonly adopted?: AdoptedQueues
   /** Returns whether this node misses shards that another node may reach. */
   readonly isCutOff?: () => boolean
-  /** Results that arrive on streams pass through this, as unary writes do. */
+  /** Results on streams and the heartbeats of receivers pass through this, like other writes. */
   readonly writeGate?: WriteGate
 }
 

@@ -172,7 +172,11 @@ async function heartbeat(
   const ttlMs = checkSpan(v, { field: 'lease_ttl', value: request.leaseTtl }, span)
   v.check()
   const touch = buildProgressTouch(held, request.progress, context.gateway.options.clock.wallMs())
-  if (held.byReceiver === true) return await receiverHeartbeat(context, held, ttlMs, touch)
+  if (held.byReceiver === true) {
+    // Unlike a worker's heartbeat, this one promises a deadline that may outlast a cutover.
+    const extend = () => receiverHeartbeat(context, held, ttlMs, touch)
+    return await (context.gateway.options.writeGate?.(extend) ?? extend())
+  }
   const { key, token, shard } = held
   const { router, clock } = context.gateway.options
   const read = { tasks: [key], schedules: [], stale: false }

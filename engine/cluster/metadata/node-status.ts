@@ -135,6 +135,8 @@ export interface ShardReport {
   readonly storedBytes?: number
   readonly ready: number
   readonly leases: number
+  /** The leases that wait for a receiver's report. Nodes before 0.9.0 do not count them. */
+  readonly awaited?: number
   readonly digest?: IndexedStateHash | undefined
   /** When the replica began to count its activity. */
   readonly countsSinceMs?: number
@@ -198,6 +200,7 @@ function buildShardReport({ replica }: LocalShard): ShardReport {
     storedBytes: estimateStoredBytes({ replica }),
     ready: machine.readyCount,
     leases: machine.leaseCount,
+    awaited: machine.leaseCount - machine.sessionLeaseCount,
     digest: replica.stateHashes.latest,
     countsSinceMs: activity.sinceMs,
     namespaceCountsSinceMs: Math.max(activity.sinceMs, namespaceActivity.sinceMs),
