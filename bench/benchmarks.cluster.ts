@@ -25,9 +25,9 @@ import { singleSchedules } from './scenarios/single-schedules.ts'
 const first = [queries, singleSchedules]
 /**
  * Python's workers are slow to start, and one scene is enough to check how they are driven. Three
- * Kafka brokers beside three nodes are too heavy for every run.
+ * Kafka brokers beside three nodes are too heavy for every run. So is `growth`.
  */
-const leftOut = ['python-enqueue', 'python-backlog', 'kafka-failover']
+const leftOut = ['python-enqueue', 'python-backlog', 'kafka-failover', 'growth']
 const onSharedNode = [...new Set([...first, ...scenarios])].filter(
   (scenario) =>
     scenario !== failover &&

@@ -16,6 +16,7 @@ import { changes } from './scenarios/changes.ts'
 import { cron } from './scenarios/cron.ts'
 import { failover } from './scenarios/failover.ts'
 import { group } from './scenarios/group.ts'
+import { growth } from './scenarios/growth.ts'
 import { ingest } from './scenarios/ingest.ts'
 import { kafkaFailover } from './scenarios/kafka-failover.ts'
 import { limits } from './scenarios/limits.ts'
@@ -51,6 +52,7 @@ export const scenarios: readonly Scenario[] = [
   schedules,
   reads,
   queries,
+  growth,
   agedMidnight,
   agedRemovals,
   agedStart,
