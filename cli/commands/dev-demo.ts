@@ -1,11 +1,12 @@
 // The demo of `schedctl dev --demo`: a receiver, a worker, a broker if available, some tasks, a
-// group and a schedule. Every line that it prints is a real delivery by the cluster.
+// group, a schedule and a shop's jobs. Every row that it prints is a real delivery by the cluster.
 
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import { extname } from 'node:path'
 import { SchedulerClient, type TaskInput, Worker } from '#sdk'
 import { paint } from '../output/terminal.ts'
 import { type DevBroker, startDevBroker } from './dev-broker.ts'
+import { startDemoShop } from './dev-demo-jobs.ts'
 
 /**
  * The demo creates this many tasks. They are due two seconds apart and rotate through the targets.
@@ -58,6 +59,7 @@ export async function runDemo(options: DemoOptions, started: AsyncDisposableStac
     onMessage: (message) => show({ by: 'Redis', ...message }),
   })
   started.defer(() => broker?.stop())
+  await startDemoShop(client, started)
   const existed = await createSchedule(client, url)
   await createTasks(client, { url, broker })
   const groupId = await createGroup(client, url)
@@ -70,6 +72,7 @@ export async function runDemo(options: DemoOptions, started: AsyncDisposableStac
   )
   say(`registered ${taskCount} tasks, the first due in ${taskGapMs / 1_000} s`)
   say(`the task ${groupId} runs when its three children have finished`)
+  say('a shop runs five orders as chains of jobs, and two cards fail on purpose')
   say(
     existed
       ? `the schedule "${scheduleId}" from an earlier run continues`
@@ -152,6 +155,8 @@ function suggestNextSteps(
     `  ${schedctl} task list`,
     `  ${schedctl} group get ${groupId}`,
     `  ${schedctl} schedule get ${scheduleId}`,
+    `  ${schedctl} job list`,
+    `  ${schedctl} dlq redrive --queue demo-billing   # charges those cards again`,
     `  kill -9 ${pid ?? '<pid of node 1>'}        # a node dies: tasks go on firing`,
   ]
 }

@@ -2,13 +2,14 @@
 // Ctrl-C must stop every process.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import test from 'node:test'
-import { stripVTControlCharacters } from 'node:util'
+import { promisify, stripVTControlCharacters } from 'node:util'
+import { SchedulerClient } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { redisProgram } from '../servers/redis.ts'
@@ -31,7 +32,8 @@ test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
   // Only the subtest for the broker needs it, and reports why it is missing.
   const env = { ...process.env, ...(await redis.catch(() => ({}))) }
   const directory = mkdtempSync(join(tmpdir(), 'schedd-demo-'))
-  const where = ['--port', `${await claimPorts(t)}`, '--directory', directory]
+  const port = await claimPorts(t)
+  const where = ['--port', `${port}`, '--directory', directory]
   const demo = spawn(process.execPath, [program, 'dev', '--demo', ...where], {
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -67,6 +69,32 @@ test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
   await t.test('a task arrives by Redis', async (t) => {
     if ((await orSkip(t, redis)) !== undefined) await arrivesBy('Redis')
   })
+  await t.test(
+    'the shop has jobs and dead letters, and a redrive completes its chains',
+    async (t) => {
+      const endpoint = `127.0.0.1:${port}`
+      const client = new SchedulerClient({ endpoints: [endpoint], deadlineMs: 60_000 })
+      t.after(() => client.close())
+      const schedctl = async (words: string): Promise<string> =>
+        (
+          await promisify(execFile)(process.execPath, [
+            program,
+            '-e',
+            endpoint,
+            ...words.split(' '),
+          ])
+        ).stdout
+      const reaches = (wanted: number, queue: string, state: 'COMPLETED' | 'FAILED') =>
+        eventually(`${wanted} ${state} in ${queue}`, async () => {
+          const { count } = await client.countTasks({ queues: [queue], states: [state] })
+          return count >= wanted || `only ${count}`
+        })
+      await reaches(2, 'demo-billing', 'FAILED')
+      assert.match(await schedctl('job list'), /charge-card.*sales-report.*send-receipt/s)
+      await schedctl(/dlq redrive --queue \S+/.exec(said)?.[0] ?? '')
+      await reaches(5, 'demo-mail', 'COMPLETED')
+    },
+  )
   demo.kill('SIGINT')
   const [code] = (await ended) as [number | null]
   assert.equal(code, 0)

@@ -1,0 +1,46 @@
+// The demo's application is a small shop. Its orders are chains of jobs, and a few of them fail, so
+// that the dashboard has jobs, logs and dead letters to show.
+
+import { z } from 'zod'
+import { application, chain, job, NonRetryableError, type SchedulerClient } from '#sdk'
+
+const order = z.object({ customer: z.string() })
+const customers = ['ada', 'bob', 'eve', 'grace', 'linus']
+const cardErrors: Readonly<Record<string, string>> = { bob: 'card expired', eve: 'card declined' }
+
+const charge = job('charge-card', {
+  input: order,
+  queue: 'demo-billing',
+  run({ customer }, { log, attemptNumber }) {
+    log.info(`charging ${customer}`)
+    // A card fails only once, so that a redrive completes the order.
+    const error = attemptNumber === 1 ? cardErrors[customer] : undefined
+    if (error !== undefined) throw new NonRetryableError(error)
+    return { customer }
+  },
+})
+
+const sendReceipt = job('send-receipt', {
+  input: order,
+  queue: 'demo-mail',
+  retry: { after: ['1m', '1h'] },
+  run: ({ customer }) => `sent to ${customer}@example.com`,
+})
+
+const report = job('sales-report', {
+  queue: 'demo-mail',
+  cron: '0 9 * * MON-FRI',
+  run: () => 'sent to sales@example.com',
+})
+
+/** Declares the jobs, starts their worker, and places one order for each customer. */
+export async function startDemoShop(
+  client: SchedulerClient,
+  started: AsyncDisposableStack,
+): Promise<void> {
+  const app = application({ name: 'demo-shop', jobs: [charge, sendReceipt, report], client })
+  // The failures are intended, so their stack traces stay out of the terminal.
+  const worker = await app.start({ onHandlerError() {} })
+  started.defer(() => worker.stop({ deadlineMs: 1_000 }))
+  for (const customer of customers) await chain(charge.with({ customer }), sendReceipt).enqueue()
+}
