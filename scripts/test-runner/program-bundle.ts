@@ -17,23 +17,39 @@ const external = ['level', 'classic-level', 'msgpackr', 'pg', '@opentelemetry/*'
 
 /** Returns the path of a bundle of the current sources, and builds it if there is none. */
 export async function bundleProgram(): Promise<string> {
-  const sources = globSync(join(root, '{base,cli,engine,proto,raft,sdk,storage}/**/*.ts'))
+  const folder = await bundleOnce((sources) => [
+    join(root, 'cli', 'program.ts'),
+    ...sources.filter((path) => /\/engine\/.*-thread-main\.ts$/.test(path)),
+  ])
+  return join(folder, 'program.mjs')
+}
+
+/** Does the same for `schedd-testing`, which the tests of Python and Go start many times. */
+export async function bundleTestKit(): Promise<string> {
+  const entryPoints = ['testkit/main.ts', 'testkit/node/node-thread-main.ts']
+  return join(await bundleOnce(() => entryPoints), 'main.mjs')
+}
+
+async function bundleOnce(selectEntryPoints: (sources: string[]) => string[]): Promise<string> {
+  const sources = globSync(join(root, '{base,cli,engine,proto,raft,sdk,storage,testkit}/**/*.ts'))
     .filter((path) => !path.endsWith('.test.ts'))
     .sort()
+  const entryPoints = selectEntryPoints(sources)
   const inputs = [...sources, import.meta.filename, join(root, 'package-lock.json')]
   const stamps = inputs.map((path) => `${path} ${statSync(path).mtimeMs}`)
-  const folder = join(cache, hash('sha256', stamps.join('\n')).slice(0, 12))
+  const folder = join(cache, hash('sha256', [...entryPoints, ...stamps].join('\n')).slice(0, 12))
   if (!existsSync(folder)) {
     removeOldBundles()
-    const threads = sources.filter((path) => path.endsWith('-thread-main.ts'))
-    await writeBundle(folder, [join(root, 'cli', 'program.ts'), ...threads])
+    await writeBundle(folder, entryPoints)
   }
-  return join(folder, 'program.mjs')
+  return folder
 }
 
 function removeOldBundles(): void {
   for (const folder of globSync(join(cache, '*'))) {
-    if (Date.now() - statSync(folder).mtimeMs > keepMs) rmSync(folder, { recursive: true })
+    // Another test may have renamed its draft meanwhile.
+    const builtMs = statSync(folder, { throwIfNoEntry: false })?.mtimeMs ?? Date.now()
+    if (Date.now() - builtMs > keepMs) rmSync(folder, { recursive: true, force: true })
   }
 }
 
@@ -75,7 +91,8 @@ const keepOwnPaths: Plugin = {
         /-thread-main\$\{.*\}`, import\.meta\.url|import\.meta(?!\.resolve)/g,
         (found) => (found === 'import.meta' ? `(${meta})` : '-thread-main.mjs`, import.meta.url'),
       )
-      return { contents, loader: 'ts' }
+      // The bundle has no subfolders.
+      return { contents: contents.replace('`./node/node-thread', '`./node-thread'), loader: 'ts' }
     })
     builder.onLoad({ filter: /node_modules\/(@grpc|grpc-health-check)\/.*\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8').replaceAll('__dirname', JSON.stringify(dirname(path))),

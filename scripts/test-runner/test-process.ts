@@ -41,7 +41,7 @@ export interface FileResult {
 
 const outputBytesMax = 256 * 1024
 /** With every core busy, these flags save about a tenth of a test's CPU time. */
-const thriftyFlags = [
+export const thriftyFlags = [
   '--min-semi-space-size=32',
   '--initial-old-space-size=256',
   '--single-threaded-gc',
