@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { transformSync } from 'esbuild'
 import { commonJsFolder, type Entries, entryFields } from './npm-exports.ts'
 import { copy, dist, readJson, version, write } from './package-files.ts'
+import { manifestLinks, readPublicReadme } from './public-url.ts'
 import { reachedModules } from './reachable.ts'
 import { root } from './steps.ts'
 
@@ -48,6 +49,7 @@ export const libraries: readonly Library[] = [clientLibrary, testingLibrary]
 
 interface Manifest {
   readonly name: string
+  readonly version: string
   readonly exports: Entries
   readonly bin?: Entries
   readonly dependencies?: object
@@ -113,8 +115,12 @@ export function writeLibrary(library: Library, ownImports: Imports): string {
     writeJson(join(to, 'package.json'), { type, version, imports })
   }
   const manifest = readLibraryManifest(library)
-  writeJson(join(home, 'package.json'), { ...manifest, ...entryFields(manifest.exports) })
-  copy(join(root, library.readme), join(home, 'README.md'))
+  writeJson(join(home, 'package.json'), {
+    ...manifest,
+    ...manifestLinks,
+    ...entryFields(manifest.exports),
+  })
+  write(join(home, 'README.md'), readPublicReadme(library.readme))
   copy(join(root, 'LICENSE'), join(home, 'LICENSE'))
   return `dist/${library.folder}, ${modules.length} modules`
 }

@@ -41,8 +41,7 @@ function checkNoSourcePaths(dist: string): StepResult {
   return findings.length === 0 ? { ok: true } : { ok: false, output: findings.join('\n') }
 }
 
-// Loading the index modules of these folders loads all other modules, and exercises the subpath
-// imports of dist/package.json.
+// Loading the index modules of these folders loads all other modules, and exercises their imports.
 const entryFolders = [
   'raft/core',
   'raft/host',

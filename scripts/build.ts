@@ -13,6 +13,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { bundleDependencies } from './build-bundled.ts'
+import { resolveSubpathImports } from './build-imports.ts'
 import {
   clientLibrary,
   listEntryPoints,
@@ -33,7 +34,6 @@ interface PackageJson {
   readonly [key: string]: unknown
   readonly imports: Readonly<Record<string, string>>
   readonly dependencies: Readonly<Record<string, string>>
-  readonly optionalDependencies: Readonly<Record<string, string>>
 }
 
 export function buildSteps(): Step[] {
@@ -51,7 +51,21 @@ export function buildSteps(): Step[] {
     ),
     step('the dependencies of the client', () => bundleDependencies(clientLibrary)),
     step('bundle the node of test clusters', writeTestNode),
+    step('resolve subpath imports', resolveSubpathImports),
     ...smokeSteps(dist),
+  ]
+}
+
+/** Builds only dist/client, without compiling the server. */
+export function clientBuildSteps(): Step[] {
+  return [
+    step('empty dist/', emptyDist),
+    commandStep('compile (tsc)', 'tsc', ['-p', 'tsconfig.client.json', '--outDir', dist]),
+    step('copy what is not code', copyAssets),
+    step('the client as CommonJS', () => writeCommonJs(compiledImports())),
+    step('@schedd/client', () => writeLibrary(clientLibrary, compiledImports())),
+    step('the dependencies of the client', () => bundleDependencies(clientLibrary)),
+    step('resolve subpath imports', resolveSubpathImports),
   ]
 }
 
@@ -123,10 +137,7 @@ function copyAssets(): string {
   return `${files.length} files`
 }
 
-/**
- * Writes dist/package.json and the start files. The modules in dist/ resolve their subpath imports
- * through this package.json, also when they are installed under node_modules.
- */
+/** Writes dist/package.json and the start files. */
 function writePackage(): string {
   const source = readJson('package.json') as PackageJson
   const { name, version, description, license, type, engines, dependencies } = source
@@ -141,7 +152,6 @@ function writePackage(): string {
     imports: compiledImports(),
     // esbuild is not needed at run time, because the dashboard is already bundled.
     dependencies: { ...dependencies, esbuild: undefined },
-    optionalDependencies: source.optionalDependencies,
   }
   writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   cpSync(join(root, 'LICENSE'), join(dist, 'LICENSE'))

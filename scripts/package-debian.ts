@@ -2,7 +2,7 @@
 // paths, and adds the control files.
 
 import { createHash } from 'node:crypto'
-import { chmodSync, mkdirSync, readFileSync, statSync, symlinkSync } from 'node:fs'
+import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import {
@@ -17,6 +17,7 @@ import {
   version,
   write,
 } from './package-files.ts'
+import { publicUrl } from './public-url.ts'
 import { root } from './steps.ts'
 
 const sources = join(root, 'deploy/debian')
@@ -27,7 +28,7 @@ export async function makeDebianPackage(target: Target): Promise<string> {
   const machine = join(target.scratch, 'debian')
   const architecture = architectures[target.architecture].debian
   const control = readFileSync(join(sources, 'control'), 'utf8')
-  installProgram(target, machine)
+  await installProgram(target, machine)
   copy(join(target.home, 'share'), join(machine, 'usr/share'))
   for (const unit of ['schedd.service', 'schedd@.service', 'schedd.target']) {
     copy(join(target.home, 'deploy', unit), join(machine, 'usr/lib/systemd/system', unit))
@@ -42,6 +43,7 @@ export async function makeDebianPackage(target: Target): Promise<string> {
     join(machine, 'DEBIAN/control'),
     control
       .replace('@VERSION@', debianVersion)
+      .replace(/^(?=Description:)/m, publicUrl === undefined ? '' : `Homepage: ${publicUrl}\n`)
       .replace('@ARCHITECTURE@', architecture)
       .replace('@KIBIBYTES@', String(sizes.reduce((sum, size) => sum + size))),
   )
@@ -61,8 +63,12 @@ export async function makeDebianPackage(target: Target): Promise<string> {
  * Installs `/usr/lib/schedd` and links to the two commands, but no manuals, under the root folder
  * `machine`.
  */
-export function installProgram({ home }: Target, machine: string): void {
-  copy(home, join(machine, 'usr/lib/schedd'), (file) => file !== join(home, 'share'))
+export async function installProgram({ home }: Target, machine: string): Promise<void> {
+  const installed = join(machine, 'usr/lib/schedd')
+  mkdirSync(installed, { recursive: true })
+  const parts = readdirSync(home).filter((name) => name !== 'share')
+  // Hard links save copying thousands of files.
+  await runTool('cp', ['-al', ...parts.map((name) => join(home, name)), installed], 'coreutils')
   mkdirSync(join(machine, 'usr/bin'), { recursive: true })
   for (const name of ['schedctl', 'schedd']) {
     symlinkSync(`../lib/schedd/bin/${name}`, join(machine, 'usr/bin', name))

@@ -1,4 +1,4 @@
-// Gathers Node.js and the npm dependencies for the release packages of one CPU architecture. It
+// Gathers the npm dependencies for the release packages of one CPU architecture. It
 // uses the versions in package-lock.json, downloads the binaries for other architectures, and
 // leaves out the files that are never loaded.
 
@@ -30,35 +30,15 @@ export interface Locked {
 /** The packages of the lock file, keyed by their path in `node_modules`. */
 export type Lock = Readonly<Record<string, Locked>>
 
-/** The lock file holds only the Node.js for x64. setup.mjs explains why. */
-export const arm64Node: Locked = (
-  readJson(join(root, 'scripts', 'node-pins.json')) as { readonly 'linux-arm64': Locked }
-)['linux-arm64']
-
 export function readLock(): Lock {
   return (readJson(join(root, 'package-lock.json')) as { readonly packages: Lock }).packages
-}
-
-export const nodePath = (architecture: Architecture): string =>
-  `node_modules/node-linux-${architecture}`
-
-export async function gatherNode(target: Target): Promise<string> {
-  const { architecture, home } = target
-  const path = nodePath(architecture)
-  const locked = readLock()[path] ?? arm64Node
-  const from = await findOrFetchPackage(path, locked, target)
-  for (const file of ['bin/node', 'LICENSE', 'package.json']) {
-    copy(join(from, file), join(home, path, file))
-  }
-  const note = await strip([join(home, path, 'bin/node')], architecture)
-  return `${locked.version}${note}`
 }
 
 /**
  * Strips symbols, which make up a sixth of the Node.js binary. The dynamic symbols, which native
  * stack traces use, are kept. Returns a note if stripping failed.
  */
-async function strip(files: readonly string[], architecture: Architecture): Promise<string> {
+export async function strip(files: readonly string[], architecture: Architecture): Promise<string> {
   const tool = `${architectures[architecture].triplet}-strip`
   const { code } = await runCommand(tool, ['--strip-unneeded', ...files])
   return code === 0 ? '' : `, with symbols: no working ${tool}`
@@ -74,7 +54,7 @@ export async function gatherDependencies(target: Target): Promise<string> {
   }
   const modules = join(target.home, 'node_modules')
   const files = filesIn(modules).map((file) => join(modules, file))
-  for (const file of files.filter((each) => !each.endsWith('/bin/node'))) chmodSync(file, 0o644)
+  for (const file of files) chmodSync(file, 0o644)
   const addons = files.filter((file) => file.endsWith('.node'))
   return `${wanted.length} packages${await strip(addons, target.architecture)}`
 }

@@ -1,10 +1,19 @@
 // File and archive helpers for building the release packages. They are reproducible: the same
 // sources give the same bytes.
 
-import { cpSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { root, runCommand } from './steps.ts'
+import { root, runCommand, type Step } from './steps.ts'
 
 /** The supported CPU architectures, keyed by their names in Node.js. */
 export const architectures = {
@@ -99,4 +108,34 @@ export function nameAndSize(file: string): string {
 
 export function readJson(file: string): unknown {
   return JSON.parse(readFileSync(file, 'utf8'))
+}
+
+/** Wraps a function as a step. The text that `run` returns is printed after the step's name. */
+export function step(
+  name: string,
+  run: () => Promise<string> | string,
+  again = 'npm run package',
+): Step {
+  return {
+    name,
+    again,
+    run: async () => {
+      try {
+        return { ok: true, note: await run() }
+      } catch (error) {
+        if (error instanceof PackageFailure) return { ok: false, output: error.message }
+        throw error
+      }
+    },
+  }
+}
+
+export function writeChecksums(): string {
+  const files = readdirSync(packages).filter((name) => name.startsWith('schedd'))
+  const lines = files.sort().map((name) => {
+    const hash = createHash('sha256').update(readFileSync(join(packages, name)))
+    return `${hash.digest('hex')}  ${name}\n`
+  })
+  write(join(packages, 'SHA256SUMS'), lines.join(''))
+  return 'SHA256SUMS'
 }

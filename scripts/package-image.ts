@@ -17,6 +17,7 @@ import {
   version,
   write,
 } from './package-files.ts'
+import { publicUrl } from './public-url.ts'
 
 /** The id of the user and the group `schedd`; the Helm chart names it too. */
 const userId = 65_532
@@ -68,12 +69,13 @@ const settings = [
   'label=org.opencontainers.image.title=schedd',
   `label=org.opencontainers.image.version=${version}`,
   'label=org.opencontainers.image.licenses=MIT',
+  ...(publicUrl === undefined ? [] : [`label=org.opencontainers.image.source=${publicUrl}`]),
 ]
 
 async function programLayer(target: Target): Promise<string> {
   const folder = join(target.scratch, 'program')
   const licence = 'share/doc/schedd/copyright'
-  installProgram(target, folder)
+  await installProgram(target, folder)
   copy(join(target.home, licence), join(folder, 'usr', licence))
   await tar(['-cf', `${folder}.tar`, '-C', folder, 'usr'])
   return `${folder}.tar`
@@ -131,6 +133,7 @@ async function downloadSystem({ scratch, architecture }: Target): Promise<string
     `Dir::Cache=${apt}`,
     'Debug::NoLocking=1',
     'Acquire::Retries=3',
+    'Acquire::Languages=none',
     ...(process.getuid?.() === 0 ? ['APT::Sandbox::User=root'] : []),
   ].flatMap((option) => ['-o', option])
   await runTool('apt-get', [...options, 'update'], 'apt')

@@ -5,12 +5,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { Command, Option } from 'commander'
-import {
-  parsePackageName,
-  nodePath,
-  readLock,
-  selectShippedPackages,
-} from './package-dependencies.ts'
+import { parsePackageName, readLock, selectShippedPackages } from './package-dependencies.ts'
 import { type Architecture, copy, dist, runTool, type Target, write } from './package-files.ts'
 import { root } from './steps.ts'
 
@@ -53,7 +48,7 @@ function copyright(architecture: Architecture): string {
   )
   return [
     readFileSync(join(root, 'LICENSE'), 'utf8'),
-    `schedd comes with Node.js (see ${nodePath(architecture)}/LICENSE) and the`,
+    'schedd comes with Node.js, whose licences are in /usr/lib/schedd/node, and the',
     'packages below. Their notices are in their folders in /usr/lib/schedd/node_modules.',
     'Debian has the Apache License 2.0 in /usr/share/common-licenses/Apache-2.0.',
     '',

@@ -15,6 +15,7 @@ import {
   version,
   write,
 } from './package-files.ts'
+import { publicUrl, readPublicReadme } from './public-url.ts'
 import { root } from './steps.ts'
 
 /** A table of pyproject.toml. */
@@ -61,7 +62,7 @@ export function packClientWheel(folder: string = packages): string {
     const lines = [needs].flat().map((need) => `Requires-Dist: ${need} ; extra == "${extra}"`)
     metadata.push(...lines, `Provides-Extra: ${extra}`)
   }
-  const readme = readFileSync(join(client, 'README.md'), 'utf8')
+  const readme = readPublicReadme('clients/python/README.md')
   metadata.push('Description-Content-Type: text/markdown', '', readme)
   const groupOf = (table: string): string =>
     table === 'scripts'
@@ -99,6 +100,10 @@ export function packServerWheel(target: Target, commands: readonly string[]): st
       'Summary: The schedd task scheduler, for development and tests',
       'License-Expression: MIT',
       'License-File: LICENSE',
+      'Description-Content-Type: text/markdown',
+      '',
+      'This package installs `schedd`, `schedctl` and `schedd-testing`, with their own Node.js.',
+      'Applications import `schedd-client`.',
     ],
     entryPoints: { console_scripts: Object.fromEntries(scripts) },
     files: [
@@ -122,6 +127,7 @@ function writeWheel(wheel: Wheel, folder: string, isQuick: boolean): string {
     '',
   ])
   const identity = ['Metadata-Version: 2.4', `Name: ${wheel.name}`, `Version: ${release}`]
+  if (publicUrl !== undefined) identity.push(`Project-URL: Source, ${publicUrl}`)
   const isPure = wheel.platform === 'any'
   const entries = [
     ...wheel.files,

@@ -2,7 +2,6 @@
 // the Python client, and for each architecture a tarball, a Debian package, a server wheel and
 // optionally an OCI image. build.ts compiles the code.
 
-import { createHash } from 'node:crypto'
 import {
   chmodSync,
   existsSync,
@@ -14,11 +13,11 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { buildSteps } from './build.ts'
-import { libraries, readLibraryManifest } from './build-libraries.ts'
+import { buildSteps, clientBuildSteps } from './build.ts'
+import { clientLibrary, libraries, readLibraryManifest } from './build-libraries.ts'
 import { commonJsFolder } from './npm-exports.ts'
 import { makeDebianPackage } from './package-debian.ts'
-import { gatherDependencies, gatherNode, nodePath } from './package-dependencies.ts'
+import { gatherDependencies, strip } from './package-dependencies.ts'
 import {
   type Architecture,
   architectures,
@@ -28,28 +27,42 @@ import {
   PackageFailure,
   packages,
   runTool,
+  step,
   tarGzip,
   type Target,
   version,
   write,
+  writeChecksums,
 } from './package-files.ts'
 import { makeImage } from './package-image.ts'
 import { writeManuals } from './package-manuals.ts'
+import {
+  fetchCondaNode,
+  type FetchedNode,
+  fetchOfficialNode,
+  type NodeSource,
+  nodeSources,
+} from './package-node.ts'
 import { packageFolders, packLibrary, packServer } from './package-npm.ts'
+import { writeBillOfMaterials } from './package-sbom.ts'
 import { unitTemplate } from './package-units.ts'
 import { packClientWheel, packServerWheel } from './package-wheels.ts'
 import { root, runSteps, formatSeconds, type Step } from './steps.ts'
 
-const usage = `usage: npm run package -- [--arch x64] [--arch arm64] [--image] [--npm] [--quick]
-                          [--no-build]
-  --arch      for this architecture; default: x64
-  --image     an OCI image too; needs umoci and apt-get
-  --npm       only the npm packages
-  --quick     do not compress the large archives
-  --no-build  pack dist/ as "npm run build" left it`
+const usage = `usage: npm run package -- [OPTION...]
+  --arch NAME    x64 (the default) or arm64; may be repeated
+  --node SOURCE  where the server's Node comes from: nodejs.org (the default), or
+                 conda-forge, which is older, is only for x64, and needs micromamba
+  --image        an OCI image too; needs umoci and apt-get
+  --npm          only the npm packages
+  --client       only the Node client, which takes seconds
+  --quick        do not compress the large archives
+  --no-build     pack dist/ as "npm run build" left it`
 
 interface Options {
   readonly architectures: readonly Architecture[]
+  readonly nodeSource: NodeSource
+  readonly isClientOnly: boolean
   readonly hasImage: boolean
   readonly isQuick: boolean
   readonly isBuilt: boolean
@@ -62,23 +75,46 @@ const programs = {
   'schedd-testing': 'testkit/main.js',
 }
 
+const nodeScratch = join(packages, 'node')
+const nodes = new Map<Architecture, FetchedNode>()
+
 function packageSteps(options: Options): Step[] {
-  const isNpmOnly = options.architectures.length === 0
+  const { architectures, isClientOnly } = options
+  const build = isClientOnly ? clientBuildSteps() : buildSteps()
+  const packNpmServer = async (): Promise<string> =>
+    await packServer(await fetchNodeOnce('x64', options), options.isQuick)
   return [
-    ...(options.isBuilt ? [step('empty dist/packages/', emptyPackages)] : buildSteps()),
-    ...(isNpmOnly ? [] : [step('wheel: schedd-client', () => packClientWheel())]),
-    ...options.architectures.flatMap((architecture) =>
-      listArchitectureSteps(architecture, options),
-    ),
-    step('npm: schedd', () => packServer(options.isQuick)),
-    ...libraries.map((each) =>
+    ...(options.isBuilt ? [] : build),
+    step('empty dist/packages/', () => emptyPackages(options)),
+    // The clients come first, so that a machine which cannot download Node still gets them.
+    ...(isClientOnly ? [clientLibrary] : libraries).map((each) =>
       step(`npm: ${readLibraryManifest(each).name}`, () => packLibrary(each)),
     ),
+    ...(architectures.length === 0 ? [] : [step('wheel: schedd-client', () => packClientWheel())]),
+    ...architectures.flatMap((architecture) => listArchitectureSteps(architecture, options)),
+    ...(isClientOnly ? [] : [step('npm: schedd', packNpmServer)]),
     step('checksums', writeChecksums),
   ]
 }
 
-function listArchitectureSteps(architecture: Architecture, { hasImage, isQuick }: Options): Step[] {
+async function fetchNodeOnce(architecture: Architecture, options: Options): Promise<FetchedNode> {
+  const known = nodes.get(architecture)
+  if (known !== undefined) return known
+  const fetchNode = options.nodeSource === 'conda-forge' ? fetchCondaNode : fetchOfficialNode
+  const node = await fetchNode(architecture, join(nodeScratch, architecture))
+  await strip(globSync(join(node.folder, '{bin,lib}/*')), architecture)
+  nodes.set(architecture, node)
+  return node
+}
+
+async function gatherNode({ architecture, home }: Target, options: Options): Promise<string> {
+  const { folder, ingredients } = await fetchNodeOnce(architecture, options)
+  copy(folder, join(home, 'node'))
+  return `${ingredients[0]?.version} from ${options.nodeSource}`
+}
+
+function listArchitectureSteps(architecture: Architecture, options: Options): Step[] {
+  const { hasImage, isQuick } = options
   const scratch = join(packages, architecture)
   const home = join(scratch, `schedd-${version}-linux-${architecture}`)
   const target = { architecture, scratch, home, isQuick }
@@ -86,9 +122,12 @@ function listArchitectureSteps(architecture: Architecture, { hasImage, isQuick }
     step(`${architecture}: ${name}`, () => run(target))
   return [
     own('the program and its configuration', gatherProgram),
-    own('Node', gatherNode),
+    own('Node', (each) => gatherNode(each, options)),
     own('dependencies and broker drivers', gatherDependencies),
     own('manual, man pages, completion, licences', writeManuals),
+    own('bill of materials', async () =>
+      writeBillOfMaterials(architecture, await fetchNodeOnce(architecture, options)),
+    ),
     own('tarball', makeTarball),
     own('wheel', (each) => packServerWheel(each, Object.keys(programs))),
     own('Debian package', makeDebianPackage),
@@ -96,29 +135,15 @@ function listArchitectureSteps(architecture: Architecture, { hasImage, isQuick }
   ]
 }
 
-/** Wraps a function as a step. The text that `run` returns is printed after the step's name. */
-function step(name: string, run: () => Promise<string> | string): Step {
-  return {
-    name,
-    again: 'npm run package',
-    run: async () => {
-      try {
-        return { ok: true, note: await run() }
-      } catch (error) {
-        if (error instanceof PackageFailure) return { ok: false, output: error.message }
-        throw error
-      }
-    },
-  }
-}
-
-function emptyPackages(): string {
-  if (!existsSync(join(dist, 'bin'))) throw new PackageFailure('run "npm run build" first')
+function emptyPackages({ isClientOnly }: Options): string {
+  const built = join(dist, isClientOnly ? clientLibrary.folder : 'bin')
+  if (!existsSync(built)) throw new PackageFailure('run "npm run build" first')
   rmSync(packages, { recursive: true, force: true })
+  mkdirSync(packages, { recursive: true })
   return ''
 }
 
-function gatherProgram({ architecture, home }: Target): string {
+function gatherProgram({ home }: Target): string {
   mkdirSync(home, { recursive: true })
   const others = [...packageFolders, commonJsFolder]
   for (const path of readdirSync(dist).filter((name) => !others.includes(name))) {
@@ -136,7 +161,7 @@ function gatherProgram({ architecture, home }: Target): string {
       'home=$(dirname "$(dirname "$(readlink -f "$0")")")',
       '# The home of the user schedd is the data directory, which must hold nothing else.',
       '[ "$HOME" != /var/lib/schedd ] || export NODE_DISABLE_COMPILE_CACHE=1',
-      `exec "$home/${nodePath(architecture)}/bin/node" "$home/${module}" "$@"`,
+      `exec "$home/node/bin/node" "$home/${module}" "$@"`,
     ]
     write(join(home, 'bin', name), `${lines.join('\n')}\n`, 0o755)
     // The module must not be run directly, because its shebang would use any Node.js on the PATH.
@@ -152,20 +177,13 @@ async function makeTarball(target: Target): Promise<string> {
   return nameAndSize(file)
 }
 
-function writeChecksums(): string {
-  const files = readdirSync(packages).filter((name) => name.startsWith('schedd'))
-  const lines = files.sort().map((name) => {
-    const hash = createHash('sha256').update(readFileSync(join(packages, name)))
-    return `${hash.digest('hex')}  ${name}\n`
-  })
-  write(join(packages, 'SHA256SUMS'), lines.join(''))
-  return 'SHA256SUMS'
-}
-
-function readOptions(): Options {
+function readOptions(args: string[]): Options {
   const { values } = parseArgs({
+    args,
     options: {
       arch: { type: 'string', multiple: true, default: ['x64'] },
+      node: { type: 'string', default: 'nodejs.org' },
+      client: { type: 'boolean', default: false },
       image: { type: 'boolean', default: false },
       npm: { type: 'boolean', default: false },
       quick: { type: 'boolean', default: false },
@@ -175,19 +193,24 @@ function readOptions(): Options {
   const isKnown = (name: string): name is Architecture => Object.hasOwn(architectures, name)
   const unknown = values.arch.find((name) => !isKnown(name))
   if (unknown !== undefined) throw new Error(`--arch: there are no packages for "${unknown}"`)
-  const chosen = values.npm ? [] : [...new Set(values.arch.filter(isKnown))]
+  const nodeSource = nodeSources.find((name) => name === values.node)
+  if (nodeSource === undefined) throw new Error(`--node must be ${nodeSources.join(' or ')}`)
+  const chosen = values.npm || values.client ? [] : [...new Set(values.arch.filter(isKnown))]
   return {
     architectures: chosen,
+    nodeSource,
+    isClientOnly: values.client,
     hasImage: values.image,
     isQuick: values.quick,
     isBuilt: values['no-build'],
   }
 }
 
-async function main(): Promise<number> {
+/** Runs the command with these arguments, and returns its exit code. */
+export async function buildPackages(args: string[]): Promise<number> {
   let options: Options
   try {
-    options = readOptions()
+    options = readOptions(args)
     // Check for umoci now, so that the run does not fail after minutes of compressing.
     if (options.hasImage) await runTool('umoci', ['--version'])
   } catch (error) {
@@ -199,9 +222,10 @@ async function main(): Promise<number> {
   for (const scratch of options.architectures) {
     rmSync(join(packages, scratch), { recursive: true, force: true })
   }
+  rmSync(nodeScratch, { recursive: true, force: true })
   const took = formatSeconds(performance.now() - startedAt)
   console.log(`\n${passed ? 'packed dist/packages/' : 'FAILED'} after ${took}`)
   return passed ? 0 : 1
 }
 
-if (import.meta.main) process.exitCode = await main()
+if (import.meta.main) process.exitCode = await buildPackages(process.argv.slice(2))

@@ -41,7 +41,7 @@ test('go test passes, against a node with mutual TLS and API keys', async (t) =>
   const [key, rootKeyFile] = ['root'.repeat(10), join(scratch, 'root.key')]
   writeFileSync(rootKeyFile, key, { mode: 0o600 })
   const tls = () => ({ ...ofNode, authorityFile, clients: 'certified' }) // released name
-  const cluster = await clusterFor(t, { nodes: 1, tls, access: { rootKeyFile } })
+  const cluster = await clusterFor(t, { nodes: 1, shards: 2, tls, access: { rootKeyFile } })
   await cluster.start()
   const output = await go.run(goTest, goModule, {
     SCHEDD_TESTING_BIN,

@@ -65,6 +65,8 @@ const checkoutVariables =
 /** By default, npm waits five minutes for a registry that has gone silent before it asks again. */
 const npmRetries = { npm_config_fetch_timeout: '30000', npm_config_fetch_retry_mintimeout: '1000' }
 
+export const npmInstall = ['npm', 'install', '--no-audit', '--no-fund', '--prefer-offline']
+
 export interface RunOptions {
   /** The version of Node on the PATH. The default is 20. */
   readonly node?: NodeMajor
@@ -99,13 +101,26 @@ export class Application {
     fs.writeFileSync(join(this.folder, path), text)
   }
 
+  /** npm is much faster on Node 24, which caches its compiled code. */
   async install(...packages: readonly string[]): Promise<void> {
-    await this.run(['npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', ...packages])
+    await this.run([...npmInstall, ...packages], { node: 24 })
+  }
+
+  /** Lends the checkout's copies of packages, until the next `install` removes them. */
+  link(...names: readonly string[]): void {
+    for (const name of names) {
+      const link = join(this.folder, 'node_modules', name)
+      fs.rmSync(link, { recursive: true, force: true })
+      fs.mkdirSync(dirname(link), { recursive: true })
+      fs.symlinkSync(join(root, 'node_modules', name), link)
+    }
   }
 
   /** Puts packages into a folder without their dependencies, which is faster than `install`. */
   async unpack(modules: string, ...releases: readonly string[]): Promise<void> {
-    const printed = await this.run(['npm', 'pack', '--silent', '--prefer-offline', ...releases])
+    const printed = await this.run(['npm', 'pack', '--silent', '--prefer-offline', ...releases], {
+      node: 24,
+    })
     for (const [at, archive] of printed.trim().split('\n').entries()) {
       const folder = join(this.folder, modules, releases[at]?.replace(/@[^@]+$/, '') ?? '')
       fs.mkdirSync(folder, { recursive: true })

@@ -6,11 +6,13 @@ import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { version } from '#engine/kernel/version'
+import { debianProgram } from '../servers/debian-packages.ts'
 import { installed } from '../servers/installed.ts'
 import { createFolderOnce } from '../servers/made-once.ts'
+import { MissingTool } from '../servers/missing-tool.ts'
 
 export const root: string = join(import.meta.dirname, '..', '..')
 
@@ -21,7 +23,7 @@ const unusedMsMax = 20 * 60_000
 
 /** Every other file counts as a source, so that a new one cannot be forgotten. */
 const notSources = [
-  /^(dist|coverage|test-cluster|bench|clients\/go)$/,
+  /^(dist|coverage|test-cluster|bench|release|clients\/go)$/,
   /(^|\/)(node_modules|__pycache__|\.[^/]+)$/,
   /\.((test|cluster)\.ts|log)$/,
 ]
@@ -59,34 +61,52 @@ const prepareClone = `
   NODE_COMPILE_CACHE="$clone/node_modules/.cache" npm run prepare --prefix "$clone"
   mv dist/* "$folder"`
 
-/** Returns the path of an npm package's tarball. Rejects with `MissingTool` without tar or gzip. */
+/** Returns the path of an npm package's tarball. The client's is built without the server. */
 export async function tarball(name: 'schedd' | `schedd-${'client' | 'testing'}`): Promise<string> {
-  return join(await packageOnce('npm', '--npm'), `${name}-${version}.tgz`)
+  const folder = name === 'schedd-client' ? await clientPackages() : await allPackages()
+  return join(folder, `${name}-${version}.tgz`)
+}
+
+const packageCommand = [process.execPath, 'scripts/package.ts']
+
+async function clientPackages(): Promise<string> {
+  const dist = await buildOnce('client', (SCHEDD_DIST) =>
+    run([...packageCommand, '--client'], { SCHEDD_DIST }),
+  )
+  return join(dist, 'packages')
+}
+
+/** Returns a PATH with the programs that build the packages. Rejects with `MissingTool`. */
+export async function findPackagingTools(): Promise<string> {
+  for (const tool of ['tar', 'gzip', 'dpkg-deb', 'apt-get']) await installed(tool)
+  if (process.env['SCHEDD_FETCH'] === '0') {
+    throw new MissingTool('apt mirror', "SCHEDD_FETCH=0 forbids fetching the image's system files")
+  }
+  const umoci = await debianProgram('umoci', { versionMin: '0.4' })
+  return `${dirname(umoci.path)}:${process.env['PATH']}`
 }
 
 /**
- * Returns the folder with all packages and the container image. `path` is a PATH that includes
- * umoci. Rejects with `MissingTool` without tar or gzip.
+ * Returns the folder with all packages and the container image, or rejects with `MissingTool`. They
+ * have conda-forge's Node, because tests need only package registries. The variable
+ * RELEASE_PACKAGES names a finished release to test instead.
  */
-export function allPackages(path: string): Promise<string> {
-  return packageOnce('all', '--image', { PATH: path })
-}
-
-async function packageOnce(
-  part: string,
-  option: string,
-  variables: Variables = {},
-): Promise<string> {
-  for (const tool of ['tar', 'gzip']) await installed(tool)
-  return await buildOnce(part, async (folder) => {
-    const folders = { SCHEDD_DIST: await builtProgram(), SCHEDD_PACKAGES: folder }
-    const command = [process.execPath, 'scripts/package.ts', option, '--quick', '--no-build']
-    await run(command, { ...variables, ...folders })
+export async function allPackages(): Promise<string> {
+  const finished = process.env['RELEASE_PACKAGES']
+  if (finished) return resolve(finished)
+  await installed('micromamba')
+  const PATH = await findPackagingTools()
+  return await buildOnce('all', async (SCHEDD_PACKAGES) => {
+    const options = ['--node=conda-forge', '--image', '--quick', '--no-build']
+    const SCHEDD_DIST = await builtProgram()
+    await run([...packageCommand, ...options], { PATH, SCHEDD_DIST, SCHEDD_PACKAGES })
   })
 }
 
+let stamp: string | undefined
+
 function buildOnce(part: string, make: (folder: string) => Promise<void>): Promise<string> {
-  const stamp = hashSources()
+  stamp ??= hashSources()
   const home = join(cache, stamp)
   fs.mkdirSync(home, { recursive: true })
   fs.utimesSync(home, new Date(), new Date())

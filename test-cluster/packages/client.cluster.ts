@@ -156,7 +156,7 @@ test("an application installs the client's tarball", withBuild, async (t) => {
     assertSmallAndComplete(application),
   )
 
-  const cluster = await clusterFor(t, { nodes: 1 })
+  const cluster = await clusterFor(t, { nodes: 1, shards: 2 })
   await cluster.start()
   const [endpoint = ''] = cluster.endpoints
   for (const { node, kind } of runtimes) {

@@ -105,11 +105,16 @@ const resolutions = {
 /** Asserts that an application compiles, and our declaration files with it. */
 export async function assertTypeChecks(
   application: Application,
-  options: { name: string; moduleResolution: keyof typeof resolutions; tsc?: string[] },
+  options: {
+    name: string
+    moduleResolution: keyof typeof resolutions
+    tsc?: string[]
+    skipLibCheck?: boolean
+  },
 ): Promise<void> {
-  const { name, moduleResolution, tsc } = options
+  const { name, moduleResolution, tsc, skipLibCheck } = options
   const { module, files } = resolutions[moduleResolution]
   for (const file of files) application.write(file, buildTypedSource(name))
-  const settings = { module, moduleResolution, esModuleInterop: true, noEmit: true }
+  const settings = { module, moduleResolution, skipLibCheck, esModuleInterop: true, noEmit: true }
   await application.compile(files, settings, tsc)
 }

@@ -7,8 +7,11 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { version } from '#engine/kernel/version'
-import { Application, canInstall } from './application.ts'
-import { builtProgram, root, tarball, withBuild } from './built.ts'
+import { readLock, selectShippedPackages } from '../../scripts/package-dependencies.ts'
+import { parsePage } from '../manual/page.ts'
+import { orSkip } from '../servers/missing-tool.ts'
+import { Application, canInstall, kill, npmInstall } from './application.ts'
+import { allPackages, builtProgram, root, tarball, withBuild } from './built.ts'
 import { assertKeepsOwnNode, assertRunsTasks, assertTypeChecks, startDev } from './installed.ts'
 
 /**
@@ -31,7 +34,7 @@ async function packRepository(t: TestContext): Promise<string> {
   // npm always compresses at the highest level, which is slow for the real program.
   clone.write(`${node}/bin/node`, `#!/bin/sh\nexec '${process.execPath}' "$@"\n`)
   chmodSync(join(clone.folder, node, 'bin/node'), 0o755)
-  await clone.run(['npm', 'pack', '--loglevel=error'])
+  await clone.run(['npm', 'pack', '--loglevel=error'], { node: 24 })
   return `file:${clone.folder}/schedd-${version}.tgz`
 }
 
@@ -66,16 +69,39 @@ async function replaceByRepository(t: TestContext, application: Application): Pr
     assert.match(await application.run(['node_modules/.bin/schedd-testing', '--help']), /port/)
   })
 
+  // The tests of the libraries check the same declarations.
   await t.test('TypeScript finds the types', () =>
-    assertTypeChecks(application, { name, moduleResolution: 'nodenext' }),
+    assertTypeChecks(application, { name, moduleResolution: 'nodenext', skipLibCheck: true }),
   )
 }
 
+/**
+ * Saves npm from looking up and unpacking two hundred packages. It still removes those that ours do
+ * not declare, and replaces those with a wrong version. GIT_INSTALL=1 starts from nothing.
+ */
+async function copyDependencies(application: Application): Promise<void> {
+  if (process.env['GIT_INSTALL'] === '1') return
+  const paths = Object.keys(selectShippedPackages(readLock(), 'x64'))
+  const outer = paths.filter((path) => !path.includes('/node_modules/'))
+  await application.run(['env', '-C', root, 'cp', '-a', '--parents', ...outer, application.folder])
+}
+
+async function assertRunsQuickstart(application: Application, endpoint: string): Promise<void> {
+  const { steps } = parsePage(readFileSync(join(root, 'docs/quickstart.md'), 'utf8'))
+  for (const step of steps) if (step.type === 'file') application.write(step.name, step.code)
+  const options = { env: { SCHEDD_ENDPOINTS: endpoint } }
+  const worker = await application.start(['node', 'worker.mjs'], options)
+  assert.equal(await application.run(['node', 'sign-up.mjs'], options), 'sent to ada@example.com\n')
+  await kill(worker)
+}
+
 test("an application installs the server's tarball", withBuild, async (t) => {
-  if (!(await canInstall(t))) return
+  if (!(await canInstall(t)) || (await orSkip(t, allPackages())) === undefined) return
   const server = new Application(t)
+  await copyDependencies(server)
   // An application's own version of a broker driver must not conflict with ours.
-  await server.install(await tarball('schedd'), 'ioredis@5.8.2')
+  const ours = [await tarball('schedd'), await tarball('schedd-client')]
+  await server.run([...npmInstall, ...ours, 'ioredis@5.8.2'])
   const dev = await startDev(server)
   const { endpoint } = dev
 
@@ -106,6 +132,8 @@ test("an application installs the server's tarball", withBuild, async (t) => {
   await t.test('the server package has the client too', () =>
     assertRunsTasks(server, { name: 'schedd', node: 20, kind: 'cjs', endpoint }),
   )
+
+  await t.test("the quickstart's job runs", () => assertRunsQuickstart(server, endpoint))
 
   await t.test('Ctrl-C stops the cluster', async () => {
     process.kill(-(dev.child.pid ?? Number.NaN), 'SIGINT')

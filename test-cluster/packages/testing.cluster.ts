@@ -7,8 +7,9 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { parsePage } from '../manual/page.ts'
+import { orSkip } from '../servers/missing-tool.ts'
 import { Application, canInstall } from './application.ts'
-import { root, tarball, withBuild } from './built.ts'
+import { allPackages, root, tarball, withBuild } from './built.ts'
 import { formatImports, runtimes } from './installed.ts'
 
 /** A process that a closed cluster keeps alive never ends, and so fails the test. */
@@ -80,7 +81,7 @@ test('warns', async () => {
 })`
 
 test('an application tests with the tarball of @schedd/testing', withBuild, async (t) => {
-  if (!(await canInstall(t))) return
+  if (!(await canInstall(t)) || (await orSkip(t, allPackages())) === undefined) return
   const application = new Application(t)
   await application.install(await tarball('schedd-client'), await tarball('schedd-testing'))
 
@@ -103,7 +104,8 @@ test('an application tests with the tarball of @schedd/testing', withBuild, asyn
     assert.equal((await fetch(`${url}/v1/testing/clock`)).status, 200)
   })
 
-  await application.install('jest@30.5.2', 'vitest@5.1.2', '@types/node@24.19.2', 'zod@4.6.7')
+  await application.install('jest@30.5.2', 'vitest@5.1.2')
+  application.link('@types/node', 'zod')
   const guide = parsePage(readFileSync(join(root, 'docs/guides/testing.md'), 'utf8'))
   for (const step of guide.steps) if (step.type === 'file') application.write(step.name, step.code)
   application.write('warning.jest.test.js', fakesEverything)

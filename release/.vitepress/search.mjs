@@ -1,0 +1,28 @@
+// Tunes the site's search for whole questions. VitePress sends these functions to the browser as
+// text, so they must not use anything outside their own bodies.
+
+/** Drops the filler words of a question, and reduces "retries" and "retrying" to one stem. */
+function processTerm(term) {
+  const word = term.toLowerCase()
+  const fillers =
+    'a an and are can do does for how i if in is it my of on the to what when why with'
+  if (fillers.split(' ').includes(word)) return null
+  return word.replace(/(?<=..)ie[sd]$/, 'y').replace(/(?<=...)(ing|ed|es|e|(?<!s)s)$/, '')
+}
+
+/** Ranks the guides above generated lists, and those above the pages for contributors. */
+function boostDocument(id) {
+  if (/\/internals\/|\/changes\.|\/contents\./.test(id)) return 0.3
+  return /\/reference\/(methods|schedctl|limits)|\/from-|\/migrate\./.test(id) ? 0.5 : 1
+}
+
+export const search = {
+  provider: 'local',
+  options: {
+    detailedView: true,
+    miniSearch: {
+      options: { processTerm },
+      searchOptions: { boostDocument, fuzzy: (term) => (term.length > 5 ? 1 : 0) },
+    },
+  },
+}
