@@ -1,84 +1,125 @@
-// Generates Java clients from the last release's OpenAPI document, with the options that the manual
-// gives, and runs a program with each against today's node. A failure means that upgrading the
+// Generates Java clients from the last release's OpenAPI document, with the manual's Maven
+// setup, and runs a program with each against today's node. A failure means that upgrading the
 // cluster breaks a generated client, or that the node misreads the fields that such a client adds.
 
 import assert from 'node:assert/strict'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { createHmac } from 'node:crypto'
+import { once } from 'node:events'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { freePorts } from '#engine/kernel/free-ports'
 import { lastRelease } from '../released/released-program.ts'
+import { eventually } from '../rig/cluster-fixture.ts'
 import { shareCluster } from '../rig/reused-cluster.ts'
-import { fetchMavenArtifacts, findJava, quickStartFlags } from '../servers/maven-artifacts.ts'
-import { orSkip } from '../servers/missing-tool.ts'
+import {
+  findJava,
+  findMaven,
+  formatDependency,
+  quickStartFlags,
+} from '../servers/maven-artifacts.ts'
+import { MissingTool, orSkip } from '../servers/missing-tool.ts'
 import { withColdCache } from '../servers/tool-cache.ts'
-import { checkout, projectFor, run } from './project.ts'
+import { checkout, type Project, projectFor, run } from './project.ts'
 import { readReleasedDocument } from './released-document.ts'
 
-const generatorArtifact = 'org.openapitools:openapi-generator-cli:7.16.0'
-const libraryArtifacts = [
-  'com.fasterxml.jackson.datatype:jackson-datatype-jsr310:2.21.4',
-  'org.openapitools:jackson-databind-nullable:0.2.7',
-  'com.google.code.findbugs:jsr305:3.0.2',
-  'jakarta.annotation:jakarta.annotation-api:1.3.5',
+const operations = ['CreateTask', 'GetTask', 'UpdateTask', 'BulkCancelTasks']
+const readPage = (path: string): string => readFileSync(join(checkout, 'docs', path), 'utf8')
+const guide = readPage('guides/install.md')
+const readBlock = (language: string): string =>
+  guide.split(`\`\`\`${language}\n`)[1]?.split('```')[0] ?? ''
+const classPath = /^java -cp '(.*?)'/m.exec(guide)?.[1] ?? ''
+const mavenArgs = /^mvn (.*)/m.exec(guide)?.[1]?.split(' ') ?? []
+
+const okHttpArtifacts = [
   'com.squareup.okhttp3:logging-interceptor:4.12.0',
   'com.google.code.gson:gson:2.10.1',
   'io.gsonfire:gson-fire:1.9.0',
 ]
-const operations = ['CreateTask', 'GetTask', 'UpdateTask', 'BulkCancelTasks']
-const page = readFileSync(join(checkout, 'docs/reference/api.md'), 'utf8')
-const options = page.match(/(?<=^\| `)\w+=\w+/gm) ?? []
 
-type Tools = Readonly<Record<'java' | 'javac' | 'generator' | 'libraries', string>>
-
-async function fetchTools(): Promise<Tools> {
-  return {
-    java: await findJava(),
-    javac: await findJava('javac'),
-    generator: join(await fetchMavenArtifacts('openapi-generator', [generatorArtifact]), 'lib/*'),
-    libraries: join(await fetchMavenArtifacts('java-libraries', libraryArtifacts), 'lib/*'),
-  }
-}
-
-/** Returns the commands that turn `openapi.json` and the program into the folder `classes`. */
-function listBuildCommands(
-  { java, javac, generator, libraries }: Tools,
-  library: string,
-): string[][] {
-  const generate = [
-    [java, ...quickStartFlags, '-cp', generator, 'org.openapitools.codegen.OpenAPIGenerator'],
-    ['generate', '-i', 'openapi.json', '-g', 'java', '--library', library],
-    ['--additional-properties', options.join()],
-    ['--global-property', 'apiDocs=false,apiTests=false,modelDocs=false,modelTests=false'],
-  ]
-  const compile = [
-    [javac, ...quickStartFlags.map((flag) => `-J${flag}`), '-proc:none', '-encoding', 'UTF-8'],
-    ['--release', '17', '-d', 'classes', '-cp', libraries, '-sourcepath', 'src/main/java'],
-    [join(import.meta.dirname, 'use-tasks.java')],
-  ]
-  return [generate.flat(), compile.flat()]
+/** Returns the guide's pom.xml. For OkHttp, it gets the options that the reference lists. */
+function buildPom(library: string): string {
+  if (library === 'native') return readBlock('xml')
+  const options = [...readPage('reference/api.md').matchAll(/^\| `(\w+)=(\w+)/gm)].map(
+    ([, name, value]) => `<${name}>${value}</${name}>`,
+  )
+  return readBlock('xml')
+    .replace('>native<', `>${library}<`)
+    .replace(/<enumUnknownDefaultCase>.*/, options.join(''))
+    .replace('<dependencies>', `$&${okHttpArtifacts.map(formatDependency).join('')}`)
 }
 
 const joinCluster = shareCluster({ nodes: 1 })
+
+/** The guide's program must accept its task's webhook, and no request that is forged or old. */
+async function assertShopVerifies(
+  project: Project,
+  { java, secret, port }: { java: string[]; secret: string; port: number },
+): Promise<void> {
+  const [file = '', ...args] = java
+  const env = { ...project.env, WEBHOOK_SECRET: secret }
+  const shop = spawn(file, [...args, 'Shop'], { cwd: project.cwd, env })
+  const closed = once(shop, 'close')
+  let said = ''
+  for (const output of [shop.stdout, shop.stderr]) output.on('data', (text) => (said += text))
+  const post = async (ageSeconds: number, body: string): Promise<number> => {
+    const sent = `${Math.floor(Date.now() / 1_000) - ageSeconds}`
+    const mac = createHmac('sha256', Buffer.from(secret.replace('whsec_', ''), 'base64'))
+    const signature = `v1,other v1,${mac.update(`a.${sent}.signed`).digest('base64')}`
+    const headers = { 'webhook-id': 'a', 'webhook-timestamp': sent, 'webhook-signature': signature }
+    return (await fetch(`http://127.0.0.1:${port}/remind`, { method: 'POST', headers, body }))
+      .status
+  }
+  try {
+    const hasArrived = async () => said.includes('verified {"order":7}') || `it says: ${said}`
+    await eventually('the webhook', hasArrived, { timeoutMs: 90_000 })
+    const statuses = [await post(0, 'signed'), await post(0, 'changed'), await post(600, 'signed')]
+    assert.deepEqual(statuses, [204, 401, 401])
+  } finally {
+    shop.kill('SIGKILL')
+    await closed
+  }
+}
 
 for (const library of ['native', 'okhttp-gson']) {
   test(
     `a Java client of ${lastRelease.version} works with ${library}`,
     withColdCache,
     async (t) => {
-      const tools = await orSkip(t, fetchTools())
+      if (process.env['SCHEDD_FETCH'] === '0') {
+        return await orSkip(t, Promise.reject(new MissingTool('Maven Central', 'SCHEDD_FETCH=0')))
+      }
+      const tools = await orSkip(t, findMaven())
       const project = tools && (await projectFor(t, lastRelease, []))
       if (tools === undefined || project === undefined) return
       const { cluster, client, receiver, namespace } = await joinCluster(t)
-      const document = await readReleasedDocument(lastRelease, operations)
+      const url = `http://${cluster.nodes[0]?.admin}`
+      let document = await readReleasedDocument(lastRelease, operations)
+      if (process.env['JAVA_ALL'] === '1' && library === 'native') {
+        // A reader of the guide compiles today's whole API, which takes another minute.
+        document = (await (await fetch(`${url}/v1/openapi.json`)).json()) as typeof document
+      }
       // This makes one field new to the client, even if nothing has been added since the release.
       delete document.components.schemas['Task']?.properties?.['createTime']
-      const servers = [{ url: `http://${cluster.nodes[0]?.admin}` }]
-      writeFileSync(join(project.cwd, 'openapi.json'), JSON.stringify({ ...document, servers }))
-      for (const command of listBuildCommands(tools, library)) await run(project, command)
+      const sources = join(project.cwd, 'src/main/java')
+      const [port = 0] = await freePorts(1)
+      const shop = readBlock('java')
+        .replaceAll('8080', `${port}`)
+        .replace('http://127.0.0.1:7402', url)
+        .replace('"default"', `"${namespace}"`)
+      cpSync(join(import.meta.dirname, 'use-tasks.java'), join(sources, 'UseTasks.java'))
+      if (library === 'native') writeFileSync(join(sources, 'Shop.java'), shop)
+      writeFileSync(
+        join(project.cwd, 'openapi.json'),
+        JSON.stringify({ ...document, servers: [{ url }] }),
+      )
+      writeFileSync(join(project.cwd, 'pom.xml'), buildPom(library))
+      await run({ ...project, env: tools.env }, [tools.maven, '-B', ...mavenArgs])
 
       await client.createTask({ taskId: 'done', webhook: receiver.url, payload: 'sent' })
       await client.waitTask('done')
-      const java = [tools.java, ...quickStartFlags, '-cp', `classes:${tools.libraries}`]
+      const java = [await findJava(), ...quickStartFlags, '-cp', classPath]
       const output = await run(project, [...java, 'UseTasks', namespace])
       assert.deepEqual(output.trim().split('\n'), [
         'text: 5 text/plain; charset=utf-8 hello',
@@ -90,6 +131,9 @@ for (const library of ['native', 'okhttp-gson']) {
       ])
       assert.equal((await client.waitTask('text')).state, 'CANCELLED')
       assert.equal((await client.getTask('json')).state, 'PENDING')
+      if (library !== 'native') return
+      const { secret } = await client.secrets.create()
+      await assertShopVerifies(project, { java, secret, port })
     },
   )
 }

@@ -26,6 +26,19 @@ export async function findJava(program: 'java' | 'javac' = 'java'): Promise<stri
   return findInstalled(program, { versionMin: '17.0' }) ?? join(await fetchJavaAndMaven(), program)
 }
 
+/** Returns the path of Maven, and its environment. Rejects with a `MissingTool`. */
+export async function findMaven(): Promise<{ maven: string; env: NodeJS.ProcessEnv }> {
+  const env: NodeJS.ProcessEnv = { ...process.env }
+  env['MAVEN_OPTS'] = [env['MAVEN_OPTS'] ?? '', ...quickStartFlags].join(' ')
+  let maven = findInstalled('mvn')
+  if (maven === undefined) {
+    const programs = await fetchJavaAndMaven()
+    maven = join(programs, 'mvn')
+    env['JAVA_HOME'] = join(programs, '../lib/jvm')
+  }
+  return { maven, env }
+}
+
 function fetchJavaAndMaven(): Promise<string> {
   return condaPackages('java', ['openjdk=21', 'maven=3'])
 }
@@ -41,14 +54,7 @@ export function fetchMavenArtifacts(tool: string, artifacts: readonly string[]):
     // A missing Maven is fetched too.
     checkFetcher: () => {},
     fetch: async (folder) => {
-      const env: NodeJS.ProcessEnv = { ...process.env }
-      env['MAVEN_OPTS'] = [env['MAVEN_OPTS'] ?? '', ...quickStartFlags].join(' ')
-      let maven = findInstalled('mvn')
-      if (maven === undefined) {
-        const programs = await fetchJavaAndMaven()
-        maven = join(programs, 'mvn')
-        env['JAVA_HOME'] = join(programs, '../lib/jvm')
-      }
+      const { maven, env } = await findMaven()
       mkdirSync(folder)
       writeFileSync(join(folder, 'pom.xml'), formatProject(artifacts))
       const args = ['-B', '-q', copyGoal, '-DoutputDirectory=lib']
@@ -62,14 +68,19 @@ export function fetchMavenArtifacts(tool: string, artifacts: readonly string[]):
   })
 }
 
+export function formatDependency(artifact: string): string {
+  return `<dependency>${formatArtifact(artifact)}</dependency>`
+}
+
+function formatArtifact(artifact: string): string {
+  const [group, id, version] = artifact.split(':')
+  return `<groupId>${group}</groupId><artifactId>${id}</artifactId><version>${version}</version>`
+}
+
 function formatProject(artifacts: readonly string[]): string {
-  const format = (artifact: string): string => {
-    const [group, id, version] = artifact.split(':')
-    return `<groupId>${group}</groupId><artifactId>${id}</artifactId><version>${version}</version>`
-  }
   return [
-    `<project><modelVersion>4.0.0</modelVersion>${format('schedd:tools:1')}<dependencies>`,
-    ...artifacts.map((artifact) => `<dependency>${format(artifact)}</dependency>`),
+    `<project><modelVersion>4.0.0</modelVersion>${formatArtifact('schedd:tools:1')}<dependencies>`,
+    ...artifacts.map(formatDependency),
     '</dependencies></project>',
   ].join('\n')
 }
