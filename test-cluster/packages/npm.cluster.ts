@@ -69,6 +69,7 @@ async function replaceByRepository(t: TestContext, application: Application): Pr
     assert.match(await application.run(['node_modules/.bin/schedd-testing', '--help']), /port/)
   })
 
+  application.link('@types/node')
   // The tests of the libraries check the same declarations.
   await t.test('TypeScript finds the types', () =>
     assertTypeChecks(application, { name, moduleResolution: 'nodenext', skipLibCheck: true }),
