@@ -29,8 +29,8 @@ function run(env: NodeJS.ProcessEnv): string[] {
 }
 
 test('the process re-executes with the tunables and its arguments', () => {
-  const arenas = availableParallelism() < 4 ? ':glibc.malloc.arena_max=1' : ''
-  const settings = `glibc.malloc.hugetlb=1${arenas}`
+  const arenas = Math.ceil(availableParallelism() / 2)
+  const settings = `glibc.malloc.hugetlb=1:glibc.malloc.arena_max=${arenas}`
   assert.deepEqual(run({}), ['begins', 'begins', `${settings} serve --config a b kept`])
 })
 

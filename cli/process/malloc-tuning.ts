@@ -1,14 +1,13 @@
 // Tunes glibc's malloc for a node's process. V8 is tuned in engine/node/process/heap.ts.
 //
 // The first access to a memory page is expensive, especially on virtual machines, and LevelDB and
-// Node.js allocate new pages all the time. Huge pages of 2 MiB make such accesses rarer. So does
-// one arena for all threads, but on many cores they would queue for its lock.
+// Node.js allocate new pages all the time. Huge pages of 2 MiB make such accesses rarer. So do few
+// arenas, but threads that run at the same time queue for an arena's lock.
 
-import { hasSpareCores } from '#base/cores'
+import { availableParallelism } from 'node:os'
 
 const variable = 'GLIBC_TUNABLES'
-const hugePages = 'glibc.malloc.hugetlb=1'
-const oneArena = 'glibc.malloc.arena_max=1'
+const coresPerArena = 2
 /** libuv too reads the size of its pool only once. Half of it may wait for the disk (READ-1). */
 const poolThreads = 16
 
@@ -19,9 +18,10 @@ const poolThreads = 16
 export function restartWithTunedMalloc(): void {
   const { execPath, execArgv, argv, env, platform } = process
   if (platform !== 'linux' || env[variable] !== undefined) return
+  const arenaCount = Math.ceil(availableParallelism() / coresPerArena)
   process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)], {
     UV_THREADPOOL_SIZE: String(poolThreads),
     ...env,
-    [variable]: hasSpareCores() ? hugePages : `${hugePages}:${oneArena}`,
+    [variable]: `glibc.malloc.hugetlb=1:glibc.malloc.arena_max=${arenaCount}`,
   })
 }

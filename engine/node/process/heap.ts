@@ -2,15 +2,16 @@
 // cap memory, which is bounded by the limits of each cache and buffer. A "peak" is a time when many
 // tasks are due at once, and a "scavenge" is a collection of V8's young generation.
 
-import { totalmem } from 'node:os'
+import { availableParallelism, totalmem } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { hasSpareCores } from '#base/cores'
 
 /**
  * A node with the recommended 4 GiB has more than this. The kernel keeps some memory for itself,
  * and the heap gets half of the rest.
  */
 const ample = { memoryBytes: 3.5 * 2 ** 30, heapBytes: 1.5 * 2 ** 30 } as const
+/** A busy node fills about three: its main thread, its webhook thread and LevelDB's merges. */
+const ampleCores = 4
 
 let nodesOnMachine = 1
 
@@ -47,7 +48,7 @@ export function tuneHeap(): void {
   // This is how far the heap may outgrow its live objects. A lower limit saves memory, but brings
   // more full collections, and each holds up calls.
   setFlagsFromString(`--heap-growing-percent=${isMemoryScarce() ? 60 : 150}`)
-  if (!hasSpareCores(nodesOnMachine)) restrainHelperThreads()
+  if (availableParallelism() / nodesOnMachine < ampleCores) restrainHelperThreads()
 }
 
 /** Without spare cores, V8's helper threads take their time from the main thread. */
