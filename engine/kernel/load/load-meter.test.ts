@@ -9,12 +9,18 @@ import { LoadMeter } from './load-meter.ts'
 import { ProducerWait } from './producer-wait.ts'
 import { RemovalBudget } from './removal-budget.ts'
 
-function measure({ seconds = 1, utilization = 1, perSecond = 1_000, delayMs = 5_000 }): LoadMeter {
+function measure({
+  seconds = 1,
+  utilization = 1,
+  perSecond = 1_000,
+  delayMs = 5_000,
+  createdBatches = 0,
+}): LoadMeter {
   let nowMs = 0
   const load = new LoadMeter({ ...systemClock, monotonicMs: () => nowMs })
   for (nowMs = 1_000; nowMs <= seconds * 1_000; nowMs += 1_000) {
     load.noteStarts(perSecond, delayMs)
-    load.sample({ utilization, flushes: 0, entries: 0 })
+    load.sample({ utilization, createdBatches, flushes: 0, entries: 0 })
   }
   return load
 }
@@ -35,6 +41,7 @@ test('steps grow apart while a peak saturates the thread', () => {
   const { stepMs, peakStepMs, batchMsMax } = loadLimits
   const steps = [0.3, 0.6, 1].map((utilization) => measure({ seconds: 20, utilization }).stepMs)
   assert.deepEqual(steps, [stepMs, peakStepMs, batchMsMax])
+  assert.equal(measure({ seconds: 20, createdBatches: 16 }).stepMs, 50, 'PEAK-4')
 })
 
 test('PEAK-5: removals stop in a peak, and keep pace with finishing tasks if it lasts', () => {

@@ -18,6 +18,8 @@ export interface LoadSample {
   /** The unflushed changes and the followers' unapplied entries, as shares of their bounds. */
   readonly flushes: number
   readonly entries: number
+  /** The tasks that clients have created since the last sample, in batches of the window. */
+  readonly createdBatches?: number
 }
 
 export class LoadMeter {
@@ -49,7 +51,7 @@ export class LoadMeter {
     if (delayMs >= loadLimits.lateMs) this.#lateCount += count
   }
 
-  sample({ utilization, flushes, entries }: LoadSample): void {
+  sample({ utilization, flushes, entries, createdBatches = 0 }: LoadSample): void {
     const { lateMs, latePerSecond, postponeMsMax, calmMs, saturated } = loadLimits
     const nowMs = this.#clock.monotonicMs()
     const elapsedMs = Math.max(1, nowMs - this.#sampledAtMs)
@@ -65,13 +67,17 @@ export class LoadMeter {
     this.debts.flushes = Math.min(1, flushes)
     this.debts.entries = Math.min(1, entries)
     if (!this.isCalm && this.utilization >= saturated) this.#overloadedUntilMs = nowMs + calmMs
-    this.stepMs = this.isPeak ? this.#scaleStep(utilization) : loadLimits.stepMs
+    this.stepMs = this.isPeak
+      ? this.#scaleStep(utilization, createdBatches / elapsedMs)
+      : loadLimits.stepMs
   }
 
-  #scaleStep(utilization: number): number {
+  #scaleStep(utilization: number, createdBatchesPerMs: number): number {
     const { peakStepMs, batchMsMax, saturated, growth } = loadLimits
     const excess = Math.max(-1, (utilization - saturated) / (1 - saturated))
-    return Math.min(Math.max(this.stepMs * growth ** excess, peakStepMs), batchMsMax)
+    // Each batch that clients create brings a step of its own (PEAK-4).
+    const longestMs = 1 / (1 / batchMsMax + createdBatchesPerMs)
+    return Math.max(Math.min(this.stepMs * growth ** excess, longestMs), peakStepMs)
   }
 
   /** How near the postponed work is to any of its bounds, from 0 to 1. */

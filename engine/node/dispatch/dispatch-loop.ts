@@ -3,7 +3,7 @@
 // This file also connects the load control (kernel/load/) to the shards.
 
 import type { Clock } from '#base/clock'
-import { type BackgroundJob, backgroundTickMs } from '#engine/kernel/background/scheduler'
+import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
 import { DispatchWindow } from '#engine/kernel/load/dispatch-window'
 import type { LoadMeter } from '#engine/kernel/load/load-meter'
@@ -118,15 +118,14 @@ export class DispatchLoop {
   }
 
   #measure(utilization: number): void {
-    const sample = { utilization, flushes: 0, entries: 0 }
+    const createdBatches = this.#createdCount / this.#node.config.webhook.batchSize
+    const sample = { utilization, createdBatches, flushes: 0, entries: 0 }
     for (const { local } of this.#shards.values()) {
       sample.flushes = Math.max(sample.flushes, local.replica.flusher.policy.debt)
       sample.entries = Math.max(sample.entries, local.handle.backlogShare)
     }
-    const { load } = this.#node.background
-    load.sample(sample)
-    const samplesPerStep = Math.ceil(load.stepMs / backgroundTickMs)
-    this.leaseWindow.resize(utilization, this.#createdCount * samplesPerStep)
+    this.#node.background.load.sample(sample)
+    this.leaseWindow.resize(utilization, this.#createdCount)
     this.#createdCount = 0
     this.scheduleWindow.resize(utilization)
   }
