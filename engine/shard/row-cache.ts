@@ -93,7 +93,7 @@ export class RowCache implements RecordLoader {
   }
 
   wouldBlock(type: RecordType, key: string): boolean {
-    return this.isCold && !this.#isAtHand(type, key)
+    return this.isCold && !this.isAtHand(type, key)
   }
 
   request(type: RecordType, first: string, listNext: () => readonly string[]): void {
@@ -144,7 +144,7 @@ export class RowCache implements RecordLoader {
     const { machine } = this
     const wanted: Wanted[] = []
     const has = (type: RecordType, key: string): boolean => {
-      if (this.#isAtHand(type, key)) return true
+      if (this.isAtHand(type, key)) return true
       wanted.push({ type, key })
       return false
     }
@@ -186,7 +186,8 @@ export class RowCache implements RecordLoader {
     return store.get(type === 'task' ? keys.lendTaskKey(group, key) : keyBuilders[type](group, key))
   }
 
-  #isAtHand(type: RecordType, key: string): boolean {
+  /** Whether the machine can read the record, or its absence, without the disk. */
+  isAtHand(type: RecordType, key: string): boolean {
     if (this.machine.ahead.isInMemory(type, key)) return true
     const row = this.#tables[type].get(key)
     return row !== undefined && row.read === undefined
@@ -200,7 +201,7 @@ export class RowCache implements RecordLoader {
     for (const { type, key, dueMs } of wanted) {
       const known = this.#tables[type].get(key)
       if (known !== undefined && dueMs !== undefined) this.#budget.keepFor(known, dueMs)
-      if (this.#isAtHand(type, key)) continue
+      if (this.isAtHand(type, key)) continue
       // A read with a lower priority may be far back in the queue, so that row is read twice.
       if (known?.read && readPriorities.indexOf(known.read.priority) <= rank) {
         waits.add(known.read.done)

@@ -14,6 +14,8 @@ import type { TaskRecord } from './records.ts'
 const spanMs = 10_000
 /** A queue's due times are rounded down if there are more than this many different ones. */
 const timesMax = 2_048
+/** This bounds the memory of a long scan. */
+const changesTrackedMax = 16_384
 
 export interface DueOfQueue {
   /** The number of first attempts that are due. */
@@ -37,16 +39,29 @@ interface Counter {
 
 export class DueCounts {
   untilMs = 0
-  /** True while the tasks that the bound has passed are being added. */
-  isScanning = false
+  /**
+   * This is set while the tasks that the bound has passed are being added. It collects the numbers
+   * of the due tasks that change meanwhile, because the scan needs their earlier state.
+   */
+  changedInScan: Set<number> | undefined
   /** A count is negative for a moment if a task starts before the scan has added it. */
   readonly #byQueue = new Map<string, Counter>()
 
   /** Call this with -1 before a task changes, and with 1 afterwards. */
   track(task: TaskRecord, by: 1 | -1): void {
     if (!isReady(task, this.untilMs - 1)) return
+    if (by < 0 && !this.#hasLostTrack) this.changedInScan?.add(task.number)
     const queue = siblingKey(task.key, task.definition.queue)
     this.adjust(queue, task.nextAttemptAtMs, task.state === 'RETRYING', by)
+  }
+
+  /** Whether a task that was due when the scan began is known to be as it was then. */
+  isUnchangedInScan(number: number): boolean {
+    return !this.#hasLostTrack && this.changedInScan?.has(number) === false
+  }
+
+  get #hasLostTrack(): boolean {
+    return this.changedInScan?.size === changesTrackedMax
   }
 
   /** Adds or subtracts a task of a `namespace/queue`. */

@@ -121,7 +121,7 @@ function mayGrantInOrder({ tasks }: State, { commands }: CommandBatch): boolean 
 
 /** Moves the bound of the due counts without a scan, which takes minutes for a large backlog. */
 function adoptCounts({ dueCounts, tasks }: State, flushed: DueCounts, untilMs: number): void {
-  if (dueCounts.isScanning || dueCounts.untilMs >= untilMs) return
+  if (dueCounts.changedInScan !== undefined || dueCounts.untilMs >= untilMs) return
   dueCounts.replaceWith(flushed, untilMs)
   for (const { key, stored, removeDue, record } of tasks.listDirty()) {
     if (stored !== undefined && removeDue?.kind === 'FIRE' && removeDue.dueMs < untilMs) {

@@ -3,7 +3,7 @@
 // however long it waits, and usually not at all if it starts on time.
 
 import type { Clock } from '#base/clock'
-import { namespaceOf, timerKinds } from '#machine'
+import { namespaceOf, type TaskRecord, timerKinds } from '#machine'
 import { keys, visitDueEntries } from '#storage'
 import { countByQueue, type DueTimer } from './due-queues.ts'
 import type { TaskSource } from './task-scan.ts'
@@ -50,7 +50,7 @@ export class DueCounter {
     })
   }
 
-  async #scan({ machine, store, group }: TaskSource): Promise<void> {
+  async #scan({ machine, store, group, rows: cache }: TaskSource): Promise<void> {
     const { dueCounts } = machine
     const span = { fromMs: dueCounts.untilMs, untilMs: machine.clockMs + 1 }
     // The view and the unflushed tasks are taken in the turn in which the bound moves. Together
@@ -59,7 +59,7 @@ export class DueCounter {
     const unflushed = machine.listDirtyTasks()
     const queues = Map.groupBy(machine.counts(), ({ namespace }) => namespace)
     dueCounts.untilMs = span.untilMs
-    dueCounts.isScanning = true
+    dueCounts.changedInScan = new Set()
     for (const { record: task } of unflushed) {
       if (task !== undefined && task.nextAttemptAtMs >= span.fromMs) dueCounts.track(task, 1)
     }
@@ -72,7 +72,11 @@ export class DueCounter {
       unflushedKeys ??= new Set(unflushed.map((task) => task.key))
       if (!unflushedKeys.has(key)) batch.push({ key, number, dueMs })
     }
-    const context = { view, group, dueCounts, clock: this.#clock }
+    const readMemory = ({ key, number }: DueTimer): TaskRecord | undefined =>
+      dueCounts.isUnchangedInScan(number) && cache?.isAtHand('task', key) === true
+        ? machine.peekTask(key)
+        : undefined
+    const context = { view, group, dueCounts, readMemory, clock: this.#clock }
     const countBatch = async (): Promise<void> => {
       const byNamespace = Map.groupBy(batch.splice(0), ({ key }) => namespaceOf(key))
       for (const [namespace, timers] of byNamespace) {
@@ -92,7 +96,7 @@ export class DueCounter {
       dueCounts.clear()
       throw error
     } finally {
-      dueCounts.isScanning = false
+      dueCounts.changedInScan = undefined
       await view.close()
     }
   }

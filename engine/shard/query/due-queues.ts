@@ -4,7 +4,14 @@
 
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
-import { countedStates, type DueCounts, joinKey, type QueueCounts, type TaskState } from '#machine'
+import {
+  countedStates,
+  type DueCounts,
+  joinKey,
+  type QueueCounts,
+  type TaskRecord,
+  type TaskState,
+} from '#machine'
 import { indexBlockSize, keys, type ReadView, visitTermEntries } from '#storage'
 import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
 import { ReadBudget } from './read-budget.ts'
@@ -28,6 +35,8 @@ interface ScanContext {
   readonly view: ReadView
   readonly group: RaftGroupId
   readonly dueCounts: DueCounts
+  /** Returns the task as the view has it, if it is in memory. */
+  readonly readMemory: (timer: DueTimer) => TaskRecord | undefined
   readonly clock: Clock
 }
 
@@ -52,7 +61,9 @@ export async function countByQueue(
   const entriesMax = Math.min(until - from, sumCounts(listed, countedStates) + retryCount)
   // A few timers that are spread over many stored tasks or queues are cheaper to read one by one.
   const areFew = timers.length * costs.record < entriesMax + listed.length * costs.scan
-  const left = areFew ? await countFromRecords(context, timers) : timers
+  const left = areFew
+    ? await countFromRecords(context, await countFromMemory(context, timers))
+    : timers
   if (left.length === 0) return
 
   const range = { from, until, wanted: new Set(entriesMax > 0 ? left.map((t) => t.number) : []) }
@@ -68,6 +79,21 @@ export async function countByQueue(
   for (const { number, dueMs } of left) {
     context.dueCounts.adjust(queueByNumber.get(number) ?? otherwise, dueMs, retries.has(number), 1)
   }
+}
+
+/** Counts the tasks that have been read ahead, as most of a peak's have, and returns the others. */
+async function countFromMemory(
+  { dueCounts, readMemory, clock }: ScanContext,
+  timers: readonly DueTimer[],
+): Promise<DueTimer[]> {
+  const left: DueTimer[] = []
+  for (const [at, timer] of timers.entries()) {
+    const task = readMemory(timer)
+    if (task === undefined) left.push(timer)
+    else dueCounts.track(task, 1)
+    if ((at + 1) % recordsPerTurn === 0) await nextTurn(clock)
+  }
+  return left
 }
 
 /** Returns the timers that are still to be counted, because the records turned out to be large. */

@@ -380,15 +380,16 @@ test('COUNT-2: due counts equal the records, although tasks change during a scan
     const [prng, shard] = [createPrng(seed), await startSoloShard(t)]
     const { machine } = shard.replica
     const counter = new DueCounter(shard.clock)
+    const source = { ...sourceOf(shard), rows: shard.replica.rows }
     const all = namespaces.flatMap((name) => Array.from({ length: 401 }, (_, n) => `${name}/t${n}`))
     for (let step = 0; step < 40; step += 1) {
       if (step % 2 === 0) await shard.replica.flush()
       // A new leader has counted nothing.
       if (step % 3 === 0) machine.dueCounts.clear()
       const commands = nextCommands(prng, shard, startMs + step * 2_000)
-      await Promise.all([counter.catchUp(sourceOf(shard)), write(shard, commands)])
+      await Promise.all([counter.catchUp(source), write(shard, commands)])
       if (step % 5 === 0) await shard.replica.flush()
-      await counter.catchUp(sourceOf(shard))
+      await counter.catchUp(source)
       const expected = new Map<string, DueOfQueue>()
       for (const task of all.flatMap((key) => machine.peekTask(key) ?? [])) {
         if (machine.stateOf(task) !== 'READY') continue
