@@ -120,6 +120,7 @@ export class VirtualCluster {
       process?.enter(() => {
         cpu?.chargeCall(request)
         handler?.(roundTripRequest(method, request), { timeoutMs: callTimeoutMs, hasHungUp })
+          // oxlint-disable-next-line typescript/no-misused-promises -- `finally` awaits the result.
           .finally(() => {
             timer.cancel()
             return cpu && this.until(this.now + cpu.aheadMs / 1_000)
