@@ -16,7 +16,7 @@ import type { NodeReport } from './metadata/node-status.ts'
 import type { RecoveryOrder } from './recovery/recovery-order.ts'
 import type { ScrubState } from './scrub-jobs.ts'
 import { callPeer } from './transport/peer-call.ts'
-import type { PeerNetwork } from './transport/peer-transport.ts'
+import type { PeerNetwork } from './transport/peer-network.ts'
 
 /** The property names of requests and answers are a wire format. */
 export interface NodeCallTable {

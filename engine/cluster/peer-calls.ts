@@ -12,7 +12,7 @@ import { type NodeCalls, createUnknownCallError } from './node-calls.ts'
 import { answerLocally, type RemoteCall, type ShardRequest } from './router.ts'
 import { answerBytesMax, decodeAnswer, encodeAnswer } from './shard-answers.ts'
 import { callPeer, errorToWire } from './transport/peer-call.ts'
-import type { PeerNetwork } from './transport/peer-transport.ts'
+import type { PeerNetwork } from './transport/peer-network.ts'
 import type { WireCall, WireCallAnswer } from './transport/wire.ts'
 
 /** A request travels as `{ type: wireName, [wireName]: request, bytesMax }`. */

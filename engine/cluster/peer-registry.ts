@@ -5,7 +5,7 @@ import type { NodeId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import { RecentEvents } from '#engine/kernel/recent-events'
 import { RecentMedian } from '#engine/kernel/recent-median'
-import type { PeerFailure } from './transport/peer-transport.ts'
+import type { PeerFailure } from './transport/peer-network.ts'
 import type { WireLink, WirePong, WireVitals } from './transport/wire.ts'
 
 /** A peer counts as alive while its last answer is younger than this. */

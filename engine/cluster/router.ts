@@ -12,6 +12,7 @@ import type {
   ShardHandlers,
   WriteRequest,
 } from '#engine/scheduler/shard-calls'
+import type { ShardQueries } from '#engine/scheduler/shard-queries'
 import { downgrade } from '#engine/shard/codec/downgrade'
 import { DiskFailure, StateDamageError } from '#storage'
 import { allowsAt, commandLevel, type ShardFeature } from './metadata/feature-levels.ts'
@@ -218,12 +219,14 @@ function createDeadlineError(raftGroup: RaftGroupId): SchedulerError {
  * it stops only this node and another one will take over.
  */
 export async function answerLocally<N extends ShardCallName>(
-  shard: ShardHandlers,
+  shard: LocalShard,
   { name, request }: ShardRequest<N>,
   timeoutMs: number,
 ): Promise<AnswerOf<N>> {
+  // The shard and its queries together implement every call, which the annotation checks.
+  const owner: ShardHandlers = (name in shard ? shard : shard.queries) as LocalShard & ShardQueries
   try {
-    return copyRecords(await shard[name](request, timeoutMs))
+    return copyRecords(await owner[name](request, timeoutMs))
   } catch (error) {
     if (!(error instanceof StateDamageError || error instanceof DiskFailure)) throw error
     const message = 'the serving node has a disk failure and is stopping'

@@ -24,15 +24,10 @@ import {
 } from './schedules/schedule-commands.ts'
 import { closeSession, openSession, renewSession } from './attempts/sessions.ts'
 import type { State } from './state.ts'
-import {
-  cancelTask,
-  createTask,
-  deleteTask,
-  rescheduleTask,
-  retryTask,
-  runTask,
-  updateTask,
-} from './tasks/task-commands.ts'
+import { cancelTask, deleteTask } from './tasks/cancel-task.ts'
+import { createTask } from './tasks/create-task.ts'
+import { rescheduleTask, runTask, updateTask } from './tasks/edit-task.ts'
+import { retryTask } from './tasks/redrive-task.ts'
 import { finishUncancel, uncancelTask } from './undo/uncancel.ts'
 import { undeleteTask } from './undo/undelete.ts'
 

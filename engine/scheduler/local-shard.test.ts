@@ -14,16 +14,22 @@ const page = { ...scope, afterId: '', scanMax: 100, limit: 100 }
 const questions: Readonly<Record<string, (shard: LocalShard, stale: boolean) => Promise<unknown>>> =
   {
     read: (shard, stale) => shard.read({ tasks: [key], schedules: [], stale }, timeoutMs),
-    tasks: (shard, stale) => shard.list({ ...page, kind: 'task', stale }, timeoutMs),
-    schedules: (shard, stale) => shard.list({ ...page, kind: 'schedule', stale }, timeoutMs),
-    occurrences: (shard, stale) => shard.list({ ...page, kind: 'occurrence', stale }, timeoutMs),
-    count: (shard, stale) => shard.count({ ...scope, stale }, timeoutMs),
+    tasks: (shard, stale) => shard.queries.list({ ...page, kind: 'task', stale }, timeoutMs),
+    schedules: (shard, stale) =>
+      shard.queries.list({ ...page, kind: 'schedule', stale }, timeoutMs),
+    occurrences: (shard, stale) =>
+      shard.queries.list({ ...page, kind: 'occurrence', stale }, timeoutMs),
+    count: (shard, stale) => shard.queries.count({ ...scope, stale }, timeoutMs),
     deadLetters: (shard, stale) =>
-      shard.deadLetters({ ...scope, from: undefined, limit: 10, scanMax: 10, stale }, timeoutMs),
-    queueStats: (shard, stale) => shard.queueStats({ ...scope, stale }, timeoutMs),
+      shard.queries.deadLetters(
+        { ...scope, from: undefined, limit: 10, scanMax: 10, stale },
+        timeoutMs,
+      ),
+    queueStats: (shard, stale) => shard.queries.queueStats({ ...scope, stale }, timeoutMs),
     queueKeys: (shard, stale) =>
-      shard.queueKeys({ ...scope, after: '', prefix: '', limit: 10, stale }, timeoutMs),
-    usage: (shard, stale) => shard.usage({ ...scope, countsSchedules: true, stale }, timeoutMs),
+      shard.queries.queueKeys({ ...scope, after: '', prefix: '', limit: 10, stale }, timeoutMs),
+    usage: (shard, stale) =>
+      shard.queries.usage({ ...scope, countsSchedules: true, stale }, timeoutMs),
   }
 
 const events = { limit: 10, waitMs: 0 }
@@ -44,7 +50,7 @@ test('a follower serves no events', async (t) => {
     [undefined, false],
     [position, false],
   ] as const) {
-    const asked = local.events({ ...events, after, backwards }, timeoutMs)
+    const asked = local.queries.events({ ...events, after, backwards }, timeoutMs)
     await assert.rejects(asked, { code: 'NO_LEADER' }, `${backwards}`)
   }
 })

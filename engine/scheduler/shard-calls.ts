@@ -1,4 +1,4 @@
-// Defines the calls that can be made to a shard. local-shard.ts implements them.
+// Defines the calls to a shard. local-shard.ts and shard-queries.ts implement them.
 // Several optional fields are missing from the responses of nodes with an older release.
 
 import type { CommandFields } from '#engine/shard/codec/command-codec'

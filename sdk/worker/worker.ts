@@ -1,25 +1,22 @@
 // The worker, which pulls tasks from a schedd cluster over a gRPC stream and runs the user's
-// handlers. It tracks the leases that it holds, and fails over to another node when the stream
-// ends. For flow control it grants the node credits, each of which allows one task assignment.
+// handlers. It fails over to another node when the stream ends. For flow control it grants the node
+// credits, each of which allows one task assignment. worker-leases.ts watches its leases, and
+// worker-reporter.ts delivers its outcomes.
 //   CLIENT-11. A worker runs at most `concurrency` attempts. Together with the results that no
 //       node has accepted, it holds at most twice as many.
-//   CLIENT-12. An outcome is resent, across connections, until a node accepts it or refuses it
-//       permanently. The lease token makes the report idempotent.
 
 import { setMaxListeners } from 'node:events'
 import { isInTime, monotonicMs } from '../base/clock.ts'
 import { Cluster } from '../calls/cluster.ts'
 import type { Connection } from '../calls/connection.ts'
 import { applySchemes } from '../calls/endpoints.ts'
-import { convertItemError, invalidArgument, SchedulerError } from '../base/errors.ts'
-import { LeaseDeadline } from './lease-deadline.ts'
-import { ReceivedLeases } from './received-leases.ts'
+import { invalidArgument, SchedulerError } from '../base/errors.ts'
 import { defaultBatchLimits, securityFields } from '../calls/options.ts'
 import { defaultRetryPolicy, delayMs } from '../calls/call-retry-policy.ts'
 import { createClientSecurity, type SecurityOptions } from '../calls/security.ts'
 import { elsewhere, shape } from '../base/shape.ts'
 import { createWarningEmitter, type Warning } from '../base/warnings.ts'
-import { shortName, wireDuration } from '../base/wire-values.ts'
+import { wireDuration } from '../base/wire-values.ts'
 import {
   type Handlers,
   logFailure,
@@ -27,19 +24,10 @@ import {
   type Reporting,
   WorkerAttempt,
 } from './worker-attempt.ts'
-import { chooseFallback, fallbacksMax } from './worker-fallback.ts'
 import { newWorkerId } from './worker-id.ts'
 import { Outage } from './worker-outage.ts'
 import { AttemptAborted, buildAbandonedOutcome } from './worker-outcomes.ts'
-import {
-  type Assignment,
-  type HeldLease,
-  type Hello,
-  type Inquiry,
-  type ReportResult,
-  type Revocation,
-  WorkerStream,
-} from './worker-stream.ts'
+import { type Assignment, type HeldLease, type Hello, WorkerStream } from './worker-stream.ts'
 import {
   buildSuspectSnooze,
   computeStartPauseMs,
@@ -47,6 +35,8 @@ import {
   Suspects,
 } from './worker-suspects.ts'
 import type { StopOptions, WorkerHealth, WorkerOptions } from './worker-types.ts'
+import { WorkerLeases } from './worker-leases.ts'
+import { WorkerReporter } from './worker-reporter.ts'
 
 export const concurrencyDefault = 10
 export const concurrencyMax = 10_000
@@ -56,12 +46,6 @@ const graceMsDefault = 1_000
 const lastReportsMsMax = 1_000
 export const leaseTtlMsDefault = 15_000
 const clientVersion = '@schedd/client 0.9.0'
-
-/**
- * These error codes reject the report itself. Other errors concern the node or the connection, and
- * are retried.
- */
-const reportRefusals = new Set(['STALE_LEASE', 'TASK_NOT_FOUND', 'INVALID_ARGUMENT'])
 
 /**
  * Rejects unknown options. A worker that was given `queue` instead of `queues` would otherwise run
@@ -85,8 +69,6 @@ const checkNames = shape<Record<keyof WorkerOptions | keyof SecurityOptions, unk
 /** A stream that lasted this long resets the reconnect backoff. */
 const steadyMs = 5_000
 
-type ReportKind = 'started' | 'progress' | 'outcome'
-
 type State = 'new' | 'running' | 'draining' | 'stopped'
 
 /**
@@ -100,18 +82,24 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private readonly concurrency: number
   private readonly cluster: Cluster
   private readonly onWarning: (warning: Warning) => void
-  private readonly leaseDeadline = new LeaseDeadline()
-  private readonly received = new ReceivedLeases()
   /**
    * The running attempts, and the finished attempts that no node has acknowledged yet, keyed by
    * task id and lease token.
    */
   private readonly attempts = new Map<string, WorkerAttempt>()
-  /** Unacknowledged reports on the current stream, by sequence number. */
-  private readonly reports = new Map<
-    string,
-    { readonly attempt: WorkerAttempt; kind: ReportKind }
-  >()
+  private readonly leases = new WorkerLeases({
+    attempts: this.attempts,
+    stream: () => this.stream,
+    makeRoom: (attempt) => this.makeRoom(attempt),
+    reportProblem: (code, message) => this.reportProblem(code, message),
+  })
+  private readonly reporter = new WorkerReporter({
+    stream: () => this.stream,
+    forget: (attempt) => this.forget(attempt),
+    loseLease: (attempt) => this.leases.loseLease(attempt),
+    onError: (error) => this.options.onError?.(error),
+    reportProblem: (code, message, cause) => this.reportProblem(code, message, cause),
+  })
   /** An application replaces these two with ones that all its pools share. */
   private outage = new Outage()
   private suspects = new Suspects()
@@ -131,13 +119,11 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private readonly keepingSlots = new Set<WorkerAttempt>()
   /** Credits granted to the current node that it has not used. */
   private credits = 0
-  private sequence = 0
   private failures = 0
   /** When the current node accepted the stream; infinite until then. */
   private welcomedMs = Number.POSITIVE_INFINITY
   private wasWelcomed = false
   private timer: NodeJS.Timeout | undefined
-  private leaseTimer: NodeJS.Timeout | undefined
   private stopping: Promise<void> | undefined
   private starting: Promise<void> | undefined
   /** Settles the promise that `start` returned. */
@@ -232,12 +218,12 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
         for (const warning of warnings) this.onWarning(warning)
       },
       overdueCount: () => this.countOverdue(),
-      onRenewed: (sentMs, ttlMs, unrenewed) => this.handleRenewal(sentMs, ttlMs, unrenewed),
-      onInquiry: (inquiry) => this.answerInquiry(inquiry),
-      onStall: (lateMs, ttlMs) => this.reportStall(lateMs, ttlMs),
+      onRenewed: (sentMs, ttlMs, unrenewed) => this.leases.handleRenewal(sentMs, ttlMs, unrenewed),
+      onInquiry: (inquiry) => this.leases.answerInquiry(inquiry),
+      onStall: (lateMs, ttlMs) => this.leases.reportStall(lateMs, ttlMs),
       onAssignment: (assignment) => this.handleAssignment(assignment),
-      onRevocation: (revocation) => this.handleRevocation(revocation),
-      onReportResult: (result) => this.handleReportResult(result),
+      onRevocation: (revocation) => this.leases.handleRevocation(revocation),
+      onReportResult: (result) => this.reporter.handleReportResult(result),
       onEnd: (error) => this.handleStreamEnd(connection, error),
     })
   }
@@ -274,9 +260,9 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
       // A finished attempt is still reported. Its lease may be gone only because its outcome was
       // already recorded.
-      if (attempt !== undefined) this.loseLease(attempt)
+      if (attempt !== undefined) this.leases.loseLease(attempt)
     }
-    for (const attempt of this.attempts.values()) this.reportOutcome(attempt)
+    for (const attempt of this.attempts.values()) this.reporter.reportOutcome(attempt)
     if (this.state === 'draining') this.stream?.write({ drain: {} })
     this.giveCredit()
   }
@@ -284,7 +270,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private handleStreamEnd(connection: Connection, error: SchedulerError): void {
     this.stream = undefined
     this.credits = 0
-    this.reports.clear()
+    this.reporter.handleStreamEnd()
     for (const attempt of this.attempts.values()) attempt.output?.settle(false)
     if (this.state === 'stopped') return
     // The node is shutting down or unresponsive.
@@ -316,78 +302,6 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     else onError(new SchedulerError(code, message, { tryAgain: 'no', cause }))
   }
 
-  // ---- leases
-
-  /** Returns false if the renewal has left out a lease that has not run out yet (WORKER-14). */
-  private handleRenewal(sentMs: number, ttlMs: number, unrenewedShards: number[]): boolean {
-    let isComplete = true
-    for (const attempt of this.attempts.values()) {
-      if (unrenewedShards.includes(attempt.shard)) {
-        attempt.ownDeadline ??= this.leaseDeadline.copy()
-        if (attempt.ownDeadline.leftMs(monotonicMs()) > 0) isComplete = false
-      } else attempt.ownDeadline?.renewed(sentMs, ttlMs)
-    }
-    this.leaseDeadline.renewed(sentMs, ttlMs)
-    this.watchLeaseDeadlines()
-    return isComplete
-  }
-
-  /**
-   * Aborts the handlers whose leases are about to expire, before another worker can get their
-   * tasks (CLIENT-10). It checks the clock again, because timers may fire early.
-   */
-  private watchLeaseDeadlines(): void {
-    clearTimeout(this.leaseTimer)
-    const nowMs = monotonicMs()
-    let nextMs = this.leaseDeadline.leftMs(nowMs)
-    for (const attempt of this.attempts.values()) {
-      const leftMs = (attempt.ownDeadline ?? this.leaseDeadline).leftMs(nowMs)
-      if (leftMs > 0) nextMs = Math.min(nextMs, leftMs)
-      else if (attempt.outcome === undefined) this.loseLease(attempt)
-      // A result whose shard is down must not keep the tasks of other shards waiting.
-      else if (attempt.ownDeadline !== undefined) this.makeRoom(attempt)
-    }
-    if (nextMs > 0)
-      this.leaseTimer = setTimeout(() => this.watchLeaseDeadlines(), Math.ceil(nextMs))
-  }
-
-  /** These reports are not tracked, because the node asks again if one is lost. */
-  private answerInquiry({ shard, leases }: Inquiry): void {
-    for (const lease of leases) {
-      if (!this.attempts.has(`${lease.taskId} ${lease.leaseToken}`))
-        this.stream?.write({ report: this.received.buildAnswer(shard, lease) })
-    }
-  }
-
-  private loseLease(attempt: WorkerAttempt): void {
-    if (attempt.isAborted || attempt.outcome !== undefined) return
-    attempt.abort('LEASE_LOST')
-    const what = `the lease of task ${attempt.taskId} was lost, or could not be renewed in time`
-    this.reportProblem('LEASE_LOST', `${what}, so its handler was told to stop`)
-  }
-
-  /** Nothing else would explain why a handler that computes is run again and again. */
-  private reportStall(lateMs: number, ttlMs: number): void {
-    if (this.attempts.size === 0) return
-    const message =
-      `the worker could not renew its leases for ${Math.round(lateMs / 1_000)} s, and they last ` +
-      `${ttlMs / 1_000} s: a handler blocks the event loop, or the process was suspended. Move ` +
-      'such work to a thread, or raise the lease time above the longest such call'
-    this.reportProblem('WORKER_STALLED', message)
-  }
-
-  private handleRevocation({ taskId, leaseToken, reason }: Revocation): void {
-    const attempt = this.attempts.get(`${taskId} ${leaseToken}`)
-    if (attempt === undefined) return
-    const cause = shortName('REVOCATION_REASON_', reason)
-    // These causes only ask the handler to finish, and the lease stays valid.
-    const isHeld = cause === 'REPLACED' || (cause === 'TIMED_OUT' && attempt.mayOverrun)
-    if (cause === 'CANCELLED' || cause === 'TERMINATED') attempt.isCancelled = true
-    else if (!isHeld) attempt.isRevoked = true
-    if (cause === 'LEASE_LOST') this.loseLease(attempt)
-    else attempt.abort(cause)
-  }
-
   // ---- attempts
 
   /** A slot is offered together with its result, so that one commit can serve both (CLIENT-11). */
@@ -406,10 +320,10 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.credits = Math.max(0, this.credits - 1)
     if (this.attempts.has(attempt.name)) return
     this.attempts.set(attempt.name, attempt)
-    this.received.add(attempt.shard, attempt)
+    this.leases.add(attempt)
     if (this.state !== 'running' || this.running >= this.concurrency) {
       attempt.outcome = { released: {} }
-      this.reportOutcome(attempt)
+      this.reporter.reportOutcome(attempt)
     } else if (attempt.lostWorkerCount > 0) this.runSuspect(attempt)
     else void this.run(attempt)
   }
@@ -418,7 +332,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private runSuspect(attempt: WorkerAttempt): void {
     if (!this.suspects.admit(attempt)) {
       attempt.outcome = buildSuspectSnooze()
-      this.reportOutcome(attempt)
+      this.reporter.reportOutcome(attempt)
       return
     }
     const isApart = mustRunApart(attempt)
@@ -435,8 +349,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.running += 1
     const { handlers } = this.options as { handlers: object }
     const reporting: Reporting = {
-      started: () => this.report(attempt, 'started', { started: {} }),
-      progress: (progress) => this.report(attempt, 'progress', { progress }),
+      started: () => this.reporter.report(attempt, 'started', { started: {} }),
+      progress: (progress) => this.reporter.report(attempt, 'progress', { progress }),
       overdue: (reason) => this.reportOverdueHandler(attempt, reason),
       failed: this.options.onHandlerError ?? logFailure,
     }
@@ -448,7 +362,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     attempt.outcome = outcome
     if (!attempt.mayLeaseNext) this.keepingSlots.add(attempt)
     if (attempt.isRevoked && !outcome.completed?.acceptLate) this.forget(attempt)
-    else this.reportOutcome(attempt)
+    else this.reporter.reportOutcome(attempt)
     this.giveCredit()
   }
 
@@ -458,73 +372,6 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       `stop (${reason.message}), and takes up one of ${this.concurrency} slots until it ends: ` +
       'pass its signal on to whatever it waits for'
     this.reportProblem('HANDLER_OVERDUE', message, reason)
-  }
-
-  // ---- reports
-
-  /** Sends the attempt's outcome if it has one. Sending it again is safe (CLIENT-12). */
-  private reportOutcome(attempt: WorkerAttempt): void {
-    if (attempt.outcome !== undefined) this.report(attempt, 'outcome', attempt.outcome)
-  }
-
-  private report(attempt: WorkerAttempt, kind: ReportKind, content: object): boolean {
-    if (this.stream === undefined) return false
-    this.sequence += 1
-    const sequence = String(this.sequence)
-    const { taskId, leaseToken } = attempt
-    this.reports.set(sequence, { attempt, kind })
-    const lastProgress = (kind === 'outcome' && attempt.output?.unconfirmed) || null
-    const report = { taskId, leaseToken, lastProgress }
-    this.stream.write({ report: { sequence, report, ...content } })
-    return true
-  }
-
-  private handleReportResult({ sequence, error: status }: ReportResult): void {
-    const pending = this.reports.get(sequence)
-    this.reports.delete(sequence)
-    if (pending === undefined) return
-    const { attempt, kind } = pending
-    const error = status && convertItemError(status, {}, '')
-    if (kind !== 'outcome') {
-      if (error?.code === 'STALE_LEASE') this.loseLease(attempt)
-      // Treat permanently rejected progress as stored, so that it is not sent again.
-      if (kind === 'progress') attempt.output?.settle(!error || reportRefusals.has(error.code))
-    } else if (error === null) this.forget(attempt)
-    else this.handleRefusedOutcome(attempt, error)
-  }
-
-  private handleRefusedOutcome(attempt: WorkerAttempt, error: SchedulerError): void {
-    if (!reportRefusals.has(error.code)) {
-      if (error.tryAgain === 'no') this.options.onError?.(error)
-      const waitMs = Math.max(error.retryAfterMs, defaultRetryPolicy.delayMsMax * Math.random())
-      const { stream } = this
-      setTimeout(() => {
-        // A newer stream has resent the outcome already.
-        if (stream === this.stream) this.reportOutcome(attempt)
-      }, waitMs)
-      return
-    }
-    if (error.code === 'INVALID_ARGUMENT') this.fallBack(attempt, error)
-    else {
-      if (!attempt.isCancelled) this.options.onError?.(error)
-      this.forget(attempt)
-    }
-  }
-
-  private fallBack(attempt: WorkerAttempt, error: SchedulerError): void {
-    const { outcome = {}, taskId, fallbackCount } = attempt
-    const fallback =
-      fallbackCount < fallbacksMax ? chooseFallback(outcome, error.message) : undefined
-    const change = fallback?.change ?? 'its lease will expire'
-    const message = `the outcome of task ${taskId} was refused (${error.message}), so ${change}`
-    this.reportProblem(error.code, message, error)
-    if (fallback === undefined) {
-      this.forget(attempt)
-      return
-    }
-    attempt.fallbackCount += 1
-    attempt.outcome = fallback.outcome
-    this.reportOutcome(attempt)
   }
 
   private forget(attempt: WorkerAttempt): void {
@@ -577,14 +424,14 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     attempt.output?.close()
     attempt.outcome = buildAbandonedOutcome(this.options.leaseTtlMs ?? leaseTtlMsDefault)
     if (attempt.isRevoked || attempt.isCancelled) this.forget(attempt)
-    else this.reportOutcome(attempt)
+    else this.reporter.reportOutcome(attempt)
   }
 
   private finish(error = createStoppedError()): void {
     this.state = 'stopped'
     this.started?.reject(error)
     clearTimeout(this.timer)
-    clearTimeout(this.leaseTimer)
+    this.leases.close()
     this.stream?.close()
     if (this.options.client === undefined) this.cluster.close()
   }

@@ -84,7 +84,7 @@ export const apiMutants: readonly Mutant[] = [
   {
     id: 'poll-repeats-its-question',
     rule: 'WORKER-11',
-    file: 'engine/api/workers/gateway.ts',
+    file: 'engine/api/workers/lease-revoker.ts',
     find: 'lease.shard === raftGroup && !lease.isReporting',
     replace: 'lease.shard === raftGroup',
     effect: 'a node hangs when a task is cancelled just as its handler returns',
@@ -92,7 +92,7 @@ export const apiMutants: readonly Mutant[] = [
   {
     id: 'old-worker-keeps-place',
     rule: 'LEASE-7',
-    file: 'engine/api/workers/gateway.ts',
+    file: 'engine/api/workers/lease-revoker.ts',
     find: 'isHeld === true && worker.info.reportsStops',
     replace: 'isHeld === true',
     effect: 'a cancel blocks its queue until the attempt timeout if the worker is of 0.5.0',

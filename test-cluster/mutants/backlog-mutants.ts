@@ -54,8 +54,8 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'stale-read-of-backlog',
     rule: 'HOST-11',
-    file: 'engine/scheduler/local-shard.ts',
-    find: 'stale ? this.handle.catchUp()',
+    file: 'engine/scheduler/read-gate.ts',
+    find: 'stale ? this.#handle.catchUp()',
     replace: 'stale ? Promise.resolve()',
     effect: 'a stale read is a minute old',
   },
@@ -86,9 +86,9 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'trimmer-counts-old-state',
     rule: 'HOST-11',
-    file: 'engine/scheduler/local-shard.ts',
-    find: 'await this.handle.catchUp()\n    this.assertIsLeader()',
-    replace: 'this.assertIsLeader()',
+    file: 'engine/scheduler/shard-queries.ts',
+    find: 'await this.#handle.catchUp()\n    this.#gate.assertIsLeader()',
+    replace: 'this.#gate.assertIsLeader()',
     effect: 'a new leader lets the trimmer delete too many dead letters',
   },
   {

@@ -6,7 +6,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'strangers-are-heard',
     rule: 'BACKUP-5',
-    file: 'engine/cluster/transport/peer-transport.ts',
+    file: 'engine/cluster/transport/peer-server.ts',
     find: 'if (theirs !== ours)',
     replace: 'if (theirs === ours)',
     effect: 'what nodes of another cluster say is taken for the word of peers',
@@ -144,8 +144,8 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'the-removed-vote',
     rule: 'NODE-5',
-    file: 'engine/cluster/transport/peer-transport.ts',
-    find: 'this.checkNotGone(node, incarnation)',
+    file: 'engine/cluster/transport/peer-server.ts',
+    find: 'this.#checkNotGone(node, incarnation)',
     replace: '',
     effect: 'a node that was removed, and is switched on again, has itself elected',
   },
@@ -235,7 +235,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'read-without-index',
     rule: 'PITFALL-14',
     file: 'engine/scheduler/local-shard.ts',
-    find: `    await this.prepareRead(request, timeoutMs)
+    find: `    await this.gate.prepareRead(request, timeoutMs)
     if (request.wait`,
     replace: '    if (request.wait',
     effect: 'a deposed leader answers reads from the past',

@@ -56,7 +56,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'redrive-not-counted',
     rule: 'GROUP-1',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/redrive-task.ts',
     find: '  countRedrive(state, task)\n  endWaitIfComplete',
     replace: '  endWaitIfComplete',
     effect: 'a redriven child is counted twice',
@@ -80,7 +80,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'needed-child-deleted',
     rule: 'GROUP-4',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/cancel-task.ts',
     find: ' ?? refuseIfStillNeeded(state, task)',
     replace: '',
     effect: 'a deletion takes a result before the parent has read it',
@@ -168,7 +168,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'redriven-waiter-runs-early',
     rule: 'ATTEMPT-1',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/redrive-task.ts',
     find: "isRuleActive(state, 'redrivenWaitersKeepTime')",
     replace: 'false',
     effect: 'a redriven parent runs before its own time',

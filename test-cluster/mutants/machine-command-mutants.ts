@@ -6,7 +6,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'repeated-create-refused',
     rule: 'request ids',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/create-task.ts',
     find:
       '    if (previous !== undefined) return ok(previous.version, true)\n' +
       '    const reused = refuseIfRequestReused(existing',
@@ -27,7 +27,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'repeated-change-done-again',
     rule: 'request ids',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/write-preconditions.ts',
     find: `  if (repeated !== undefined) return repeated
   if (hasEnded(task)) return`,
     replace: '  if (hasEnded(task)) return',
@@ -36,7 +36,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'version-ignored',
     rule: 'S-06',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/write-preconditions.ts',
     find: 'if (expected === 0 || expected === version) return undefined',
     replace: 'if (expected >= 0) return undefined',
     effect: 'a change that was based on an old state overwrites a newer one (ABA)',
@@ -44,7 +44,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'update-keeps-old-time',
     rule: 'S-09',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/edit-task.ts',
     find: "    if (t.state === 'PENDING' || (t.state === 'RETRYING' && moved)) {",
     replace: "    if (t.state === 'RETRYING' && moved) {",
     effect: 'a task that was moved fires at its old time',
@@ -52,7 +52,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'cancel-keeps-lease',
     rule: 'I7',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/cancel-task.ts',
     find: `  if (lease !== undefined) {
     const { sessionId, token } = lease
     state.revoked.push({ task: task.number, sessionId, token })
@@ -64,7 +64,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'cancelled-attempt-not-named',
     rule: 'I7',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/cancel-task.ts',
     find: 'cancelNow(state, task, { hash, reason, operation })',
     replace: 'cancelNow(state, task, { hash, reason, operation }) * 0',
     effect: 'a cancel says that nothing runs, and something does',
@@ -80,7 +80,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'debounced-state-retried',
     rule: 'DEDUPE-1',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/create-task.ts',
     find: 'addExtra(t, { isReplaced: true, reservation: undefined })',
     replace: 'addExtra(t, { reservation: undefined })',
     effect: 'a retry brings the receiver the state before the last one, after the last one',
@@ -96,7 +96,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'deleted-made-again',
     rule: 'TASK-4',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/create-task.ts',
     find: '  if (wasCreated(state, key, requestHash)) return ok(0, true)\n',
     replace: '',
     effect: 'a task that was done and deleted runs again, also one that is to run at most once',
@@ -120,7 +120,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'redriven-onto-held-key',
     rule: 'DEDUPE-1',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/redrive-task.ts',
     find: 'refuseIfDedupeKeyTaken(state, task) ??',
     replace: '',
     effect: 'a redrive gives a dedupe key a second holder',
@@ -128,7 +128,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'deletion-forgotten',
     rule: 'request ids',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/cancel-task.ts',
     find:
       '  if (before !== undefined) return withInFlightAttempt(ok(0, true), before.attempt ' +
       '?? 0)\n',
@@ -146,7 +146,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'reused-create-taken-for-another',
     rule: 'request ids',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/create-task.ts',
     find:
       '  const reused = refuseIfRequestReused(task, command.requestHash)\n' +
       '  if (reused !== undefined) return reused\n' +
@@ -165,7 +165,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'cancel-of-running-ignored',
     rule: 'TASK-1',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/cancel-task.ts',
     find: "reason = '', operation } = command\n  return withInFlightAttempt",
     replace:
       "reason = '', operation } = command\n" +
@@ -177,7 +177,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'redrive-of-before',
     rule: 'TASK-1',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/redrive-task.ts',
     find: '{ ...(command.definition ?? task.definition), fireAtMs }',
     replace: '{ ...task.definition, fireAtMs }',
     effect: 'a dead letter is sent again with the payload that was to be replaced',
@@ -185,7 +185,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'update-of-retry-lost',
     rule: 'updated means updated',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/edit-task.ts',
     find: `  changeTask(state, task, task.state, (t) => {
     keepAge(state, t, definition)
     reviseTask(state, t, definition, command.renewsKey)
@@ -200,7 +200,7 @@ export const machineCommandMutants: readonly Mutant[] = [
   {
     id: 'cancel-frees-place',
     rule: 'LEASE-7',
-    file: 'engine/machine/tasks/task-commands.ts',
+    file: 'engine/machine/tasks/cancel-task.ts',
     find: 'if (!isKept) t.lease = undefined',
     replace: 't.lease = undefined',
     effect: 'the next task of an ordering key runs beside the cancelled one',

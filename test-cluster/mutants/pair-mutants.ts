@@ -14,7 +14,7 @@ export const pairMutants: readonly Mutant[] = [
   {
     id: 'update-settles-pause',
     rule: 'SCHEDULE-5',
-    file: 'engine/api/schedules/schedule-service.ts',
+    file: 'engine/api/schedules/schedule-update.ts',
     find: 'keepsTimes ? lifeOf(schedule).pause?.atMs : undefined',
     replace: 'undefined',
     effect: 'an update during a pause loses the runs that the resume was to make up',

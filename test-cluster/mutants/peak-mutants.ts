@@ -182,8 +182,8 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'quota-stale-in-peak',
     rule: 'FLUSH-2',
-    file: 'engine/scheduler/local-shard.ts',
-    find: 'this.replica.flusher.policy.keepRecent()',
+    file: 'engine/scheduler/shard-queries.ts',
+    find: 'this.#replica.flusher.policy.keepRecent()',
     replace: '',
     effect: 'a namespace exceeds its quota of payloads',
   },
@@ -222,8 +222,8 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'removed-node-calls-on-stream',
     rule: 'NODE-5',
-    file: 'engine/cluster/transport/peer-transport.ts',
-    find: 'this.checkNotGone(from, incarnation)',
+    file: 'engine/cluster/transport/peer-server.ts',
+    find: 'this.#checkNotGone(from, incarnation)',
     replace: '',
     effect: 'a removed node still forwards writes',
   },

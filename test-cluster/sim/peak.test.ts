@@ -188,7 +188,7 @@ test('a follower catches up before it counts for the trimmer, and while it holds
       asked.handle.status().commit,
       holder.handle.status().commit,
     ]
-    await assert.rejects(asked.retained({ type: 'crowds', shardCount: 3 }), SchedulerError)
+    await assert.rejects(asked.queries.retained({ type: 'crowds', shardCount: 3 }), SchedulerError)
     assert.ok(asked.replica.appliedIndex >= askedCommit - 1)
 
     const shards = cluster.machines[0]?.process?.node?.shards

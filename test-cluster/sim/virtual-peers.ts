@@ -14,7 +14,7 @@ import {
   type PeerNetwork,
   type PeerTransportOptions,
   pingIntervalMs,
-} from '#engine/cluster/transport/peer-transport'
+} from '#engine/cluster/transport/peer-network'
 import {
   messageToWire,
   snapshotFromWire,

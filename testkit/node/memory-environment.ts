@@ -2,7 +2,7 @@
 
 import type { Clock } from '#base/clock'
 import { createPrng } from '#base/prng'
-import type { PeerNetwork } from '#engine/cluster/transport/peer-transport'
+import type { PeerNetwork } from '#engine/cluster/transport/peer-network'
 import type { NodeEnvironment } from '#engine/node/process/environment'
 import type { LogStore } from '#raft/host/ports'
 import { MemoryStateStore } from '#storage'

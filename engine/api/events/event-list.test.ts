@@ -128,7 +128,7 @@ test('a filter is applied by the shard, and by the caller if an older shard igno
     const { events, next } = await listEvents(
       async (_, { sieve, ...request }) => {
         const asked = isOlder || sieve === undefined ? request : { ...request, sieve }
-        const answer = await local.events(asked, call.timeoutMs)
+        const answer = await local.queries.events(asked, call.timeoutMs)
         sent.push(answer.events.length)
         return answer
       },

@@ -294,7 +294,7 @@ test('paused schedules: automatic pauses by default, on any page of the scan', a
     [[sick], [sick, manual]],
   )
   // A new leader of the shard has to find them again.
-  f.cluster.shard.local.leadershipChanged()
+  f.cluster.shard.local.queries.leadershipChanged()
   assert.deepEqual([await f.summariesAfter(0), await f.summariesAfter(0)], [[], []])
   await f.cluster.schedules('ResumeSchedule', { scheduleId: 'sick' })
   assert.deepEqual([await f.summariesAfter(0), await f.summariesAfter(0)], [['cleared sick'], []])

@@ -65,7 +65,7 @@ test('expired tasks are a problem for a day, also to a leader that did not see t
   await add(30, 9)
   await p.expireAfter(6_000)
   assert.equal((await p.get('expired/default')).title, '39 tasks of queue default expired')
-  p.f.cluster.shard.local.leadershipChanged()
+  p.f.cluster.shard.local.queries.leadershipChanged()
   assert.deepEqual(await p.lines(), ['expired/default 39'])
   await p.f.cluster.pass(missedLimits.windowMs - hourMs)
   assert.deepEqual(await p.lines(), ['expired/default 9'])
@@ -94,7 +94,7 @@ test('runs that were skipped for overlap or downtime are a problem, those of a p
     after.detail,
     /^Cause: left out by the catch-up policy .* a pause \(2\d\); the previous run/,
   )
-  p.f.cluster.shard.local.leadershipChanged()
+  p.f.cluster.shard.local.queries.leadershipChanged()
   assert.deepEqual(await p.lines(), [`skipped-runs/slow ${after.count}`])
   await p.f.cluster.schedules('DeleteSchedule', { scheduleId: 'slow' })
   assert.deepEqual(await p.lines(), [])

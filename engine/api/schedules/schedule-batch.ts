@@ -26,7 +26,7 @@ import {
   buildCreationReply,
   planCreation,
   checkAlreadyExisted,
-} from './schedule-service.ts'
+} from './schedule-creation.ts'
 
 /** The number of schedules to validate before yielding to the event loop. */
 const checksPerTurn = 50

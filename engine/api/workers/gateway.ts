@@ -1,13 +1,12 @@
-// The worker gateway serves the workers that are connected to this node. Its dispatcher leases
-// their tasks from the shard leaders. This file passes on results and revokes the leases of
-// streaming workers, and worker-sessions.ts renews them. The shards own the leases, so the
-// gateway's state can safely be lost.
+// The worker gateway keeps the connections of this node's workers, and passes on their results.
+// dispatcher.ts leases their tasks from the shard leaders, worker-sessions.ts renews the leases,
+// and lease-revoker.ts revokes them. The shards own the leases, so the gateway's state can safely
+// be lost.
 //   WORKER-3. A worker stops trusting its leases before its sessions expire. The worker counts its
 //       TTL from sending a keepalive. The sessions are renewed later than that, and for longer than
 //       the TTL (see session-life.ts and LEADER-3).
 //   WORKER-4. A worker that is silent for its TTL is disconnected, and its sessions are not
 //       renewed.
-//   WORKER-9. A lease is revoked as lost only on the word of a leader that has applied its grant.
 
 import type { RaftGroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
@@ -17,28 +16,22 @@ import type { Router } from '#engine/cluster/router'
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toDuration } from '#engine/kernel/wire-time'
-import type {
-  AwaitWorkAnswer,
-  HeldTask,
-  Interest,
-  Stop,
-  WorkerVersions,
-} from '#engine/scheduler/work-calls'
+import type { HeldTask, Interest, WorkerVersions } from '#engine/scheduler/work-calls'
 import type { TaskTracer } from '#engine/shard/task-tracer'
-import { idOf, splitKey } from '#machine'
+import { splitKey } from '#machine'
 import { shardOf } from '#proto'
 import type { WriteGate } from '../request/write-gate.ts'
 import type { AdoptedQueues } from './adopted-queues.ts'
 import type { InputOptions } from './assignment.ts'
-import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
+import { ConnectedWorker } from './connected-worker.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { PollingWorkers } from './polling-workers.ts'
 import { ShardLink, toInterestKey, type Touched } from './shard-link.ts'
 import { StreamTaker } from './stream-taker.ts'
 import type { WaitingPoll } from './waiting-poll.ts'
-import { buildNotStartedReport } from './worker-reports.ts'
-import { buildRenewal, WorkerSessions } from './worker-sessions.ts'
+import { WorkerSessions } from './worker-sessions.ts'
 import { formatVersion } from './worker-versions.ts'
+import { LeaseRevoker } from './lease-revoker.ts'
 
 /** The time between two checks for silent workers. */
 const checkIntervalMs = 500
@@ -73,6 +66,7 @@ export class WorkerGateway {
   readonly dispatcher: Dispatcher
   readonly sessions: WorkerSessions
   readonly polls: Set<WaitingPoll> = new Set()
+  private readonly revoker: LeaseRevoker
   private readonly takers = new Map<ConnectedWorker, StreamTaker>()
   private readonly links = new Map<RaftGroupId, ShardLink>()
   private linkList: readonly ShardLink[] | undefined
@@ -89,12 +83,17 @@ export class WorkerGateway {
       links: () => this.allLinks(),
       link: (shard) => this.link(shard),
     })
+    this.revoker = new LeaseRevoker({
+      clock: options.clock,
+      workers: this.workers,
+      report: (held, report) => this.report(undefined, held, report),
+    })
     this.sessions = new WorkerSessions({
       clock: options.clock,
       links: () => this.allLinks(),
       link: (shard) => this.link(shard),
       shardOf: (key) => this.shardOf(key),
-      onLost: (worker, lease) => this.revoke(worker, lease, { reason: 'LEASE_LOST' }),
+      onLost: (worker, lease) => this.revoker.revoke(worker, lease, { reason: 'LEASE_LOST' }),
     })
   }
 
@@ -121,9 +120,9 @@ export class WorkerGateway {
       router,
       clock,
       interests: () => this.dispatcher.listInterests(),
-      leases: () => this.leasesAt(raftGroup),
+      leases: () => this.revoker.leasesAt(raftGroup),
       onWork: () => this.dispatcher.dispatch(),
-      onGone: (gone) => this.revokeGone(link, gone),
+      onGone: (gone) => this.revoker.revokeGone(link, gone),
     })
     this.links.set(raftGroup, link)
     return link
@@ -230,18 +229,6 @@ export class WorkerGateway {
     this.workers.clear()
   }
 
-  private leasesAt(raftGroup: RaftGroupId): WorkerLease[] {
-    const found: WorkerLease[] = []
-    for (const { leases } of this.workers.values()) {
-      for (const lease of leases.values()) {
-        // `revokeGone` ignores a lease whose result is being reported. If a poll asked about it,
-        // the shard would answer "gone" at once, again and again (WORKER-11).
-        if (lease.shard === raftGroup && !lease.isReporting) found.push(lease)
-      }
-    }
-    return found
-  }
-
   // ---- results
 
   /** Reports an attempt's result to its shard, which may refuse it as stale. */
@@ -271,61 +258,7 @@ export class WorkerGateway {
     }
   }
 
-  // ---- revocations
-
-  private async revokeGone(link: ShardLink, gone: AwaitWorkAnswer['gone']): Promise<void> {
-    const checks: Promise<void>[] = []
-    for (const worker of this.workers.values()) {
-      const lost: WorkerLease[] = []
-      for (const stop of gone) {
-        const lease = worker.leases.get(stop.key)
-        if (lease?.token !== stop.token || lease.isReporting) continue
-        if (stop.reason === 'LEASE_LOST') lost.push(lease)
-        else this.revoke(worker, lease, stop)
-      }
-      if (lost.length > 0) checks.push(this.revokeIfLost(worker, link, lost))
-    }
-    await Promise.all(checks)
-  }
-
-  /**
-   * Confirms through the log that the leases are lost (WORKER-9). Right after a handover, a leader
-   * before 0.8.0 calls every lease lost whose grant it has not applied yet. If we believed it, the
-   * handler would be aborted, and a later renewal would release the lease as never begun. The job
-   * would then run twice and list one attempt.
-   */
-  private async revokeIfLost(
-    worker: ConnectedWorker,
-    link: ShardLink,
-    suspects: readonly WorkerLease[],
-  ): Promise<void> {
-    const { leases } = await link.touch(buildRenewal(worker))
-    const tokens = new Map(leases.map(({ key, token }) => [key, token]))
-    for (const lease of suspects) {
-      const isRunning = worker.leases.get(lease.key) === lease && !lease.isReporting
-      if (isRunning && tokens.get(lease.key) !== lease.token)
-        this.revoke(worker, lease, { reason: 'LEASE_LOST' })
-    }
-  }
-
-  private revoke(worker: ConnectedWorker, lease: WorkerLease, { reason, isHeld }: Stop): void {
-    const { key, token } = lease
-    lease.isAsked = reason === 'REPLACED' || (isHeld === true && worker.info.reportsStops)
-    if (!lease.isAsked) worker.drop(key, token)
-    if (!lease.isAsked && isHeld === true) {
-      // This worker does not report stopped handlers, so the lease would last until the attempt
-      // times out. Release it on the worker's behalf. If that report is lost, the next renewal
-      // finds the lease.
-      worker.doubts.raise(lease.shard, 'answerLost')
-      const report = buildNotStartedReport(this.options.clock.wallMs(), 'it was cancelled')
-      this.report(undefined, { key, token }, report).catch(() => {})
-    }
-    const taskId = idOf(key)
-    const leaseToken = String(token)
-    worker.stream.send({
-      revocation: { taskId, leaseToken, reason: `REVOCATION_REASON_${reason}` },
-    })
-  }
+  // ---- periodic checks
 
   private scheduleCheck(): void {
     if (this.timer !== undefined) return

@@ -13,7 +13,7 @@ import type { AdmissionCommand } from '../metadata/topology-commands.ts'
 import { admissionOf, type AdmissionOutcome, type Topology } from '../metadata/topology.ts'
 import { checkNodeVersion } from '../metadata/version-in-force.ts'
 import { callPeer } from '../transport/peer-call.ts'
-import type { PeerAddress, PeerNetwork } from '../transport/peer-transport.ts'
+import type { PeerAddress, PeerNetwork } from '../transport/peer-network.ts'
 import type { WireCall } from '../transport/wire.ts'
 
 /** How long the sender waits for one peer before it tries the next. */

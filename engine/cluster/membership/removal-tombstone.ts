@@ -9,7 +9,7 @@ import type { NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
 import type { StateStore } from '#storage'
 import { admissionOf, type Topology } from '../metadata/topology.ts'
-import type { Introduction, RemovalTombstone } from '../transport/peer-transport.ts'
+import type { Introduction, RemovalTombstone } from '../transport/peer-network.ts'
 import { readValue, writeValues } from './node-identity.ts'
 import { DataLossError } from './restore-raft-group.ts'
 

@@ -3,7 +3,7 @@
 // whom to ask for a new one.
 
 import type { StateStore } from '#storage'
-import type { PeerAddress } from '../transport/peer-transport.ts'
+import type { PeerAddress } from '../transport/peer-network.ts'
 import { readValue, writeValues } from './node-identity.ts'
 
 export function readUnlistedPeers(store: StateStore): PeerAddress[] {

@@ -2,7 +2,7 @@
 
 import type { NodeId } from '#base/brand'
 import { type ErrorCode, errorTable, SchedulerError } from '#engine/kernel/errors'
-import type { PeerNetwork } from './peer-transport.ts'
+import type { PeerNetwork } from './peer-network.ts'
 import type { WireCall, WireCallAnswer, WireCallError } from './wire.ts'
 
 interface PeerCall extends Pick<WireCall, 'kind' | 'body' | 'from'> {

@@ -10,7 +10,8 @@ import { systemClock } from '#base/clock'
 import { freePorts } from '#engine/kernel/free-ports'
 import { nextTurn, until } from '#engine/testing/solo-raft-group'
 import { openFrames } from './frame-stream.ts'
-import { PeerTransport, type RemovalTombstone } from './peer-transport.ts'
+import type { RemovalTombstone } from './peer-network.ts'
+import { PeerTransport } from './peer-transport.ts'
 import { streamCallBytesMax } from './stream-calls.ts'
 
 /** Node 2 echoes the calls of node 1. Those that say "held" wait for the test. */

@@ -11,7 +11,7 @@ import { setReminder } from '../tasks/idempotency.ts'
 import { isRuleActive } from '../level.ts'
 import type { ReservationRecord, TaskRecord } from '../records/records.ts'
 import { amendFamily, type State } from '../state.ts'
-import { cancelNow } from '../tasks/task-commands.ts'
+import { cancelNow } from '../tasks/cancel-task.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
 import { clearCancelMark, findOperationAbove } from '../undo/cancel-marks.ts'
 

@@ -30,7 +30,8 @@ import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import { linkChild } from './siblings.ts'
 import { amendFamily, insertTask, nowMs, ok, removeTask, type State } from '../state.ts'
 import { findOtherHandler } from '../tasks/job-keys.ts'
-import { findPreviousOutcome, refuseExisting } from '../tasks/task-commands.ts'
+import { refuseExisting } from '../tasks/create-task.ts'
+import { findPreviousOutcome } from '../tasks/write-preconditions.ts'
 import { dueAtMs, hasEnded, plainTask, waitDeadlineMs } from '../tasks/task-rules.ts'
 
 /** The parent and the barrier to which children are added. */

@@ -75,7 +75,8 @@ import {
   type State,
   takeNumber,
 } from '../state.ts'
-import { cancelNow, findPreviousOutcome, refuseIfVersionDiffers } from '../tasks/task-commands.ts'
+import { cancelNow } from '../tasks/cancel-task.ts'
+import { findPreviousOutcome, refuseIfVersionDiffers } from '../tasks/write-preconditions.ts'
 import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
 
 const notFound: Outcome = { ok: false, code: 'SCHEDULE_NOT_FOUND', version: 0 }

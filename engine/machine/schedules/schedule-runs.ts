@@ -61,7 +61,7 @@ import {
   type State,
 } from '../state.ts'
 import { keepSlotWhileStopping, noteStopped } from './stopping-runs.ts'
-import { cancelNow } from '../tasks/task-commands.ts'
+import { cancelNow } from '../tasks/cancel-task.ts'
 import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
 
 interface Offer extends Omit<BufferedRun, 'missedCount' | 'firstMissedMs'> {

@@ -10,7 +10,7 @@ import type { TaskRecord } from '../records/records.ts'
 import { updateScheduleLife } from './run-slots.ts'
 import { lifeOf, type ScheduleRecord } from '../records/schedule-records.ts'
 import type { State } from '../state.ts'
-import { cancelNow } from '../tasks/task-commands.ts'
+import { cancelNow } from '../tasks/cancel-task.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
 
 export function keepSlotWhileStopping(

@@ -20,7 +20,8 @@ import { limits } from '../limits.ts'
 import { isRestored } from './lost-period.ts'
 import type { Collected, TaskRecord } from '../records/records.ts'
 import { addExtra, changeTask, insertTask, nowMs, ok, type State } from '../state.ts'
-import { findPreviousOutcome, withoutJitter } from './task-commands.ts'
+import { withoutJitter } from './edit-task.ts'
+import { findPreviousOutcome } from './write-preconditions.ts'
 import { collectedBytes, dueAtMs, plainTask } from './task-rules.ts'
 
 export function collectEvent(state: State, command: CollectEvent): Outcome {

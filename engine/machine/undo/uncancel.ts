@@ -30,7 +30,7 @@ import {
 } from '../state.ts'
 import { exclusiveKeyOf, findLiveReservation, reserve } from '../tasks/idempotency.ts'
 import { computeDueMsAfterEdit, markIfMayHaveRunBeforeRestore } from '../tasks/lost-period.ts'
-import { refuseIfAncestorCancelled, refuseIfDedupeKeyTaken } from '../tasks/task-commands.ts'
+import { refuseIfAncestorCancelled, refuseIfDedupeKeyTaken } from '../tasks/write-preconditions.ts'
 import { dueAtMs, hasEnded } from '../tasks/task-rules.ts'
 import { buildCancelMark, clearCancelMark } from './cancel-marks.ts'
 

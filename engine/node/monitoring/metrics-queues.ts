@@ -4,7 +4,7 @@
 import { nextTurn } from '#base/clock'
 import { Holds } from '#engine/catalog/holds'
 import { ResourceView } from '#engine/catalog/resource-view'
-import type { DueNow } from '#engine/scheduler/local-shard'
+import type { DueNow } from '#engine/scheduler/shard-queries'
 import {
   attemptOutcomes,
   countedStates,
@@ -152,7 +152,7 @@ async function countDue({ shards, clock }: NodeParts): Promise<DueNow[]> {
     turn = turn.then(() => (clock.monotonicMs() < untilMs ? nextTurn(clock) : undefined))
     await turn
     const isStillLed = shards.locals.get(shard) === local && local.handle.isLeader
-    return isStillLed ? [await local.dueNow(countWaitMs)] : []
+    return isStillLed ? [await local.queries.dueNow(countWaitMs)] : []
   })
   return (await Promise.all(counts)).flat()
 }

@@ -12,11 +12,8 @@ import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import type { BackupStore } from '#engine/cluster/backup/backup-store'
 import { measureDisk, type DiskReport, type MemoryUse } from '#engine/cluster/metadata/node-status'
-import {
-  type PeerNetwork,
-  PeerTransport,
-  type PeerTransportOptions,
-} from '#engine/cluster/transport/peer-transport'
+import type { PeerNetwork, PeerTransportOptions } from '#engine/cluster/transport/peer-network'
+import { PeerTransport } from '#engine/cluster/transport/peer-transport'
 import type { Executor } from '#engine/delivery/attempt'
 import { AttemptRouter } from '#engine/delivery/attempt-router'
 import type { ConnectionRegistry } from '#engine/delivery/brokers/connection-registry'

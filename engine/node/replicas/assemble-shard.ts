@@ -65,7 +65,7 @@ export function assembleShard(
     mayPostpone: () => replica.isPostponed && !shared.executing.sessionWith(raftGroup).hasWork,
     onLeadership: ({ role, term }) => {
       const leading = role === 'leader'
-      local.leadershipChanged()
+      local.queries.leadershipChanged()
       if (leading) countTerm(term)
       if (leading) replica.ledTerm = term
       if (leading) scheduler.lead(term)

@@ -5,7 +5,7 @@
 
 import type { NodeId } from '#base/brand'
 import { type ClusterNode, drainOf, type Topology } from '#engine/cluster/metadata/topology'
-import type { PeerAddress } from '#engine/cluster/transport/peer-transport'
+import type { PeerAddress } from '#engine/cluster/transport/peer-network'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { NodeContext } from '../replicas/node-context.ts'
 

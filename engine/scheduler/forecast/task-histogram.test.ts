@@ -118,7 +118,7 @@ async function filledShard(t: TestContext, taskCount: number, place: Placed) {
   const span = { fromMs, untilMs: fromMs + dayMs }
   const forecast = async () => {
     for (;;) {
-      const answer = await shard.local.forecast({ ...all, ...span })
+      const answer = await shard.local.queries.forecast({ ...all, ...span })
       if (answer.countedUntilMs >= span.untilMs) return answer
     }
   }

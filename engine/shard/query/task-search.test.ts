@@ -336,7 +336,7 @@ test('a page that goes on at a new leader misses nothing that the old one had', 
   )
   const pageOf = async (shard: SoloShard, afterId: string) => {
     const asked = { kind: 'task', namespace: 'shop', filter: { queues: ['mail'] } } as const
-    return await shard.local.list(
+    return await shard.local.queries.list(
       { ...asked, afterId, limit: 2, scanMax: 100, stale: false },
       10_000,
     )
@@ -421,11 +421,14 @@ test('few tasks among many are counted by creation time, and sorted by it', asyn
   await write(shard, [create('shop/z', laterMs)])
   const written = () => shard.replica.waitUntilFlushed()
   const filter = { createTime: { fromMs: shard.clock.wallMs() } }
-  const counted = await shard.local.count({ namespace: 'shop', filter, stale: false }, 10_000)
+  const counted = await shard.local.queries.count(
+    { namespace: 'shop', filter, stale: false },
+    10_000,
+  )
   assert.deepEqual(counted, { byState: { PENDING: 1 }, lowerBound: false })
   const prefixed = { idPrefix: 't1', createTime: { fromMs: startMs } }
   assert.deepEqual(
-    await shard.local.count({ namespace: 'shop', filter: prefixed, stale: false }, 10_000),
+    await shard.local.queries.count({ namespace: 'shop', filter: prefixed, stale: false }, 10_000),
     { byState: { PENDING: 11_111 }, lowerBound: false },
     'a range of ids is counted whole, however many other tasks were created since',
   )

@@ -1,0 +1,148 @@
+// Applies CancelTask and DeleteTask. A forced deletion cancels its task first.
+
+import { appendAttempt } from '../attempts/attempt-list.ts'
+import { buildUnreportedAttempt } from '../attempts/attempts.ts'
+import { readCancellable, storeIfBuffered } from '../schedules/buffered-runs.ts'
+import type { CancelTask, DeleteTask, Outcome } from '../command.ts'
+import {
+  findRequest,
+  rememberCreation,
+  releaseUnused,
+  findRememberedRequest,
+  rememberRequest,
+  withRequest,
+} from './idempotency.ts'
+import { isRuleActive } from '../level.ts'
+import type { EndReason, TaskRecord } from '../records/records.ts'
+import { unlinkChild } from '../groups/siblings.ts'
+import {
+  addExtra,
+  amendFamily,
+  changeTask,
+  markEnded,
+  ok,
+  removeTask,
+  setCancelMark,
+  type State,
+} from '../state.ts'
+import { hasEnded } from './task-rules.ts'
+import { buildCancelMark, clearCancelMark, findOperationAbove } from '../undo/cancel-marks.ts'
+import {
+  checkWritePreconditions,
+  notFound,
+  refuseIfStillNeeded,
+  refuseIfVersionDiffers,
+  withInFlightAttempt,
+} from './write-preconditions.ts'
+
+export function cancelTask(state: State, command: CancelTask): Outcome {
+  let task = readCancellable(state, command.key)
+  if (task === undefined) return notFound
+  if (task.state === 'CANCELLED') {
+    if (command.operation === undefined) clearCancelMark(state, task)
+    const previous = findRequest(task, command.requestHash)
+    return withInFlightAttempt(
+      ok(previous?.version ?? task.version, true),
+      findCancelledAttempt(task),
+    )
+  }
+  if (hasEnded(task) && refuseIfVersionDiffers(task, command.expectedVersion) === undefined) {
+    cancelDescendants(state, task)
+  }
+  const refused = checkWritePreconditions(task, command)
+  if (refused !== undefined) return refused
+  task = storeIfBuffered(state, task)
+  const { requestHash: hash, reason = '', operation } = command
+  return withInFlightAttempt(
+    ok(task.version + 1),
+    cancelNow(state, task, { hash, reason, operation }),
+  )
+}
+
+/**
+ * Starts to cancel the descendants of a task that has already ended. The task keeps its final
+ * state, but its descendants may be unfinished, for example after WAIT_TIMEOUT (GROUP-3).
+ */
+function cancelDescendants(state: State, task: TaskRecord): void {
+  const { lastChild: next = '', sweep } = task.extra?.family ?? {}
+  if (next === '' || sweep !== undefined) return
+  amendFamily(state, task, { sweep: { next, dueMs: Math.max(state.clockMs, 1) } })
+}
+
+/**
+ * Cancels the task. Returns the number of the attempt that was in flight, or 0 if there was none.
+ */
+export function cancelNow(
+  state: State,
+  task: TaskRecord,
+  by: {
+    readonly hash: number
+    readonly reason: string
+    readonly end?: EndReason
+    readonly operation?: string | undefined
+  },
+): number {
+  const { lease } = task
+  const attempt = lease?.attempt ?? 0
+  const isKept = lease?.worker !== undefined && isRuleActive(state, 'leasesOutlastCancels')
+  const isByParent = by.end === 'PARENT_CANCELLED'
+  const mark = buildCancelMark(
+    task,
+    isByParent ? findOperationAbove(state.tasks, task) : by.operation,
+  )
+  changeTask(state, task, 'CANCELLED', (t) => {
+    if (lease !== undefined) {
+      appendAttempt(state, t, buildUnreportedAttempt(state, lease, 'CANCELLED'))
+      if (!isKept) t.lease = undefined
+    }
+    if (by.reason !== '') addExtra(t, { endNote: by.reason })
+    t.requests = withRequest(t.requests, { hash: by.hash, version: t.version + 1, attempt })
+    markEnded(state, t, by.end ?? 'CANCELLED_BY_CLIENT')
+    setCancelMark(t, mark)
+  })
+  if (lease !== undefined) {
+    const { sessionId, token } = lease
+    state.revoked.push({ task: task.number, sessionId, token })
+  }
+  return attempt
+}
+
+/** Returns the number of the attempt that an earlier cancel interrupted, or 0 if there was none. */
+function findCancelledAttempt(task: TaskRecord): number {
+  const last = task.attempts.at(-1)
+  return last?.outcome === 'CANCELLED' ? last.attempt : 0
+}
+
+export function deleteTask(state: State, command: DeleteTask): Outcome {
+  const { key, requestHash: hash, expectedVersion, force, memoryMs } = command
+  // Check this first, because a delayed repetition must not delete a new task with the same id.
+  const before = findRememberedRequest(state, key, hash)
+  if (before !== undefined) return withInFlightAttempt(ok(0, true), before.attempt ?? 0)
+  let task = readCancellable(state, key)
+  if (task === undefined) return notFound
+  const refused = refuseIfVersionDiffers(task, expectedVersion) ?? refuseIfStillNeeded(state, task)
+  if (refused !== undefined) return refused
+  let attempt = 0
+  if (!hasEnded(task)) {
+    if (!force) return { ok: false, code: 'TASK_NOT_ENDED', version: task.version }
+    task = storeIfBuffered(state, task)
+    attempt = cancelNow(state, task, { hash: 0, reason: '' })
+  } else if (task.state === 'CANCELLED') {
+    attempt = findCancelledAttempt(task)
+  }
+  const { version } = task
+  releaseUnused(state, task)
+  unlinkChild(state, task)
+  removeTask(state, task)
+  rememberRequest(state, { key, hash, memoryMs, attempt })
+  // Find the create request. It is gone if `idempotencyRecordsMax` later requests have displaced
+  // it.
+  const requests = task.requests.filter(({ version: made }) => made === 1)
+  const { createdAtMs } = task
+  // A digest's create request is already remembered as its first event. Remembering it again here
+  // would shorten the time for which a repetition is recognised (COLLECT-1).
+  if (task.extra?.collected === undefined) {
+    rememberCreation(state, { key, createdAtMs, requests }, command.creationMemoryMs)
+  }
+  return withInFlightAttempt(ok(version), attempt)
+}

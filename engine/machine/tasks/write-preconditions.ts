@@ -1,0 +1,89 @@
+// The checks that clients' commands make before they change a record. Each returns the command's
+// outcome, or undefined if it may proceed. A repeated request gets its first response, whatever has
+// happened since.
+
+import { hasCancelledAncestor, findRemovalBlocker } from '../groups/ancestors.ts'
+import type { ConditionalWrite, Outcome, RetryTask, UpdateTask } from '../command.ts'
+import {
+  exclusiveKeyOf,
+  findRequest,
+  findLiveReservation,
+  refuseIfRequestReused,
+  type Versioned,
+} from './idempotency.ts'
+import { hasSucceeded } from '../attempts/late-success.ts'
+import type { TaskRecord } from '../records/records.ts'
+import { type Done, ok, type State } from '../state.ts'
+import { hasEnded } from './task-rules.ts'
+
+export const notFound: Outcome = { ok: false, code: 'TASK_NOT_FOUND', version: 0 }
+
+/**
+ * Returns the outcome of a write that is refused or was already applied, or undefined if the write
+ * may proceed.
+ */
+export function checkWritePreconditions(
+  task: TaskRecord,
+  command: ConditionalWrite,
+): Outcome | undefined {
+  const repeated = findPreviousOutcome(task, command.requestHash)
+  if (repeated !== undefined) return repeated
+  if (hasEnded(task)) return { ok: false, code: 'TASK_ENDED', version: task.version }
+  return refuseIfVersionDiffers(task, command.expectedVersion)
+}
+
+export function findPreviousOutcome(record: Versioned, hash: number): Outcome | undefined {
+  const previous = findRequest(record, hash)
+  if (previous === undefined) return refuseIfRequestReused(record, hash)
+  return withInFlightAttempt(ok(previous.version, true), previous.attempt)
+}
+
+export function refuseIfVersionDiffers(
+  { version }: Versioned,
+  expected: number,
+): Outcome | undefined {
+  if (expected === 0 || expected === version) return undefined
+  return { ok: false, code: 'VERSION_MISMATCH', version }
+}
+
+export function refuseIfAncestorCancelled(state: State, task: TaskRecord): Outcome | undefined {
+  // The task's own children may still be being cancelled after the cancelled ancestor's record is
+  // gone.
+  const isSwept = task.extra?.family?.sweep !== undefined
+  if (!isSwept && !hasCancelledAncestor(state.tasks, task)) return undefined
+  return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'CANCELLED_ABOVE' }
+}
+
+/**
+ * Refuses a new idempotency key if the task could complete without an attempt that carries it: by
+ * the attempt in flight, or by an earlier success after which it only waits for its children.
+ */
+export function refuseIfTooLateForNewKey(
+  task: TaskRecord,
+  { renewsKey }: UpdateTask | RetryTask,
+): Outcome | undefined {
+  if (renewsKey !== true) return undefined
+  const { lease, version } = task
+  if (lease !== undefined) return { ok: false, code: 'TASK_IN_FLIGHT', version }
+  return hasSucceeded(task) ? { ok: false, code: 'TASK_DELIVERED', version } : undefined
+}
+
+/** Refuses to remove a task whose record its parent, siblings or children still need (GROUP-4). */
+export function refuseIfStillNeeded(state: State, task: TaskRecord): Outcome | undefined {
+  const heldBy = findRemovalBlocker(state.tasks, task)?.key
+  if (heldBy === undefined) return undefined
+  return { ok: false, code: 'GROUP_REFUSED', version: task.version, fault: 'STILL_NEEDED', heldBy }
+}
+
+/** Refuses a redrive if another task has taken the dedupe key since this task ended. */
+export function refuseIfDedupeKeyTaken(state: State, task: TaskRecord): Outcome | undefined {
+  const reservation = exclusiveKeyOf(task)
+  const holder = reservation === undefined ? undefined : findLiveReservation(state, reservation.key)
+  if (holder === undefined || holder.task === task.key) return undefined
+  return { ok: false, code: 'DEDUPE_KEY_HELD', version: task.version, heldBy: holder.task }
+}
+
+/** Adds to the outcome the attempt that may still reach its target with the old definition. */
+export function withInFlightAttempt(outcome: Done, attempt: number): Outcome {
+  return attempt !== 0 ? { ...outcome, inFlightAttempt: attempt } : outcome
+}
