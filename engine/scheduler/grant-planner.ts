@@ -20,7 +20,7 @@ import type { LeaderSchedulerOptions } from './leader-options.ts'
 import { ArchiveWait } from './limits/archive-wait.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
 import { externalWaitLists, pauseCondition, StartConditions } from './limits/start-conditions.ts'
-import { SlotLine } from './limits/slot-line.ts'
+import { SlotInlet } from './limits/slot-inlet.ts'
 import { WaitTimeouts } from './wait-timeouts.ts'
 import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
 
@@ -57,8 +57,8 @@ export class GrantPlanner {
   readonly #leader: Leader
   readonly #contender: Contender
   /** The ready tasks line up for this node's slots, and for those of nodes that steal work. */
-  readonly #localLine: SlotLine
-  readonly #remoteLine: SlotLine
+  readonly #localInlet: SlotInlet
+  readonly #remoteInlet: SlotInlet
   readonly #backlog: InheritedBacklog
   readonly #lanes: LaneFiller
   readonly #conditions: StartConditions
@@ -74,10 +74,10 @@ export class GrantPlanner {
     const { isActive, canGrant } = leader
     const machine = (): Machine => options.replica.machine
     this.#contender = { machine, agingMsOf: this.#agingMsOf, canGrant }
-    this.#localLine = new SlotLine(this.#contender, options.slotTurns)
-    this.#remoteLine = new SlotLine(this.#contender)
-    this.#remoteLine.join()
-    this.#backlog = new InheritedBacklog(machine, () => this.#localLine.shardCount)
+    this.#localInlet = new SlotInlet(this.#contender, options.slotTurns)
+    this.#remoteInlet = new SlotInlet(this.#contender)
+    this.#remoteInlet.join()
+    this.#backlog = new InheritedBacklog(machine, () => this.#localInlet.shardCount)
     const { background } = options.replica
     this.#lanes = new LaneFiller({ background, machine, clock, wakeAt, isActive })
     this.#resources = [hosts, keys]
@@ -95,7 +95,7 @@ export class GrantPlanner {
   }
 
   lead(): void {
-    this.#localLine.join()
+    this.#localInlet.join()
     this.#backlog.lead()
     for (const queues of this.#resources) queues.lead(this.#contender)
     const { limits, replica, session, hosts } = this.#options
@@ -104,7 +104,7 @@ export class GrantPlanner {
   }
 
   follow(): void {
-    this.#localLine.leave()
+    this.#localInlet.leave()
     this.#backlog.end()
     const { limits, session } = this.#options
     limits.follow()
@@ -133,7 +133,7 @@ export class GrantPlanner {
     for (const queues of this.#resources) queues.settleGrants(this.#options.replica.machine)
   }
 
-  /** Moves the workers' due tasks to their lines. An inherited backlog is sorted only in steps. */
+  /** Moves the workers' due tasks to their inlets. An inherited backlog is sorted only in steps. */
   offerToWorkers(asOfMs: number): void {
     if (this.#backlog.readsMax !== undefined) return
     this.#lanes.fill(asOfMs)
@@ -156,14 +156,14 @@ export class GrantPlanner {
     if (machine.readyCount === 0) return undefined
     this.#routeWorkerTasks(asOfMs)
     // If priorities compete, the first slots may belong to other shards, so look at all of them.
-    const isContested = machine.readyCount > 0 && this.#localLine.begin(startedMs)
+    const isContested = machine.readyCount > 0 && this.#localInlet.begin(startedMs)
     const wanted = isContested ? Infinity : machine.readyCount
     const slots = this.#options.slots.reserve(Math.min(grantsPerEntryMax, wanted))
     this.isWaitingItsTurn = slots === 0
     if (slots === 0) return undefined
     const granted: TaskRecord[] = []
     const expired: string[] = []
-    for (const task of this.#takeStartable(this.#localLine, slots, asOfMs)) {
+    for (const task of this.#takeStartable(this.#localInlet, slots, asOfMs)) {
       // This check must match the machine's. A task that the machine refuses
       // to expire would come back here for ever.
       if (isTooLateToStart(task, asOfMs, machine.level)) expired.push(task.key)
@@ -180,8 +180,8 @@ export class GrantPlanner {
   planRemote(asOfMs: number, startedMs: number): WorkPlan | undefined {
     const { hosts, stealing } = this.#options
     return stealing.plan(asOfMs, (count) => {
-      this.#remoteLine.begin(startedMs)
-      const taken = this.#takeStartable(this.#remoteLine, count, asOfMs)
+      this.#remoteInlet.begin(startedMs)
+      const taken = this.#takeStartable(this.#remoteInlet, count, asOfMs)
       hosts.markRemote(taken)
       return taken
     })
@@ -233,7 +233,7 @@ export class GrantPlanner {
   /**
    * Takes up to `slots` ready tasks that may start. Tasks that may not are moved to a wait list.
    */
-  #takeStartable(line: SlotLine, slots: number, asOfMs: number): TaskRecord[] {
+  #takeStartable(inlet: SlotInlet, slots: number, asOfMs: number): TaskRecord[] {
     const { machine } = this.#options.replica
     const taken: TaskRecord[] = []
     const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
@@ -247,7 +247,7 @@ export class GrantPlanner {
       !isOverBudget()
     ) {
       const count = Math.min(batchSize, slots - taken.length)
-      const some = line.take(count, slots - taken.length, asOfMs)
+      const some = inlet.take(count, slots - taken.length, asOfMs)
       isExhausted = some.length === 0
       if (isExhausted) break
       examined += some.length
@@ -271,7 +271,7 @@ export class GrantPlanner {
       for (const key of behind.toReversed()) machine.putBackReady(key)
     }
     // More tasks may be ready than one step examines, or other shards may not use their slots.
-    const hasMore = line.end() || !isExhausted
+    const hasMore = inlet.end() || !isExhausted
     if (hasMore && taken.length < slots)
       this.#options.wakeAt(this.#options.clock.wallMs() + this.#options.hosts.restMs)
     return taken

@@ -15,12 +15,12 @@ import {
 import type { TaskRecord } from '#machine'
 import { linkLimits, type ShardLink, toInterestKey } from './shard-link.ts'
 import { type KnownOffer, nameOffer } from './shard-offers.ts'
-import { type Choice, headStartMs, WorkerPool } from './worker-pool.ts'
+import { type Choice, headStartMs, WorkerCohort } from './worker-cohort.ts'
 
-/** The shards keep announcing a pool's work this long after its last poll, for its next one. */
+/** The shards keep announcing a cohort's work this long after its last poll, for its next one. */
 const lingerMs = 60_000
-/** Above this number, pools without workers forget whose turn it is. */
-const poolsMax = 1_000
+/** Above this number, cohorts without workers forget whose turn it is. */
+const cohortsMax = 1_000
 
 export interface Leases {
   readonly link: ShardLink
@@ -55,9 +55,9 @@ type Call = (Choice & { readonly taker: Taker; readonly pick: WorkPick })[]
 
 export class Dispatcher {
   readonly #options: DispatcherOptions
-  readonly #pools = new Map<string, WorkerPool>()
+  readonly #cohorts = new Map<string, WorkerCohort>()
   /** The taker that has gone longest without a task comes first. */
-  readonly #takers = new Map<Taker, WorkerPool>()
+  readonly #takers = new Map<Taker, WorkerCohort>()
   readonly #calls = new Set<Promise<void>>()
   #isPlanned = false
   #isStopped = false
@@ -67,31 +67,31 @@ export class Dispatcher {
     this.#options = options
   }
 
-  /** Returns the pool of a worker, whose work the shards announce until `closePool` is called. */
-  openPool(interests: readonly Interest[], version: string): WorkerPool {
+  /** Returns a worker's cohort, whose work the shards announce until `closeCohort` is called. */
+  openCohort(interests: readonly Interest[], version: string): WorkerCohort {
     // This throws while the cluster is being bootstrapped, so it comes before any change.
     const links = this.#options.links()
     const name = [version, ...interests.map(toInterestKey)].join('\n')
-    const pool = this.#pools.get(name) ?? new WorkerPool(interests, version)
-    this.#pools.set(name, pool)
-    pool.openCount += 1
-    if (pool.watching !== undefined) return pool
+    const cohort = this.#cohorts.get(name) ?? new WorkerCohort(interests, version)
+    this.#cohorts.set(name, cohort)
+    cohort.openCount += 1
+    if (cohort.watching !== undefined) return cohort
     // Until all shards have answered, the first answer would pass for the most urgent work.
-    pool.watching = this.refresh(pool).then(() => {
-      pool.isReady = true
+    cohort.watching = this.refresh(cohort).then(() => {
+      cohort.isReady = true
       this.dispatch()
     })
-    for (const link of links) link.start(pool.names)
-    return pool
+    for (const link of links) link.start(cohort.names)
+    return cohort
   }
 
-  closePool(pool: WorkerPool): void {
-    pool.openCount -= 1
-    pool.usedAtMs = this.#options.clock.monotonicMs()
+  closeCohort(cohort: WorkerCohort): void {
+    cohort.openCount -= 1
+    cohort.usedAtMs = this.#options.clock.monotonicMs()
   }
 
   /** Fetches the current offers of all shards that answer. */
-  async refresh({ interests }: WorkerPool): Promise<void> {
+  async refresh({ interests }: WorkerCohort): Promise<void> {
     const { clock, links } = this.#options
     const answers = links().map((link) => link.refresh(interests))
     await waitAtMost(clock, linkLimits.pollMs, Promise.all(answers))
@@ -101,27 +101,27 @@ export class Dispatcher {
   listInterests(): Map<string, Interest> {
     const nowMs = this.#options.clock.monotonicMs()
     const all = new Map<string, Interest>()
-    for (const [name, pool] of this.#pools) {
-      if (pool.openCount > 0 || nowMs - pool.usedAtMs < lingerMs) {
-        for (const [at, one] of pool.interests.entries()) all.set(pool.names[at] ?? '', one)
+    for (const [name, cohort] of this.#cohorts) {
+      if (cohort.openCount > 0 || nowMs - cohort.usedAtMs < lingerMs) {
+        for (const [at, one] of cohort.interests.entries()) all.set(cohort.names[at] ?? '', one)
         continue
       }
-      pool.watching = undefined
-      pool.isReady = false
-      if (this.#pools.size > poolsMax) this.#pools.delete(name)
+      cohort.watching = undefined
+      cohort.isReady = false
+      if (this.#cohorts.size > cohortsMax) this.#cohorts.delete(name)
     }
     return all
   }
 
-  hasWork(pool: WorkerPool): boolean {
-    return pool
+  hasWork(cohort: WorkerCohort): boolean {
+    return cohort
       .listOffers(this.#options.links())
       .some(({ count, isUnread }) => count > 0 || isUnread)
   }
 
-  add(taker: Taker, pool: WorkerPool): void {
-    this.#takers.set(taker, pool)
-    if (this.hasWork(pool)) this.dispatch()
+  add(taker: Taker, cohort: WorkerCohort): void {
+    this.#takers.set(taker, cohort)
+    if (this.hasWork(cohort)) this.dispatch()
   }
 
   remove(taker: Taker): void {
@@ -151,10 +151,10 @@ export class Dispatcher {
 
   #runRound(): void {
     const { clock, links, link } = this.#options
-    const offers = new Map<WorkerPool, KnownOffer[]>()
-    for (const pool of this.#pools.values()) {
-      const found = pool.isReady ? pool.listOffers(links()) : []
-      if (found.some(({ count }) => count > 0)) offers.set(pool, found)
+    const offers = new Map<WorkerCohort, KnownOffer[]>()
+    for (const cohort of this.#cohorts.values()) {
+      const found = cohort.isReady ? cohort.listOffers(links()) : []
+      if (found.some(({ count }) => count > 0)) offers.set(cohort, found)
     }
     const all = [...offers.values()]
     const calls = new Map<number, Call>()
@@ -162,13 +162,13 @@ export class Dispatcher {
     const canAsk = ({ shard }: KnownOffer): boolean =>
       !link(shard as RaftGroupId).isLeasing && (calls.get(shard)?.length ?? 0) < tasksPerLeaseMax
     // A taker that gets a task moves to the end of the map, where this loop comes to it again.
-    for (const [taker, pool] of this.#takers) {
+    for (const [taker, cohort] of this.#takers) {
       if (offers.size === 0) break
-      const own = offers.get(pool)
+      const own = offers.get(cohort)
       if (own === undefined || !taker.hasRoom()) continue
-      const choice = pool.take(own, canAsk, nowMs)
+      const choice = cohort.take(own, canAsk, nowMs)
       if (choice === undefined) {
-        offers.delete(pool)
+        offers.delete(cohort)
         if (own.some(({ count }) => count > 0)) this.#planRetry()
         continue
       }
@@ -176,14 +176,14 @@ export class Dispatcher {
       const call = calls.get(shard) ?? []
       const flow = turnMs === undefined ? { priority, key, dueMs } : { priority, key: undefined }
       const pick = {
-        interest: pool.names.indexOf(interest),
+        interest: cohort.names.indexOf(interest),
         ...flow,
         bytesMax: taker.reserve(bytes),
       }
       call.push({ taker, pick, ...choice })
       calls.set(shard, call)
       this.#takers.delete(taker)
-      this.#takers.set(taker, pool)
+      this.#takers.set(taker, cohort)
     }
     for (const some of all) for (const offer of some) offer.share = offer.count
     for (const [shard, call] of calls) this.#lease(link(shard as RaftGroupId), call)

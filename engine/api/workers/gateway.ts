@@ -146,13 +146,13 @@ export class WorkerGateway {
 
   private addTaker(worker: ConnectedWorker): void {
     const version = formatVersion(worker.info.labels)
-    const pool = this.dispatcher.openPool(this.listInterests(worker), version)
+    const cohort = this.dispatcher.openCohort(this.listInterests(worker), version)
     const onSettled = (): void => {
       if (this.isStopping) this.sendAwayIfSettled(worker)
     }
-    const taker = new StreamTaker(worker, pool, { ...this.options, onSettled })
+    const taker = new StreamTaker(worker, cohort, { ...this.options, onSettled })
     this.takers.set(worker, taker)
-    this.dispatcher.add(taker, pool)
+    this.dispatcher.add(taker, cohort)
   }
 
   private listInterests({ interests, info }: ConnectedWorker): readonly Interest[] {
@@ -164,9 +164,9 @@ export class WorkerGateway {
     const generation = this.options.view?.generation
     if (generation === this.catalogGeneration) return
     this.catalogGeneration = generation
-    for (const [worker, { pool }] of [...this.takers]) {
+    for (const [worker, { cohort }] of [...this.takers]) {
       const names = this.listInterests(worker).map(toInterestKey)
-      if (names.join('\n') === pool.names.join('\n')) continue
+      if (names.join('\n') === cohort.names.join('\n')) continue
       this.removeTaker(worker)
       this.addTaker(worker)
     }
@@ -183,7 +183,7 @@ export class WorkerGateway {
     if (taker === undefined) return
     this.takers.delete(worker)
     this.dispatcher.remove(taker)
-    this.dispatcher.closePool(taker.pool)
+    this.dispatcher.closeCohort(taker.cohort)
   }
 
   /** Asks workers to reconnect to another node. They keep their leases. */

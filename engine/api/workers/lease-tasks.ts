@@ -30,7 +30,7 @@ import {
   clientVersionCharsMax,
   deriveSessionId,
 } from './worker-hello.ts'
-import type { WorkerPool } from './worker-pool.ts'
+import type { WorkerCohort } from './worker-cohort.ts'
 import { buildNotStartedReport } from './worker-reports.ts'
 import { formatVersion } from './worker-versions.ts'
 
@@ -117,21 +117,24 @@ async function poll(
   const { dispatcher, options } = gateway
   const { clock } = options
   const interests = [...wanted.interests, ...(options.adopted?.listInterests(wanted.worker) ?? [])]
-  const pool = dispatcher.openPool(interests, formatVersion(wanted.worker.labels))
+  const cohort = dispatcher.openCohort(interests, formatVersion(wanted.worker.labels))
   try {
     const nowMs = clock.monotonicMs()
     const isShort = !wanted.isNext && wanted.untilMs - nowMs < announcedWithinMs
     // A retry finds tasks whose timeouts are running, so it waits for no slow shard's offers.
-    const known = isShort && pool.isReady ? await findEarlierLeases(gateway, wanted) : []
+    const known = isShort && cohort.isReady ? await findEarlierLeases(gateway, wanted) : []
     if (known.length > 0) return known
-    if (isShort || !pool.isReady) {
-      const offers = Promise.all([pool.watching, isShort ? dispatcher.refresh(pool) : undefined])
+    if (isShort || !cohort.isReady) {
+      const offers = Promise.all([
+        cohort.watching,
+        isShort ? dispatcher.refresh(cohort) : undefined,
+      ])
       await waitAtMost(clock, (wanted.deadlineMs - nowMs) / 2, offers)
     }
     const found = await findEarlierLeases(gateway, wanted)
     if (found.length > 0 || gateway.isStopping) return found
-    if (wanted.isNext && !dispatcher.hasWork(pool)) return []
-    const leased = await waitForLeases(gateway, pool, wanted, call)
+    if (wanted.isNext && !dispatcher.hasWork(cohort)) return []
+    const leased = await waitForLeases(gateway, cohort, wanted, call)
     if (leased.length > 0 || gateway.isStopping) return leased
     // A node that is cut off from all shards says so, and the worker then tries another.
     const failures = gateway.allLinks().map(({ failure }) => failure)
@@ -141,20 +144,20 @@ async function poll(
     // A shard may have got a new leader meanwhile, which has announced the earlier leases.
     return await findEarlierLeases(gateway, wanted)
   } finally {
-    dispatcher.closePool(pool)
+    dispatcher.closeCohort(cohort)
   }
 }
 
 async function waitForLeases(
   gateway: WorkerGateway,
-  pool: WorkerPool,
+  cohort: WorkerCohort,
   wanted: LeaseQuery,
   call: CallContext,
 ): Promise<Leased[]> {
   const { dispatcher, options } = gateway
   const { clock, nodeId } = options
   const { sessions, untilMs, deadlineMs, mayOverrun, hasHungUp } = wanted
-  const { interests, version } = pool
+  const { interests, version } = cohort
   const [worker, ttlMs] = [wanted.worker.workerId, sessionLifeMs(wanted.ttlMs)]
   call.assertStillMay?.()
   const waiting = new WaitingPoll({
@@ -165,7 +168,7 @@ async function waitForLeases(
     latestMs: wanted.isNext
       ? untilMs + nextTurnMsMax
       : (Math.max(untilMs, clock.monotonicMs()) + deadlineMs) / 2,
-    hasWork: () => dispatcher.hasWork(pool),
+    hasWork: () => dispatcher.hasWork(cohort),
     isBusy: () => gateway.pollers.runsOtherTask(joinKey(wanted.worker.namespace, worker)),
     mayLease: () => {
       call.assertStillMay?.()
@@ -173,7 +176,7 @@ async function waitForLeases(
     },
   })
   gateway.polls.add(waiting)
-  dispatcher.add(waiting, pool)
+  dispatcher.add(waiting, cohort)
   if (clock.monotonicMs() >= untilMs) waiting.endIfIdle()
   try {
     return (await waiting.result).flatMap(({ tasks, link, clockMs, waived }) =>

@@ -10,7 +10,7 @@ import { adaptInput, buildAssignment, type InputOptions } from './assignment.ts'
 import type { ConnectedWorker } from './connected-worker.ts'
 import type { Leases, Taker } from './dispatcher.ts'
 import { sessionLifeMs } from './session-life.ts'
-import type { WorkerPool } from './worker-pool.ts'
+import type { WorkerCohort } from './worker-cohort.ts'
 import { buildNotStartedReport } from './worker-reports.ts'
 
 /**
@@ -35,12 +35,12 @@ export interface StreamTakerOptions extends InputOptions {
 }
 
 export class StreamTaker implements Taker {
-  readonly pool: WorkerPool
+  readonly cohort: WorkerCohort
   readonly #worker: ConnectedWorker
   readonly #options: StreamTakerOptions
 
-  constructor(worker: ConnectedWorker, pool: WorkerPool, options: StreamTakerOptions) {
-    this.pool = pool
+  constructor(worker: ConnectedWorker, cohort: WorkerCohort, options: StreamTakerOptions) {
+    this.cohort = cohort
     this.#worker = worker
     this.#options = options
   }
@@ -58,7 +58,7 @@ export class StreamTaker implements Taker {
 
   buildOrders(picks: readonly WorkPick[]): WorkOrder[] {
     const { sessionId, workerId, ttlMs, reportsTimeouts } = this.#worker.info
-    const { interests, version } = this.pool
+    const { interests, version } = this.cohort
     const session = { sessionId, nodeId: this.#options.nodeId, ttlMs: sessionLifeMs(ttlMs) }
     const worker = { worker: workerId, version, mayOverrun: reportsTimeouts || undefined }
     const isShared = this.#worker.reservedCredits > 1 || this.#worker.runsAtLeast(1) || undefined

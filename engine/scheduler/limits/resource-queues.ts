@@ -50,7 +50,7 @@ import {
   ReceiverTracker,
 } from './receiver-stats.ts'
 import { type HostDelay, mergeHostDelays } from './host-delays.ts'
-import { HostLines, type HostTurns } from './host-lines.ts'
+import { HostInlets, type HostTurns } from './host-inlets.ts'
 import type { Contender } from './lane-turns.ts'
 import type { StartCondition } from './start-conditions.ts'
 
@@ -122,7 +122,7 @@ export class ResourceQueues {
   private readonly leased = new SlotMap<string, Permit & { readonly token: number }>()
   readonly receivers: ReceiverTracker = new ReceiverTracker()
   private readonly turns: HostTurns
-  private lines: HostLines | undefined
+  private inlets: HostInlets | undefined
   private readonly findLeaders: FindLeaders | undefined
   /** The cost of a move while a new leader sorts its backlog, and otherwise undefined. */
   private sortingCost: number | undefined
@@ -157,7 +157,7 @@ export class ResourceQueues {
 
   /** Must be called when the leadership begins. */
   lead(shard: Contender): void {
-    this.lines ??= new HostLines(shard, this.turns)
+    this.inlets ??= new HostInlets(shard, this.turns)
   }
 
   /**
@@ -165,7 +165,7 @@ export class ResourceQueues {
    * new leader that sorts its backlog may move `sortedMax` tasks of slow hosts to wait lists.
    */
   begin(machine: Machine, sortedMax?: number): void {
-    this.lines?.begin()
+    this.inlets?.begin()
     this.sortingCost = sortedMax === undefined ? undefined : hostMovesPerStepMax / sortedMax
     this.isUnfinished = false
     this.moved = 0
@@ -283,7 +283,7 @@ export class ResourceQueues {
     )
     for (const one of [...dropped, ...this.planned.values()]) this.drop(one)
     this.planned.clear()
-    this.lines?.reset()
+    this.inlets?.reset()
   }
 
   /** A former leader waits only one sweep for a result to be recorded: the shard may be down. */
@@ -341,7 +341,7 @@ export class ResourceQueues {
     // Free capacity is reserved for tasks that have waited.
     if (room >= 1 && !ready.wasReleased(task.key)) {
       room -= ready.releasedCount(waitList)
-      room -= this.lines?.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
+      room -= this.inlets?.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
     }
     const hasRoom = room >= 1
     if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
@@ -350,7 +350,7 @@ export class ResourceQueues {
     const isQuick = weight >= quickMoveWeight
     this.metQuick ||= isQuick
     this.moved += isQuick ? weight : (this.sortingCost ?? weight)
-    this.lines?.join(waitList, target)
+    this.inlets?.join(waitList, target)
     return waitList
   }
 
@@ -367,7 +367,7 @@ export class ResourceQueues {
       const free = this.breakers.roomAt(host, nowMs, route)
       const room = Math.min(free - machine.releasedCount(waitList), limit)
       const target = this.breakers.findBottleneck(host, nowMs, route)
-      const hasLeftRoom = this.lines?.release(waitList, target, room, nowMs) === true
+      const hasLeftRoom = this.inlets?.release(waitList, target, room, nowMs) === true
       this.isUnfinished ||= hasLeftRoom || (room >= 1 && suspects !== undefined)
     }
   }

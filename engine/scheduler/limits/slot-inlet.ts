@@ -3,11 +3,11 @@
 // is nothing to decide here, and the order in which the node runs its shards lets them take turns.
 
 import type { TaskRecord } from '#machine'
-import { type Contender, LaneTurns, type Line } from './lane-turns.ts'
+import { type Contender, LaneTurns, type Inlet } from './lane-turns.ts'
 
-export class SlotLine {
+export class SlotInlet {
   readonly #turns: LaneTurns
-  readonly #line: Line
+  readonly #inlet: Inlet
   #isContested = false
   #nowMs = 0
   /** The lanes of the tasks that were taken since `begin`. */
@@ -15,21 +15,21 @@ export class SlotLine {
 
   constructor(shard: Contender, turns = new LaneTurns()) {
     this.#turns = turns
-    this.#line = { shard, waitList: '', sinceMs: new Map() }
+    this.#inlet = { shard, waitList: '', sinceMs: new Map() }
   }
 
   /** The number of shards that share the slots. */
   get shardCount(): number {
-    return this.#turns.lines.size
+    return this.#turns.inlets.size
   }
 
   /** Must be called when the leadership begins, and `leave` when it ends. */
   join(): void {
-    this.#turns.lines.add(this.#line)
+    this.#turns.inlets.add(this.#inlet)
   }
 
   leave(): void {
-    this.#turns.lines.delete(this.#line)
+    this.#turns.inlets.delete(this.#inlet)
   }
 
   /** Begins the shard's turn. Returns whether several priorities compete for the slots. */
@@ -41,9 +41,9 @@ export class SlotLine {
 
   /** Takes up to `limit` tasks, if they belong to the next `room` tasks of all shards. */
   take(limit: number, room: number, asOfMs: number): TaskRecord[] {
-    const machine = this.#line.shard.machine()
+    const machine = this.#inlet.shard.machine()
     if (!this.#isContested) return machine.takeReady(limit, asOfMs)
-    const lanes = this.#turns.deal(this.#line, room, this.#nowMs, limit)
+    const lanes = this.#turns.deal(this.#inlet, room, this.#nowMs, limit)
     this.#dealt.push(...lanes)
     return lanes.flatMap((lane) => machine.takeReady(1, asOfMs, lane))
   }
@@ -51,8 +51,8 @@ export class SlotLine {
   /** Ends the turn. Returns whether tasks may have been left behind for those of other shards. */
   end(): boolean {
     if (!this.#isContested) return false
-    this.#turns.endTurn(this.#line, this.#dealt, this.#nowMs)
+    this.#turns.endTurn(this.#inlet, this.#dealt, this.#nowMs)
     this.#dealt = []
-    return this.#line.shard.machine().readyCount > 0
+    return this.#inlet.shard.machine().readyCount > 0
   }
 }

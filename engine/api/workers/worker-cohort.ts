@@ -1,4 +1,4 @@
-// The workers at one gateway that take the same tasks. A pool remembers whose turn it is, and
+// The workers at one gateway that take the same tasks. A cohort remembers whose turn it is, and
 // chooses the offer that its next free slot goes to (machine/dispatch/turns.ts).
 
 import type { Interest } from '#engine/scheduler/work-calls'
@@ -17,7 +17,7 @@ export interface Choice {
   readonly undo: (() => void) | undefined
 }
 
-export class WorkerPool {
+export class WorkerCohort {
   readonly interests: readonly Interest[]
   readonly names: readonly string[]
   readonly version: string
