@@ -440,7 +440,7 @@ async function breakers({ t, page, client }: FailuresFixture): Promise<void> {
       Array.from({ length: 40 }, () => ({ webhook: server.url, delayMs: 0 })),
     )
     const since = state === 'down' ? 'circuit opened' : 'slowed down'
-    const name = new RegExp(`^${new URL(server.url).origin} .* ${state} ${since} .* waiting`)
+    const name = new RegExp(`^${new URL(server.url).origin} .* ${state} ${since} .* ready`)
     await page.getByRole('row', { name }).waitFor()
   }
   await saveScreenshots(page, 'receivers-down')

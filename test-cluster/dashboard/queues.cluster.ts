@@ -67,7 +67,7 @@ async function createAndPause(all: Setting): Promise<void> {
   await client.batchCreateTasks(
     Array.from({ length: 30 }, (_, i) => ({ ...task, concurrencyKey: `customer-${i % 3}` })),
   )
-  await page.getByRole('img', { name: /Due tasks went from 0 to 30/ }).waitFor()
+  await page.getByRole('img', { name: /Ready tasks went from 0 to 30/ }).waitFor()
   await page.getByRole('row', { name: /customer-2/ }).waitFor()
   await checkPage(page, 'queue')
 }

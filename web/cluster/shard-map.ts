@@ -51,7 +51,7 @@ export function shardMap(
 function formatShardTooltip(shard: Shard): string {
   const { liveTaskCount, readyCount, leaseCount, term, commitIndex, clockLag } = shard
   return [
-    `${count(liveTaskCount)} tasks, ${count(readyCount)} due, ${count(leaseCount)} in flight`,
+    `${count(liveTaskCount)} tasks, ${count(readyCount)} ready, ${count(leaseCount)} in flight`,
     `term ${term ?? 0}, ${count(commitIndex)} entries committed`,
     `its clock is ${formatSpan(durationMs(clockLag))} behind`,
   ].join('\n')

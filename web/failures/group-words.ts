@@ -51,6 +51,6 @@ export function waitText(group: Group, isReceiverDown: boolean): string {
   const amount = isReceiverDown ? group.retryingCount : group.readyCount
   if (amount === undefined) return ''
   const [waits, is] = amount === '1' ? ['waits', 'is'] : ['wait', 'are']
-  const what = isReceiverDown ? `${waits} for the receiver` : `${is} due, and held back`
+  const what = isReceiverDown ? `${waits} for the receiver` : `${is} ready, but held back`
   return `${count(amount)} ${what}`
 }

@@ -23,7 +23,7 @@ interface LanesProps {
 const keys = {
   runs: 'Schedule runs',
   stored: 'Tasks',
-  waiting: 'Waiting',
+  waiting: 'Ready',
   late: 'Late',
   limit: 'Limit',
 } as const

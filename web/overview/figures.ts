@@ -46,7 +46,7 @@ export function Figures(props: {
       successTile(route, ended.value),
       delayTile(route, queues),
       ofState('pending', 'PENDING'),
-      ofState('due', 'READY', 'busy'),
+      ofState('ready', 'READY', 'busy'),
       ofState('in flight', 'CLAIMED,RUNNING', 'busy'),
       ofState('retrying', 'RETRYING', 'warn'),
       ofState('dead letters', 'FAILED', 'bad'),

@@ -94,7 +94,7 @@ function renderCountTiles(queue: Queue, route: Route): ComponentChildren {
   const dead = linkTo(route, { page: 'dead-letters', query: { queue: queueId } })
   return tiles(
     tile(tasks('PENDING'), 'pending', figure(stats?.pendingCount)),
-    tile(tasks('READY'), 'due', figure(stats?.readyCount), '', backlogLine(queue)),
+    tile(tasks('READY'), 'ready', figure(stats?.readyCount), '', backlogLine(queue)),
     tile(tasks('CLAIMED,RUNNING'), 'in flight', figure(stats?.inFlightCount)),
     tile(
       tasks('RETRYING'),
@@ -113,7 +113,7 @@ function renderCurrentStats(queue: Queue): ComponentChildren {
   const delay = `typically ${formatDelay(latencyP50)}, 99 % within ${formatDelay(latencyP99)}`
   return details([
     [
-      'Oldest due',
+      'Oldest ready',
       stats.oldestReadyTime === undefined ? 'none' : relativeTime(stats.oldestReadyTime),
     ],
     ['Held back by', describeBlockReasons(queue) || 'nothing'],

@@ -36,8 +36,8 @@ function queueTable(rows: readonly Queue[], { route, session }: PageProps): Comp
     { title: 'Queue', isLong: true, cell: name },
     { title: 'State', cell: renderQueueState },
     { title: 'Pending', isNumber: true, cell: createCountCell((stats) => stats.pendingCount) },
-    { title: 'Due', isNumber: true, cell: renderBacklog },
-    { title: 'Oldest due', isLong: true, cell: renderOldestDue },
+    { title: 'Ready', isNumber: true, cell: renderBacklog },
+    { title: 'Oldest ready', isLong: true, cell: renderOldestReady },
     { title: 'In flight', isNumber: true, cell: createCountCell((stats) => stats.inFlightCount) },
     {
       title: 'Retrying',
@@ -89,11 +89,11 @@ function renderLimits(queue: Queue, session: Session): ComponentChildren {
 }
 
 function renderBacklog(queue: Queue): ComponentChildren {
-  const due = createCountCell((stats) => stats.readyCount)(queue)
-  return h('span', { class: 'backlog' }, backlogLine(queue), due)
+  const ready = createCountCell((stats) => stats.readyCount)(queue)
+  return h('span', { class: 'backlog' }, backlogLine(queue), ready)
 }
 
-function renderOldestDue(queue: Queue): ComponentChildren {
+function renderOldestReady(queue: Queue): ComponentChildren {
   const time = queue.stats?.oldestReadyTime
   return time === undefined
     ? null

@@ -106,7 +106,7 @@ function renderSummary(receivers: readonly Receiver[]): ComponentChildren {
   const problems = receivers.flatMap((receiver) => {
     const problem = stateDisplays[stateOf(receiver)]?.[2]
     const { target, waitingCount } = receiver
-    const waiting = waitingCount === undefined ? '' : ` (${plural(waitingCount, 'task')} waiting)`
+    const waiting = waitingCount === undefined ? '' : ` (${plural(waitingCount, 'task')} ready)`
     return problem === undefined ? [] : [`${target} ${problem}${waiting}`]
   })
   if (problems.length === 0) return callout('good', 'All receivers answer.')
@@ -149,7 +149,7 @@ function stateCell(receiver: Receiver): ComponentChildren {
     pill(name, tone),
     openTime &&
       noteLine(name === 'throttled' ? 'slowed down ' : 'circuit opened ', relativeTime(openTime)),
-    waitingCount && noteLine(`${count(waitingCount)} waiting`),
+    waitingCount && noteLine(`${count(waitingCount)} ready`),
   ]
 }
 

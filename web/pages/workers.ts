@@ -106,7 +106,7 @@ function UnservedQueues({ route }: { readonly route: Route }): ComponentChildren
       callout('warn', [
         'No worker is connected for queue ',
         resourceLink(route, 'queues', queueId),
-        `, which has ${plural(stats?.readyCount, 'due task')}.`,
+        `, which has ${plural(stats?.readyCount, 'ready task')}.`,
       ]),
     )
 }

@@ -43,7 +43,7 @@ export function backlogLine(queue: Queue): ComponentChildren {
   const samples = recordSample(queue)
   if (!samples.some((sample) => sample > 0)) return null
   const [first = 0, last = 0] = [samples[0], samples.at(-1)]
-  const label = `Due tasks went from ${count(first)} to ${count(last)} while you watched`
+  const label = `Ready tasks went from ${count(first)} to ${count(last)} while you watched`
   return sparkline(samples, { label, tone: last > first ? 'warn' : 'busy' })
 }
 

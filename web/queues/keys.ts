@@ -50,7 +50,7 @@ export function Keys(props: PageProps & { readonly queue: Queue }): ComponentChi
     { title: 'Key', isLong: true, cell: ({ key, pause }) => withDescription(key, pause?.reason) },
     { title: 'State', cell: renderState },
     { title: 'Pending', isNumber: true, cell: ({ pendingCount }) => count(pendingCount) },
-    { title: 'Due', isNumber: true, cell: ({ readyCount }) => count(readyCount) },
+    { title: 'Ready', isNumber: true, cell: ({ readyCount }) => count(readyCount) },
     { title: 'In flight', isNumber: true, cell: ({ inFlightCount }) => count(inFlightCount) },
     { title: 'Own limits', isLong: true, cell: limitText },
     ...(mayChange ? [{ title: '', isActions: true, cell: (key: Key) => buttons(queue, key) }] : []),

@@ -74,7 +74,7 @@ function buildSteps(task: Task, ended: readonly Attempt[], nowMs: number): Step[
       steps.push({ title: name, fromMs: atMs, untilMs: splitMs, isOpen: splitMs >= nowMs })
     }
     if (untilMs > splitMs)
-      steps.push({ title: 'Due, but held back', fromMs: splitMs, untilMs, isOpen })
+      steps.push({ title: 'Ready, but held back', fromMs: splitMs, untilMs, isOpen })
   }
   const target = inFlightAttempt?.earlierTarget
   const running: Attempt[] = inFlightAttempt
