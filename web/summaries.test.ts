@@ -34,7 +34,7 @@ test('tasks that wait for their receiver are not offered to be run now', () => {
   )
   assert.deepEqual(
     [runnableCount(group, false), waitText(group, false)],
-    [1, '34 are due, and held back'],
+    [1, '34 are ready, but held back'],
   )
 })
 
