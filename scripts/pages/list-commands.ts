@@ -37,9 +37,16 @@ function section(title: string, lead: string, commands: readonly Command[]): str
   const rows = commands.map((command) => [
     code(formatUsage(command)),
     command.description(),
-    code(`schedctl ${buildCommandExample(command)}`),
+    formatExample(command),
   ])
   return `### ${title}\n\n${lead}${table(['command', 'does', 'example'], rows)}\n`
+}
+
+/** Leaves out an example that adds at most an id to the command's name. */
+function formatExample(command: Command): string {
+  const example = buildCommandExample(command)
+  const values = example.slice(formatCommandPath(command).length)
+  return /^(?: \w[\w-]*)?$/.test(values) ? '' : code(`schedctl ${example}`)
 }
 
 function formatUsage(command: Command): string {
