@@ -39,8 +39,14 @@ export async function startDemoShop(
   started: AsyncDisposableStack,
 ): Promise<void> {
   const app = application({ name: 'demo-shop', jobs: [charge, sendReceipt, report], client })
-  // The failures are intended, so their stack traces stay out of the terminal.
-  const worker = await app.start({ onHandlerError() {} })
+  const worker = await app.start({
+    // The failures are intended, so their stack traces stay out of the terminal.
+    onHandlerError() {},
+    // The demo itself says what it has set up, and keeps stderr for problems.
+    log(level, message) {
+      if (level !== 'INFO') process.stderr.write(`the demo's shop: ${message}\n`)
+    },
+  })
   started.defer(() => worker.stop({ deadlineMs: 1_000 }))
   for (const customer of customers) await chain(charge.with({ customer }), sendReceipt).enqueue()
 }

@@ -48,6 +48,7 @@ test('a directory with one shard opens, and a demo whose tasks it refuses ends',
     timeout: 90_000,
     killSignal: 'SIGKILL',
   })
-  assert.match(stderr, /^the demo did not start: /)
+  assert.match(stderr, /^the demo did not start: /m)
+  assert.doesNotMatch(stderr, /: info: /)
   assert.equal(status, 1)
 })
