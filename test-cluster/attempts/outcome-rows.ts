@@ -2,9 +2,25 @@
 // which it receives tasks.
 
 import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
 import { pause, systemClock } from '#base/clock'
+import { shardOf } from '#proto'
+import { waitMsMax } from '../conformance/event-log.ts'
 import { done, failure, onlyWorkers, type Row, withoutRequests } from './row.ts'
-import { backoffMs, dayMs, minuteMs } from './trial.ts'
+import { backoffMs, dayMs, minuteMs, type Trial } from './trial.ts'
+
+/**
+ * Adds a task, and waits until it is ready. A free slot passes over a shard that is slow with
+ * another row's lease, so on a busy machine only the order within one shard is exact. The order
+ * across shards is tested in virtual time, in queues/queue-model.test.ts.
+ */
+async function addToFirstShard({ admin, fields }: Trial, priority: number): Promise<string> {
+  let taskId = randomUUID()
+  while (shardOf('default', taskId, 16) !== 1) taskId = randomUUID()
+  await admin.createTask({ ...fields, taskId, priority })
+  await admin.waitTask(taskId, { states: ['READY'], timeoutMs: waitMsMax })
+  return taskId
+}
 
 function retryAfter(name: string, delayMs: number, expectedMs: number): Row {
   return {
@@ -125,9 +141,11 @@ export const outcomeRows: readonly Row[] = [
       // limit.
       if (!s.isWorker) await s.admin.queues.update(s.queue, { limit: { concurrency: 1 } })
       const first = await s.begin()
-      const old = await s.add({ priority: 0 })
+      const old = await addToFirstShard(s, 0)
       await s.assertRunCountStays(1, 3_000)
-      const urgent = await Promise.all([1, 1, 1, 1, 2].map((priority) => s.add({ priority })))
+      const urgent = await Promise.all(
+        [1, 1, 1, 1, 2].map((priority) => addToFirstShard(s, priority)),
+      )
       await s.assertRunCountStays(1, 500)
       await first.finish(done)
       for (const position of [2, 3, 4, 5, 6, 7]) await (await s.run(position)).finish(done)
