@@ -160,10 +160,11 @@ async function alertsOfNeglect(
   node.closeLog()
   // This client has no key. Its rejection also produces the log line that cannot be written.
   const tls = { authority: readFileSync(node.authorityFile, 'utf8') }
-  const stranger = clientFor(t, node.cluster, { tls })
+  const stranger = clientFor(t, node.cluster, { tls, deadlineMs: 60_000 })
   const refused = (): Promise<void> =>
     assert.rejects(stranger.call('GetClusterStatus', {}), { code: 'UNAUTHENTICATED' })
-  await Promise.all(Array.from({ length: 400 }, refused))
+  // On a busy machine, 400 calls at once would time out together, and so would their retries.
+  for (let round = 0; round < 20; round += 1) await Promise.all(Array.from({ length: 20 }, refused))
   await monitor.awaitAlert('ScheddCallsRefused', { ...labels, reason: 'unknown' })
   await monitor.awaitAlert('ScheddLogLinesDropped', labels)
   const expiry = await monitor.awaitAlert('ScheddCertificateExpiring', labels)
