@@ -162,9 +162,12 @@ test("a queue without limits is about as late as the cluster's measured capacity
     const queue = 'other'
     await scene.call('CreateQueue', { queue: { queueId: queue } })
     assert.equal((await scene.forecast()).limits[0]?.basis, 'FORECAST_BASIS_NOT_MEASURED')
-    await scene.createTasks('first', 5_000)
-    await scene.awaitArrivals('first', 5_000)
-    await scene.createTasks('tonight', 5_000, { queue, delay: { seconds: 3_600 } })
+    // Shards take turns of up to 128 tasks. After only a few turns each, some would finish before
+    // they are measured, and the others would seem faster by using their slots.
+    await scene.createTasks('first', 12_000)
+    await scene.awaitArrivals('first', 12_000)
+    const scheduleTime = toTimestamp(scene.nowMs + 3_600_000)
+    await scene.createTasks('tonight', 5_000, { queue, scheduleTime })
     const { delaySeconds, limits } = await scene.forecast()
     assert.equal(limits[0]?.basis, 'FORECAST_BASIS_MEASURED')
     await scene.createTasks('second', 5_000, { queue })

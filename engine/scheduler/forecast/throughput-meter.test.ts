@@ -91,6 +91,14 @@ test('a standstill within a backlog is left out, but a slow and steady pace is m
   assert.equal(drain && computeDrainRate(drain), 0.2)
 })
 
+test("a shard's wait for its turn counts, although its last batches came quickly", () => {
+  const meter = new ThroughputMeter(free)
+  for (const fromMs of [10_000, 11_000, 13_000, 15_000, 17_000, 19_000]) {
+    start(meter, { queue: 'q', fromMs, count: 100, rate: 1_000, dueMs: 0 })
+  }
+  assert.deepEqual(ratesOf(meter), [66, 66])
+})
+
 test('the slow start after a pause of the cluster measures nothing', () => {
   const meter = new ThroughputMeter({ ...free, isSlowStart: (atMs) => atMs < 20_000 })
   start(meter, { queue: 'q', fromMs: 10_000, count: 1_000, rate: 200, dueMs: 0 })

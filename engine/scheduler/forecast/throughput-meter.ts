@@ -3,7 +3,7 @@
 // all nodes.
 //   FORECAST-5. Only a backlog that is making progress is measured. The time between two late
 //       starts counts, unless an attempt failed meanwhile, the most recently ended attempt failed,
-//       or the gap is much longer than the previous one. So an outage, a pause or an absent worker
+//       or the gap is much longer than the earlier ones. So an outage, a pause or an absent worker
 //       does not lower the measured rate.
 
 import { setBounded } from '#engine/kernel/caches'
@@ -22,7 +22,7 @@ export const meterLimits = {
   gapMaxMs: 20_000,
   /** A shorter gap is never a stall, because rate limits let tasks start in batches. */
   stallMinMs: 1_500,
-  /** A gap is a stall if it exceeds both the previous gap and a mean attempt by this factor. */
+  /** A gap is a stall if it exceeds both the earlier gaps and a mean attempt by this factor. */
   stallFactor: 4,
   /** A backlog must last this long to count as a measurement. */
   busyMinMs: 3_000,
@@ -76,6 +76,11 @@ export interface QueueThroughput extends Throughput {
 class DrainMeter {
   #lateStartMs = -Infinity
   #lastGapMs = 0
+  /**
+   * Shards take turns at scarce slots, so a few quick batches are followed by a long wait. If only
+   * the last gap were the yardstick, those waits would pass for stalls and inflate the rate.
+   */
+  #countedGapMsMax = 0
   /** True if the gap since the last late start must not count, for example after a failure. */
   #isInterrupted = true
   /**
@@ -104,14 +109,16 @@ class DrainMeter {
       this.#current = { fromMs: atMs, startCount: 0, busyMs: 0 }
       this.#isCounting = false
       this.#lastGapMs = 0
+      this.#countedGapMsMax = 0
     } else if (gapMs > 0) {
-      const usualMs = Math.max(this.#lastGapMs, attemptMs)
+      const usualMs = Math.max(this.#lastGapMs, this.#countedGapMsMax, attemptMs)
       const isStall = gapMs > Math.max(stallMinMs, stallFactor * usualMs)
       this.#isCounting = !this.#isInterrupted && !isStall
       this.#lastGapMs = this.#isInterrupted ? 0 : gapMs
     }
     this.#isInterrupted = false
     if (!this.#isCounting) return
+    this.#countedGapMsMax = Math.max(this.#countedGapMsMax, gapMs)
     this.#current.startCount += count
     this.#current.busyMs += gapMs
     if (this.#current.busyMs < busyMinMs) return
