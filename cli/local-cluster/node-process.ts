@@ -5,6 +5,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { createWriteStream, mkdirSync, writeFileSync, type WriteStream } from 'node:fs'
 import { extname, join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { buildTuningVariables } from '../process/malloc-tuning.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 /** A heap that need not grow step by step saves a tenth of the CPU that a node's start takes. */
@@ -88,6 +89,8 @@ export class NodeProcess {
     const child = spawn(program, rest, {
       cwd: this.directory,
       env: {
+        // Another version may tune itself differently.
+        ...(folder === root && buildTuningVariables()),
         ...process.env,
         NODE_ENV: 'production',
         SCHEDD_STOP_ON_STDIN_END: '1',

@@ -18,10 +18,17 @@ const poolThreads = 16
 export function restartWithTunedMalloc(): void {
   const { execPath, execArgv, argv, env, platform } = process
   if (platform !== 'linux' || env[variable] !== undefined) return
-  const arenaCount = Math.ceil(availableParallelism() / coresPerArena)
   process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)], {
-    UV_THREADPOOL_SIZE: String(poolThreads),
+    ...buildTuningVariables(),
     ...env,
-    [variable]: `glibc.malloc.hugetlb=1:glibc.malloc.arena_max=${arenaCount}`,
   })
+}
+
+/** A node that is started with these variables need not re-execute itself. */
+export function buildTuningVariables(): Record<string, string> {
+  const arenaCount = Math.ceil(availableParallelism() / coresPerArena)
+  return {
+    UV_THREADPOOL_SIZE: String(poolThreads),
+    [variable]: `glibc.malloc.hugetlb=1:glibc.malloc.arena_max=${arenaCount}`,
+  }
 }
