@@ -16,8 +16,11 @@ export interface TestJob {
 
 /**
  * Shared jobs are kept this short so that progress is steady and parallel jobs end close together.
+ * The slow tier has enough short cluster tests for that.
  */
-const sharedSecondsMax = 30
+const sharedSecondsMax = { quick: 30, slow: 120 } as const
+/** A longer file gains little from sharing, and leaves a large heap behind. */
+const sharingFileSecondsMax = 30
 const unmeasuredSeconds = { quick: 1, other: 60 } as const
 
 export function groupIntoJobs(files: readonly TestFile[], durations: Durations): TestJob[] {
@@ -29,12 +32,12 @@ export function groupIntoJobs(files: readonly TestFile[], durations: Durations):
   }
   for (const file of files) {
     const own = createSeparateJobs([file], durations)
-    if (!file.sharesProcess) {
+    if (!file.sharesProcess || sumSeconds(own) > sharingFileSecondsMax) {
       jobs.push(...own)
       continue
     }
     const isNeighbour = open.every(({ name }) => topFolderOf(name) === topFolderOf(file.path))
-    if (!isNeighbour || sumSeconds([...open, ...own]) > sharedSecondsMax) close()
+    if (!isNeighbour || sumSeconds([...open, ...own]) > sharedSecondsMax[file.tier]) close()
     open.push(...own)
   }
   close()

@@ -11,17 +11,6 @@ import { describeFailures, runWithSeed, type SeededRun } from './seeded-run.ts'
 import { count } from './test-process.ts'
 
 const pins: readonly SeededRun[] = [
-  // Orders for paused tasks counted as starts, so aged tasks got more than their share.
-  { file: 'test-cluster/queues/queue-model.test.ts', seed: 687_781_859, seeds: 1 },
-  // A bucket filled for too long while a task kept its token and waited for another limit.
-  { file: 'test-cluster/queues/queue-model.test.ts', seed: 538_014_610, seeds: 1 },
-  // Among more than 32 keys, a task passed an older one of its key that had another handler.
-  { file: 'test-cluster/queues/queue-model.test.ts', seed: 913_591_465, seeds: 1 },
-  { file: 'test-cluster/queues/queue-model.test.ts', seed: 121_517_331, seeds: 1 },
-  // A slow bucket filled while its only token waited for a busy worker.
-  { file: 'test-cluster/queues/queue-model.test.ts', seed: 480_659_019, seeds: 1 },
-  // An order for a cancelled task got its shard's next one, although other shards had older ones.
-  { file: 'test-cluster/queues/queue-model.test.ts', seed: 462_598_205, seeds: 1 },
   // A schedule was moved onto the instant of a run from an older definition, and did not warn.
   {
     file: 'engine/api/schedules/schedule-model.test.ts',

@@ -45,6 +45,9 @@ export const thriftyFlags = [
   '--min-semi-space-size=32',
   '--initial-old-space-size=256',
   '--single-threaded-gc',
+  // Nodes restrain the optimizer in the same way (engine/node/process/heap.ts).
+  '--invocation-count-for-turbofan=20000',
+  '--max-inlined-bytecode-size-cumulative=200',
 ]
 const batchMain = join(import.meta.dirname, 'batch-main.ts')
 const running = new Set<ChildProcess>()
