@@ -12,6 +12,7 @@ import {
   type CommandFields,
   commandFromFields,
   commandToFields,
+  countCreations,
   decodeBatch,
   encodeBatch,
 } from './command-codec.ts'
@@ -35,6 +36,18 @@ test('commands on their way to the leader are the commands of the entry', () => 
       const sent = packr.unpack(packr.pack(commands.map(commandToFields))) as CommandFields[]
       assert.deepEqual(sent.map(commandFromFields), commands)
       assert.deepEqual(decodeBatch(encodeBatch(1, sent)).commands, commands)
+    }),
+  )
+})
+
+test('PEAK-4: the members of groups count as creations', () => {
+  fc.assert(
+    fc.property(fc.array(command), (commands) => {
+      const created = commands.flatMap((one): readonly unknown[] => {
+        if (one.type === 'CreateGroup' || one.type === 'AddChildren') return one.children
+        return one.type === 'CreateTask' ? [one] : []
+      })
+      assert.equal(countCreations(commands.map(commandToFields)), created.length)
     }),
   )
 })

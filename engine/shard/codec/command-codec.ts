@@ -267,7 +267,8 @@ export function commandFromFields(fields: CommandFields): Command {
   )
 }
 
-const { CreateTask, CompleteAttempts, RenewSession, TouchLeases } = declared
+const { CreateTask, CreateGroup, AddChildren } = declared
+const { CompleteAttempts, RenewSession, TouchLeases } = declared
 const reportCodes = new Set([RenewSession.code, CompleteAttempts.code, TouchLeases.code])
 
 /** Returns whether all commands are reports from nodes or workers, for which no client waits. */
@@ -275,8 +276,16 @@ export function isReport(commands: readonly CommandFields[]): boolean {
   return commands.every(([code]) => reportCodes.has(code))
 }
 
+/** Counts the tasks that the commands create, including the members of groups. */
 export function countCreations(commands: readonly CommandFields[]): number {
-  return commands.reduce((count, [code]) => count + (code === CreateTask.code ? 1 : 0), 0)
+  let count = 0
+  for (const fields of commands) {
+    const [code] = fields
+    if (code === CreateTask.code) count += 1
+    else if (code === CreateGroup.code) count += (fields[5] as unknown[]).length
+    else if (code === AddChildren.code) count += (fields[4] as unknown[]).length
+  }
+  return count
 }
 
 /**
