@@ -79,6 +79,7 @@ const comparableWithVersions = [
   'aged-removals',
   'aged-start',
   'aged-backlog',
+  'aged-transfer',
   ...sceneNames,
 ]
 
