@@ -38,7 +38,7 @@ export class FastFailover {
   /** Called for every connection attempt that `node` refuses. */
   handleRefusedConnection(groups: Iterable<RaftGroup>, node: NodeId): void {
     for (const group of groups) {
-      if (group.installing) continue
+      if (!group.mayStepEarly) continue
       // Process the mailbox first: there may be a new leader already.
       group.stepInputs()
       this.advanceFailover(group, node)

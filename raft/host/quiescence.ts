@@ -58,9 +58,9 @@ export class Quiescence {
 
   private tickOne(group: RaftGroup, nowMs: number, isBeat: boolean): void {
     // Process received messages before counting the time that has passed (PITFALL-34).
-    if (!group.installing) group.stepInputs()
+    if (group.mayStepEarly) group.stepInputs()
     group.expire(nowMs)
-    if (group.installing) return
+    if (!group.mayStepEarly) return
     // Check this before the tick, whose own heartbeat would otherwise keep the leader awake.
     if (group.core.role === 'leader' && this.advanceIdleTime(group)) {
       group.isAsleep = true

@@ -129,6 +129,14 @@ export class RaftGroup {
     return this.closed
   }
 
+  /**
+   * Whether inputs may be fed to the core outside a round. The core drops its log when it accepts a
+   * snapshot, so the round that starts to install one must be the first to pass it on.
+   */
+  get mayStepEarly(): boolean {
+    return !this.installing && !this.hasStagedSnapshot
+  }
+
   /** True if no message, proposal, read, write, apply or snapshot is pending. */
   get isIdle(): boolean {
     if (this.mailbox.length > 0 || this.proposals.length > 0) return false

@@ -81,7 +81,7 @@ export const raftHostMutants: readonly Mutant[] = [
     id: 'tick-before-mailbox',
     rule: 'PITFALL-34',
     file: 'raft/host/quiescence.ts',
-    find: 'if (!group.installing) group.stepInputs()',
+    find: 'if (group.mayStepEarly) group.stepInputs()',
     replace: '',
     effect: 'a node campaigns while the word of its leader waits in its mailbox',
   },
