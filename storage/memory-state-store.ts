@@ -43,28 +43,34 @@ class MemoryBatch implements StateBatch {
 /** The rows are separate from the store so that they can outlive it, as the files on a disk do. */
 export class SortedRows {
   private rows: Row[] = []
-  /** The open views of `rows`. While there are any, a write copies the array first. */
-  views: Set<ReadView> = new Set()
 
+  /** A write replaces the array and never changes it, so a view can simply keep it. */
   get current(): readonly Row[] {
     return this.rows
   }
 
-  /** Replaces all rows by the given ones, which must be sorted. Open views keep the old rows. */
+  /** Replaces all rows by the given ones, which must be sorted. */
   replace(rows: Row[]): void {
     this.rows = rows
-    this.views = new Set()
   }
 
+  /** Merges the batch in one pass. Inserting row by row would move the whole array each time. */
   apply(batch: StateBatch): void {
     assert(batch instanceof MemoryBatch, 'a batch comes from this store')
-    if (this.views.size > 0) this.replace([...this.rows])
-    for (const { key, value } of batch.changes) {
-      const at = findPosition(this.rows, key)
-      const count = hasKey(this.rows[at], key) ? 1 : 0
-      if (value === undefined) this.rows.splice(at, count)
-      else this.rows.splice(at, count, { key, value })
+    const { rows } = this
+    const changes = batch.changes.toSorted((a, b) => compareBytes(a.key, b.key))
+    if (changes[0] === undefined) return
+    const first = findPosition(rows, changes[0].key)
+    const merged: Row[] = []
+    let next = first
+    for (const { key, value } of changes) {
+      for (const at = findPosition(rows, key); next < at; next += 1) merged.push(rows[next] as Row)
+      if (hasKey(rows[next], key)) next += 1
+      // The sort is stable, so the last change of a key wins.
+      if (hasKey(merged.at(-1), key)) merged.pop()
+      if (value !== undefined) merged.push({ key, value })
     }
+    this.rows = rows.slice(0, first).concat(merged, rows.slice(next))
   }
 }
 
@@ -73,7 +79,7 @@ export class MemoryStateStore implements StateStore {
   failure: StateStore['failure']
   isCold = false
   private readonly rows: SortedRows
-  private viewsOpen = 0
+  private readonly views = new Set<ReadView>()
 
   constructor(rows: SortedRows = new SortedRows()) {
     this.rows = rows
@@ -104,9 +110,8 @@ export class MemoryStateStore implements StateStore {
 
   view(): ReadView {
     this.throwIfFailed()
-    assert(this.viewsOpen < stateLimits.viewsOpenMax, 'views stay within viewsOpenMax')
-    this.viewsOpen += 1
-    const { current, views } = this.rows
+    assert(this.views.size < stateLimits.viewsOpenMax, 'views stay within viewsOpenMax')
+    const { current } = this.rows
     const isCold = (): boolean => this.isCold
     const view: ReadView = {
       get: (key) => this.readValue(current, key),
@@ -116,10 +121,10 @@ export class MemoryStateStore implements StateStore {
       },
       scan: (range) => this.readPages(selectRows(current, range)),
       close: async () => {
-        if (views.delete(view)) this.viewsOpen -= 1
+        this.views.delete(view)
       },
     }
-    views.add(view)
+    this.views.add(view)
     return view
   }
 
