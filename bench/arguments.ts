@@ -150,8 +150,8 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (disk === undefined) throw new UsageError('--disk: must be warm, cold or cloud')
   const isAged = names.some((name) => name.startsWith('aged-'))
   if (isAged && nodes > 3) throw new UsageError('--nodes: an aged store needs 1 or 3')
-  if (values.against !== undefined && peers.length > 0) {
-    throw new UsageError('--against: cannot be combined with peers')
+  if (values.against !== undefined && peers.length > 0 && !values['in-turn']) {
+    throw new UsageError('--against: beside peers, it also needs --in-turn')
   }
   if (values['in-turn'] && (values.against === undefined || names.includes('queries'))) {
     throw new UsageError('--in-turn: goes with --against, and is not for "queries"')

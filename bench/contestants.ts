@@ -26,3 +26,13 @@ export function contestants(directory: string): [Contestant, ...Contestant[]] {
     })),
   ]
 }
+
+/** Returns three nodes of an earlier version, whose code is in the folder `program`. */
+export function describeEarlier(version: string, program: string, directory: string): Contestant {
+  return {
+    id: version,
+    name: `schedd ${version}, 3 nodes`,
+    durability: 'D3',
+    open: (batch) => Lab.open({ nodes: 3, directory, batch, program }),
+  }
+}

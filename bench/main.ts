@@ -13,7 +13,7 @@ import { printBudgets, type ProfiledRun } from './budgets.ts'
 import { printTimeline } from './call-timeline.ts'
 import { compared, microBenches, scenarios } from './catalog.ts'
 import { compare, printComparison } from './comparison.ts'
-import { contestants } from './contestants.ts'
+import { contestants, describeEarlier } from './contestants.ts'
 import { costFigures, isPerCluster } from './cost-figures.ts'
 import type { Figure } from './distribution.ts'
 import { compareEveryday } from './everyday/table.ts'
@@ -113,9 +113,12 @@ function writeJson(options: BenchArguments, result: object): void {
  * while a peer's fault is only marked in its row.
  */
 async function comparePeers(names: readonly string[], options: BenchArguments) {
-  const { directory, peers } = options
+  const { directory, peers, against } = options
   const [schedd, ...others] = contestants(directory)
   const all = [schedd, ...others.filter(({ id }) => peers.includes(id))]
+  if (against !== undefined) {
+    all.splice(1, 0, describeEarlier(against.version, await findProgram(against), directory))
+  }
   const measured: object[] = []
   let isInvalid = false
   for (const scenario of compared.filter(({ name }) => names.includes(name))) {
@@ -181,8 +184,7 @@ async function runRepetition(
   ]
   const { against } = options
   if (against !== undefined) {
-    const program = 'folder' in against ? against.folder : await unpackReleased(against)
-    sides.push({ nodes, directory, batch, program })
+    sides.push({ nodes, directory, batch, program: await findProgram(against) })
   }
   const runSides = (some: readonly LabOptions[]) => runTogether(scenario, some, options, position)
   const outcomes: Outcome[] = []
@@ -199,6 +201,10 @@ async function runRepetition(
   const [current, earlier] = outcomes.map((one, at) => summarise(one, sides[at]?.profileDirectory))
   assert(current !== undefined)
   return { ...current, earlier }
+}
+
+async function findProgram(version: NonNullable<BenchArguments['against']>): Promise<string> {
+  return 'folder' in version ? version.folder : await unpackReleased(version)
 }
 
 /** Starts a cluster for each side, and runs the scenario on all of them at the same time. */
