@@ -25,9 +25,14 @@ export function readMemoryBytes(): number {
   return Math.min(totalmem(), process.constrainedMemory() || Infinity) / nodesOnMachine
 }
 
-function isMemoryScarce(): boolean {
-  const memoryBytes = readMemoryBytes()
-  return memoryBytes < ample.memoryBytes || getHeapStatistics().heap_size_limit < ample.heapBytes
+/**
+ * Returns how far the heap may outgrow its live objects, in percent. A lower figure saves memory,
+ * but brings more full collections, and each holds up calls. V8 never plans beyond its limit.
+ */
+function chooseHeapGrowth(): number {
+  const [memoryBytes, heapBytes] = [readMemoryBytes(), getHeapStatistics().heap_size_limit]
+  if (memoryBytes < ample.memoryBytes || heapBytes < ample.heapBytes) return 60
+  return memoryBytes < 2 * ample.memoryBytes || heapBytes < 2 * ample.heapBytes ? 150 : 400
 }
 
 /** Sets V8's flags for the whole process. Call it before starting a node. */
@@ -45,9 +50,7 @@ export function tuneHeap(): void {
   // In a peak, many young objects are still alive and must be copied, while calls wait. Scavenging
   // when the generation is a quarter full keeps those pauses short.
   setFlagsFromString('--minor-gc-task-trigger=25')
-  // This is how far the heap may outgrow its live objects. A lower limit saves memory, but brings
-  // more full collections, and each holds up calls.
-  setFlagsFromString(`--heap-growing-percent=${isMemoryScarce() ? 60 : 150}`)
+  setFlagsFromString(`--heap-growing-percent=${chooseHeapGrowth()}`)
   if (availableParallelism() / nodesOnMachine < ampleCores) restrainHelperThreads()
 }
 
