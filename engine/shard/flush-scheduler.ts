@@ -3,7 +3,7 @@
 // concurrently delayed the node's requests by up to 30 ms.
 // It also accounts for the memory that the shards' unflushed changes may fill.
 
-import { getHeapStatistics } from 'node:v8'
+import { readHeapBytes } from '#engine/kernel/heap-size'
 
 export const deferralLimits = {
   /**
@@ -34,7 +34,7 @@ export class FlushScheduler {
   private readonly paused = new Set<() => void>()
   private readonly waiting: (() => void)[] = []
 
-  constructor(heapBytes: number = getHeapStatistics().heap_size_limit) {
+  constructor(heapBytes: number = readHeapBytes()) {
     this.budgetBytes = Math.min(deferralLimits.nodeBytesMax, heapBytes * deferralLimits.heapShare)
   }
 

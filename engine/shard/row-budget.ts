@@ -3,9 +3,9 @@
 //       displace nothing, because the oldest of them are needed first. Their reader stops
 //       at the budget instead.
 
-import { getHeapStatistics } from 'node:v8'
 import { type Linked, LinkedList } from '#base/linked-list'
 import { memoized } from '#engine/kernel/caches'
+import { readHeapBytes } from '#engine/kernel/heap-size'
 import type { ReadPriority, StateStore } from '#storage'
 
 export const rowLimits = {
@@ -43,7 +43,7 @@ export class RowBudget {
   readonly #demand: Pool = { rows: new LinkedList(), bytes: 0 }
   readonly #ahead: Pool = { rows: new LinkedList(), bytes: 0 }
 
-  constructor(heapBytes: number = getHeapStatistics().heap_size_limit) {
+  constructor(heapBytes: number = readHeapBytes()) {
     this.#aheadBytesMax = Math.min(rowLimits.aheadBytesMax, heapBytes * rowLimits.heapShare)
   }
 

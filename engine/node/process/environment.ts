@@ -4,7 +4,6 @@
 import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { getHeapStatistics } from 'node:v8'
 import { performance } from 'node:perf_hooks'
 import { type Clock, systemClock } from '#base/clock'
 import type { RandomInt } from '#base/prng'
@@ -22,6 +21,7 @@ import type { Warn } from '#engine/delivery/thread-crash'
 import type { Route } from '#engine/delivery/webhook/connector'
 import { WebhookThread } from '#engine/delivery/webhook/webhook-thread'
 import type { NodeConfig } from '#engine/kernel/config'
+import { readHeapBytes } from '#engine/kernel/heap-size'
 import { type BacklogBudget, computeBacklogBudget } from '#engine/shard/backlog/backlog'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { LogStore } from '#raft/host/ports'
@@ -109,9 +109,7 @@ export interface NodeEnvironment {
   ): Executor
 }
 
-/** V8's limit includes up to 192 MiB for young objects, which is no room for waiting tasks. */
-const { heap_size_limit: heapLimit } = getHeapStatistics()
-const heapBytes = Math.max(heapLimit - (192 << 20), heapLimit / 4)
+const heapBytes = readHeapBytes()
 
 export const realEnvironment: NodeEnvironment = {
   clock: systemClock,

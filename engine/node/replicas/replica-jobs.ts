@@ -2,8 +2,8 @@
 // wheels, read records ahead of their due time, flush changed records, let followers catch up after
 // a load peak, and backfill the indexes of tasks by creation and end time.
 
-import { getHeapStatistics } from 'node:v8'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
+import { readHeapBytes } from '#engine/kernel/heap-size'
 import { createWaitSource } from '#engine/scheduler/backlog/task-hold'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import { Prefetcher, prefetchLimits } from '#engine/scheduler/prefetcher'
@@ -139,7 +139,7 @@ export function createPrefetcher(node: Node, shards: Shards, cache: ScheduleCach
     clock: node.clock,
     background: node.background,
     steps: preparedStepsOf(cache),
-    bytesMax: Math.min(bytesMax, getHeapStatistics().heap_size_limit * heapShare),
+    bytesMax: Math.min(bytesMax, readHeapBytes() * heapShare),
     shards: () =>
       [...shards.values()]
         // Skip a replica that is installing a snapshot, because the store's rows do not match its

@@ -410,3 +410,15 @@ test('no task is stranded by changes, crashes, snapshots and changes of leader',
     assert.equal(driven.replica.backlog.taskCount, 0, `seed ${seed}`)
   }
 })
+
+test('a replica with a small budget sorts its backlog in small pieces', async (t) => {
+  const shard = await openShard(t)
+  const { replica } = shard.driven
+  await shard.create('job', 600)
+  await replica.flush()
+  await replica.backlog.demandSorting()
+  await replica.flush()
+  assert.equal(replica.backlog.taskCount, 128)
+  await shard.settle()
+  assert.equal(replica.backlog.taskCount, 600)
+})

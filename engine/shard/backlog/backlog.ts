@@ -20,8 +20,8 @@ import type { FrontReader } from './front.ts'
 import { IndexUpdate } from './index-update.ts'
 import { OrderReader } from './order-lists.ts'
 
-/** A flush of an idle shard moves the frontier past this many timers. */
-const sortedPerFlush = 2_048
+/** The bounds of the number of timers past which a flush of an idle shard moves the frontier. */
+const sortedPerFlush = { min: 128, max: 2_048 } as const
 const checkEveryMs = 1_000
 /** A longer front would not keep the workers any busier. */
 const frontLengthMax = 1_024
@@ -182,8 +182,11 @@ export class Backlog {
     if (!this.isSorting) return update
     // A crash may have interrupted the erasure of an earlier replica. Usually this finds nothing.
     if (!index.exists) await index.clear(() => this.#isClosed)
+    // All replicas of a node may sort at once, so each piece gets a quarter of its budget.
+    const fitting = Math.floor(this.#options.budget().bytesMax / dueTaskBytes.heavy / 4)
+    const pieceSize = Math.min(Math.max(fitting, sortedPerFlush.min), sortedPerFlush.max)
     // Sorting must be faster than the producers, however many tasks they add to each flush.
-    await update.advance(this.#sortUntilMs, sortedPerFlush + 2 * machine.dirtyCount)
+    await update.advance(this.#sortUntilMs, pieceSize + 2 * machine.dirtyCount)
     return update
   }
 
