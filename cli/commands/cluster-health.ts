@@ -65,7 +65,9 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
     if (status === undefined || (!isHealthy && !isLast)) {
       // Report each failing check once, which explains a long wait without filling the screen.
       const { about, problems } = checks.find((check) => check.problems.length > 0) ?? noAnswer
-      if (!reported.has(about)) out.note(`waiting: ${problems[0]}`)
+      // This line lacks the name of the check, to which "none" would refer.
+      const problem = problems[0]?.replace(' none: ', ' no majority: ')
+      if (!reported.has(about)) out.note(`waiting: ${problem}`)
       reported.add(about)
       await sleep(pollMs)
       continue
@@ -225,10 +227,11 @@ function describeMissingReplicas({ shards }: Status, node: number): string {
   return `: ${formatShardList(lacking)} ${lacking.length === 1 ? 'lacks' : 'lack'} a replica`
 }
 
-function describePause({ pause }: Status): string {
+function describePause({ pause, warnings }: Status): string {
   const why = pause === null || pause.reason === '' ? '' : ` (${pause.reason})`
   const expiry = pause?.until ? ' or the pause expires' : ''
-  return `is paused${why}: nothing starts until "schedctl cluster resume"${expiry}`
+  const refusal = /, and writes are refused$/.exec(warnings[0] ?? '')?.[0] ?? ''
+  return `is paused${why}: nothing starts until "schedctl cluster resume"${expiry}${refusal}`
 }
 
 function checkMajorities(status: Status): Check {

@@ -60,6 +60,8 @@ test('a cutover to more shards keeps tasks, keys and leases, and the client goes
   const early = await backUp()
   assert.match(await rehearse(`--cutover ${early}`), /began before every node refused writes/)
   await machine.run('cluster pause --refuse-writes')
+  const health = await machine.run('cluster health').catch(({ stdout }) => stdout)
+  assert.match(health, /dispatch +is paused.*, and writes are refused/)
   const impatient = connectTo(machine, 1)
   t.after(() => impatient.close())
   await assert.rejects(impatient.call('HeartbeatTask', awaited), /refuses writes/)
