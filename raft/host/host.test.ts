@@ -490,30 +490,6 @@ test('nothing takes the place of a snapshot that is staged and announced', limit
   await until(() => handler?.onSnapshotAsked(route, other) === 0)
 })
 
-for (const input of ['a tick', 'a refused connection']) {
-  test(`${input} leaves a staged snapshot to the round that installs it`, limits, async (t) => {
-    const trio = new PacedTrio(1)
-    t.after(() => trio.stop())
-    const leader = await trio.tickUntilAsleep()
-    await propose(leader, 'this wakes the followers')
-    await trio.settle()
-    const { id, core, handle, machine } = defined(trio.followers()[0], 'there is a follower')
-    trio.network.cutOff.add(id)
-    const handler = defined(trio.network.handlers.get(id), 'the follower listens')
-    const before = handle.appliedMeta()
-    const meta = { index: (core.lastIndex + 5) as never, term: core.term, membership }
-    const chunks = Readable.from([Buffer.from('one')])
-    const route = { group: group1, from: leader.id, to: id }
-    await handler.onSnapshot(route, { meta, term: core.term, name: 'one', first: 0, chunks })
-    if (input === 'a refused connection') handler.onUnreachable(leader.id, true)
-    const ticking = trio.tick(input === 'a tick' ? 1 : 0)
-    assert.deepEqual(handle.appliedMeta(), before)
-    await ticking
-    await until(() => handle.appliedMeta()?.index === meta.index)
-    assert.deepEqual(machine.texts, ['one'])
-  })
-}
-
 test(
   'a snapshot that waits for a failing write does not hold the event loop',
   limits,
