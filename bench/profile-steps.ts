@@ -108,6 +108,7 @@ const rules: readonly StepRule[] = [
   },
   { step: 'ingress: gRPC', path: /^node_modules\/@grpc\/grpc-js\// },
   { step: 'ingress: gRPC', path: /^node:internal\/http2/ },
+  { step: 'reads', path: /^engine\/scheduler\/local-shard/, functions: /^read/ },
   { step: 'reads', path: /^engine\/scheduler\/(shard-queries|read-gate)/ },
 ]
 

@@ -2,7 +2,7 @@
 
 import { getHeapStatistics } from 'node:v8'
 
-/** V8's limit includes up to 192 MiB for young objects, which is no room for lasting ones. */
+/** V8's limit includes up to 192 MiB for young objects, which long-lived objects cannot use. */
 export function readHeapBytes(): number {
   const { heap_size_limit: limit } = getHeapStatistics()
   return Math.max(limit - (192 << 20), limit / 4)

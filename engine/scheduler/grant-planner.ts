@@ -133,7 +133,7 @@ export class GrantPlanner {
     for (const queues of this.#resources) queues.settleGrants(this.#options.replica.machine)
   }
 
-  /** Moves the workers' due tasks to their inlets. An inherited backlog is sorted only in steps. */
+  /** Moves the workers' due tasks to their lines. An inherited backlog is sorted only in steps. */
   offerToWorkers(asOfMs: number): void {
     if (this.#backlog.readsMax !== undefined) return
     this.#lanes.fill(asOfMs)

@@ -130,8 +130,8 @@ export class RaftGroup {
   }
 
   /**
-   * Whether inputs may be fed to the core outside a round. The core drops its log when it accepts a
-   * snapshot, so the round that starts to install one must be the first to pass it on.
+   * Whether inputs may be fed to the core outside a round. If a tick fed it a staged snapshot, the
+   * log would be gone before `installing` is set, and `appliedMeta` would fail.
    */
   get mayStepEarly(): boolean {
     return !this.installing && !this.hasStagedSnapshot
