@@ -77,6 +77,8 @@ export async function restartSoloShard(
   const { store, clock, log, replica, bounds } = shard
   if (flush) await replica.flush()
   await shard.stop()
+  // A dead process writes nothing, so no flush of the old replica may end after the new one opens.
+  await replica.flusher.excludeFlushes(async () => {})
   const applied = replica.durable.shard.appliedIndex as LogIndex
   return await openShard(t, { store, clock, bounds, restored: log.contents(applied) })
 }
