@@ -41,6 +41,8 @@ export class DriverProcess {
     // A broken pipe means that the driver has ended, which `send` reports.
     this.child.stdin.on('error', () => {})
     createInterface({ input: this.child.stdout }).on('line', (line) => {
+      // A driver that is killed may leave half a line, which arrives once its output has ended.
+      if (this.child.stdout.readableEnded) return
       const message = JSON.parse(line) as Reply | HandlerEvent
       if ('event' in message) this.events.add(message)
       else this.waiting.get(message.id)?.(message)
