@@ -47,6 +47,8 @@ export interface BenchArguments extends Pick<ScenarioOptions, 'stored' | 'disk' 
   readonly against: Release | Checkout | undefined
   /** Whether the two versions take turns, instead of running at the same time. */
   readonly inTurn: boolean
+  /** Whether sides that take turns begin in the reverse order. */
+  readonly reverse: boolean
   /** Extra Node.js command-line arguments for the cluster's nodes. */
   readonly nodeArguments: readonly string[]
 }
@@ -80,6 +82,7 @@ const comparableWithVersions = [
   'aged-start',
   'aged-backlog',
   'aged-transfer',
+  'everyday',
   ...sceneNames,
 ]
 
@@ -108,6 +111,7 @@ is also a name: ${sceneNames.join(', ')}
   --against VERSION  runs this earlier version, or the checkout in this folder, at the same time,
                      and prints the ratios; for ${comparableWithVersions.join(', ')}
   --in-turn          with --against: the versions take turns, so each has the machine to itself
+  --reverse          sides that take turns begin in the reverse order
   --cold             midnight: the nodes have delivered nothing since they started
   --kill             midnight: kills a node when half of the tasks have arrived; a lone one restarts
   --stored N         aged-…: the tasks in the store
@@ -161,9 +165,9 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     if (!names.every((name) => name === 'everyday' || isScene(name))) {
       throw new UsageError(`everyday: its scenes are ${sceneNames.join(', ')}`)
     }
-    if (peers.length > 0 || values.paired || (values.profile ?? values.against) !== undefined) {
+    if (peers.length > 0 || values.paired || values.profile !== undefined) {
       throw new UsageError(
-        'everyday: has its own peers; for --profile, --against or --paired, name only a scene',
+        'everyday: has its own peers; for --profile or --paired, name only a scene',
       )
     }
   }
@@ -179,6 +183,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   return {
     peers,
     inTurn: values['in-turn'],
+    reverse: values.reverse,
     cold: values.cold,
     smoke: values.smoke,
     kill: values.kill,
@@ -224,6 +229,7 @@ function parseOptions(args: readonly string[]) {
         peer: { type: 'string', multiple: true, default: [] },
         against: { type: 'string' },
         'in-turn': { type: 'boolean', default: false },
+        reverse: { type: 'boolean', default: false },
         cold: { type: 'boolean', default: false },
         smoke: { type: 'boolean', default: false },
         stored: { type: 'string' },

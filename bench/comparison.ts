@@ -3,6 +3,7 @@
 // the same webhook receiver, the same payload and the same check that every task arrived.
 
 import { MissingTool } from '../test-cluster/servers/missing-tool.ts'
+import type { BenchArguments } from './arguments.ts'
 import { Barrier } from './barrier.ts'
 import { type CallBucket, printTimeline } from './call-timeline.ts'
 import { costFigures } from './cost-figures.ts'
@@ -37,12 +38,12 @@ export interface ComparedRun {
 export async function compare(
   scenario: ComparedScenario,
   contestants: readonly Contestant[],
-  options: Omit<ScenarioOptions, 'run' | 'barrier'> & { readonly repeat: number },
+  options: Omit<ScenarioOptions, 'run' | 'barrier'> & Pick<BenchArguments, 'repeat' | 'reverse'>,
 ): Promise<ComparedRun[]> {
   const able = new Set(contestants)
   const runs: ComparedRun[] = []
   for (let turn = 0; turn < options.repeat; turn += 1) {
-    for (const contestant of turn % 2 === 0 ? [...able] : [...able].toReversed()) {
+    for (const contestant of orderSides([...able], turn, options.reverse)) {
       const barrier = new Barrier(1)
       const given = { ...options, barrier, run: String(turn) }
       const measure = (subject: Subject) => runContestant(scenario, contestant, subject, given)
@@ -58,6 +59,11 @@ export async function compare(
     }
   }
   return runs
+}
+
+/** The order alternates, so that a drift in the machine's speed favours no side. */
+export function orderSides<Side>(sides: readonly Side[], turn: number, reverse: boolean): Side[] {
+  return (turn % 2 === 1) === reverse ? [...sides] : sides.toReversed()
 }
 
 /**

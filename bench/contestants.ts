@@ -1,6 +1,8 @@
 // Lists the schedulers in a comparison. The first is the reference with which the others are
 // compared.
 
+import { unpackReleased } from '../test-cluster/released/released-program.ts'
+import type { BenchArguments } from './arguments.ts'
 import type { Contestant } from './comparison.ts'
 import { Lab } from './lab.ts'
 import { PeerLab } from './peers/peer-lab.ts'
@@ -25,6 +27,12 @@ export function contestants(directory: string): [Contestant, ...Contestant[]] {
       },
     })),
   ]
+}
+
+export async function findProgram(
+  version: NonNullable<BenchArguments['against']>,
+): Promise<string> {
+  return 'folder' in version ? version.folder : await unpackReleased(version)
 }
 
 /** Returns three nodes of an earlier version, whose code is in the folder `program`. */

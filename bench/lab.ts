@@ -240,11 +240,16 @@ export class Lab implements Subject {
 
   /** Waits until nothing runs, and every replica has applied and flushed all changes. */
   async quiet(timeoutMs = 60_000): Promise<void> {
+    await this.settle(timeoutMs, this.isSmokeRun ? [] : ['records_unflushed'])
+  }
+
+  /** Waits until no task is due or running, and until `gauges` are zero too. */
+  async settle(timeoutMs: number, gauges: readonly string[] = []): Promise<void> {
     const untilMs = performance.now() + timeoutMs
     let before: NodeMetrics[] | undefined
     while (performance.now() < untilMs) {
       const now = await this.metrics()
-      const names = ['leases', 'tasks_ready', ...(this.isSmokeRun ? [] : ['records_unflushed'])]
+      const names = ['leases', 'tasks_ready', ...gauges]
       const hasWork = names.some((name) => sumMetric(now, name) > 0)
       if (!hasWork && hasAppliedCommits(now, before ?? now)) return
       before = now
@@ -278,7 +283,7 @@ export class Lab implements Subject {
     return (shardMap?.routes ?? []).map(({ term }) => Number(term))
   }
 
-  private get pids(): number[] {
+  get pids(): number[] {
     return this.cluster.processes.map((process) => process.pid ?? 0)
   }
 

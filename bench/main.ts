@@ -6,14 +6,13 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { unpackReleased } from '../test-cluster/released/released-program.ts'
 import { type BenchArguments, parseArguments, usage, UsageError } from './arguments.ts'
 import { Barrier } from './barrier.ts'
 import { printBudgets, type ProfiledRun } from './budgets.ts'
 import { printTimeline } from './call-timeline.ts'
 import { compared, microBenches, scenarios } from './catalog.ts'
-import { compare, printComparison } from './comparison.ts'
-import { contestants, describeEarlier } from './contestants.ts'
+import { compare, orderSides, printComparison } from './comparison.ts'
+import { contestants, describeEarlier, findProgram } from './contestants.ts'
 import { costFigures, isPerCluster } from './cost-figures.ts'
 import type { Figure } from './distribution.ts'
 import { compareEveryday } from './everyday/table.ts'
@@ -189,22 +188,15 @@ async function runRepetition(
   const runSides = (some: readonly LabOptions[]) => runTogether(scenario, some, options, position)
   const outcomes: Outcome[] = []
   if (options.inTurn) {
-    // The order alternates, so that a drift in the machine's speed favours neither side.
-    const isReversed = position % 2 === 1
-    for (const side of isReversed ? sides.toReversed() : sides) {
-      outcomes.push(...(await runSides([side])))
-    }
-    if (isReversed) outcomes.reverse()
+    const ordered = orderSides(sides, position, options.reverse)
+    for (const side of ordered) outcomes.push(...(await runSides([side])))
+    if (ordered[0] !== sides[0]) outcomes.reverse()
   } else {
     outcomes.push(...(await runSides(sides)))
   }
   const [current, earlier] = outcomes.map((one, at) => summarise(one, sides[at]?.profileDirectory))
   assert(current !== undefined)
   return { ...current, earlier }
-}
-
-async function findProgram(version: NonNullable<BenchArguments['against']>): Promise<string> {
-  return 'folder' in version ? version.folder : await unpackReleased(version)
 }
 
 /** Starts a cluster for each side, and runs the scenario on all of them at the same time. */

@@ -8,7 +8,7 @@ import { type Lab, pause } from './lab.ts'
 import { payload } from './registration.ts'
 import type { Subject } from './subject.ts'
 
-type Caller = Pick<Subject, 'add' | 'cancel'>
+export type Caller = Pick<Subject, 'add' | 'cancel'>
 
 interface Pace {
   readonly perSecond: number

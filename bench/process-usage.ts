@@ -66,6 +66,12 @@ export function readUsage(pid: number): ProcessUsage {
   return { ...used, bytesDirtied: Number(written?.[1] ?? 0) }
 }
 
+/** Returns how long the main thread has run, and how long it has waited for a core. */
+export function readMainThreadTimes(pid: number): { runningMs: number; queuedMs: number } {
+  const [runningNs, queuedNs] = readTextOrEmpty(`/proc/${pid}/schedstat`).split(' ')
+  return { runningMs: Number(runningNs) / 1e6, queuedMs: Number(queuedNs ?? 0) / 1e6 }
+}
+
 function classifyThread(isMain: boolean, name: string): keyof CpuUsage {
   if (isMain) return 'mainMs'
   if (name === 'V8Worker' || name.startsWith('DelayedTask')) return 'v8Ms'

@@ -81,7 +81,7 @@ async function cutOver(lab: Lab): Promise<Figure[]> {
   )
   const backupId = /backup\/(\S+)/.exec(stderr)?.[1] ?? ''
   await time('stop', () => Promise.all(cluster.processes.map((node) => node.stop())))
-  let mostBytes = 0
+  const memoryBytes: number[] = []
   const restore = async (node: NodeProcess): Promise<void> => {
     const config = JSON.parse(readFileSync(node.configPath, 'utf8')) as { cluster: object }
     config.cluster = { ...config.cluster, name: 'bench2', shards: newShardCount }
@@ -90,12 +90,18 @@ async function cutOver(lab: Lab): Promise<Figure[]> {
     const paths = ['-c', node.configPath, '-d', location]
     const running = runSchedctl(lab, node, `backup restore --cutover ${backupId}`, ...paths)
     while ((await Promise.race([running, pause(500)])) === undefined) {
-      mostBytes = Math.max(mostBytes, ownBytes(running.child.pid ?? 0))
+      memoryBytes.push(ownBytes(running.child.pid ?? 0))
     }
   }
   await time('restore', () => Promise.all(cluster.processes.map(restore)))
   await time('start', () => cluster.start())
-  return [...figures, { name: 'memory of a restore', value: mostBytes / 2 ** 20, unit: 'MiB' }]
+  // If the memory grew with the store, each quarter of the restore would need more than the last.
+  for (const quarter of [1, 2, 3, 4]) {
+    const size = memoryBytes.length / 4
+    const value = Math.max(...memoryBytes.slice((quarter - 1) * size, quarter * size)) / 2 ** 20
+    figures.push({ name: `memory of a restore, quarter ${quarter}`, value, unit: 'MiB' })
+  }
+  return figures
 }
 
 /** Runs schedctl in a node's folder, where it gets that node's shifted clock. */

@@ -6,6 +6,7 @@ import { application, job, SchedulerClient } from '#sdk'
 import type { GraphileWorker } from '../peers/graphile-worker.ts'
 import { peerPackage } from '../peers/peer-packages.ts'
 import { postgresAddress } from '../peers/postgresql.ts'
+import { connectRedis } from '../peers/redis-replicas.ts'
 import type { Handler, JobInput, NodeLibrary } from './node-queue.ts'
 
 export async function connectSchedd(
@@ -54,18 +55,22 @@ export async function connectBullMq(
   port: number,
   name: string,
   run: Handler,
+  hasReplicas = false,
 ): Promise<NodeLibrary> {
   const { Queue, QueueEvents, Worker } = await peerPackage<BullMq>('bullmq')
   const connection = { host: '127.0.0.1', port }
-  const queue = new Queue(name, { connection })
+  const { redis, kept } = await connectRedis(port, hasReplicas)
+  const queue = new Queue(name, { connection: redis })
   let events: Connected | undefined
   return {
-    enqueue: (input) => queue.add(name, input),
-    enqueueMany: (inputs) => queue.addBulk(inputs.map((data) => ({ name, data }))),
+    enqueue: (input) => kept(queue.add(name, input)),
+    enqueueMany: (inputs) => kept(queue.addBulk(inputs.map((data) => ({ name, data })))),
     async result(input) {
       // Listening to events would slow down the scenes that need no results.
       events ??= new QueueEvents(name, { connection, lastEventId: '0' })
-      return await (await queue.add(name, input)).waitUntilFinished(events)
+      const adding = queue.add(name, input)
+      await kept(adding)
+      return await (await adding).waitUntilFinished(events)
     },
     async startWorker(concurrency) {
       const worker = new Worker(name, async ({ data }) => run(data), { connection, concurrency })
@@ -75,6 +80,7 @@ export async function connectBullMq(
     async close() {
       await events?.close()
       await queue.close()
+      redis.disconnect()
     },
   }
 }

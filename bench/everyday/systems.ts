@@ -5,6 +5,7 @@ import type { ServerProcess } from '../../test-cluster/servers/server-process.ts
 import { CostMeter } from '../cost-meter.ts'
 import { type Lab, pause } from '../lab.ts'
 import { readTreeUsage, totalMs } from '../process-usage.ts'
+import { startPrimary, startReplica } from '../peers/redis-replicas.ts'
 import { installPeerPackages, installPythonPackages } from '../peers/peer-packages.ts'
 import { startTunedPostgres } from '../peers/postgresql.ts'
 import type { JobSystem } from './job-queue.ts'
@@ -29,7 +30,7 @@ export function wrapLab(lab: Lab): JobSystem {
 export async function startRedisPeers(): Promise<JobSystem> {
   await installPeerPackages()
   const server = await startRedis()
-  return wrapServer(server, async (language, name) => {
+  return wrapServers([server], async (language, name) => {
     if (language === 'Node')
       return await openNodeQueue((run) => connectBullMq(server.port, name, run))
     await installPythonPackages()
@@ -37,21 +38,34 @@ export async function startRedisPeers(): Promise<JobSystem> {
   })
 }
 
+export async function startReplicatedRedis(): Promise<JobSystem> {
+  await installPeerPackages()
+  const primary = await startPrimary()
+  const servers = [primary, await startReplica(primary.port), await startReplica(primary.port)]
+  return wrapServers(servers, (_, name) =>
+    openNodeQueue((run) => connectBullMq(primary.port, name, run, true)),
+  )
+}
+
 export async function startGraphile(): Promise<JobSystem> {
   await installPeerPackages()
   const server = await startTunedPostgres()
-  return wrapServer(server, (_, name) =>
+  return wrapServers([server], (_, name) =>
     openNodeQueue((run) => connectGraphile(server.port, name, run)),
   )
 }
 
-function wrapServer(server: ServerProcess, openQueue: JobSystem['openQueue']): JobSystem {
-  const metered = { nodes: [server.pid ?? 0], generator: process.pid, sink: 0, adminAddresses: [] }
+function wrapServers(
+  servers: readonly ServerProcess[],
+  openQueue: JobSystem['openQueue'],
+): JobSystem {
+  const nodes = servers.map(({ pid }) => pid ?? 0)
+  const metered = { nodes, generator: process.pid, sink: 0, adminAddresses: [] }
   return {
     openQueue,
     startMeter: () => CostMeter.start(metered),
-    quiet: () => waitUntilIdle(server.pid ?? 0),
-    close: () => server.stop(),
+    quiet: async () => void (await Promise.all(nodes.map(waitUntilIdle))),
+    close: async () => void (await Promise.all(servers.map((server) => server.stop()))),
   }
 }
 

@@ -4,14 +4,15 @@
 
 import { MissingTool } from '../../test-cluster/servers/missing-tool.ts'
 import type { BenchArguments } from '../arguments.ts'
-import { closeAfter } from '../comparison.ts'
+import { closeAfter, orderSides } from '../comparison.ts'
+import { findProgram } from '../contestants.ts'
 import { computeSpread, type Figure } from '../distribution.ts'
 import { Lab } from '../lab.ts'
 import { formatFigure, formatSpread, printColumns } from '../report.ts'
 import type { JobSystem } from './job-queue.ts'
 import { divideJobTime } from './job-time.ts'
 import { runScene, type Scene, scenes, warmUpSystem } from './scenes.ts'
-import { startGraphile, startRedisPeers, wrapLab } from './systems.ts'
+import { startGraphile, startRedisPeers, startReplicatedRedis, wrapLab } from './systems.ts'
 
 interface Side {
   readonly name: string
@@ -19,7 +20,7 @@ interface Side {
   supports?(scene: Scene): boolean
 }
 
-interface SceneRun {
+export interface SceneRun {
   readonly side: string
   readonly scene: string
   readonly figures: readonly Figure[]
@@ -39,16 +40,29 @@ const clusters = [1, 3].map(
       wrapLab(await Lab.open({ nodes, directory, nodeArguments, archive, smoke })),
   }),
 )
-const sides = [graphile, reference, ...clusters]
+const replicated: Side = {
+  name: 'BullMQ with replicas',
+  start: startReplicatedRedis,
+  supports: ({ language }) => language === 'Node',
+}
+
+function listSides({ against }: BenchArguments): Side[] {
+  const sides = [graphile, replicated, reference, ...clusters]
+  if (against === undefined) return sides
+  const start: Side['start'] = async ({ directory, smoke }) =>
+    wrapLab(await Lab.open({ nodes: 3, directory, smoke, program: await findProgram(against) }))
+  return [...sides, { name: `three nodes of ${against.version}`, start }]
+}
 
 /** Compares the scenes that the command line names, or all of them. */
 export async function compareEveryday(options: BenchArguments) {
   const named = scenes.filter(({ name }) => options.names.includes(name))
   const chosen = named.length > 0 ? named : scenes
+  const sides = listSides(options)
   const passes: SceneRun[][] = []
   for (let pass = 0; pass < options.repeat; pass += 1) {
     const runs: SceneRun[] = []
-    for (const side of pass % 2 === 0 ? sides : sides.toReversed()) {
+    for (const side of orderSides(sides, pass, options.reverse)) {
       const supported = chosen.filter((scene) => side.supports?.(scene) ?? true)
       if (supported.length > 0) runs.push(...(await runSide(side, supported, options)))
     }
@@ -58,7 +72,7 @@ export async function compareEveryday(options: BenchArguments) {
   const heads = sides.flatMap((side) =>
     clusters.includes(side) ? [side.name, '', 'ratio', ''] : [side.name, ''],
   )
-  printColumns([['', ...heads], ...chosen.map((scene) => buildRow(scene, passes))])
+  printColumns([['', ...heads], ...chosen.map((scene) => buildRow(scene, sides, passes))])
   const isInvalid = passes.flat().some(({ faults }) => faults.length > 0)
   return { measured: [{ name: 'everyday', passes }], isInvalid }
 }
@@ -91,7 +105,11 @@ async function runSide(side: Side, chosen: readonly Scene[], options: BenchArgum
   return runs
 }
 
-function buildRow(scene: Scene, passes: readonly (readonly SceneRun[])[]): string[] {
+function buildRow(
+  scene: Scene,
+  sides: readonly Side[],
+  passes: readonly (readonly SceneRun[])[],
+): string[] {
   const findRuns = ({ name }: Side) =>
     passes.map((runs) => runs.find((run) => run.side === name && run.scene === scene.name))
   const rateOf = (run: SceneRun | undefined): number =>

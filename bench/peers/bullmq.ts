@@ -7,6 +7,7 @@ import { payload } from '../registration.ts'
 import { dailyAt, type DueTask, runSuffix } from '../subject.ts'
 import { peerPackage } from './peer-packages.ts'
 import type { Deliver, Peer, PeerClient } from './peer.ts'
+import { connectRedis, startPrimary, startReplica } from './redis-replicas.ts'
 
 interface JobData extends DueTask {
   readonly payload: string
@@ -38,15 +39,6 @@ interface BullMq {
   ) => { waitUntilReady(): Promise<unknown> }
 }
 
-interface IoRedis {
-  readonly Redis: new (
-    options: object,
-  ) => {
-    wait(replicas: number, timeoutMs: number): Promise<number>
-    disconnect(): void
-  }
-}
-
 const queueName = 'bench'
 const concurrencyDefault = 200
 const pageSize = 10_000
@@ -69,27 +61,16 @@ export const replicatedBullMq: Peer = {
   id: 'bullmq-replicas',
   name: 'BullMQ, Redis with 2 replicas',
   durability: 'D3',
-  startServer: () => startRedis(['--repl-diskless-sync-delay', '0']),
-  startReplica: (port) => startRedis(['--replicaof', '127.0.0.1', `${port}`]),
+  startServer: startPrimary,
+  startReplica,
   connect: (port) => connect(port, true),
 }
 
 async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
   const { FlowProducer, Queue } = await peerPackage<BullMq>('bullmq')
-  const { Redis } = await peerPackage<IoRedis>('ioredis')
-  const connection = new Redis({ host: '127.0.0.1', port })
+  const { redis: connection, kept } = await connectRedis(port, hasReplicas)
   const queue = new Queue(queueName, { connection })
   const flows = new FlowProducer({ connection })
-  if (hasReplicas) await connection.wait(2, 0)
-  // Concurrent writes can share one WAIT. It blocks the connection, so any write that is
-  // acknowledged before it returns was executed before it.
-  let waiting: Promise<unknown> | undefined
-  const kept = async (write: Promise<unknown>): Promise<void> => {
-    await write
-    if (!hasReplicas) return
-    waiting ??= connection.wait(1, 0).finally(() => (waiting = undefined))
-    await waiting
-  }
   return {
     addMany: async (tasks) => {
       await kept(queue.addBulk(tasks.map((task) => ({ name: 'call', ...toJob(task) }))))

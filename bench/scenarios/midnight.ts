@@ -10,7 +10,7 @@ import type { Exactness } from '../id-bitmap.ts'
 import { Lab, pause } from '../lab.ts'
 import { watchLeadership } from '../leadership.ts'
 import { awaitPostponedWork } from '../postponed-work.ts'
-import { listLatencies, Probe, restCaller } from '../probe.ts'
+import { type Caller, listLatencies, Probe, restCaller } from '../probe.ts'
 import { register } from '../registration.ts'
 import {
   type ComparedScenario,
@@ -18,6 +18,7 @@ import {
   type ScenarioOptions,
   type ScenarioResult,
 } from '../scenario.ts'
+import { SlowCalls } from '../slow-calls.ts'
 import { type DueTask, runSuffix, type Subject } from '../subject.ts'
 
 export const countDefault = 200_000
@@ -69,7 +70,8 @@ export async function measureMidnight(
 ): Promise<ScenarioResult> {
   const readyBeforeMs = scene.dueMs - Date.now()
   console.log(`  midnight is ready, and due in ${Math.round(readyBeforeMs / 1_000)} s`)
-  const probe = createProbe(subject, 'probe-', options)
+  const slowCalls = new SlowCalls(subject instanceof Lab && !options.kill ? subject.pids : [])
+  const probe = new Probe(slowCalls.watch(chooseCaller(subject, options)), 'probe-', probePace)
   await pause(Math.max(0, readyBeforeMs - 1_000))
   const leadership = options.kill ? undefined : await watchLeadership(subject)
   const meter = await subject.startMeter()
@@ -98,6 +100,7 @@ export async function measureMidnight(
     { name: 'dispatch delay p99', value: p99, unit: 'ms', bar: { atMost: 30_000 } },
     { name: 'dispatch delay max', value: max, unit: 'ms' },
     ...summariseCalls(probe, peak.untilMs),
+    ...slowCalls.figures,
     { name: 'ready before the due time', value: readyBeforeMs, unit: 'ms' },
     { name: 'at rest after the last delivery', value: restMs - peak.untilMs, unit: 'ms' },
     { name: 'early', value: stats.early, unit: '' },
@@ -152,9 +155,8 @@ function summariseCalls({ creations, cancellations }: Probe, lastDeliveryMs: num
   ]
 }
 
-function createProbe(subject: Subject, prefix: string, { kill }: ScenarioOptions): Probe {
-  const caller = subject instanceof Lab ? restCaller(subject, kill ? retryForMs : 0) : subject
-  return new Probe(caller, prefix, probePace)
+function chooseCaller(subject: Subject, { kill }: ScenarioOptions): Caller {
+  return subject instanceof Lab ? restCaller(subject, kill ? retryForMs : 0) : subject
 }
 
 async function prepare(subject: Subject, options: ScenarioOptions): Promise<MidnightSetup> {
@@ -197,7 +199,7 @@ export async function warmUp(
   scene: MidnightSetup,
   untilMs: number,
 ): Promise<void> {
-  const probe = createProbe(subject, 'warm-probe-', options)
+  const probe = new Probe(chooseCaller(subject, options), 'warm-probe-', probePace)
   const probing = probe.run()
   try {
     await registerScene(subject, scene)

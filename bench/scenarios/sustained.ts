@@ -11,6 +11,7 @@ import { readUsage, totalMs } from '../process-usage.ts'
 import { register } from '../registration.ts'
 import { formatFigure } from '../report.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
+import { SlowCalls } from '../slow-calls.ts'
 import type { DueTask } from '../subject.ts'
 
 const fullSize = { pending: 1_000_000, rate: 200_000 / 60, minutes: 10, minuteMs: 60_000 }
@@ -57,7 +58,8 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   }
   const prefix = `sustained-${options.run}-`
   const load = { prefix, perSecond, intervalMs, durationMs: minutes * minuteMs }
-  const probe = new Probe(restCaller(lab), `probe-${prefix}`, probePace)
+  const slowCalls = new SlowCalls(lab.pids)
+  const probe = new Probe(slowCalls.watch(restCaller(lab)), `probe-${prefix}`, probePace)
   const meter = await lab.startMeter()
   const [{ refused, count }, figures] = await Promise.all([
     produce(addMany, load, options.producers),
@@ -68,13 +70,14 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   figures.push(
     buildP99('whole run: creation', listLatencies(probe.creations)),
     buildP99('whole run: cancel', listLatencies(probe.cancellations)),
+    ...slowCalls.figures,
   )
   // An overloaded cluster gets the time to catch up, so that late tasks do not count as lost.
   await lab.sink.waitForArrivals(count - refused.length, 120_000 + count)
   figures.push({ name: 'caught up after', value: performance.now() - endMs, unit: 'ms' })
   const costs = await meter.lap()
   meter.stop()
-  await lab.quiet(300_000)
+  await lab.settle(300_000)
   await options.barrier.wait()
   const { exactness, faults: wrong } = await checkDeliveries(lab.sink, { prefix, count, refused })
   const errors = refused.slice(0, 5).map(({ why }) => why)

@@ -1,0 +1,57 @@
+// The entry point of `npm run bench:record`. It runs the passes of the plan that recording.json
+// lacks, so an interrupted run continues. Delete that file to measure other code or another machine.
+
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { listArguments, plan, type StepName } from './plan.ts'
+import { addPass, readRecording, type Report, writeRecording } from './recording.ts'
+
+const root = join(import.meta.dirname, '..', '..')
+const product = ['base', 'cli', 'engine', 'proto', 'raft', 'sdk', 'storage', ':!*.test.ts']
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    directory: { type: 'string', default: tmpdir() },
+    passes: { type: 'string', default: '3' },
+  },
+})
+
+function stop(reason: string): never {
+  console.error(reason)
+  process.exit(2)
+}
+
+function runPass(name: StepName, pass: number): Report {
+  const commit = readRecording()?.commit.replace('+', '') ?? 'HEAD'
+  if (spawnSync('git', ['diff', '--quiet', commit, '--', ...product], { cwd: root }).status !== 0) {
+    stop(`The code differs from ${commit}. Commit it, and delete bench/record/recording.json.`)
+  }
+  const folder = mkdtempSync(join(tmpdir(), 'schedd-record-'))
+  const file = join(folder, 'report.json')
+  const args = [...listArguments(plan[name], pass), '--directory', values.directory, '--json', file]
+  console.log(`\n${name}, pass ${pass + 1}`)
+  try {
+    // An invalid run still writes its report, and is recorded with its faults.
+    spawnSync(process.execPath, ['bench/main.ts', ...args], { cwd: root, stdio: 'inherit' })
+    return JSON.parse(readFileSync(file, 'utf8')) as Report
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+const known = Object.keys(plan) as StepName[]
+const named = positionals.map(
+  (word) => known.find((name) => name === word) ?? stop(`The steps are ${known.join(', ')}.`),
+)
+if (!/^\d+$/.test(values.passes)) stop('--passes: must be a whole number')
+for (let pass = 0; pass < Number(values.passes); pass += 1) {
+  for (const name of named.length > 0 ? named : known) {
+    const doneCount = readRecording()?.steps[name]?.passes ?? 0
+    if (pass < doneCount || pass >= plan[name].passes) continue
+    writeRecording(addPass(readRecording(), name, runPass(name, pass)))
+  }
+}
