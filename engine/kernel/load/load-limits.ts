@@ -4,7 +4,7 @@ export const loadLimits = {
   /** The thread is busy from this utilization on. */
   busy: 0.5,
   /** The dispatch window aims at this. A fuller thread would mostly add queueing for calls. */
-  windowAim: 0.6,
+  windowAim: 0.55,
   /** Steps grow apart beyond this utilization, and producers are slowed only near it. */
   saturated: 0.8,
   /** An attempt is late if it starts this long after it was due. Averages cover as long. */
