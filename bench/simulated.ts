@@ -2,6 +2,7 @@
 // of its own and pays for its CPU time, so the figures do not depend on the machine that runs this.
 
 import { parseArgs } from 'node:util'
+import { tuneHeap } from '#engine/node/process/heap'
 import { type Load, loadKinds, type LoadResult, playLoad } from '../test-cluster/sim/loads.ts'
 
 const usage = `npm run bench:simulated -- [burst] [steady] [overload] [options]
@@ -46,6 +47,8 @@ function printRow(cells: readonly (string | number)[]): void {
 }
 
 if (values.help === true) exitWithUsage()
+// All nodes and their disks share this process, whose heap can reach gigabytes.
+tuneHeap()
 const seconds = parseNumber(values.seconds)
 const scenes: Record<string, (load: Load) => Promise<LoadResult>> = {
   burst: (load) => load.burst(parseNumber(values.tasks)),

@@ -5,7 +5,7 @@ export const lastRelease = '0.8.0'
 export interface Step {
   /** The arguments of `npm run bench`. */
   readonly command: string
-  /** The first pass adds these. Repeating every comparison would take hours more. */
+  /** The last pass adds these. Repeating every comparison would take hours more. */
   readonly once?: string
   readonly passes: number
 }
@@ -33,7 +33,7 @@ export const plan = {
 export type StepName = keyof typeof plan
 
 /** Passes count from 0. Every other one reverses the order of its sides. */
-export function listArguments({ command, once }: Step, pass: number): string[] {
-  const more = pass === 0 ? once : pass % 2 === 1 ? '--reverse' : undefined
+export function listArguments({ command, once, passes }: Step, pass: number): string[] {
+  const more = pass === passes - 1 ? once : pass % 2 === 1 ? '--reverse' : undefined
   return [...command.split(' '), ...(more?.split(' ') ?? []), '--repeat', '1']
 }

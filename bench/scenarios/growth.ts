@@ -29,7 +29,8 @@ const loads = ['webhooks', 'jobs', 'limited-keys'] as const
 const customerCount = 2_000
 /** The workers' slots in the whole cluster, so that every size of cluster gets the same load. */
 const slotCount = 1_800
-const idleMs = 3_000
+const idleMs = 2_000
+const idlePeriodCount = 4
 const drainTimeoutMs = 300_000
 
 interface Pass {
@@ -48,8 +49,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     await play(lab, { load, queue: `warm-${load}`, count: Math.ceil(count / 3), rate: undefined })
   }
   await lab.quiet()
-  const idle = await measureMainThreads(lab, () => pause(smoke ? 1 : idleMs))
-  const idleShares = idle.cpuMs.map((ms) => ms / idle.elapsedMs)
+  const idleShares = await measureIdleShares(lab, smoke ? 1 : idleMs)
   figures.push({ name: 'idle: busiest thread', value: 100 * Math.max(...idleShares), unit: '%' })
   for (const load of loads) {
     const { cpuMs, elapsedMs } = await measureMainThreads(lab, async () => {
@@ -70,6 +70,16 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   meter.stop()
   const [exactness, faults] = [checks[0] as Exactness, checks.flatMap(describeFaults)]
   return { figures, tasks: 0, costs, costsAtRest: costs, exactness, faults }
+}
+
+/** Takes each thread's calmest period, since too high an idle cost would flatter large clusters. */
+async function measureIdleShares(lab: Lab, periodMs: number): Promise<number[]> {
+  let shares: number[] = []
+  for (let period = 0; period < idlePeriodCount; period += 1) {
+    const { cpuMs, elapsedMs } = await measureMainThreads(lab, () => pause(periodMs))
+    shares = cpuMs.map((ms, at) => Math.min(ms / elapsedMs, shares[at] ?? Infinity))
+  }
+  return shares
 }
 
 async function measureMainThreads(
