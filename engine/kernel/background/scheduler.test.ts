@@ -156,7 +156,7 @@ test('PEAK-3: the share of upkeep rises with the debt, however long the turns ar
     [{ isPeak: false }, 50],
     [{}, 3],
     [{ isUrgent: true }, 50],
-    [{ debt: 0.5 }, 11],
+    [{ debt: 0.7 }, 11],
     [{ debt: 1 }, 67],
     [{ isPeak: false, callMs: 18 }, 50],
     [{ callMs: 8, debt: 1 }, 67],

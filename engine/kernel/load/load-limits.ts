@@ -6,7 +6,7 @@ export const loadLimits = {
   /** The dispatch window aims at this. A fuller thread would mostly add queueing for calls. */
   windowAim: 0.55,
   /** Steps grow apart beyond this utilization, and producers are slowed only near it. */
-  saturated: 0.8,
+  saturated: 0.7,
   /** An attempt is late if it starts this long after it was due. Averages cover as long. */
   lateMs: 500,
   /** Fewer late starts make no peak, so that a node which hardly works is not excused by one. */
@@ -36,7 +36,7 @@ export const loadLimits = {
   upkeepRatioMin: 0.03,
   upkeepRatioMax: 2,
   /** Early in a peak, the debt is raised to this power, so a small one earns almost nothing. */
-  peakDebtPower: 4,
+  peakDebtPower: 8,
   /** The number of finished tasks that an idle node removes with each entry. */
   removalsPerEntry: 64,
 

@@ -10,17 +10,19 @@ import { ProducerWait } from './producer-wait.ts'
 import { RemovalBudget } from './removal-budget.ts'
 
 function measure({
-  seconds = 1,
+  seconds = 3,
   utilization = 1,
   perSecond = 1_000,
   delayMs = 5_000,
   createdBatches = 0,
+  flushes = 0,
+  entries = 0,
 }): LoadMeter {
   let nowMs = 0
   const load = new LoadMeter({ ...systemClock, monotonicMs: () => nowMs })
   for (nowMs = 1_000; nowMs <= seconds * 1_000; nowMs += 1_000) {
     load.noteStarts(perSecond, delayMs)
-    load.sample({ utilization, createdBatches, flushes: 0, entries: 0 })
+    load.sample({ utilization, createdBatches, flushes, entries })
   }
   return load
 }
@@ -37,6 +39,26 @@ test('PEAK-1, PEAK-2: only a busy thread with many late starts postpones work, a
   }
 })
 
+test('PEAK-2: a burst may borrow most of its bounds, and a lasting load must repay', () => {
+  const debts = { flushes: 0.5, entries: 1 }
+  assert.equal(measure({ ...debts, seconds: 45 }).isBorrowing, true)
+  for (const scene of [{ flushes: 0.95 }, { seconds: 220 }, { perSecond: 0 }]) {
+    assert.ok(measure({ ...debts, ...scene }).upkeepRatio > 1, JSON.stringify(scene))
+  }
+})
+
+test('PEAK-1: a peak outlasts one long turn in which no task starts', () => {
+  let nowMs = 0
+  const load = new LoadMeter({ ...systemClock, monotonicMs: () => nowMs })
+  const peaks = [500, 0, 500, 0, 0, 0].map((count) => {
+    nowMs += 600
+    load.noteStarts(count, 5_000)
+    load.sample({ utilization: 1, flushes: 0, entries: 0 })
+    return load.isPeak
+  })
+  assert.deepEqual(peaks, [true, true, true, true, true, false])
+})
+
 test('steps grow apart while a peak saturates the thread', () => {
   const { stepMs, peakStepMs, batchMsMax } = loadLimits
   const steps = [0.3, 0.6, 1].map((utilization) => measure({ seconds: 20, utilization }).stepMs)
@@ -45,7 +67,7 @@ test('steps grow apart while a peak saturates the thread', () => {
 })
 
 test('PEAK-5: removals stop in a peak, and keep pace with finishing tasks if it lasts', () => {
-  const limits = [{ utilization: 0 }, {}, { seconds: 121 }, { seconds: 250 }].map((scene) => {
+  const limits = [{ utilization: 0 }, { seconds: 2 }, { seconds: 121 }, { seconds: 250 }].map((scene) => {
     const budget = new RemovalBudget(measure(scene))
     budget.noteFinished(100)
     return budget.limit

@@ -55,7 +55,8 @@ export class LoadMeter {
     const { lateMs, latePerSecond, postponeMsMax, calmMs, saturated } = loadLimits
     const nowMs = this.#clock.monotonicMs()
     const elapsedMs = Math.max(1, nowMs - this.#sampledAtMs)
-    const weight = Math.min(1, elapsedMs / lateMs)
+    // No sample replaces the averages. In long turns, tasks may start in only every other sample.
+    const weight = elapsedMs / (elapsedMs + lateMs)
     this.#sampledAtMs = nowMs
     this.utilization += weight * (utilization - this.utilization)
     this.#latePerSecond += weight * ((this.#lateCount * 1_000) / elapsedMs - this.#latePerSecond)
@@ -99,7 +100,9 @@ export class LoadMeter {
   get upkeepRatio(): number {
     const { upkeepRatioMin, upkeepRatioMax, peakDebtPower } = loadLimits
     const power = peakDebtPower - (peakDebtPower - 1) * this.upkeepClaim
-    return Math.max(upkeepRatioMin, this.spare, upkeepRatioMax * this.debt ** power)
+    // A follower applies what exceeds its bound anyway, so a young peak may borrow all of that.
+    const debt = Math.max(this.debts.flushes, this.debts.entries * this.upkeepClaim)
+    return Math.max(upkeepRatioMin, this.spare, upkeepRatioMax * debt ** power)
   }
 
   /** Whether the debt is so small that flushes and followers leave the minimum to other upkeep. */

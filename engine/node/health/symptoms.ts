@@ -21,7 +21,7 @@ export interface Comparison {
   readonly peers: ReadonlyMap<number, WireVitals | undefined>
   /** Smaller differences are noise. It is one Raft tick, so patient clusters tolerate more. */
   readonly noiseMs: number
-  /** Whether this node's main thread has hardly any idle time. */
+  /** Whether this node's main thread has little idle time. */
   readonly isSaturated?: boolean
 }
 
