@@ -1,16 +1,19 @@
 // The entry point of `npm run bench:record`. It runs the passes of the plan that recording.json
-// lacks, so an interrupted run continues. Delete that file to measure other code or another machine.
+// lacks, so an interrupted run continues. Delete that file for other code or another machine.
 
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { machineTimes } from '../machine-load.ts'
 import { listArguments, plan, type StepName } from './plan.ts'
 import { addPass, readRecording, type Report, writeRecording } from './recording.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const product = ['base', 'cli', 'engine', 'proto', 'raft', 'sdk', 'storage', ':!*.test.ts']
+/** A pass is not recorded if the hypervisor has taken more of the CPU than this. */
+const stolenShareMax = 0.05
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -25,7 +28,7 @@ function stop(reason: string): never {
   process.exit(2)
 }
 
-function runPass(name: StepName, pass: number): Report {
+function runPass(name: StepName, pass: number): Report | undefined {
   const commit = readRecording()?.commit.replace('+', '') ?? 'HEAD'
   if (spawnSync('git', ['diff', '--quiet', commit, '--', ...product], { cwd: root }).status !== 0) {
     stop(`The code differs from ${commit}. Commit it, and delete bench/record/recording.json.`)
@@ -34,9 +37,17 @@ function runPass(name: StepName, pass: number): Report {
   const file = join(folder, 'report.json')
   const args = [...listArguments(plan[name], pass), '--directory', values.directory, '--json', file]
   console.log(`\n${name}, pass ${pass + 1}`)
+  const before = machineTimes()
   try {
     // An invalid run still writes its report, and is recorded with its faults.
     spawnSync(process.execPath, ['bench/main.ts', ...args], { cwd: root, stdio: 'inherit' })
+    const { stealMs, allMs } = machineTimes()
+    const isDisturbed = stealMs - before.stealMs > stolenShareMax * (allMs - before.allMs)
+    if (isDisturbed || !existsSync(file)) {
+      const reason = isDisturbed ? 'The hypervisor took too much CPU' : 'The benchmark failed'
+      console.error(`${reason}, so this pass is not recorded. Run the command again.`)
+      return undefined
+    }
     return JSON.parse(readFileSync(file, 'utf8')) as Report
   } finally {
     rmSync(folder, { recursive: true })
@@ -52,6 +63,8 @@ for (let pass = 0; pass < Number(values.passes); pass += 1) {
   for (const name of named.length > 0 ? named : known) {
     const doneCount = readRecording()?.steps[name]?.passes ?? 0
     if (pass < doneCount || pass >= plan[name].passes) continue
-    writeRecording(addPass(readRecording(), name, runPass(name, pass)))
+    const report = runPass(name, doneCount)
+    if (report === undefined) process.exitCode = 1
+    else writeRecording(addPass(readRecording(), name, report))
   }
 }

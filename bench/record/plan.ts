@@ -19,7 +19,7 @@ export const plan = {
   'sustained-200': { command: `${steady} ${against}`, passes: 3 },
   'sustained-120': { command: `${steady} --rate 2000 ${against}`, passes: 3 },
   overload: { command: `${steady} --rate 6000 --producers 16`, once: against, passes: 3 },
-  removals: { command: 'aged-removals --nodes 1 --tasks 50000', once: against, passes: 3 },
+  removals: { command: 'aged-removals --nodes 1', once: against, passes: 3 },
   burst: { command: `burst --tasks 50000 ${against}`, once: bullMq, passes: 3 },
   ingest: { command: `ingest --tasks 100000 ${against}`, once: bullMq, passes: 3 },
   everyday: { command: `everyday ${against}`, passes: 3 },

@@ -36,7 +36,7 @@ const sampleCountMin = 5_000
  * Added to the estimated time of registration, restart and warm-up. The nodes use what is left of
  * it to read ahead, as they do before a real midnight.
  */
-const spareMsFor = (count: number): number => 12_000 + count / 25
+const spareMsFor = (count: number): number => 12_000 + count / 10
 const smokeLeadMs = 8_000
 const peerRestartMs = 2_000
 const retryForMs = 60_000
