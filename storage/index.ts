@@ -29,7 +29,7 @@ export {
   stageRange,
 } from './range-install.ts'
 export { chunkBytesMax, encodeRange, RangeReader, RangeStreamError } from './range-stream.ts'
-export { type ReadPriority, readPriorities, splitIntoReads } from './read-queue.ts'
+export { type ReadPriority, readPriorities, scannedRowMs, splitIntoReads } from './read-queue.ts'
 export { type RecordFile, recordFile } from './record-file.ts'
 export type { StateCompactor } from './state-compactor.ts'
 export { DiskFailure, StateDamageError, StateLockedError } from './state-errors.ts'

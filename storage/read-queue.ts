@@ -16,6 +16,8 @@ export type ReadPriority = (typeof readPriorities)[number]
 /** LevelDB reads the keys of one call in turn, so larger requests are split to run in parallel. */
 export const keysPerRead = 16
 export const passesMax = 12
+/** The main thread needs about this long to receive and check one small row of a scan. */
+export const scannedRowMs = 0.005
 const defaultPoolSize = 4
 
 interface Line {

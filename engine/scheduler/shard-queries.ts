@@ -100,7 +100,9 @@ export class ShardQueries {
     this.#gate = gate
     this.#reasons = reasons
     this.#retainedScan = bounds && new RetainedScan(bounds, replica.endedRuns)
-    this.#dueCounter = new DueCounter(clock.forCallers ?? clock)
+    this.#dueCounter = new DueCounter(clock.forCallers ?? clock, () =>
+      replica.background.beginScan(),
+    )
     this.#conditionReader = new ConditionReader(clock, this.#dueCounter)
     this.#forecaster = new ShardForecaster(options)
     this.#scheduleIndex = new ScheduleIndex(clock.forCallers ?? clock)

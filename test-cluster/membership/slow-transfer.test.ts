@@ -81,3 +81,25 @@ test('a backup is compressed, and predicts its size and its end', () => {
     assert.ok(Math.abs(predicted / size - 1) < 0.3, `${predicted} of ${size} bytes were predicted`)
   })
 })
+
+test('PEAK-7: a backup takes longer in a peak, and still ends', () => {
+  const location = new VirtualLocation(createPrng(1), Infinity)
+  return playScene({ nodes: 1, shards: 1, location }, async (scene) => {
+    for (const name of 'ab') await scene.createTasks(name, 50, drawPayload)
+    const timeBackup = async (): Promise<number> => {
+      const fromMs = scene.nowMs
+      const { state } = await scene.awaitOperation(await scene.call('CreateBackup', {}))
+      assert.equal(state, 'OPERATION_STATE_SUCCEEDED')
+      return scene.nowMs - fromMs
+    }
+    const calmMs = await timeBackup()
+    for (const machine of scene.cluster.machines) {
+      machine.utilization = 0.7
+      // So many late starts keep the node in a peak for several seconds.
+      machine.process?.node?.background.load.noteStarts(1e9, 1_000)
+    }
+    await scene.pass(2)
+    const peakMs = await timeBackup()
+    assert.ok(peakMs > 2 * calmMs, `${peakMs} ms in the peak, and ${calmMs} ms before`)
+  })
+})

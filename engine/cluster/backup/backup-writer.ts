@@ -7,6 +7,7 @@
 import { type Clock, pause } from '#base/clock'
 import { extrapolateBytes } from '#base/transfer-progress'
 import { overloaded } from '#engine/kernel/errors'
+import type { ScanRest } from '#engine/kernel/load/scan-budget'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotCut } from '#raft/host/ports'
 import { readStartMarker, readManifest } from './backup-folder.ts'
@@ -25,6 +26,8 @@ const rememberedMs = 10 * 60_000
 const readIndexTimeoutMs = 5_000
 /** A job that is not polled for this long stops: it was cancelled or given to another node. */
 const abandonedMs = 60_000
+/** The main thread reads and checks about this many bytes of a compressed part in a millisecond. */
+const bytesPerMs = 20_000
 
 export interface PartRequest {
   readonly group: number
@@ -75,6 +78,7 @@ export class BackupWriter {
   private readonly openStore: OpenStore
   /** Returns undefined while a node may return to a version that cannot decompress. */
   private readonly chooseCompression: () => Compress | undefined
+  private readonly beginScan: () => ScanRest
   private readonly jobs = new Map<string, Job>()
 
   constructor(
@@ -82,7 +86,9 @@ export class BackupWriter {
     clock: Clock,
     openStore: OpenStore,
     chooseCompression: () => Compress | undefined,
+    beginScan: () => ScanRest,
   ) {
+    this.beginScan = beginScan
     this.chooseCompression = chooseCompression
     this.self = self
     this.clock = clock
@@ -160,7 +166,9 @@ export class BackupWriter {
     if (cut === undefined) throw new Error(`the replica of group ${group} is being replaced`)
     const { clock } = this
     const startedMs = clock.monotonicMs()
+    const rest = this.beginScan()
     const wrote = async (bytes: number): Promise<void> => {
+      await rest((bytes - job.bytes) / bytesPerMs)
       job.bytes = bytes
       job.totalBytes = extrapolateBytes(bytes, cut.readShare)
       const nowMs = clock.monotonicMs()

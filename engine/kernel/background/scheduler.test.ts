@@ -167,6 +167,25 @@ test('PEAK-3: the share of upkeep rises with the debt, however long the turns ar
   }
 })
 
+test('PEAK-7: long scans share a small part of a peak, and do not rest otherwise', async () => {
+  for (const [untilMs, expectedMs] of [
+    [Infinity, 340],
+    [0, 2_000],
+  ] as const) {
+    const node = start()
+    await holdPeak(node, untilMs)
+    let usedMs = 0
+    for (const rest of [node.scheduler.beginScan(), node.scheduler.beginScan()]) {
+      const scan = async (): Promise<void> => {
+        for (let page = 0; page < 200; page += 1, usedMs += 5) await rest(5)
+      }
+      void scan()
+    }
+    await node.loop.runUntil(11_000)
+    assert.ok(Math.abs(usedMs - expectedMs) <= 10, `the scans got ${usedMs} ms`)
+  }
+})
+
 test('PEAK-2: a job waits for the calm after a peak, but not for ever', async () => {
   const { calmMs, postponeMsMax } = loadLimits
   for (const untilMs of [5_000, Infinity]) {

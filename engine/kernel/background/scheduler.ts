@@ -6,6 +6,7 @@
 import type { Clock, Timer } from '#base/clock'
 import { loadLimits } from '../load/load-limits.ts'
 import { LoadMeter } from '../load/load-meter.ts'
+import { ScanBudget, type ScanRest } from '../load/scan-budget.ts'
 import { UpkeepBudget } from '../load/upkeep-budget.ts'
 
 /** The scheduler looks for jobs that are due this often. */
@@ -37,6 +38,7 @@ interface ScheduledJob {
 export class BackgroundScheduler {
   readonly load: LoadMeter
   readonly #upkeep: UpkeepBudget
+  readonly #scans: ScanBudget
   readonly #clock: Clock
   readonly #onFatal: (error: unknown) => void
   readonly #jobs: ScheduledJob[] = []
@@ -48,6 +50,7 @@ export class BackgroundScheduler {
     this.#onFatal = onFatal
     this.load = new LoadMeter(clock)
     this.#upkeep = new UpkeepBudget(clock, this.load)
+    this.#scans = new ScanBudget(clock, this.load)
   }
 
   get clock(): Clock {
@@ -84,6 +87,12 @@ export class BackgroundScheduler {
   /** Work that due tasks depend on awaits this instead. A peak does not postpone it. */
   nextUrgentSlice(): Promise<void> {
     return this.#upkeep.nextSlice(() => true)
+  }
+
+  /** Returns what a long scan awaits between its pages (PEAK-7). */
+  beginScan(): ScanRest {
+    const rest = this.#scans.begin()
+    return (costMs) => (this.#isStopped ? undefined : rest(costMs))
   }
 
   #runDueJobs(from: number): void {

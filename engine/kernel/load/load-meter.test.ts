@@ -67,12 +67,12 @@ test('steps grow apart while a peak saturates the thread', () => {
 })
 
 test('PEAK-5: removals stop in a peak, and keep pace with finishing tasks if it lasts', () => {
-  const limits = [{ utilization: 0 }, { seconds: 2 }, { seconds: 121 }, { seconds: 250 }].map((scene) => {
+  const limits = [{ utilization: 0 }, {}, { seconds: 121 }, { seconds: 250 }].map((scene) => {
     const budget = new RemovalBudget(measure(scene))
     budget.noteFinished(100)
     return budget.limit
   })
-  assert.deepEqual(limits, [100 + loadLimits.removalsPerEntry, 0, 50, 100])
+  assert.deepEqual(limits, [100 + loadLimits.removalsPerEntry, 0, 25, 100])
 })
 
 test('PEAK-6: producers wait only if they outrun a saturated node, and the setting is on', () => {

@@ -3,7 +3,7 @@
 //
 //   utilization ──▶ dispatch-window.ts   how many tasks may be starting at once
 //     + late starts = peak ──▶ producer-wait.ts   how long producers should wait
-//         + debt ──▶ upkeep-budget.ts, removal-budget.ts   how much other work runs
+//         + debt ──▶ upkeep-, scan- and removal-budget.ts   how much other work runs
 //
 //   PEAK-1. A node is in a peak only while its thread is busy and many tasks start late. A backlog
 //       that leaves it idle, as behind slow workers or a slow disk, therefore postpones nothing.
@@ -86,9 +86,9 @@ export class LoadMeter {
     return Math.max(this.debts.flushes, this.debts.entries)
   }
 
-  /** How much of its usual claim upkeep has. A peak takes all, and slowly returns it (PEAK-2). */
+  /** How much of its usual claim upkeep has. A peak returns it slowly at first (PEAK-2). */
   get upkeepClaim(): number {
-    return this.isPeak ? this.debts.time : 1
+    return this.isPeak ? this.debts.time ** 2 : 1
   }
 
   /** The share of the thread that upkeep may use because nothing else wants it. */

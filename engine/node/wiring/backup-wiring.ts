@@ -18,8 +18,12 @@ export function createStoreOpener(node: NodeContext): OpenStore {
 
 export function createBackupWriter(node: NodeContext): BackupWriter {
   const compress = node.environment.backups?.compress ?? compressOffThread
-  return new BackupWriter(node.self, node.clock, createStoreOpener(node), () =>
-    node.allows('compressedBackups') ? compress : undefined,
+  return new BackupWriter(
+    node.self,
+    node.clock,
+    createStoreOpener(node),
+    () => (node.allows('compressedBackups') ? compress : undefined),
+    () => node.background.beginScan(),
   )
 }
 

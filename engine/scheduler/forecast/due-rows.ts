@@ -7,7 +7,7 @@ import type { RaftGroupId } from '#base/brand'
 import { indexTermOf } from '#engine/shard/index-terms'
 import { readFromView } from '#engine/shard/query/loaded-pages'
 import { siblingKey, splitKey, timerKinds } from '#machine'
-import { keys, type ReadView, scanIndex, visitDueEntries } from '#storage'
+import { keys, type ReadView, scanIndex, scannedRowMs, visitDueEntries } from '#storage'
 import { type Pacer, workCosts } from './pacer.ts'
 import type { Span } from '#engine/kernel/time-span'
 
@@ -45,12 +45,14 @@ export async function visitDueTasks(
     const { kind, key } = keys.decodeDueValue(value)
     if (kind === fireKind) visit({ key, number, dueMs })
   }
+  const rest = pacer.beginScan()
   for await (const rows of view.scan({ ...keys.dueRange(group, span), bytesPerRead, priority })) {
     for (const row of rows) {
       const entryCount = visitDueEntries(row, visitEntry)
       if (pacer.spend(workCosts.row + entryCount * workCosts.entry)) await pacer.waitForNextSlice()
     }
     if (!(await afterRead())) return
+    await rest(rows.length * scannedRowMs)
   }
 }
 

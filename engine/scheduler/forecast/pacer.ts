@@ -4,6 +4,7 @@
 import type { Clock } from '#base/clock'
 import type { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { memoized } from '#engine/kernel/caches'
+import type { ScanRest } from '#engine/kernel/load/scan-budget'
 
 /** The estimated cost of each kind of work, in microseconds. */
 export const workCosts = {
@@ -60,6 +61,10 @@ export class Pacer {
   waitForNextSlice(): Promise<void> {
     this.#sliceWork = 0
     return this.#background.nextSlice()
+  }
+
+  beginScan(): ScanRest {
+    return this.#background.beginScan()
   }
 
   /**

@@ -1,10 +1,12 @@
 // Brings the machine's counts of due tasks up to the shard's clock (COUNT-2). It scans only the
 // part of the due index that the clock has passed since the last scan. A task is thus visited once
-// however long it waits, and usually not at all if it starts on time.
+// however long it waits, and usually not at all if it starts on time. After a downtime that part
+// can hold millions of removals, so a scan rests in a peak unless a caller needs its result.
 
 import type { Clock } from '#base/clock'
+import type { ScanRest } from '#engine/kernel/load/scan-budget'
 import { namespaceOf, type TaskRecord, timerKinds } from '#machine'
-import { keys, visitDueEntries } from '#storage'
+import { keys, scannedRowMs, visitDueEntries } from '#storage'
 import { countByQueue, type DueTimer } from './due-queues.ts'
 import type { TaskSource } from './task-scan.ts'
 
@@ -17,16 +19,28 @@ const fireKind = timerKinds.indexOf('FIRE')
 export class DueCounter {
   readonly #clock: Clock
   #scanning: Promise<void> | undefined
+  readonly #beginScan: (() => ScanRest) | undefined
+  /** The callers that cannot do with an incomplete count. */
+  #callerCount = 0
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, beginScan?: () => ScanRest) {
     this.#clock = clock
+    this.#beginScan = beginScan
   }
 
   /**
    * Resolves when `machine.dueCounts` includes every task that was due at the time of the call.
    * Read the counts in the same turn of the event loop, since the next scan may have begun.
    */
-  async catchUp(source: TaskSource): Promise<void> {
+  catchUp(source: TaskSource): Promise<void> {
+    const leave = (): void => void (this.#callerCount -= 1)
+    const covering = this.#cover(source)
+    this.#callerCount += 1
+    covering.then(leave, leave)
+    return covering
+  }
+
+  async #cover(source: TaskSource): Promise<void> {
     const { clockMs, dueCounts } = source.machine
     let isCovered = false
     // A scan that is under way may have begun at an earlier clock. The callers that have waited for
@@ -44,7 +58,7 @@ export class DueCounter {
   catchUpWithin(source: TaskSource, waitMs: number): Promise<boolean> {
     return new Promise((resolve, reject) => {
       const timer = this.#clock.after(waitMs, () => resolve(false))
-      this.catchUp(source)
+      this.#cover(source)
         .finally(() => timer.cancel())
         .then(() => resolve(true), reject)
     })
@@ -86,10 +100,12 @@ export class DueCounter {
     // A scan of a backlog that is still being sorted is long, and must not hold up that work.
     const priority = machine.paging.unreadTasks.length > 0 ? 'scan' : 'urgent'
     const range = { ...keys.dueRange(group, span), bytesPerRead, priority } as const
+    const rest = this.#beginScan?.()
     try {
       for await (const rows of view.scan(range)) {
         for (const row of rows) visitDueEntries(row, collect)
         if (batch.length >= batchSize) await countBatch()
+        if (this.#callerCount === 0) await rest?.(rows.length * scannedRowMs)
       }
       await countBatch()
     } catch (error) {

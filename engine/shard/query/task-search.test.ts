@@ -406,6 +406,21 @@ test('COUNT-2: due counts equal the records, although tasks change during a scan
   }
 })
 
+test('PEAK-7: a count of due tasks rests only if no caller needs all of it', async (t) => {
+  const [prng, shard] = [createPrng(1), await startSoloShard(t)]
+  for (let step = 0; step < 10; step += 1) {
+    await write(shard, nextCommands(prng, shard, startMs + step * 2_000))
+  }
+  await shard.replica.flush()
+  let restCount = 0
+  const counter = new DueCounter(shard.clock, () => () => void (restCount += 1))
+  await counter.catchUp(sourceOf(shard))
+  assert.equal(restCount, 0)
+  shard.replica.machine.dueCounts.clear()
+  assert.equal(await counter.catchUpWithin(sourceOf(shard), 60_000), true)
+  assert.ok(restCount > 0)
+})
+
 test('few tasks among many are counted by creation time, and sorted by it', async (t) => {
   const shard = await startSoloShard(t)
   const create = (key: string, fireAtMs: number): Command => {
