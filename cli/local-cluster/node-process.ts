@@ -117,7 +117,8 @@ export class NodeProcess {
   }
 
   private handleOutputLine(text: string): void {
-    this.output?.write(`${text}\n`)
+    // The pipes may still hold lines when the process has exited.
+    if (this.output?.writableEnded === false) this.output.write(`${text}\n`)
     this.tail.push(text)
     if (this.tail.length > 50) this.tail.shift()
     let line: NodeLine

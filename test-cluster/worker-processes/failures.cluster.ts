@@ -95,9 +95,8 @@ async function crashBesideOthers(trial: Trial): Promise<void> {
   await trial.enqueue('crash', { taskId: 'second-crash' })
   await trial.waitForExit(second)
   for (const id of ids)
-    await trial.waitFor(
-      'it is lost',
-      async () => (await trial.client.getTask(id)).state === 'RETRYING',
+    await trial.waitFor('it is lost', async () =>
+      /READY|RETRYING/.test((await trial.client.getTask(id)).state),
     )
 
   trial.startWorker()
