@@ -1,4 +1,4 @@
-// A Redis with two replicas is the like of three nodes, if its callers wait for one of them. With
+// A Redis with two replicas is comparable to three nodes, if its callers wait for a replica. With
 // `appendfsync always`, a replica syncs its log before it sends anything, so WAIT covers the sync.
 
 import { startRedis } from '../../test-cluster/servers/redis.ts'

@@ -23,9 +23,9 @@ export const plan = {
   burst: { command: `burst --tasks 50000 ${against}`, once: bullMq, passes: 3 },
   ingest: { command: `ingest --tasks 100000 ${against}`, once: bullMq, passes: 3 },
   everyday: { command: `everyday ${against}`, passes: 3 },
-  'growth-3': { command: 'growth --tasks 9000 --nodes 3', passes: 1 },
-  'growth-6': { command: 'growth --tasks 9000 --nodes 6', passes: 1 },
-  'growth-9': { command: 'growth --tasks 9000 --nodes 9', passes: 1 },
+  'growth-3': { command: 'growth --nodes 3', passes: 1 },
+  'growth-6': { command: 'growth --nodes 6', passes: 1 },
+  'growth-9': { command: 'growth --nodes 9', passes: 1 },
   split: { command: 'aged-split --nodes 1 --stored 1000000', passes: 1 },
   failover: { command: 'failover --tasks 16000', passes: 1 },
 } as const satisfies Record<string, Step>

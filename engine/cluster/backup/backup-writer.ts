@@ -165,10 +165,13 @@ export class BackupWriter {
     const cut = await source.cutSnapshot()
     if (cut === undefined) throw new Error(`the replica of group ${group} is being replaced`)
     const { clock } = this
-    const startedMs = clock.monotonicMs()
+    let startedMs = clock.monotonicMs()
     const rest = this.beginScan()
     const wrote = async (bytes: number): Promise<void> => {
+      const restFromMs = clock.monotonicMs()
       await rest((bytes - job.bytes) / bytesPerMs)
+      // A rest must not let the backup exceed its rate afterwards.
+      startedMs += clock.monotonicMs() - restFromMs
       job.bytes = bytes
       job.totalBytes = extrapolateBytes(bytes, cut.readShare)
       const nowMs = clock.monotonicMs()

@@ -55,7 +55,7 @@ export class LoadMeter {
     const { lateMs, latePerSecond, postponeMsMax, calmMs, saturated } = loadLimits
     const nowMs = this.#clock.monotonicMs()
     const elapsedMs = Math.max(1, nowMs - this.#sampledAtMs)
-    // No sample replaces the averages. In long turns, tasks may start in only every other sample.
+    // Even a long sample must not replace the averages, since tasks may start in only every other.
     const weight = elapsedMs / (elapsedMs + lateMs)
     this.#sampledAtMs = nowMs
     this.utilization += weight * (utilization - this.utilization)
@@ -86,7 +86,7 @@ export class LoadMeter {
     return Math.max(this.debts.flushes, this.debts.entries)
   }
 
-  /** How much of its usual claim upkeep has. A peak returns it slowly at first (PEAK-2). */
+  /** How much of its usual claim upkeep has. A peak takes all, and slowly returns it (PEAK-2). */
   get upkeepClaim(): number {
     return this.isPeak ? this.debts.time ** 2 : 1
   }

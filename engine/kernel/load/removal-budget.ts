@@ -2,7 +2,7 @@
 // of days, so the tasks of an earlier midnight expire just when tonight's are due. Every replica
 // must remove a task at the same entry, so this upkeep is counted in tasks instead of time.
 //   PEAK-5. Each task that finishes earns one removal, so the store stops growing under any steady
-//       load. A peak reduces that, the more the younger it is (PEAK-2). Further removals get only
+//       load. Early in a peak it earns almost none (PEAK-2). Further removals get only
 //       the time that the thread has to spare, however overdue they are.
 
 import { loadLimits } from './load-limits.ts'

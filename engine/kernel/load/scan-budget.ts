@@ -1,6 +1,6 @@
 // Slows long reads of the store in a peak, such as backups. Most of their work is done by LevelDB's
 // binding, outside any slice that upkeep-budget.ts could time, so they report an estimate instead.
-//   PEAK-7. In a peak, long scans together get the same share of the time as other upkeep.
+//   PEAK-7. In a peak, long scans together get no more time than other upkeep earns.
 
 import { type Clock, pause } from '#base/clock'
 import { loadLimits } from './load-limits.ts'

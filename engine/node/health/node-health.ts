@@ -15,7 +15,6 @@ import { type PeerRegistry, spikeLimits } from '#engine/cluster/peer-registry'
 import type { WireVitals } from '#engine/cluster/transport/wire'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
-import { loadLimits } from '#engine/kernel/load/load-limits'
 import { RecentEvents } from '#engine/kernel/recent-events'
 import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import type { Host, RaftGroupHandle } from '#raft/host'
@@ -38,6 +37,8 @@ import type { Withdrawal } from './withdrawal.ts'
 
 /** A suspect disk that has been idle for this long gets a write, to see if it is still slow. */
 const probeAfterMs = 500
+/** From this utilization on, delays are blamed on the main thread, and not on the disk. */
+const blamedUtilization = 0.8
 
 interface Node {
   readonly self: NodeId
@@ -123,7 +124,7 @@ export class NodeHealth {
       own: this.readVitals(),
       peers: new Map(living.map((id) => [id, peers.get(id)?.vitals])),
       noiseMs: config.timing.tickMs,
-      isSaturated: this.#node.background.load.utilization >= loadLimits.saturated,
+      isSaturated: this.#node.background.load.utilization >= blamedUtilization,
     }
     const disk = findSlowDisk(comparison, this.disk)
     // A node that is slow because of its own peak would only pass the peak on (NODE-8).

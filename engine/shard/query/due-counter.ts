@@ -22,6 +22,7 @@ export class DueCounter {
   readonly #beginScan: (() => ScanRest) | undefined
   /** The callers that cannot do with an incomplete count. */
   #callerCount = 0
+  #endRest: (() => void) | undefined
 
   constructor(clock: Clock, beginScan?: () => ScanRest) {
     this.#clock = clock
@@ -36,6 +37,7 @@ export class DueCounter {
     const leave = (): void => void (this.#callerCount -= 1)
     const covering = this.#cover(source)
     this.#callerCount += 1
+    this.#endRest?.()
     covering.then(leave, leave)
     return covering
   }
@@ -62,6 +64,10 @@ export class DueCounter {
         .finally(() => timer.cancel())
         .then(() => resolve(true), reject)
     })
+  }
+
+  #awaitRest(rest: Promise<void> | undefined): Promise<void> | undefined {
+    return rest && Promise.race([rest, new Promise<void>((end) => (this.#endRest = end))])
   }
 
   async #scan({ machine, store, group, rows: cache }: TaskSource): Promise<void> {
@@ -105,7 +111,7 @@ export class DueCounter {
       for await (const rows of view.scan(range)) {
         for (const row of rows) visitDueEntries(row, collect)
         if (batch.length >= batchSize) await countBatch()
-        if (this.#callerCount === 0) await rest?.(rows.length * scannedRowMs)
+        if (this.#callerCount === 0) await this.#awaitRest(rest?.(rows.length * scannedRowMs))
       }
       await countBatch()
     } catch (error) {

@@ -412,13 +412,15 @@ test('PEAK-7: a count of due tasks rests only if no caller needs all of it', asy
     await write(shard, nextCommands(prng, shard, startMs + step * 2_000))
   }
   await shard.replica.flush()
-  let restCount = 0
-  const counter = new DueCounter(shard.clock, () => () => void (restCount += 1))
+  const resting = Promise.withResolvers<string>()
+  const restForEver = () => new Promise<void>(() => resting.resolve('resting'))
+  const counter = new DueCounter(shard.clock, () => restForEver)
   await counter.catchUp(sourceOf(shard))
-  assert.equal(restCount, 0)
   shard.replica.machine.dueCounts.clear()
-  assert.equal(await counter.catchUpWithin(sourceOf(shard), 60_000), true)
-  assert.ok(restCount > 0)
+  const limited = counter.catchUpWithin(sourceOf(shard), 60_000)
+  assert.equal(await Promise.race([limited, resting.promise]), 'resting')
+  await counter.catchUp(sourceOf(shard))
+  assert.equal(await limited, true)
 })
 
 test('few tasks among many are counted by creation time, and sorted by it', async (t) => {
