@@ -5,9 +5,9 @@
 //       read index before the snapshot, so a follower may write it too.
 
 import { type Clock, pause } from '#base/clock'
+import type { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { extrapolateBytes } from '#base/transfer-progress'
 import { overloaded } from '#engine/kernel/errors'
-import type { ScanRest } from '#engine/kernel/load/scan-budget'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotCut } from '#raft/host/ports'
 import { readStartMarker, readManifest } from './backup-folder.ts'
@@ -78,20 +78,19 @@ export class BackupWriter {
   private readonly openStore: OpenStore
   /** Returns undefined while a node may return to a version that cannot decompress. */
   private readonly chooseCompression: () => Compress | undefined
-  private readonly beginScan: () => ScanRest
+  private readonly background: BackgroundScheduler
   private readonly jobs = new Map<string, Job>()
 
   constructor(
     self: number,
-    clock: Clock,
+    background: BackgroundScheduler,
     openStore: OpenStore,
     chooseCompression: () => Compress | undefined,
-    beginScan: () => ScanRest,
   ) {
-    this.beginScan = beginScan
+    this.background = background
     this.chooseCompression = chooseCompression
     this.self = self
-    this.clock = clock
+    this.clock = background.clock
     this.openStore = openStore
   }
 
@@ -166,7 +165,7 @@ export class BackupWriter {
     if (cut === undefined) throw new Error(`the replica of group ${group} is being replaced`)
     const { clock } = this
     let startedMs = clock.monotonicMs()
-    const rest = this.beginScan()
+    const rest = this.background.beginScan()
     const wrote = async (bytes: number): Promise<void> => {
       const restFromMs = clock.monotonicMs()
       await rest((bytes - job.bytes) / bytesPerMs)

@@ -18,12 +18,8 @@ export function createStoreOpener(node: NodeContext): OpenStore {
 
 export function createBackupWriter(node: NodeContext): BackupWriter {
   const compress = node.environment.backups?.compress ?? compressOffThread
-  return new BackupWriter(
-    node.self,
-    node.clock,
-    createStoreOpener(node),
-    () => (node.allows('compressedBackups') ? compress : undefined),
-    () => node.background.beginScan(),
+  return new BackupWriter(node.self, node.background, createStoreOpener(node), () =>
+    node.allows('compressedBackups') ? compress : undefined,
   )
 }
 
