@@ -1,4 +1,4 @@
-// Lists the benchmarks of the recorded run, from which the manual takes its figures.
+// Lists the benchmarks of the recorded run, which measures a version before its release.
 
 export const lastRelease = '0.8.0'
 
