@@ -100,6 +100,6 @@ test('PEAK-7: a backup takes longer in a peak, and still ends', () => {
     }
     await scene.pass(2)
     const peakMs = await timeBackup()
-    assert.ok(peakMs > 2 * calmMs, `${peakMs} ms in the peak, and ${calmMs} ms before`)
+    assert.ok(peakMs > 6 * calmMs, `${peakMs} ms in the peak, and ${calmMs} ms before`)
   })
 })
