@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import type { RaftGroupId, NodeId } from '#base/brand'
 import { NodeCalls } from '#engine/cluster/node-calls'
+import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { nodeCallHandlers } from './node-call-handlers.ts'
 
@@ -17,6 +18,7 @@ function callsWith(cutSnapshot: () => Promise<object | undefined>, done: string[
     config: { backup: {} },
     environment: {},
     clock: new FrozenClock(),
+    background: new BackgroundScheduler(new FrozenClock(), assert.ifError),
     shards: { locals: new Map([[2 as RaftGroupId, shard as never]]) },
     reclaimer: { request: () => void done.push('store') },
     host: { write: async () => void done.push('log') },
