@@ -26,8 +26,8 @@ test('it grows while it is used and the thread has time, and shrinks to one batc
     return window.size
   }
   assert.deepEqual(
-    [0, 0.3, 0.55, 1].map((busy) => sizeAfter(busy)),
-    [150, 225, 225, 123],
+    [0, 0.3, 0.53, 1].map((busy) => sizeAfter(busy)),
+    [150, 225, 225, 119],
   )
   assert.equal(sizeAfter(0, 5), 100)
   window.resize(1, 300)

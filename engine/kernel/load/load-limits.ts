@@ -2,9 +2,9 @@
 
 export const loadLimits = {
   /** The thread is busy from this utilization on. */
-  busy: 0.5,
+  busy: 0.45,
   /** The dispatch window aims at this. A fuller thread would mostly add queueing for calls. */
-  windowAim: 0.55,
+  windowAim: 0.53,
   /** Steps grow apart beyond this utilization, and producers are slowed only near it. */
   saturated: 0.7,
   /** An attempt is late if it starts this long after it was due. Averages cover as long. */
