@@ -3,7 +3,6 @@
 // because it lost a task, and 2 if the command line is wrong.
 
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type BenchArguments, parseArguments, usage, UsageError } from './arguments.ts'
@@ -11,6 +10,7 @@ import { Barrier } from './barrier.ts'
 import { printBudgets, type ProfiledRun } from './budgets.ts'
 import { printTimeline } from './call-timeline.ts'
 import { compared, microBenches, scenarios } from './catalog.ts'
+import { describeCommit } from './commit.ts'
 import { compare, orderSides, printComparison } from './comparison.ts'
 import { contestants, describeEarlier, findProgram } from './contestants.ts'
 import { costFigures, isPerCluster } from './cost-figures.ts'
@@ -309,13 +309,6 @@ function printDetails(name: string, repetitions: readonly Repetition[]): void {
     for (const fault of result.faults) console.log(`  INVALID, ${title}: ${fault}`)
     if (profile !== undefined) printProfile(title, profile)
   }
-}
-
-/** Returns the commit that is being measured, with `+` appended if the working tree has changes. */
-function describeCommit(): string {
-  const options = { cwd: import.meta.dirname, encoding: 'utf8' } as const
-  const asked = spawnSync('git', ['describe', '--always', '--dirty=+', '--exclude=*'], options)
-  return asked.status === 0 ? asked.stdout.trim() : 'unknown'
 }
 
 function describeDurability(nodes: number): string {

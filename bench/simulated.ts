@@ -1,9 +1,14 @@
 // Prints how simulated clusters carry bursts, steady loads and overloads. Each node has a machine
 // of its own and pays for its CPU time, so the figures do not depend on the machine that runs this.
 
+import { writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { parseArgs } from 'node:util'
 import { tuneHeap } from '#engine/node/process/heap'
 import { type Load, loadKinds, type LoadResult, playLoad } from '../test-cluster/sim/loads.ts'
+import { describeCommit } from './commit.ts'
+import type { Figure } from './distribution.ts'
+import { machineFacts } from './machine-load.ts'
 
 const usage = `npm run bench:simulated -- [burst] [steady] [overload] [options]
 
@@ -16,7 +21,8 @@ const usage = `npm run bench:simulated -- [burst] [steady] [overload] [options]
   --tasks N       burst: the tasks that are due at once (default 30,000)
   --rate N        steady: tasks a second, from producers that never wait (default 3,333)
                   overload: the same, from producers that await their calls (default 15,000)
-  --seconds N     steady, overload: the duration, whose second half is measured (default 20)`
+  --seconds N     steady, overload: the duration, whose second half is measured (default 20)
+  --json FILE     also writes the figures to this file`
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -30,6 +36,7 @@ const { values, positionals } = parseArgs({
     tasks: { type: 'string', default: '30000' },
     rate: { type: 'string' },
     seconds: { type: 'string', default: '20' },
+    json: { type: 'string' },
     help: { type: 'boolean' },
   },
 })
@@ -68,6 +75,7 @@ const clusters = parseList(values.nodes).flatMap((nodes) =>
 const fixed = { hosts: parseNumber(values.hosts), cpuSlowdown: parseNumber(values.slowdown) }
 
 const figureNames = ['created/s', 'starts/s', 'delay p99', 'call p99', 'busy %']
+const measured: { side: string; figures: Omit<Figure, 'unit'>[] }[] = []
 printRow(['scene', 'kind', 'nodes', 'shards', 'sync ms', ...figureNames])
 for (const name of positionals.length > 0 ? positionals : Object.keys(scenes)) {
   for (const kind of kinds) {
@@ -76,6 +84,14 @@ for (const name of positionals.length > 0 ? positionals : Object.keys(scenes)) {
       const rates = [result.creationsPerSecond, result.startsPerSecond]
       const figures = [...rates, result.delayP99Ms, result.callP99Ms, 100 * result.utilization]
       printRow([name, kind, ...Object.values(cluster), ...figures.map(Math.round)])
+      measured.push({
+        side: `${name} of ${kind}, ${Object.values(cluster).join('/')}`,
+        figures: figures.map((value, at) => ({ name: figureNames[at] ?? '', value })),
+      })
     }
   }
+}
+if (values.json !== undefined) {
+  const report = { commit: describeCommit(), machine: machineFacts(tmpdir()), measured }
+  writeFileSync(values.json, JSON.stringify(report, null, 2))
 }

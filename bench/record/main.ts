@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { machineTimes } from '../machine-load.ts'
-import { listArguments, plan, type StepName } from './plan.ts'
+import { listArguments, plan, type Step, type StepName } from './plan.ts'
 import { addPass, readRecording, type Report, writeRecording } from './recording.ts'
 
 const root = join(import.meta.dirname, '..', '..')
-const product = ['base', 'cli', 'engine', 'proto', 'raft', 'sdk', 'storage', ':!*.test.ts']
+const product = 'base cli engine proto raft sdk storage :!*.test.ts :!*.md'.split(' ')
 /** A pass is not recorded if the hypervisor has taken more of the CPU than this. */
 const stolenShareMax = 0.05
 
@@ -35,14 +35,16 @@ function runPass(name: StepName, pass: number): Report | undefined {
   }
   const folder = mkdtempSync(join(tmpdir(), 'schedd-record-'))
   const file = join(folder, 'report.json')
-  const args = [...listArguments(plan[name], pass), '--directory', values.directory, '--json', file]
+  const step: Step = plan[name]
+  const args = [...listArguments(step, pass, values.directory), '--json', file]
   console.log(`\n${name}, pass ${pass + 1}`)
   const before = machineTimes()
   try {
     // An invalid run still writes its report, and is recorded with its faults.
-    spawnSync(process.execPath, ['bench/main.ts', ...args], { cwd: root, stdio: 'inherit' })
+    spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' })
     const { stealMs, allMs } = machineTimes()
-    const isDisturbed = stealMs - before.stealMs > stolenShareMax * (allMs - before.allMs)
+    const stolenShare = (stealMs - before.stealMs) / (allMs - before.allMs)
+    const isDisturbed = step.isSimulated !== true && stolenShare > stolenShareMax
     if (isDisturbed || !existsSync(file)) {
       const reason = isDisturbed ? 'The hypervisor took too much CPU' : 'The benchmark failed'
       console.error(`${reason}, so this pass is not recorded. Run the command again.`)

@@ -27,6 +27,7 @@ export interface Report {
   readonly machine: MachineFacts
   readonly measured: readonly (
     | { readonly passes: readonly (readonly SceneRun[])[] }
+    | { readonly side: string; readonly figures: readonly Figure[] }
     | { readonly runs: readonly ComparedRun[] }
     | {
         readonly name: string
@@ -72,6 +73,7 @@ function listRuns(measured: Report['measured'][number]): Omit<SceneRun, 'scene'>
       return { ...run, figures }
     })
   }
+  if ('side' in measured) return [{ ...measured, faults: [] }]
   if ('runs' in measured) return measured.runs.map((run) => ({ ...run, side: run.contestant.id }))
   if (measured.name.includes('÷')) return []
   const side = measured.name.endsWith(lastRelease) ? lastRelease : 'schedd'
