@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { thriftyFlags } from '../scripts/test-runner/test-process.ts'
 import { orSkip } from '../test-cluster/servers/missing-tool.ts'
 import { agedMidnight } from './aged/midnight.ts'
 import { agedBacklog } from './aged/restarts.ts'
@@ -63,6 +64,7 @@ describe('the benchmarks', { concurrency: true }, () => {
     ] as const) {
       const names = benchmarks.map(({ name }) => name)
       const args = [
+        ...thriftyFlags,
         'main.ts',
         ...names,
         '--smoke',

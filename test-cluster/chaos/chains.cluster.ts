@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { firstSeed } from '#seeds'
+import { thriftyFlags } from '../../scripts/test-runner/test-process.ts'
 import { chains } from './scenarios.ts'
 
 const main = join(import.meta.dirname, 'main.ts')
@@ -29,7 +30,7 @@ for (const { name, about, seconds } of chains.filter((_, at) => at % partCount =
     t.after(() => {
       if (process.env['SCHEDD_TEST_KEEP'] !== '1') rmSync(out, { recursive: true, force: true })
     })
-    const child = spawn(process.execPath, [main, ...args, '--out', out], {
+    const child = spawn(process.execPath, [...thriftyFlags, main, ...args, '--out', out], {
       stdio: ['ignore', 'pipe', 'inherit'],
     })
     t.after(() => child.kill())

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
+import { thriftyFlags } from '../../scripts/test-runner/test-process.ts'
 import { findMutant } from '../mutants/bank.ts'
 import { Explorer, type ExploreResult } from './explorer.ts'
 import { openCore } from './open-core.ts'
@@ -63,7 +64,7 @@ test('the abstract flow control commits as much as the real one', () => {
 function exploreWith(mutant: string, scope: string): string {
   const hook = join(import.meta.dirname, '../mutants/hook.ts')
   const main = join(import.meta.dirname, './main.ts')
-  const ran = spawnSync(process.execPath, ['--import', hook, main, scope], {
+  const ran = spawnSync(process.execPath, [...thriftyFlags, '--import', hook, main, scope], {
     env: { ...process.env, MUTANT: JSON.stringify(findMutant(mutant)) },
     encoding: 'utf8',
   })

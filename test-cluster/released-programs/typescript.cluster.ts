@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { existsSync, globSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { test } from 'node:test'
+import { thriftyFlags } from '../../scripts/test-runner/test-process.ts'
 import { lastRelease, releases } from '../released/released-program.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
 import { assertGreets, checkout, run, type Project, projectFor, withEnv } from './project.ts'
@@ -46,7 +47,7 @@ const suite: Suite = {
     const patterns = names.map((name) => `${flag}=${name.replaceAll(/[^\w ]/g, '\\$&')}`)
     // One process for all files loads the test kit only once.
     const flags = ['--test-isolation=none', '--test-force-exit', '--test-reporter=tap']
-    return [node, '--test', ...flags, ...patterns, ...publicTests]
+    return [node, ...thriftyFlags, '--test', ...flags, ...patterns, ...publicTests]
   },
   passed: /^ *ok \d+ - (.*)/gm,
   sources: {

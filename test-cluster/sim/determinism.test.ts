@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { listSeeds } from '#seeds'
+import { thriftyFlags } from '../../scripts/test-runner/test-process.ts'
 import { runChecked, skipDullSeeds } from './checked-run.ts'
 
 test('a seed gives the same trace in another process, whatever ran before it', async () => {
@@ -16,7 +17,7 @@ test('a seed gives the same trace in another process, whatever ran before it', a
   const seeds = skipDullSeeds(listSeeds(2))
   const plan = { safetyMs: 4_000, clients: 2, thinkMs: 100, faultEveryMs: 500 }
   const main = join(import.meta.dirname, 'main.ts')
-  const args = [main, ...seeds.map(String), '--plan', JSON.stringify(plan)]
+  const args = [...thriftyFlags, main, ...seeds.map(String), '--plan', JSON.stringify(plan)]
   const { stdout } = await promisify(execFile)(process.execPath, args)
   for (const seed of seeds.toReversed()) {
     const { traceHash } = await runChecked(seed, plan)
