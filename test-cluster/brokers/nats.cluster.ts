@@ -1,5 +1,6 @@
 // Tests the NATS driver: the failures of every broker, and JetStream's deduplication, limits and
-// permissions.
+// permissions. On a new machine it fetches Go and compiles two servers, so it starts early.
+// Run: first
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -6,11 +6,17 @@ import assert from 'node:assert/strict'
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { builtProgram, withBuild } from './built.ts'
+import { orSkip } from '../servers/missing-tool.ts'
+import { allPackages, builtProgram, withBuild } from './built.ts'
 
 test('a new clone builds, and the result holds no test code', withBuild, async () => {
   const dist = await builtProgram()
   assert.ok(existsSync(join(dist, 'cli/local-cluster/index.js')))
   const ofTests = ['**/{test-cluster,bench,scripts,testing}', '**/*.{test,cluster}.js']
   assert.deepEqual(globSync(ofTests, { cwd: dist }), [])
+})
+
+// Several files need the packages. If one of them packed, the others would sit idle meanwhile.
+test('the build can be packed', withBuild, async (t) => {
+  await orSkip(t, allPackages())
 })
