@@ -39,6 +39,9 @@ export const releases: readonly Release[] = [
   lastBeforeLevel12,
   lastRelease,
 ]
+/** Each release costs minutes, so those in the middle are tested only before a new release. */
+export const testedReleases: readonly Release[] =
+  process.env['RELEASED_ALL'] === '1' ? releases : [firstRelease, ...releases.slice(-2)]
 
 /** The last version that writes state format 2. */
 export const lastWithoutCreationIndex: Release = { version: '0.3.0', commit: '8f05284e' }

@@ -1,7 +1,7 @@
 // Follows docs/operate/upgrade.md from each release under load: it upgrades three nodes, rolls
 // back, upgrades again and finalizes. A failure means that an operator gets stuck, that two
 // versions apply the same log differently, or that a task is lost, early, repeated or rejected.
-// Run: 4 parts
+// Run: 3 parts
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
@@ -32,7 +32,7 @@ import {
 } from './mixed-cluster.ts'
 import { askQueries, prepareQueries } from './newer-queries.ts'
 import { getList } from './questions.ts'
-import { firstRelease, lastRelease, type Release, releases } from './released-program.ts'
+import { firstRelease, lastRelease, type Release, testedReleases } from './released-program.ts'
 import { ask, askAll, Refused, write } from './rest.ts'
 import { follow, readCommands, schedctl } from './upgrade-page.ts'
 import { work } from './work.ts'
@@ -44,11 +44,7 @@ const checkHealth = readCommands('Roll back', 1)
 const [finalize = ''] = readCommands('Finalize')
 const [part = 1, partCount = 1] = (process.env['PART'] ?? '1/1').split('/').map(Number)
 
-/** Each release costs minutes, so those in the middle are tested only before a new release. */
-const tested =
-  process.env['RELEASED_ALL'] === '1' ? releases : [firstRelease, ...releases.slice(-3)]
-
-for (const release of tested.filter((_, at) => at % partCount === part - 1)) {
+for (const release of testedReleases.filter((_, at) => at % partCount === part - 1)) {
   const name = `a cluster of ${release.version} is upgraded, rolled back and finalized under load`
   test(name, (t) => walk(t, release))
 }
