@@ -4,7 +4,7 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { firstRelease, releases } from '../released/released-program.ts'
+import { firstRelease, testedReleases } from '../released/released-program.ts'
 import { shareCluster } from '../rig/reused-cluster.ts'
 import { goFor } from '../servers/go.ts'
 import { writeTestServer } from '../servers/test-server.ts'
@@ -28,7 +28,7 @@ const suite: Suite = {
 const joinCluster = shareCluster({ nodes: 1 })
 
 // The first release had no Go client.
-for (const release of releases.filter((one) => one !== firstRelease)) {
+for (const release of testedReleases.filter((one) => one !== firstRelease)) {
   test(`the Go programs of ${release.version} still work`, withColdCache, async (t) => {
     const go = await goFor(t)
     const paths = copied.map((path) => `clients/go/${path}`)

@@ -5,7 +5,7 @@ import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startGuardedNode } from '../clients/guarded-node.ts'
-import { firstRelease, releases } from '../released/released-program.ts'
+import { firstRelease, testedReleases } from '../released/released-program.ts'
 import { shareCluster } from '../rig/reused-cluster.ts'
 import { startPostgres } from '../servers/postgresql.ts'
 import { pythonEnv, pythonFor } from '../servers/python.ts'
@@ -37,7 +37,7 @@ function buildSuite(name: string, python: string, args: readonly string[]): Suit
 const joinCluster = shareCluster({ nodes: 1 })
 
 // The first release had no Python client.
-for (const release of releases.filter((one) => one !== firstRelease)) {
+for (const release of testedReleases.filter((one) => one !== firstRelease)) {
   test(`the Python programs of ${release.version} still work`, async (t) => {
     const python = await pythonFor(t, 'recent')
     const copy = python && (await projectFor(t, release, [examples, tests]))

@@ -6,7 +6,7 @@ import { existsSync, globSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { test } from 'node:test'
 import { thriftyFlags } from '../../scripts/test-runner/test-process.ts'
-import { lastRelease, releases } from '../released/released-program.ts'
+import { lastRelease, releases, testedReleases } from '../released/released-program.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
 import { assertGreets, checkout, run, type Project, projectFor, withEnv } from './project.ts'
 import { checkSuite, type Suite } from './suite.ts'
@@ -89,7 +89,7 @@ test('the TypeScript examples of all releases compile and run', async (t) => {
   }
 })
 
-for (const release of releases) {
+for (const release of testedReleases) {
   test(`the TypeScript tests of ${release.version} pass`, async (t) => {
     const project = await projectFor(t, release, copied)
     if (project === undefined) return
