@@ -25,10 +25,10 @@ import { singleSchedules } from './scenarios/single-schedules.ts'
 /** These count all tasks or all schedules, so they run before the others have created any. */
 const first = [queries, singleSchedules]
 /**
- * Python's workers are slow to start, and one scene is enough to check how they are driven. Three
- * Kafka brokers beside three nodes are too heavy for every run. So is `growth`.
+ * Python's workers are slow to start, and one scene is enough to check how they are driven. Kafka
+ * and RabbitMQ are too heavy for every run. So is `growth`.
  */
-const leftOut = ['python-enqueue', 'python-backlog', 'kafka-failover', 'growth']
+const leftOut = ['python-enqueue', 'python-backlog', 'broker-burst', 'kafka-failover', 'growth']
 const onSharedNode = [...new Set([...first, ...scenarios])].filter(
   (scenario) =>
     scenario !== failover &&
