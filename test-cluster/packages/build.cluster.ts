@@ -18,5 +18,6 @@ test('a new clone builds, and the result holds no test code', withBuild, async (
 
 // Several files need the packages. If one of them packed, the others would sit idle meanwhile.
 test('the build can be packed', withBuild, async (t) => {
-  await orSkip(t, allPackages())
+  const folder = await orSkip(t, allPackages())
+  if (folder !== undefined) assert.ok(existsSync(join(folder, 'SHA256SUMS')))
 })
