@@ -249,7 +249,7 @@ async function fetchPinnedNode() {
     }
     const unpacked = spawnSync('tar', ['-xzf', archive, '-C', folder, 'package/bin/node'])
     if (unpacked.status !== 0)
-      return `tar could not unpack ${release}: ${unpacked.error?.message ?? unpacked.stderr}`
+      return `tar could not unpack ${release}: ${String(unpacked.error ?? unpacked.stderr)}`
     rmSync(archive)
     writeFileSync(stamp, '')
   }
