@@ -11,7 +11,7 @@ import { listArguments, plan, type Step, type StepName } from './plan.ts'
 import { addPass, readRecording, type Report, writeRecording } from './recording.ts'
 
 const root = join(import.meta.dirname, '..', '..')
-const product = 'base cli engine proto raft sdk storage :!*.test.ts :!*.md'.split(' ')
+const product = 'base cli engine proto raft sdk storage :!*.test.ts :!*.md :!sdk/testing'.split(' ')
 /** A pass is not recorded if the hypervisor has taken more of the CPU than this. */
 const stolenShareMax = 0.05
 

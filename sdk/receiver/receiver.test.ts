@@ -46,7 +46,7 @@ function signed({ id = 'task-1', attempt = 1, token = 10, body = '{"a":1}', head
 type Options = Partial<ReceiverOptions<undefined>> & Pick<ReceiverOptions<undefined>, 'handle'>
 
 const receiverOf = (options: Options): Receiver =>
-  createReceiver({ secrets: [secret], store: memoryStore({ leaseMs: 200 }), ...options })
+  createReceiver({ secrets: [secret], store: memoryStore(), ...options })
 
 type Send = (sent?: Sent) => Promise<{ readonly status: number; readonly text: string }>
 
@@ -255,6 +255,7 @@ test('work that takes too long is told to stop, and tried again', async (t) => {
   let calls = 0
   const stopped = Promise.withResolvers<unknown>()
   const receiver = receiverOf({
+    store: memoryStore({ leaseMs: 1_000 }),
     workMsMax: 100,
     onError: () => {},
     handle: ({ signal }) => {

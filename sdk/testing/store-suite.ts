@@ -48,6 +48,41 @@ async function untilNotBusy(ask: () => Promise<Result>): Promise<Result> {
   }
 }
 
+/**
+ * Contests a claim for longer than a lease, to check that a live holder keeps it. If this process
+ * or the store's server stalls, as in a slow fsync, the holder must give up (RECEIVER-8). Such a
+ * try shows nothing about renewals.
+ */
+async function contestClaim(store: DedupeStore<unknown>): Promise<'kept' | 'stalled'> {
+  const key = newKey()
+  const claim = createClaim(key, 1)
+  const { work, begun, end } = heldWork()
+  let lastMs = monotonicMs()
+  let stallMs = 0
+  const first = store.once(claim, work)
+  await begun
+  const untilMs = monotonicMs() + 2 * suiteLeaseMs
+  while (lastMs < untilMs) {
+    const second = await store.once(createClaim(key, 2), final('second'))
+    // Let the renewal timers run. With an in-memory store, this loop would starve them.
+    await new Promise((resolve) => setTimeout(resolve))
+    stallMs = Math.max(stallMs, monotonicMs() - lastMs)
+    lastMs = monotonicMs()
+    if (claim.control.signal.aborted) {
+      assert.ok(stallMs > suiteLeaseMs / 4, `the holder gave up after a stall of ${stallMs} ms`)
+      end.reject(claim.control.signal.reason)
+      await assert.rejects(first, /the claim was lost/)
+      return 'stalled'
+    }
+    assert.deepEqual(second, { type: 'BUSY' }, 'two at work')
+  }
+  end.resolve({ answer: 'first', final: true })
+  assert.equal((await first).type, 'WORKED')
+  const afterwards = await store.once(createClaim(key, 2), () => assert.fail('worked twice'))
+  assert.deepEqual(afterwards, { type: 'REPEATED', answer: 'first' })
+  return 'kept'
+}
+
 export async function testStore(ask: RegisterTest, open: OpenStore): Promise<void> {
   for (const [question, check] of Object.entries(contractTests))
     await ask(question, () => check(open))
@@ -84,23 +119,9 @@ const contractTests: Readonly<Record<string, (open: OpenStore) => Promise<void>>
 
   'one works, the others are told so until it has ended': async (open) => {
     const store = await open({ keepMs })
-    const key = newKey()
-    const { work, begun, end } = heldWork()
-    const first = store.once(createClaim(key, 1), work)
-    await begun
-    // Keep trying for longer than a lease, to check that a live holder keeps its claim.
-    const untilMs = monotonicMs() + 2 * suiteLeaseMs
-    while (monotonicMs() < untilMs) {
-      const second = await store.once(createClaim(key, 2), () => assert.fail('two at work'))
-      assert.deepEqual(second, { type: 'BUSY' })
-      // Yield to the event loop. With an in-memory store, this loop would starve the renewal
-      // timers.
-      await new Promise((resolve) => setImmediate(resolve))
+    for (let tries = 1; (await contestClaim(store)) === 'stalled'; tries += 1) {
+      assert.ok(tries < 3, 'the machine stalled in every try')
     }
-    end.resolve({ answer: 'first', final: true })
-    assert.equal((await first).type, 'WORKED')
-    const afterwards = await store.once(createClaim(key, 2), () => assert.fail('worked twice'))
-    assert.deepEqual(afterwards, { type: 'REPEATED', answer: 'first' })
   },
 
   'work that was given up is followed, and its answer is not taken': async (open) => {
