@@ -42,7 +42,6 @@ export const plan = {
   'start-30': { command: 'aged-start --nodes 1 --stored 30000000 --disk cold', passes: 1 },
   transfer: { command: `aged-transfer ${aged} ${against}`, passes: 1 },
   split: { command: `aged-split ${aged}`, passes: 1 },
-  brokers: { command: 'broker-burst --tasks 50000', passes: 1 },
   failover: { command: 'failover --tasks 16000', passes: 1 },
   'simulated-midnight': simulate('burst --kind midnight --tasks 200000 --sync 10'),
   'simulated-3': simulateGrowth(3, 16),

@@ -42,6 +42,11 @@ export function inSeconds(ms: Series): Series {
   return { ...ms, values: ms.values.map((value) => value / 1_000) }
 }
 
+/** Times are recorded in milliseconds. */
+export function convertFor(label: string, series: Series): Series {
+  return label.endsWith('(s)') ? inSeconds(series) : series
+}
+
 /** The median is bold if it misses the aim, and has a dagger if any of its runs had a fault. */
 export function showMedian({ values, hasFault }: Series, aim: Aim = {}): string {
   const { median } = computeSpread(values.filter(Number.isFinite))

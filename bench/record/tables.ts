@@ -6,6 +6,7 @@ import type { Recording } from './recording.ts'
 import {
   type Aim,
   combine,
+  convertFor,
   divide,
   inSeconds,
   type Read,
@@ -13,6 +14,7 @@ import {
   showMedian,
   showSpread,
 } from './series.ts'
+import { sizeTables } from './size-tables.ts'
 
 /** The first row is the header. */
 type BuildTable = (read: Read, recording: Recording) => Row[]
@@ -41,11 +43,6 @@ const costLines: readonly Line[] = [
   ['CPU per task (µs)', 'CPU nodes until at rest'],
   ['memory (MiB)', 'memory'],
 ]
-
-/** Times are recorded in milliseconds. */
-function convertFor(label: string, series: Series): Series {
-  return label.endsWith('(s)') ? inSeconds(series) : series
-}
 
 /** Compares a step with the last release, and with both kinds of BullMQ if they took part. */
 function compareSides(step: StepName, lines: readonly Line[]): BuildTable {
@@ -136,6 +133,7 @@ const slowCalls: BuildTable = (read) => {
 }
 
 export const tables: Readonly<Record<string, BuildTable>> = {
+  ...sizeTables,
   headline,
   machine: (_, { commit, machine: { cpus, cpu, memoryBytes, node } }) => [
     ['commit', 'virtual CPUs', 'memory', 'Node'],
