@@ -93,3 +93,20 @@ test("an operator's queue, edit and pause stay, and so does a queue with tasks",
   const stranger = { schedule: { ...schedule('a').schedule, scheduleId: 'other' } }
   await assert.rejects(declare('3', stranger), /schedule_id.*"shop:"/)
 })
+
+test("a declaration that races with a producer's new queue reports no error", async (t) => {
+  const { client, declare } = await shop(t)
+  const labels = { 'schedd/application': 'shop', 'schedd/declared': 'early' }
+  const ids = Array.from({ length: 100 }, (_, at) => `q${at}`)
+  // The two work from opposite ends, so they meet at some queue.
+  const produce = async () => {
+    for (const queueId of ids.toReversed()) {
+      await client.queues.create({ queueId, labels }).catch(({ code }) => {
+        assert.equal(code, 'RESOURCE_EXISTS')
+      })
+    }
+  }
+  const [{ done }] = await Promise.all([declare('1', ...ids.map((id) => queue(id))), produce()])
+  assert.doesNotMatch(done.join(), /fails/)
+  assert.ok(done.includes('q0 CREATE'))
+})

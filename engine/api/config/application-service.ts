@@ -23,7 +23,7 @@ import { type MessageOutputs, toJson } from '#proto'
 import { callerHasRole } from '../access/guard.ts'
 import type { QueueContext } from '../queues/queue-stats-reader.ts'
 import type { CallContext } from '../request/context.ts'
-import type { Methods } from '../request/methods.ts'
+import type { Methods, ResponseOf } from '../request/methods.ts'
 import { refresh } from '../request/resource-calls.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
@@ -41,6 +41,7 @@ import {
 } from './config-kinds.ts'
 import type { Plan } from './config-plan.ts'
 import { describePlan, describeDeletion, parseGivenResources } from './config-service.ts'
+import { repeatAfterLostRace } from './declaration-race.ts'
 import {
   type Application,
   compareJobs,
@@ -100,64 +101,71 @@ interface Work {
 }
 
 export const applicationMethods: Methods<'ConfigService', Context> = {
-  async DeclareApplication(context, request, call) {
-    const v = new Violations()
-    const namespace = checkNamespace(v, 'namespace', request.namespace)
-    const application = { namespace, name: request.application }
-    const resources = parseDeclaration(v, request, application)
-    v.check()
-    const [existing, workers] = await Promise.all([
-      listExistingResources(context, application, call),
-      context.workers(),
-    ])
-    const { jobs, warnings } = parseJobs(context, v, { application, jobs: request.jobs, resources })
-    v.check()
-    const knowsJobs = context.router.allows('jobs')
-    if (!knowsJobs && jobs.length > 0) warnings.push(jobsSkippedWarning)
-    const declared = resources.map((one) => withDeclaredPolicy(one, jobs))
-    const { missing, changed, foreign, undeclared } = compare(declared, existing, application.name)
-    const ofJobs = compareJobs(context, application, knowsJobs ? jobs : [])
+  DeclareApplication: (context, request, call) =>
+    repeatAfterLostRace(() => declareOnce(context, request, call)),
+}
 
-    const here = workers.filter((worker) => worker.namespace === namespace)
-    const own = here.filter(({ labels }) => labels[applicationLabel] === application.name)
-    const others = own.filter(({ labels }) => labels[revisionLabel] !== request.revision)
-    const facts = gatherFacts({ ...request, namespace }, own.length === others.length, call)
-    const declaring = { context, request, facts, call }
-    // A client that declares no jobs may be older than that kind of resource.
-    const isShown = ({ kind }: Change): boolean => jobs.length > 0 || kind !== 'RESOURCE_KIND_JOB'
-    const isRepeated = others.length > 0 && isStoredAsWaiting(declaring)
-    const stale = isRepeated ? [] : await warnOfStaleSchedules(context, ofJobs.changed, call)
-    if (others.length === 0) {
-      const spared = findSparedResources(declaring)
-      const gone = undeclared.filter(
-        ({ kind, id }) => !(kind === kinds.queue ? spared.queue : spared.schedule).has(id),
-      )
-      const goneJobs = ofJobs.undeclared.filter(({ jobId }) => !spared.job.has(jobId))
-      const made = await applyChanges(declaring, {
-        writes: [...missing, ...changed],
-        deletions: planDeletions(declaring, gone, { workers: here, jobs, declared }),
-        jobs: { ...ofJobs, undeclared: goneJobs },
-      })
-      if (!made.some(mayBeRetried)) await storeAsCurrent(declaring, spared)
-      // Only the first call can be a rollback's. Old workers repeat theirs during every deploy.
-      const kept = facts.isAhead ? reportSparedSchedules(undeclared, spared.schedule) : []
-      const changes = [...made.filter(isShown), ...stale, ...foreign, ...kept]
-      return { changes, deferred: [], otherWorkers: [], knowsJobs, warnings }
-    }
+async function declareOnce(
+  context: Context,
+  request: DeclareRequest,
+  call: CallContext,
+): Promise<ResponseOf<'DeclareApplication'>> {
+  const v = new Violations()
+  const namespace = checkNamespace(v, 'namespace', request.namespace)
+  const application = { namespace, name: request.application }
+  const resources = parseDeclaration(v, request, application)
+  v.check()
+  const [existing, workers] = await Promise.all([
+    listExistingResources(context, application, call),
+    context.workers(),
+  ])
+  const { jobs, warnings } = parseJobs(context, v, { application, jobs: request.jobs, resources })
+  v.check()
+  const knowsJobs = context.router.allows('jobs')
+  if (!knowsJobs && jobs.length > 0) warnings.push(jobsSkippedWarning)
+  const declared = resources.map((one) => withDeclaredPolicy(one, jobs))
+  const { missing, changed, foreign, undeclared } = compare(declared, existing, application.name)
+  const ofJobs = compareJobs(context, application, knowsJobs ? jobs : [])
 
-    const early = missing.map((one) => withDeclaredForm(one, request.jobs))
-    const newJobs = { ...ofJobs, changed: [], undeclared: [] }
-    const made = await applyChanges(declaring, { writes: early, deletions: [], jobs: newJobs })
-    const waiting = { writes: changed, deletions: undeclared, jobs: ofJobs }
-    // Keep the declaration even if nothing is deferred. Otherwise the old instances would remove
-    // what it has just created, if they declared again before its first worker (RESOURCE-10).
-    if (knowsJobs && !isRepeated) warnings.push(...(await keepDeclaration(declaring, waiting)))
-    const deferred = describeDeferred(waiting).filter(isShown)
-    const waitedFor = deferred.length === 0 ? [] : new Set(others.map(({ workerId }) => workerId))
-    const otherWorkers = [...waitedFor].slice(0, workersNamedMax)
-    const changes = [...made, ...stale, ...foreign]
-    return { changes, deferred, otherWorkers, knowsJobs, warnings }
-  },
+  const here = workers.filter((worker) => worker.namespace === namespace)
+  const own = here.filter(({ labels }) => labels[applicationLabel] === application.name)
+  const others = own.filter(({ labels }) => labels[revisionLabel] !== request.revision)
+  const facts = gatherFacts({ ...request, namespace }, own.length === others.length, call)
+  const declaring = { context, request, facts, call }
+  // A client that declares no jobs may be older than that kind of resource.
+  const isShown = ({ kind }: Change): boolean => jobs.length > 0 || kind !== 'RESOURCE_KIND_JOB'
+  const isRepeated = others.length > 0 && isStoredAsWaiting(declaring)
+  const stale = isRepeated ? [] : await warnOfStaleSchedules(context, ofJobs.changed, call)
+  if (others.length === 0) {
+    const spared = findSparedResources(declaring)
+    const gone = undeclared.filter(
+      ({ kind, id }) => !(kind === kinds.queue ? spared.queue : spared.schedule).has(id),
+    )
+    const goneJobs = ofJobs.undeclared.filter(({ jobId }) => !spared.job.has(jobId))
+    const made = await applyChanges(declaring, {
+      writes: [...missing, ...changed],
+      deletions: planDeletions(declaring, gone, { workers: here, jobs, declared }),
+      jobs: { ...ofJobs, undeclared: goneJobs },
+    })
+    if (!made.some(mayBeRetried)) await storeAsCurrent(declaring, spared)
+    // Only the first call can be a rollback's. Old workers repeat theirs during every deploy.
+    const kept = facts.isAhead ? reportSparedSchedules(undeclared, spared.schedule) : []
+    const changes = [...made.filter(isShown), ...stale, ...foreign, ...kept]
+    return { changes, deferred: [], otherWorkers: [], knowsJobs, warnings }
+  }
+
+  const early = missing.map((one) => withDeclaredForm(one, request.jobs))
+  const newJobs = { ...ofJobs, changed: [], undeclared: [] }
+  const made = await applyChanges(declaring, { writes: early, deletions: [], jobs: newJobs })
+  const waiting = { writes: changed, deletions: undeclared, jobs: ofJobs }
+  // Keep the declaration even if nothing is deferred. Otherwise the old instances would remove
+  // what it has just created, if they declared again before its first worker (RESOURCE-10).
+  if (knowsJobs && !isRepeated) warnings.push(...(await keepDeclaration(declaring, waiting)))
+  const deferred = describeDeferred(waiting).filter(isShown)
+  const waitedFor = deferred.length === 0 ? [] : new Set(others.map(({ workerId }) => workerId))
+  const otherWorkers = [...waitedFor].slice(0, workersNamedMax)
+  const changes = [...made, ...stale, ...foreign]
+  return { changes, deferred, otherWorkers, knowsJobs, warnings }
 }
 
 const jobsSkippedWarning: Warning = {
