@@ -24,7 +24,7 @@ import {
 } from '../input/values.ts'
 import { describeNextRun } from './schedule.ts'
 import { noteInFlight } from './task.ts'
-import { shortenMatchingPauses, shortenSchedulePause } from './second-pause.ts'
+import { shortenSchedulePause } from './second-pause.ts'
 
 const selectOptions = {
   '--filter <field=value>': repeatable('select by a field, in a bulk operation'),
@@ -65,10 +65,8 @@ export const scheduleControlCommands = [
       const { reason = '', etag = '' } = options
       if (filter !== undefined) {
         const request = { ...(await prepareBulk(session, filter, options, 'pauses')), until }
-        // This call comes first, because it refuses a filter that matches more than --max.
         const begun = await call('BulkPauseSchedules', request)
-        if (!options.dryRun)
-          await shortenMatchingPauses(session, { namespace, reason, until }, filter)
+        if (until !== null) session.out.note(longerPausesStay)
         return await followOperation(session, begun, options)
       }
       if (options.dryRun) return await preview(session, ids, 'paused')
@@ -193,6 +191,7 @@ export const scheduleControlCommands = [
   }),
 ]
 
+const longerPausesStay = 'a schedule that is paused for longer stays so, unless you name its id'
 const skippedByPause = 'occurrences of the pause are skipped; "schedule backfill" runs them'
 const skippedByPolicy = 'any other occurrences of the pause are skipped by its catch-up policy'
 

@@ -1,4 +1,4 @@
-// Lets an operator shorten a pause, if neither it nor the new one has a reason.
+// Lets an operator shorten the pause of a named resource, if neither pause has a reason.
 //
 // The server keeps the longer of two pauses, so that a handler cannot end an operator's. These
 // functions read the current pause and replace it explicitly. They run beside a command's own
@@ -6,7 +6,6 @@
 
 import type { MessageOutputs } from '#proto'
 import { type Span, spanToMs } from '../input/times.ts'
-import type { ScheduleFilter } from '../options/schedule-filter.ts'
 import type { Session } from '../session/session.ts'
 
 interface NewPause {
@@ -56,23 +55,4 @@ export async function shortenSchedulePause(
   if (schedule && givesWay(schedule.pause, pause)) {
     await call('PauseSchedule', { ...pause, etag: schedule.etag })
   }
-}
-
-export async function shortenMatchingPauses(
-  { call }: Session,
-  pause: NewPause,
-  matching: ScheduleFilter,
-): Promise<void> {
-  const paused = 'SCHEDULE_STATE_PAUSED' as const
-  if (!mayShorten(pause) || (matching.states?.length && !matching.states.includes(paused))) return
-  const query = { namespace: pause.namespace, filter: { ...matching, states: [paused] } }
-  let pageToken = ''
-  do {
-    const page = await call('ListSchedules', { ...query, pageToken })
-    const longer = page.schedules.filter((one) => givesWay(one.pause, pause))
-    await Promise.all(
-      longer.map(({ scheduleId, etag }) => call('PauseSchedule', { ...pause, scheduleId, etag })),
-    )
-    pageToken = page.nextPageToken
-  } while (pageToken !== '')
 }

@@ -57,24 +57,27 @@ test('groups are created, filled and shown, and pauses are shortened', async (t)
     await says('task list --state pending', /\ng +PENDING +waits for 602 of 602/)
   })
 
-  await t.test('a second pause shortens the first only if neither has a reason', async () => {
-    const queueId = 'paused-twice'
-    await client.queues.create({ queueId })
-    await client.queues.pause(queueId)
-    await client.call('PauseKey', { queueId, key: 'k' })
-    const task = { queue: queueId, worker: { handler: 'w' } }
-    for (const [scheduleId, reason] of Object.entries({ plain: '', explained: 'incident' })) {
-      await client.schedules.create({ scheduleId, cron: '@yearly', task })
-      await client.schedules.pause(scheduleId, { reason })
-    }
-    await says(`queue pause ${queueId} --for 1h`, /^queue\S+ paused until/)
-    await says(`queue key pause ${queueId} k --for 1h`, /^key k .* paused until/)
-    await says(`schedule pause --filter queue=${queueId} --for 2h --wait`, /succeeded/)
-    assert.ok((await client.schedules.get('plain')).pause?.until)
-    await says('schedule pause plain explained --for 1h', /plain paused until.*\n.*as before/)
-    for (const id of ['plain', 'explained']) await client.schedules.delete(id)
-    await client.queues.delete(queueId, { force: true })
-  })
+  await t.test(
+    'a second pause shortens the first only by name, and if neither has a reason',
+    async () => {
+      const queueId = 'paused-twice'
+      await client.queues.create({ queueId })
+      await client.queues.pause(queueId)
+      await client.call('PauseKey', { queueId, key: 'k' })
+      const task = { queue: queueId, worker: { handler: 'w' } }
+      for (const [scheduleId, reason] of Object.entries({ plain: '', explained: 'incident' })) {
+        await client.schedules.create({ scheduleId, cron: '@yearly', task })
+        await client.schedules.pause(scheduleId, { reason })
+      }
+      await says(`queue pause ${queueId} --for 1h`, /^queue\S+ paused until/)
+      await says(`queue key pause ${queueId} k --for 1h`, /^key k .* paused until/)
+      await says(`schedule pause --filter queue=${queueId} --for 2h --wait`, /succeeded/)
+      assert.equal((await client.schedules.get('plain')).pause?.until, undefined)
+      await says('schedule pause plain explained --for 1h', /plain paused until.*\n.*as before/)
+      for (const id of ['plain', 'explained']) await client.schedules.delete(id)
+      await client.queues.delete(queueId, { force: true })
+    },
+  )
 
   await t.test('flags, JSON Lines and --parent, through a failure and its redrive', async () => {
     await ctl('group create h --worker report')

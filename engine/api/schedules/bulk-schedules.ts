@@ -122,7 +122,9 @@ const pauseCommand: CommandFor<ScheduleRecord> = (schedule, request) => {
   const untilMs = Number(request.details['untilMs'] ?? 0)
   // A schedule that has ended has nothing to pause.
   if (isExhausted || (pause?.reason === reason && pause.untilMs === untilMs)) return undefined
-  if (keepsPause(pause, { reason, untilMs })) return undefined
+  // A filter never shortens a pause. Even an equal reason does not prove that the pause is the
+  // caller's own, because an earlier bulk pause may have overwritten a suspended customer's reason.
+  if (keepsPause(pause, { reason: '', untilMs })) return undefined
   return { type: 'PauseSchedule', key: schedule.key, ...unconditional, reason, by: '', untilMs }
 }
 

@@ -47,9 +47,12 @@ test('a bulk pause keeps a longer pause, and a resource file replaces it', async
   await createTestSchedule(fixture, {})
   for (const [, method, name] of kinds) await fixture.ask(method, name)
   const pause = { until: toTimestamp(fixture.nowMs + 10_000) }
-  const bulk = { filter: {}, ...pause }
-  const done = await runOperation(fixture, 'OperationService/BulkPauseSchedules', bulk)
-  assert.equal(Number(done.succeededCount), 0)
+  for (const reason of ['', 'maintenance']) {
+    await fixture.ask('ScheduleService/PauseSchedule', { scheduleId: 's', reason })
+    const bulk = { filter: {}, ...pause, options: { reason } }
+    const done = await runOperation(fixture, 'OperationService/BulkPauseSchedules', bulk)
+    assert.deepEqual([done.succeededCount, done.unchangedCount], ['0', '1'])
+  }
   const file = [{ queue: { queueId: 'default', pause }, keys: [{ key: 'acme', pause }] }]
   assert.deepEqual(summarizeChanges(await apply(fixture, file)), ['default UPDATE'])
   assert.deepEqual(summarizeChanges(await apply(fixture, file)), ['default NONE'])
