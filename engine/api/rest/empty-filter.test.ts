@@ -31,7 +31,6 @@ test('all is meant by {}, and filled parts pass', () => {
     { filter: {} },
     { filter: null },
     { filter: { queues: ['mail'], minAttemptCount: 0 } },
-    { filter: { target: 'a', queues: [], states: [] } },
     { filter: {}, queueId: 'mail' },
     { filter: { minAttemptCount: 2 } },
   ]
@@ -42,6 +41,7 @@ test('all is meant by {}, and filled parts pass', () => {
 test('an empty part beside a filled one is refused by name', () => {
   const wrong: [Json, RegExp][] = [
     [{ filter: { labelSelector: '', queues: ['mail'] } }, /filter.labelSelector: is empty/],
+    [{ filter: { states: ['TASK_STATE_FAILED'], queues: [] } }, /filter.queues: is empty/],
     [{ filter: { target: 'a', queues: [''] } }, /filter.queues: is empty/],
     [{ filter: { failureKinds: [] }, queueId: 'mail' }, /filter.failureKinds: is empty/],
     [{ filter: { target: 'a', scheduleId: null } }, /filter.scheduleId: is empty/],
@@ -70,4 +70,20 @@ test('a filter from an encoder that writes all defaults passes', () => {
       refuseEmptyFilter(request, { filter: { ...Object.fromEntries(written), queues: ['mail'] } })
     }
   }
+})
+
+test('empty lists pass only if all lists of 0.9.0 are spelled out', () => {
+  const names = [
+    ...['states', 'queues', 'triggerSources', 'failure_kinds', 'httpStatuses'],
+    ...['deadLetterReasons', 'skipReasons', 'targetKinds'],
+  ]
+  const check = (lists: string[], conditions: Json, more: Json = {}): void => {
+    const filter = { ...Object.fromEntries(lists.map((name) => [name, []])), ...conditions }
+    refuseEmptyFilter('PurgeDeadLettersRequest', { filter, ...more })
+  }
+  check(names, { target: 'a' })
+  check(names, {}, { queueId: 'mail' })
+  assert.throws(() => check(names, {}), /says nothing/)
+  for (const at of names.keys())
+    assert.throws(() => check(names.toSpliced(at, 1), { target: 'a' }), /is empty/)
 })

@@ -1,10 +1,11 @@
 // Rejects a bulk request whose filter has an empty field. That usually comes from an unset variable
 // in a script, and would change more tasks than intended. The check is in the REST gateway because
 // JSON distinguishes an empty string from an absent field and protobuf does not. `"filter": {}`
-// still selects everything. Generated clients send every list that is not set as `[]`, so an empty
-// list is ignored if another field of the filter has a value.
+// still selects everything. Generated clients send every list that is not set as `[]`, so empty
+// lists are ignored in a filter that spells out all of its lists.
 
-import { internalRoot, type JsonProblem, JsonProblems, type JsonValue } from '#proto'
+import { defined } from '#base/assert'
+import { internalRoot, type JsonProblem, JsonProblems, type JsonValue, snakeCase } from '#proto'
 
 type Members = Readonly<Record<string, JsonValue>>
 
@@ -15,11 +16,13 @@ export function refuseEmptyFilter(request: string, json: Members): void {
   const { filter = null, queueId = null, queue_id: sameId = null } = json
   const queue = queueId ?? sameId
   const given = Object.entries(isObject(filter) ? filter : {})
-  const members = isEmpty(filter) ? given : given.filter(([, value]) => !isEmptyList(value))
+  const { namesEveryList, namesEveryField } = compareWithSchema(request, given)
+  const ignoresLists = namesEveryList && !(isEmpty(filter) && isEmpty(queue))
+  const members = ignoresLists ? given.filter(([, value]) => !isEmptyList(value)) : given
   if (queue !== null) members.push(['queueId', queue])
   if (members.length === 0) return
   if (members.some(([, value]) => !isEmpty(value))) {
-    if (isObject(filter) && namesEveryField(request, filter)) return
+    if (namesEveryField && !members.some(([, value]) => isEmptyList(value))) return
     const problems = members.flatMap(([name, value]) =>
       findBlankFields(name === 'queueId' ? name : `filter.${name}`, value),
     )
@@ -34,22 +37,29 @@ export function refuseEmptyFilter(request: string, json: Members): void {
 }
 
 /**
- * How many fields with a default each filter had when it was first released. Today's schema may
- * have more, which the encoder of a released program does not write.
+ * The lists that each filter had in 0.9.0, and how many fields with a default it had in its first
+ * release. Do not add newer fields, because the encoder of a released program does not write them.
  */
-const firstFieldCounts: Readonly<Record<string, number>> = {
-  TaskFilter: 16,
-  ScheduleFilter: 6,
-  QueueFilter: 3,
+const releasedFilters: Readonly<Record<string, { lists: string[]; fieldCount: number }>> = {
+  TaskFilter: {
+    lists: [
+      ...['states', 'queues', 'trigger_sources', 'failure_kinds', 'http_statuses'],
+      ...['dead_letter_reasons', 'skip_reasons', 'target_kinds'],
+    ],
+    fieldCount: 16,
+  },
+  ScheduleFilter: { lists: ['states', 'queues'], fieldCount: 6 },
 }
 
-/**
- * Returns whether the filter spells out all of its fields. Some protobuf-to-JSON encoders always do
- * that, so their empty fields must be accepted.
- */
-function namesEveryField(request: string, filter: Members): boolean {
+/** Recognizes the filters of encoders, which write all lists or even all fields, set or not. */
+function compareWithSchema(request: string, given: readonly [string, JsonValue][]) {
   const type = internalRoot().lookupType(`sched.v1.${request}`).fields['filter']?.resolvedType
-  return Object.keys(filter).length >= (firstFieldCounts[type?.name ?? ''] ?? 0)
+  const { lists, fieldCount } = defined(releasedFilters[type?.name ?? ''], 'a known kind of filter')
+  const names = new Set(given.map(([name]) => snakeCase(name)))
+  return {
+    namesEveryList: lists.every((name) => names.has(name)),
+    namesEveryField: names.size >= fieldCount,
+  }
 }
 
 const isEmptyList = (value: JsonValue): boolean => Array.isArray(value) && value.length === 0
