@@ -95,7 +95,10 @@ function parsePayloadFilter(
     // literally they would match nothing, and the user would conclude that no task is affected.
     const [, path = '', value = ''] = /^(?!\$?\.)([^=!<>[\]]+)(?<!\s)=(?!=)(.+)$/s.exec(text) ?? []
     if (path === '')
-      v.add(`${field}.fields[${position}]`, 'must be path=value, as in customer.id=42')
+      v.add(
+        `${field}.fields[${position}]`,
+        'must be path=value, as in customer.id=42 or items.0.sku=a',
+      )
     return { path, value }
   })
   return { contains, fields: conditions }

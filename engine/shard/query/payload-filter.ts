@@ -45,10 +45,15 @@ function tryParse(text: string, reviver?: typeof keepSpelling): unknown {
 /** Uses a list instead of recursion, because a payload may be nested deeper than the stack. */
 function findScalarsAt(json: unknown, path: string): unknown[] {
   const found: unknown[] = []
-  const places: [value: unknown, rest: string][] = [[json, `${path}.`]]
-  for (const [value, rest] of places) {
+  const places: [value: unknown, rest: string, isAnyElement?: true][] = [[json, `${path}.`]]
+  for (const [value, rest, isAnyElement] of places) {
     if (Array.isArray(value)) {
-      for (const element of value) places.push([element, rest])
+      // A number selects an element, but may also be a key of the elements. It selects nothing in
+      // their own arrays, or `rows.0` would match the first cell of every row.
+      const step = isAnyElement ? undefined : /^\d+\./.exec(rest)?.[0]
+      if (step !== undefined && Number(step) < value.length)
+        places.push([value[Number(step)], rest.slice(step.length)])
+      for (const element of value) places.push([element, rest, true])
     } else if (typeof value === 'object' && value !== null) {
       // Comparing each key with the path also finds keys that contain dots themselves.
       const onPath = Object.entries(value).filter(([key]) => rest.startsWith(`${key}.`))

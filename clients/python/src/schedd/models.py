@@ -1637,7 +1637,8 @@ class PayloadFilter:
     fields: Sequence[str] = field(default_factory=list)
     """Conditions on a JSON payload, each written `path=value`, as in `customer.id=42`. The value
     must equal a string, or a number, `true`, `false` or `null` as the payload spells it. An array
-    on the path matches if any of its elements does. At most 16 conditions of 1024 characters."""
+    on the path matches if any of its elements does, and a number selects one of them, as in
+    `items.0.sku=a`. At most 16 conditions of 1024 characters."""
 
 
 class TaskFilter(TypedDict, total=False):
