@@ -112,6 +112,8 @@ export const rulesSince = {
   schedulesKeepOutcomes: 13,
   /** A retry is checked against its maximum age and its guarantee when it starts (ATTEMPT-7). */
   retriesAreCheckedAtStart: 13,
+  /** A waiting retry does not start if an update has lowered the limit on attempts below it. */
+  attemptsAreCheckedAtStart: 14,
   /** The resume of a schedule that is not paused is remembered, so a repetition ends no pause. */
   idleResumesAreRemembered: 13,
   /** A run that waits for its jitter follows the changes of its schedule (SCHEDULE-19). */

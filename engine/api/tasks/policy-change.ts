@@ -9,9 +9,8 @@ import { decodeSpec, encodeSpec, specToWire, withSpec } from '#engine/shard/code
 import { retryToWire } from '#engine/shard/task-output'
 import type { TaskDefinition } from '#machine'
 import { apiCodec, apiLimits, type MessageOutputs } from '#proto'
-import { checkDuration } from '../request/policy-input.ts'
+import { checkDuration, hasBackoff } from '../request/policy-input.ts'
 import { parseRetryPolicy } from '../request/retry-input.ts'
-import { mergeRetryPolicies } from './task-defaults.ts'
 
 export type PolicyChange = Pick<MessageOutputs['Task'], 'attemptTimeout' | 'retryPolicy'>
 
@@ -59,12 +58,33 @@ export function withPolicy(definition: TaskDefinition, change: PolicyChange): Ta
   const attemptTimeoutMs = durationMs(change.attemptTimeout) ?? definition.attemptTimeoutMs
   if (!change.retryPolicy) return { ...definition, attemptTimeoutMs }
   const current = retryToWire(definition, specToWire(definition.spec).retryPolicy)
-  const merged = mergeRetryPolicies(change.retryPolicy, current as PolicyChange['retryPolicy'])
-  const retryPolicy = reconcileBackoffs(merged ?? {}, change.retryPolicy)
+  const merged = editRetryPolicy(current ?? {}, change.retryPolicy)
+  const retryPolicy = reconcileBackoffs(merged, change.retryPolicy)
   const retry = parseRetryPolicy(retryPolicy, { violations: new Violations(), path: '', nowMs: 0 })
   // The spec holds the parts of the policy that the state machine does not read, such as its rules.
   const spec = encodeSpec({ ...decodeSpec(definition.spec), retryPolicy: null }, { retryPolicy })
   return { ...withSpec(definition, decodeSpec(spec)), attemptTimeoutMs, retry }
+}
+
+/**
+ * Replaces the fields that are given. As in UpdateTask, a backoff removes a list of waits and keeps
+ * the limits, whereas a new list describes all retries, including how many there are.
+ */
+function editRetryPolicy(current: WireRetryPolicy, given: WireRetryPolicy): WireRetryPolicy {
+  const timing = given.waits?.length ? { waits: given.waits } : current
+  const jitter = given.jitter ?? timing.jitter
+  const edited: Required<Omit<WireRetryPolicy, 'jitter' | '_jitter'>> = {
+    maxAttempts: given.maxAttempts || (timing.maxAttempts ?? 0),
+    maxAge: given.maxAge ?? timing.maxAge ?? null,
+    minBackoff: given.minBackoff ?? timing.minBackoff ?? null,
+    maxBackoff: given.maxBackoff ?? timing.maxBackoff ?? null,
+    backoffMultiplier: given.backoffMultiplier || (timing.backoffMultiplier ?? 0),
+    waits: hasBackoff(given) ? [] : (timing.waits ?? []),
+    ignoreRetryAfter: given.ignoreRetryAfter === true || current.ignoreRetryAfter === true,
+    maxRetryAfter: given.maxRetryAfter ?? current.maxRetryAfter ?? null,
+    rules: given.rules?.length ? given.rules : (current.rules ?? []),
+  }
+  return jitter === undefined ? edited : { ...edited, jitter }
 }
 
 /** If a new bound of the backoff crosses the task's other bound, that one moves along. */

@@ -16,7 +16,7 @@ import { isOutOfTurn } from '../dispatch/ordering-waits.ts'
 import { requeue } from '../dispatch/queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from '../records/records.ts'
 import { findLiveSession } from './sessions.ts'
-import { failIfSentOnce, isTooLateToStart } from './start-limits.ts'
+import { failIfOutOfAttempts, failIfSentOnce, isTooLateToStart } from './start-limits.ts'
 import { addExtra, changeTask, markEnded, ok, type State } from '../state.ts'
 import { ageBeginsMs, isReady, isTooOld, hasMissedStartDeadline } from '../tasks/task-rules.ts'
 
@@ -45,6 +45,7 @@ function tryGrant(
   if (cancelIfFailureIsOver(state, task)) return false
   if (failIfInDoubt(state, task)) return false
   if (task.state === 'RETRYING' && failIfSentOnce(state, task)) return false
+  if (task.state === 'RETRYING' && failIfOutOfAttempts(state, task)) return false
   if (isTooLateToStart(task, state.clockMs, state.level)) {
     expireTask(state, task)
     return false

@@ -9,7 +9,7 @@ import { limits } from '../limits.ts'
 import { isBlocked } from '../records/family-records.ts'
 import { type TaskDefinition, type TaskRecord, unsentKinds } from '../records/records.ts'
 import { addExtra, changeTask, markEnded, type State } from '../state.ts'
-import { ageBeginsMs, dueAtMs, isUnstarted } from '../tasks/task-rules.ts'
+import { ageBeginsMs, countedAttempts, dueAtMs, isUnstarted } from '../tasks/task-rules.ts'
 import { hasUnknownOutcome } from './late-success.ts'
 
 /**
@@ -63,6 +63,21 @@ export function failIfSentOnce(state: State, task: TaskRecord): boolean {
   changeTask(state, task, 'FAILED', (t) => {
     markEnded(state, t, sent.some(hasUnknownOutcome) ? 'OUTCOME_UNKNOWN' : 'MAX_ATTEMPTS')
     addExtra(t, { endNote: 'it was changed to at-most-once after an attempt' })
+  })
+  return true
+}
+
+/**
+ * Fails a RETRYING task whose limit on attempts was lowered after its retry was planned. Returns
+ * whether it did. The update itself leaves the task waiting, so that a mistake can be corrected.
+ */
+export function failIfOutOfAttempts(state: State, task: TaskRecord): boolean {
+  const { maxAttempts } = task.definition.retry
+  if (maxAttempts === 0 || countedAttempts(task) < maxAttempts) return false
+  if (!isRuleActive(state, 'attemptsAreCheckedAtStart')) return false
+  changeTask(state, task, 'FAILED', (t) => {
+    markEnded(state, t, 'MAX_ATTEMPTS')
+    addExtra(t, { endNote: 'its limit on attempts was lowered while it waited for a retry' })
   })
   return true
 }
