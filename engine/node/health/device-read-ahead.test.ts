@@ -2,8 +2,7 @@
 // sent to the wrong file.
 
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -20,7 +19,10 @@ test("a partition's advice names the setting of its disk, if that is unusually l
   for (const folder of ['sys/dev/block', 'sda/sda1', 'sda/queue']) {
     mkdirSync(join(root, folder), { recursive: true })
   }
-  const device = execFileSync('stat', ['-c', '%Hd:%Ld', root], { encoding: 'utf8' }).trim()
+  // In hex, Linux writes the three digits of the major number between those of the minor one.
+  const hex = statSync(root).dev.toString(16).padStart(8, '0')
+  const parts = [hex.slice(3, 6), hex.slice(0, 3) + hex.slice(6)]
+  const device = parts.map((digits) => Number.parseInt(digits, 16)).join(':')
   symlinkSync(join(root, 'sda/sda1'), join(root, 'sys/dev/block', device))
   writeFileSync(join(root, 'sda/queue/read_ahead_kb'), '128\n')
   assert.equal(await adviseOnReadAhead(root, root), undefined)
