@@ -6,6 +6,8 @@
 //       failed too. Until then neither retry rules nor circuit breakers see it.
 //   DETOUR-2. Only a request that was certainly not sent is tried elsewhere, and never one that
 //       this node's configuration forbids.
+//   DETOUR-5. All tries of an attempt end within its lease. An expired lease would leave a request
+//       in doubt that was never sent, and an at-most-once task would fail.
 
 import type { NodeId } from '#base/brand'
 import { type Clock, pause, waitAtMost } from '#base/clock'
@@ -30,6 +32,13 @@ const detourLimits = {
   forgetMs: 60_000,
   /** An attempt that no peer has room for waits this long before it is given back. */
   crowdedMs: 500,
+  /**
+   * All tries together may exceed the attempt's timeout by this much. Of the lease's ten spare
+   * seconds, the last try may need five to wait for a connection, and its report needs the rest.
+   */
+  overtimeMs: 3_000,
+  /** A peer is asked only if it can give the receiver this share of the attempt's timeout. */
+  timeoutShareMin: 0.25,
   peersMax: 2,
   hostsMax: 1_000,
 } as const
@@ -57,8 +66,14 @@ interface Options {
 
 /** An attempt on its way, which may be tried on several nodes. */
 class Trip implements RunningAttempt {
+  /** The monotonic time at which the timeout of the last try must end (DETOUR-5). */
+  readonly untilMs: number
   leg: RunningAttempt | undefined
   isCut = false
+
+  constructor(untilMs: number) {
+    this.untilMs = untilMs
+  }
 
   cut(why: string): void {
     this.isCut = true
@@ -90,7 +105,8 @@ export class DetourExecutor implements Executor {
   }
 
   start(attempt: Attempt, done: (report: AttemptReport) => void): RunningAttempt {
-    const trip = new Trip()
+    const nowMs = this.#options.clock.monotonicMs()
+    const trip = new Trip(nowMs + attempt.timeoutMs + detourLimits.overtimeMs)
     const detour = this.#detours.size === 0 ? undefined : this.#detours.get(nameHost(attempt))
     const isDetoured = detour?.via !== undefined && !this.#isStopping
     if (isDetoured && !this.#takeProbe(detour)) {
@@ -174,16 +190,25 @@ export class DetourExecutor implements Executor {
     const host = nameHost(attempt)
     const via = this.#detours.get(host)?.via
     const peers = listPeers().toSorted((a, b) => Number(b === via) - Number(a === via))
-    const untilMs = clock.monotonicMs() + attempt.timeoutMs
     let peerFailure: AttemptReport | undefined
     for (const peer of peers.slice(0, detourLimits.peersMax)) {
-      if (trip.isCut || this.#isStopping || clock.monotonicMs() >= untilMs) break
-      const relayed = new RelayedAttempt({ clock, cluster: cluster(), peer, attempt })
+      if (trip.isCut || this.#isStopping) break
+      const timeoutMs = Math.min(attempt.timeoutMs, Math.floor(trip.untilMs - clock.monotonicMs()))
+      if (timeoutMs < attempt.timeoutMs * detourLimits.timeoutShareMin) break
+      const relayed = new RelayedAttempt({
+        clock,
+        cluster: cluster(),
+        peer,
+        attempt: { ...attempt, timeoutMs },
+      })
       trip.leg = relayed
       const report = await relayed.run()
       if (report.outcome === 'NOT_SENT') continue
       if (!wasRefusedOrUnconnected(report)) {
-        if (wasAnswered(report)) this.#record(host, peer)
+        // A slow receiver may never answer in the time that is left. The peer did connect, so the
+        // next attempt goes straight to it, and has its whole timeout.
+        const wasHurried = report.outcome === 'TIMED_OUT' && timeoutMs < attempt.timeoutMs
+        if (wasAnswered(report) || wasHurried) this.#record(host, peer)
         return report
       }
       peerFailure = report

@@ -16,6 +16,7 @@ function play(
   own: SceneAnswer,
   theirs: SceneAnswer,
   script: (scene: Scene) => Promise<void>,
+  task: object = {},
 ): Promise<void> {
   let leader = 0
   return playScene(
@@ -23,7 +24,7 @@ function play(
     async (scene) => {
       await scene.pass(5)
       leader = await scene.leaderOf(1)
-      await scene.createTasks('t', 1, { retryPolicy: { maxAttempts: 1 } })
+      await scene.createTasks('t', 1, { retryPolicy: { maxAttempts: 1 }, ...task })
       await scene.pass(1)
       await script(scene)
     },
@@ -69,6 +70,36 @@ test('DETOUR-4: a lost report is fetched again, without a second request', () =>
     scene.cluster.network.healAll()
     await assertEnd(scene, 'COMPLETED', 2)
   }))
+
+/** The host loses all packets, so a try ends unsent at its timeout. */
+const silent: SceneAnswer = { ...connectionRefused, manner: 'hangs', outcome: 'FAILED_RETRYABLE' }
+
+test('DETOUR-5: an at-most-once task is retried if its host is silent for all nodes', async () => {
+  const awaitRetry = async (scene: Scene): Promise<void> => {
+    await scene.pass(30)
+    const { task } = await scene.call('GetTask', { taskId: 't-0' })
+    assert.equal(task?.state, 'TASK_STATE_RETRYING')
+  }
+  for (const seconds of [5, 10, 15]) {
+    await play(silent, silent, awaitRetry, {
+      deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE',
+      attemptTimeout: { seconds },
+      retryPolicy: { minBackoff: { seconds: 600 } },
+    })
+  }
+})
+
+test('DETOUR-5: after a try with a shortened timeout, the peer gets a whole one', () =>
+  play(
+    silent,
+    { manner: 'hangs' },
+    async (scene) => {
+      await assertEnd(scene, 'FAILED', 3)
+      const seconds = scene.requests().map((one) => Math.round((one.untilMs - one.fromMs) / 1_000))
+      assert.deepEqual(seconds, [10, 3, 10])
+    },
+    { attemptTimeout: { seconds: 10 }, retryPolicy: { maxAttempts: 2 } },
+  ))
 
 test('a cancel aborts the request at the peer', () =>
   play(connectionRefused, slowly, async (scene) => {
