@@ -28,6 +28,7 @@ async function keptLog(t: TestContext, count: number) {
     store: await temporaryStore(t),
     config: () => node.config,
     schedule: () => undefined,
+    finalizedLevel: () => assert.fail('there is no schedule'),
     replicas: () => [{ handle }],
     peers: () => [],
     exchange: async () => undefined,

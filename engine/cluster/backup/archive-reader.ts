@@ -2,7 +2,6 @@
 // (archive-survey.ts), which says which file has which "runs" of consecutive entries, and reads
 // only the files that the caller needs.
 
-import { commandLevel } from '../metadata/feature-levels.ts'
 import {
   type BundledSegment,
   formatSegmentPath,
@@ -21,6 +20,7 @@ import {
 import {
   type ArchiveSurvey,
   findFirstPath,
+  findTooNewFile,
   hasLaterEntries,
   type SurveyedFile,
 } from './archive-survey.ts'
@@ -140,11 +140,13 @@ export class ArchiveReader {
 
   /** Throws unless this build, with these keys, can read all segments. */
   async assertReadable(): Promise<void> {
-    for (const { folder, name, level, keys } of this.survey.segments) {
+    const tooNew = findTooNewFile(this.survey)
+    if (tooNew !== undefined) {
+      const path = formatBackupPath(this.store, tooNew.folder, tooNew.name)
+      throw new Error(`${path} was written by a newer schedd; restore with that version`)
+    }
+    for (const { folder, name, keys } of this.survey.segments) {
       const path = formatBackupPath(this.store, folder, name)
-      if (level > commandLevel) {
-        throw new Error(`${path} was written by a newer schedd; restore with that version`)
-      }
       for (const { wrappedKey } of keys) await this.unwrapSegmentKey(wrappedKey, path)
     }
   }

@@ -43,7 +43,7 @@ export interface RunWithEntries extends Run {
 }
 
 export interface SegmentHeader {
-  /** The writer's feature level. */
+  /** The level that a reader needs (ARCHIVE-13). Versions up to 0.9.0 wrote their own. */
   readonly level: number
   /** When the entries were taken from the log. */
   readonly cutMs: number

@@ -6,6 +6,7 @@
 //       damaged segment counts as missing. Both gaps and damage are reported.
 
 import { compareText } from '#base/order'
+import { commandLevel } from '../metadata/feature-levels.ts'
 import { formatSegmentPath, isBundleName, readArchiveFile, toSortKey } from './archive-bundle.ts'
 import {
   buildSegmentPath,
@@ -37,7 +38,7 @@ const namedFilesMax = 20
 export interface SurveyedFile extends SegmentPath {
   /** The runs of its intact segments. Runs that touch or overlap are merged into one. */
   readonly runs: readonly Run[]
-  /** The highest feature level of its writers. */
+  /** The highest feature level of the segments that have entries after the backup. */
   readonly level: number
   readonly endMs: number
   /** The keys of the segments that have entries after the backup. */
@@ -191,12 +192,12 @@ export class ArchiveSurveyor {
       }
     }
     // Segments from just before the backup may be encrypted to a key that has been replaced since.
-    // A restore does not open them, so it must not ask for that key.
+    // A restore does not open them, so it must not ask for that key, nor for their level.
     const needed = headers.filter(({ runs }) => runs.some((run) => hasLaterEntries(manifest, run)))
     return {
       ...file,
       runs: mergeRuns(headers.flatMap(({ runs }) => runs)),
-      level: headers.reduce((most, { level }) => Math.max(most, level), 0),
+      level: needed.reduce((most, { level }) => Math.max(most, level), 0),
       endMs: headers.reduce((most, { cutMs }) => Math.max(most, cutMs), 0),
       keys: [...new Set(needed.flatMap(({ encryption: one }) => (one ? [this.share(one)] : [])))],
       damage,
@@ -252,6 +253,11 @@ function computeReach(
     completeMs = Math.max(completeMs, run.completeMs ?? 0)
   }
   return { last, highest, completeMs }
+}
+
+/** Finds a file that a restore needs, but whose entries are too new for this build. */
+export function findTooNewFile({ segments }: ArchiveSurvey): SurveyedFile | undefined {
+  return segments.find(({ level }) => level > commandLevel)
 }
 
 /** Describes a Raft group's gap. The list is empty if it has none. */

@@ -6,7 +6,6 @@
 
 import { drawHex, type RandomInt } from '#base/prng'
 import type { BackupSchedule } from '#engine/catalog/backup-schedule'
-import { commandLevel } from '../metadata/feature-levels.ts'
 import {
   encodeSegment,
   newSegmentKey,
@@ -28,6 +27,7 @@ export interface SegmentRequest {
   readonly recipients: readonly string[]
   readonly node: number
   readonly random: RandomInt
+  readonly level: number
   readonly cutMs: number
   readonly runs: readonly RunWithEntries[]
 }
@@ -47,7 +47,7 @@ export class ArchiveTarget {
   }
 
   async write(store: BackupStore, order: SegmentRequest): Promise<void> {
-    const { schedule, recipients, node, random, cutMs, runs } = order
+    const { schedule, recipients, node, random, level, cutMs, runs } = order
     const ids = [schedule.succeededId, schedule.running?.backupId ?? ''].filter((id) => id !== '')
     // Readers only look for segments from the backup's time on, so do not use an earlier name even
     // if this node's clock is behind.
@@ -62,7 +62,7 @@ export class ArchiveTarget {
       await store.prepare(folder)
       this.key = recipients.length > 0 ? await newSegmentKey(recipients, random) : undefined
     }
-    await store.write(folder, name, encodeSegment({ level: commandLevel, cutMs, runs }, this.key))
+    await store.write(folder, name, encodeSegment({ level, cutMs, runs }, this.key))
     this.prepared = wanted
   }
 }

@@ -6,6 +6,8 @@
 //   ARCHIVE-4. Every replica keeps the log entries that are not archived yet, up to a size limit.
 //   ARCHIVE-5. A gap after the last successful backup ends the chain. This is reported to the
 //       backup scheduler, so that it can start a new backup.
+//   ARCHIVE-13. A segment demands only the finalized feature level, and not that of its writer. The
+//       version to which the cluster can be rolled back can therefore restore it.
 
 import type { RaftGroupId, NodeId } from '#base/brand'
 import { type Clock, pause } from '#base/clock'
@@ -70,6 +72,8 @@ export interface ArchiverOptions {
   readonly store: StateStore
   readonly config: () => BackupConfig
   readonly schedule: () => BackupSchedule | undefined
+  /** Returns the level of the last finalized upgrade. No entry needs a higher one. */
+  readonly finalizedLevel: () => number
   readonly replicas: () => readonly ArchivedReplica[]
   readonly peers: () => readonly NodeId[]
   readonly exchange: ExchangeProgress
@@ -237,8 +241,9 @@ export class Archiver {
       await this.target.loadBaseManifest(store, schedule.succeededId)
       const runs = await this.takeRuns({ isLast })
       if (runs.length === 0) return
-      const cutMs = clock.wallMs()
-      await this.target.write(store, { schedule, recipients, node: self, random, cutMs, runs })
+      // Read the level after taking the entries, because one of them may finalize an upgrade.
+      const content = { level: this.options.finalizedLevel(), cutMs: clock.wallMs(), runs }
+      await this.target.write(store, { schedule, recipients, node: self, random, ...content })
       const spans = runs.map(
         ({ group, after, last, completeMs = 0 }) => [group, { after, last, completeMs }] as const,
       )

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { latestLevel } from '#base/feature-levels'
 import { createPrng } from '#base/prng'
 import { bundleFolder } from './archive-bundle.ts'
 import { hashRecipients } from './archive-segment.ts'
@@ -92,4 +93,13 @@ test('a segment from a node with other encryption keys breaks the chain', async 
   const secret = { key: Buffer.alloc(32), wrappedKey: 'a2V5', random: createPrng(1).range }
   store.addEntry(endMs + 1, 9, { ...secret, recipientsHash: hashRecipients(['age1other']) })
   assert.match((await checkAt(archiveEveryMs)).fault ?? '', /\.log is not encrypted to the keys/)
+})
+
+test('a segment of a newer level breaks the chain only if a restore needs it', async () => {
+  const { store, checkAt } = await createCheckedChain()
+  store.level = latestLevel + 1
+  store.addSegment(backupMs - 1, [{ group: 1, after: 0, last: 0 }])
+  assert.deepEqual(await checkAt(listingEveryMs), { restorableMs: endMs })
+  const fault = `${store.addEntry(endMs + 1, 9)} was written by a newer schedd`
+  assert.deepEqual(await checkAt(2 * listingEveryMs), { restorableMs: backupMs, fault })
 })

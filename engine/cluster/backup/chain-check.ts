@@ -5,7 +5,12 @@
 //       read whole and has passed its checksum, and was still there at the last listing.
 
 import { hashRecipients } from './archive-segment.ts'
-import { type ArchiveSurvey, ArchiveSurveyor, describeGap } from './archive-survey.ts'
+import {
+  type ArchiveSurvey,
+  ArchiveSurveyor,
+  describeGap,
+  findTooNewFile,
+} from './archive-survey.ts'
 import { assertPartsPresent, type Manifest, readManifest, verifyPart } from './backup-folder.ts'
 import { type BackupStore, formatBackupPath, isRefusedFile } from './backup-store.ts'
 import { BackupDamageError } from './part-file.ts'
@@ -111,6 +116,11 @@ export class ChainCheck {
 
 function judgeArchive(survey: ArchiveSurvey, { encryptTo }: ChainSettings): ChainVerdict {
   const { manifest, segments, groups, problems } = survey
+  const tooNew = findTooNewFile(survey)
+  if (tooNew !== undefined) {
+    const fault = `${tooNew.folder}/${tooNew.name} was written by a newer schedd`
+    return { restorableMs: manifest.createdMs, fault }
+  }
   const wanted = hashRecipients(encryptTo)
   const foreign = segments.find(({ keys }) =>
     keys.some(({ recipientsHash = wanted }) => recipientsHash !== wanted),

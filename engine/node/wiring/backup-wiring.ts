@@ -6,6 +6,7 @@ import { Archiver } from '#engine/cluster/backup/archiver'
 import { BackupWriter } from '#engine/cluster/backup/backup-writer'
 import { openBackupStore, type OpenStore } from '#engine/cluster/backup/open-store'
 import { compressOffThread } from '#engine/cluster/backup/part-compression'
+import { versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { listRecipientWarnings } from '../backup/backup-warnings.ts'
 import type { NodeContext } from '../replicas/node-context.ts'
 import type { NodeParts } from '../replicas/shard-set.ts'
@@ -36,6 +37,7 @@ export function createArchiver(node: NodeParts): Archiver {
     nodeBytesMax: environment.backups?.unarchivedBytesMax,
     config: () => node.config.backup,
     schedule: () => node.startedMetadata && readBackupSchedule(node.resources.table),
+    finalizedLevel: () => versionInForce(node.topology, node.resources.table).level,
     replicas: () => [
       { handle: node.metadata.handle },
       ...[...node.shards.locals.values()].map(({ handle, replica: { stateHashes } }) => ({

@@ -16,6 +16,8 @@ export class MemoryArchive implements BackupStore {
   /** The files by `folder/name`. */
   readonly stored: Map<string, Buffer> = new Map()
   readCount = 0
+  /** The feature level of the segments that are added next. */
+  level = 1
   /** Runs before each read, write and deletion, and can throw to make it fail. */
   onRequest: (kind: 'read' | 'write' | 'remove', path: string) => void = () => {}
 
@@ -45,7 +47,7 @@ export class MemoryArchive implements BackupStore {
       return { ...run, completeMs: atMs, entries }
     })
     const { folder, name } = buildSegmentPath(scheduleId, atMs, 'node-1-00000000')
-    const bytes = Buffer.concat(encodeSegment({ level: 1, cutMs: atMs, runs }, key))
+    const bytes = Buffer.concat(encodeSegment({ level: this.level, cutMs: atMs, runs }, key))
     this.stored.set(`${folder}/${name}`, bytes)
     return `${folder}/${name}`
   }
