@@ -13,6 +13,7 @@ export {
 } from './destination-syntax.ts'
 export type { FieldRow, Section, Syntax } from './field-row.ts'
 export type { Message } from './message-json.ts'
+export { findOperationWords } from './operation-words.ts'
 export { type ResourceName, type ResourceNames, resources } from './resources.ts'
 export { fieldRows }
 

@@ -3,12 +3,13 @@
 // cluster, so a cancel can be undone without any backup while its tasks are still retained.
 
 import type { Operation__Output as Operation } from '#proto'
+import { findOperationWords } from '#proto/fields'
 import { spanToMs } from '../input/times.ts'
 import { parseBulkOptions } from '../options/bulk.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { errorMessage, UsageError } from '../process/failure.ts'
 import { command, type Options } from '../session/command.ts'
-import { followOperation, isOver, undoableKinds } from '../session/operation-wait.ts'
+import { followOperation, isOver } from '../session/operation-wait.ts'
 import type { Session } from '../session/session.ts'
 import type { UndeleteRun, Verdict } from '../undelete/undelete-run.ts'
 import { archiveOptions, reportUndelete, withArchive } from './archive-access.ts'
@@ -34,7 +35,7 @@ export const undoCommand = command({
   async run(session, options, operationId) {
     const operation = (await session.call('GetOperation', { operationId })).operation as Operation
     assertUndoable(operation)
-    const effect = undoableKinds[operation.kind]
+    const effect = findOperationWords(operation.kind).undoes
     if (effect === 'cancel') return await undoCancel(session, operation, options)
     if (options.archive === false) {
       const why = 'only the archive has the deleted records'
@@ -54,7 +55,7 @@ export const undoCommand = command({
 function assertUndoable(operation: Operation): void {
   const { operationId: id, kind, dryRun, detail } = operation
   const what = `operation/${id} cannot be undone`
-  if (dryRun || undoableKinds[kind] === undefined) {
+  if (dryRun || findOperationWords(kind).undoes === null) {
     const remedy = '"schedctl op list" shows the bulk cancels, bulk deletes and purges'
     throw new UsageError(what, dryRun ? 'it was a dry run' : `it ${detail}`, remedy)
   }

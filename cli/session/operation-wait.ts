@@ -1,6 +1,7 @@
 // Waits for a long-running operation, with its progress on stderr.
 
 import type { Operation__Output } from '#proto'
+import { findOperationWords } from '#proto/fields'
 import { exitCodes } from '../process/exit-codes.ts'
 import { describeTransfer } from '../views/cluster-kinds.ts'
 import { operationKind } from '../views/resource-kinds.ts'
@@ -9,21 +10,11 @@ import type { Session } from './session.ts'
 /** The timeout of one long poll, and so the interval between progress lines. */
 const timeout = { seconds: '1' }
 
-/** The operations that `op undo` takes back, and what each of them does to its records. */
-export const undoableKinds: Partial<Record<Operation__Output['kind'], 'cancel' | 'delete'>> = {
-  OPERATION_KIND_CANCEL_TASKS: 'cancel',
-  OPERATION_KIND_PURGE_QUEUE: 'cancel',
-  OPERATION_KIND_DELETE_QUEUE: 'cancel',
-  OPERATION_KIND_DELETE_TASKS: 'delete',
-  OPERATION_KIND_PURGE_DEAD_LETTERS: 'delete',
-  OPERATION_KIND_DELETE_SCHEDULES: 'delete',
-}
-
 /** Tells the user how to undo the operation, if it removes anything. */
 export function noteUndo(out: Session['out'], operation: Operation__Output): void {
   const { operationId, kind, dryRun, succeededCount } = operation
-  const effect = undoableKinds[kind]
-  if (effect === undefined || dryRun || (isOver(operation) && succeededCount === '0')) return
+  const effect = findOperationWords(kind).undoes
+  if (effect === null || dryRun || (isOver(operation) && succeededCount === '0')) return
   const condition = effect === 'delete' ? 'with continuous backup, ' : ''
   const first = kind === 'OPERATION_KIND_DELETE_QUEUE' ? 'once the queue exists again, ' : ''
   out.note(`${condition}${first}"schedctl op undo ${operationId}" undoes this`)
@@ -110,7 +101,7 @@ function formatProgress(operation: Operation__Output): string {
   if (operation.kind === 'OPERATION_KIND_BACKUP') {
     return `${succeededCount} ${succeededCount === '1' ? 'part' : 'parts'} done`
   }
-  const done = operation.kind === 'OPERATION_KIND_RERUN_TASKS' ? 'copied' : 'changed'
+  const { done } = findOperationWords(operation.kind)
   const verb = dryRun ? `would be ${done}` : done
   const searched = operation.scannedCount ? `, ${operation.scannedCount} searched` : ''
   const total = totalCount === '0' ? '' : ` of ${totalCount}`

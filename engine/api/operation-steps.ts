@@ -17,7 +17,7 @@ import { uncancelStep } from './tasks/uncancel-step.ts'
 
 export function operationSteps(
   context: ServiceContext & BackupStepContext & DrainContext,
-): OperationSteps {
+): Required<OperationSteps> {
   const calendars = createCalendarLookup(() => context.view)
   return {
     ...taskSteps(context),

@@ -7,7 +7,11 @@ import { apiCodec, type MessageOutputs } from '#proto'
 import type { ResourceReader } from './resource-store.ts'
 
 export type OperationMessage = MessageOutputs['Operation']
-export type OperationKind = OperationMessage['kind']
+/** The kinds that can be started. The schema has a few more, which no release has used. */
+export type OperationKind = Exclude<
+  OperationMessage['kind'],
+  `OPERATION_KIND_${'UNSPECIFIED' | 'DELETE_NAMESPACE' | 'RESTORE'}`
+>
 
 /** Everything that the operation's steps need, also after a failover. */
 export interface OperationRequest {

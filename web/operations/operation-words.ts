@@ -1,22 +1,11 @@
 // Formats the state and progress of a bulk operation.
 
+import { findOperationWords } from '#proto/fields'
 import { count, describeTransfer, formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
 import { sentence } from '../tasks/words.ts'
 
 export type Operation = Message<'Operation'>
-
-/**
- * These kinds of operation only queue tasks. They are not described as "succeeded", because the
- * tasks themselves may still fail.
- */
-const queuing: Readonly<Record<string, string>> = {
-  OPERATION_KIND_REDRIVE: 'queued again',
-  OPERATION_KIND_UNCANCEL_TASKS: 'queued again',
-  OPERATION_KIND_RUN_TASKS: 'made due',
-  OPERATION_KIND_RERUN_TASKS: 'copied',
-  OPERATION_KIND_BACKFILL: 'queued',
-}
 
 /**
  * Returns the text and colour of the operation's state badge. If the colour is omitted, the badge
@@ -31,7 +20,7 @@ export function describeOperationState(
   if (stopping === true) return ['stopping', 'warn']
   if (name !== 'succeeded') return [name]
   if (failedCount !== undefined) return ['partly failed', 'warn']
-  return kind in queuing ? ['finished', ''] : [name]
+  return findOperationWords(kind).queued ? ['finished', ''] : [name]
 }
 
 export function progressText(operation: Operation): string {
@@ -39,7 +28,7 @@ export function progressText(operation: Operation): string {
   if (operation.dryRun === true) return `${count(totalCount)} would change; nothing was changed`
   const total = totalCount === undefined ? '' : ` of ${count(totalCount)}`
   const parts = [
-    `${count(succeededCount)}${total} ${queuing[kind] ?? 'done'}`,
+    `${count(succeededCount)}${total} ${findOperationWords(kind).queued ?? 'done'}`,
     unchangedCount && `${count(unchangedCount)} needed no change`,
     failedCount && `${count(failedCount)} failed`,
     operation.scannedCount && `${count(operation.scannedCount)} searched`,

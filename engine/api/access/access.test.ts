@@ -27,7 +27,7 @@ import { Callers } from './callers.ts'
 import { Guard } from './guard.ts'
 import { Refusals } from './refusals.ts'
 import { findRequestNamespaces, redactContents } from './request-scope.ts'
-import { findMethodRule } from './roles.ts'
+import { propertiesOf } from '../request/method-table.ts'
 
 const root = 'r'.repeat(32)
 const bearer = (key: string): Proof => ({ authorization: `Bearer ${key}` })
@@ -317,7 +317,7 @@ test('an admin can not raise its own quotas, nor end what operators began', asyn
   const begin = async (kind: OperationKind, namespace: string): Promise<string> => {
     const operation = apiCodec('Operation').decode(apiCodec('Operation').encode({ kind }))
     const asked = { dryRun: false, maxAffected: 0, maxPerSecond: 0, details: {} }
-    const request = { ...asked, kind: operation.kind, namespace }
+    const request = { ...asked, kind, namespace }
     const value = encodeOperation({ operation, request, phase: 'change', cursor: '' })
     const change = { kind: 'operation', key: kind, expected: 'absent', value } as const
     await context.store.change({ changes: [change], requestHash: 0, atMs: 0 })
@@ -407,7 +407,7 @@ test('ACCESS-1: every method has a role, but those that everybody needs', () => 
     const methods = Object.keys(serviceDefinition(service))
     return methods
       .map((m) => `${service}/${m}`)
-      .filter((path) => findMethodRule(path).role === undefined)
+      .filter((path) => propertiesOf(path).rule.role === undefined)
   })
   const isOfKeys = (path: string): boolean => path.startsWith('AccessService/')
   assert.deepEqual(
@@ -419,5 +419,5 @@ test('ACCESS-1: every method has a role, but those that everybody needs', () => 
       'ClusterService/WatchShardMap',
     ],
   )
-  assert.deepEqual(findMethodRule('NewService/Anything'), { role: 'ROLE_OPERATOR', of: 'cluster' })
+  assert.throws(() => propertiesOf('NewService/Anything'), /ACCESS-1/)
 })

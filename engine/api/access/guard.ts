@@ -1,6 +1,6 @@
 // Authentication and authorization middleware for the API's handlers. A call passes through
 // authentication, then the audit log, then authorization. callers.ts identifies a caller from its
-// credentials (a `Proof`), and roles.ts says which role each method needs.
+// credentials (a `Proof`), and method-table.ts says which role each method needs.
 
 import type { Timer } from '#base/clock'
 import { decodeOperation, type OperationRequest } from '#engine/catalog/operation-record'
@@ -13,13 +13,15 @@ import type {
   ResourceContext,
   Role,
 } from '../request/context.ts'
+import { type MethodRule, propertiesOf } from '../request/method-table.ts'
 import type { Handler, Handlers } from '../request/methods.ts'
+import { operationTable } from '../request/operation-table.ts'
 import { notFound } from '../request/resource-calls.ts'
 import type { StreamHandler } from '../request/status.ts'
 import type { Callers } from './callers.ts'
 import type { Refusals } from './refusals.ts'
 import { definesNamespace, findRequestNamespaces, redactContents } from './request-scope.ts'
-import { isReadOnly, type MethodRule, roleToCancel, findMethodRule, grantsRole } from './roles.ts'
+import { grantsRole } from './roles.ts'
 
 /** Open streams are authorized again this often. */
 export const recheckMs = 1_000
@@ -63,7 +65,7 @@ export class Guard {
    */
   withAuthorization(handlers: Handlers): Handlers {
     return wrapEach(handlers, (path, handler) => {
-      const rule = findMethodRule(path)
+      const { rule, writes } = propertiesOf(path)
       return async (request, call) => {
         const { caller } = call
         if (caller === undefined) return handler(request, call)
@@ -79,7 +81,7 @@ export class Guard {
         if (rule.role === undefined || rule.role === 'ROLE_WORKER') return answer
         // A read is authorized again, because the caller may have lost its rights while the call
         // was waiting. A write is not, because it has already taken effect.
-        const reader = isReadOnly(path) ? callerNow() : caller
+        const reader = writes ? caller : callerNow()
         return maySeePayloads(reader, needs) ? answer : redactContents(answer)
       }
     })
@@ -99,7 +101,7 @@ export class Guard {
   }
 
   #authorizeStream(path: string, handler: StreamHandler, presented: Proof): StreamHandler {
-    const rule = findMethodRule(path)
+    const { rule } = propertiesOf(path)
     return async (call) => {
       const settled = this.callers.verifyToken(presented)
       // If the client disconnects while its token is being verified, the handler would miss the
@@ -164,13 +166,14 @@ export class Guard {
     request: object,
     call: CallContext,
   ): Promise<readonly RequiredRole[]> {
-    const rule = findMethodRule(path)
+    const { rule } = propertiesOf(path)
     const { operationId } = request as { readonly operationId?: unknown }
     if (!path.startsWith('OperationService/') || typeof operationId !== 'string') {
       return listRequiredRoles(path, rule, request)
     }
     const { kind, namespace } = await this.#readOperation(operationId, call)
-    const role = path.endsWith('/CancelOperation') ? roleToCancel(kind) : rule.role
+    const isCancel = path === 'OperationService/CancelOperation'
+    const { role } = isCancel ? propertiesOf(operationTable[kind].startedBy).rule : rule
     return [{ role, namespace: namespace === '' ? undefined : namespace }]
   }
 

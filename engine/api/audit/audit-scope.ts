@@ -4,7 +4,7 @@ import { decodeOperation } from '#engine/catalog/operation-record'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { decodeKey, subjectCodec } from '../access/access-records.ts'
 import { findRequestNamespaces } from '../access/request-scope.ts'
-import { findMethodRule } from '../access/roles.ts'
+import { propertiesOf } from '../request/method-table.ts'
 import type { Grant } from '../request/context.ts'
 
 interface RequestIdentifiers {
@@ -31,7 +31,7 @@ export function findAuditScope(
     const record = table?.get('operation', operationId)
     return record === undefined ? undefined : decodeOperation(record.value).request.namespace
   }
-  if (findMethodRule(path).of === 'cluster' && service !== 'NamespaceService') return ''
+  if (propertiesOf(path).rule.of === 'cluster' && service !== 'NamespaceService') return ''
   return pickSoleNamespace(findRequestNamespaces(path, request))
 }
 

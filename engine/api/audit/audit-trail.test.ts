@@ -142,7 +142,7 @@ test('an audit record belongs to the namespace that the change concerns', async 
   const nothing = new Uint8Array(0)
   const asked = { dryRun: false, maxAffected: 0, maxPerSecond: 0, details: {} }
   const operation = apiCodec('Operation').decode(nothing)
-  const request = { ...asked, kind: operation.kind, namespace: 'shop' }
+  const request = { ...asked, kind: 'OPERATION_KIND_REDRIVE', namespace: 'shop' } as const
   const values = {
     apiKey: encodeKey({ shown, hash: nothing, nonce: nothing }),
     operation: encodeOperation({ operation, request, phase: 'change', cursor: '' }),

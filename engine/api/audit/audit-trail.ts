@@ -13,6 +13,7 @@ import { locationProblem } from '#engine/kernel/backup-config'
 import { camelCase, type JsonValue, type MessageName, type MessageOutputs, toJson } from '#proto'
 import { wrapEach } from '../access/guard.ts'
 import { withoutQueryValues } from '../access/request-scope.ts'
+import { propertiesOf } from '../request/method-table.ts'
 import type { Handler, Handlers } from '../request/methods.ts'
 import { toRichStatus } from '../request/status.ts'
 import type { Warn } from '../service/leader-job.ts'
@@ -22,11 +23,8 @@ import { findAuditScope } from './audit-scope.ts'
 /** The maximum length of a request's JSON in an audit record. */
 const changeCharsMax = 8_192
 
-/** Changes to tasks are frequent, and are reported as events instead. */
-const unaudited: ReadonlySet<string> = new Set(['TaskService', 'WorkerService', 'EventService'])
 /** This method gets one audit record for each item of its batch. */
 const batchMethod = 'BatchCreateSchedules'
-const readOnlyMethods = /^(?:Get|List|Count|Export|Explain|Wait|Compare|Verify|Test)/
 
 /** Fields that may hold payloads or secrets are never recorded. */
 const hidden: ReadonlySet<string> = new Set([
@@ -81,7 +79,7 @@ export interface AuditContext {
 export function withAudit(handlers: Handlers, context: AuditContext): Handlers {
   return wrapEach(handlers, (path, handler) => {
     const [service = '', method = ''] = path.split('/')
-    const isAudited = !unaudited.has(service) && !readOnlyMethods.test(method)
+    const { isAudited } = propertiesOf(path)
     return isAudited ? wrapWithAudit({ service, method, handler, handlers }, context) : handler
   })
 }

@@ -7,7 +7,7 @@ import { assertKnown } from '#engine/cluster/metadata/feature-levels'
 import { emptyTopology } from '#engine/cluster/metadata/topology'
 import { toJson } from '#proto'
 import { applyResources } from '#sdk'
-import { findMethodRule } from '../access/roles.ts'
+import { propertiesOf } from '../request/method-table.ts'
 import {
   apply,
   createSdkCaller,
@@ -133,7 +133,7 @@ test('a namespace with a rule or a channel is not deleted', async (t) => {
 
 test("viewers read; only the namespace's admins write or send samples", () => {
   const roles = ['ListNotificationRules', 'CreateNotificationRule', 'TestNotificationChannel']
-    .map((method) => findMethodRule(`NotificationService/${method}`))
+    .map((method) => propertiesOf(`NotificationService/${method}`).rule)
     .map(({ role, of }) => `${role} ${of}`)
   assert.deepEqual(roles, ['ROLE_VIEWER namespace', 'ROLE_ADMIN namespace', 'ROLE_ADMIN namespace'])
 })

@@ -26,6 +26,7 @@ import type { ResourceStore } from '#engine/catalog/resource-store'
 import { memoized } from '#engine/kernel/caches'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import { operationTable } from '../request/operation-table.ts'
 import { toRichStatus } from '../request/status.ts'
 import { toTransferMessage } from './transfer-view.ts'
 import { Checkpoint, putOperation } from './checkpoint.ts'
@@ -46,19 +47,6 @@ export const operationLimits = {
   /** An ended operation is retained this long. */
   keptMs: 7 * 86_400_000,
 } as const
-
-const creatingKinds: readonly OperationKind[] = [
-  'OPERATION_KIND_BACKFILL',
-  'OPERATION_KIND_RERUN_TASKS',
-]
-
-const relievingKinds: readonly OperationKind[] = [
-  'OPERATION_KIND_CANCEL_TASKS',
-  'OPERATION_KIND_PAUSE_SCHEDULES',
-  'OPERATION_KIND_DELETE_SCHEDULES',
-  'OPERATION_KIND_PURGE_QUEUE',
-  'OPERATION_KIND_DELETE_QUEUE',
-]
 
 /** The delay before a failed page is retried. */
 const failureDelayMs = 500
@@ -162,7 +150,7 @@ export class OperationRunner {
    * meanwhile, or a few of them would keep out the purge that makes room for them.
    */
   private waitsForDisk({ request, operation, phase }: OperationRecord): boolean {
-    if (!creatingKinds.includes(request.kind) || phase === 'count') return false
+    if (operationTable[request.kind].load !== 'adds' || phase === 'count') return false
     return (
       !operation.stopping && !hasEnded(operation) && this.options.findFullNode?.() !== undefined
     )
@@ -259,7 +247,8 @@ export class OperationRunner {
 
   /** Operations rest between their pages in a peak, unless they may be meant to end it. */
   private chooseRestMs({ request }: OperationRecord): number {
-    return this.options.isPostponing?.() === true && !relievingKinds.includes(request.kind)
+    return this.options.isPostponing?.() === true &&
+      operationTable[request.kind].load !== 'relieves'
       ? paceStepMs
       : 0
   }

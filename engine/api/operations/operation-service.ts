@@ -22,6 +22,7 @@ import type { Output } from '#engine/kernel/wire-types'
 import { apiCodec, apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import type { CallContext, ResourceContext, ServiceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
+import { operationTable } from '../request/operation-table.ts'
 import { checkPaging } from '../request/paging.ts'
 import { checkText } from '../request/policy-input.ts'
 import {
@@ -169,7 +170,7 @@ export async function startOperation(
     details: { ...started.details, reason: options?.reason ?? '' },
     dryRun: options?.dryRun === true,
     maxAffected: Number(options?.maxAffected ?? 0),
-    maxPerSecond: options?.maxPerSecond || defaultPace(kind),
+    maxPerSecond: options?.maxPerSecond || operationTable[kind].perSecondDefault,
   }
   const codec = apiCodec('Operation')
   const operation = codec.decode(
@@ -255,15 +256,6 @@ function checkOperationId(id: string): string {
   throw new SchedulerError('INVALID_ARGUMENT', `${field}: is required`, {
     violations: [{ field, description: 'must be the id returned when the operation started' }],
   })
-}
-
-/**
- * Returns the default rate limit, where 0 means unlimited. Redrives and reruns are limited because
- * they call targets that have failed before.
- */
-function defaultPace(kind: OperationKind): number {
-  const isLimited = kind === 'OPERATION_KIND_REDRIVE' || kind === 'OPERATION_KIND_RERUN_TASKS'
-  return isLimited ? apiLimits.redrivePerSecondDefault : 0
 }
 
 /**

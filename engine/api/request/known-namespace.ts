@@ -3,10 +3,9 @@
 
 import { SchedulerError } from '#engine/kernel/errors'
 import type { ResourceContext } from './context.ts'
+import { propertiesOf } from './method-table.ts'
 import type { Handler, Handlers } from './methods.ts'
 import { refresh } from './resource-calls.ts'
-
-const listing = /\/(?:(?:List|Count|Export)\w+|GetNamespaceActivity|GetHistory)$/
 
 export function withKnownNamespaces(handlers: Handlers, context: ResourceContext): Handlers {
   // '' is the default namespace, and `-` means all of them.
@@ -22,7 +21,7 @@ export function withKnownNamespaces(handlers: Handlers, context: ResourceContext
       const metadata = { kind: 'namespace', id: namespace }
       throw new SchedulerError('RESOURCE_NOT_FOUND', message, { metadata })
     }
-    return [path, listing.test(path) ? checked : handler]
+    return [path, propertiesOf(path).effect === 'list' ? checked : handler]
   })
   return Object.fromEntries(entries)
 }

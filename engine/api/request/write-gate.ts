@@ -8,14 +8,11 @@
 import { refusesWrites } from '#engine/catalog/cluster-pause'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { SchedulerError } from '#engine/kernel/errors'
+import { propertiesOf } from './method-table.ts'
 import type { Handler, Handlers } from './methods.ts'
 
 /** Runs a write, unless the cluster refuses writes. */
 export type WriteGate = <Result>(write: () => Promise<Result>) => Promise<Result>
-
-const reads = /\/(?:BatchGet|Get|List|Count|Export|Explain|Wait|Test)/
-/** Operators must still back up and resume, and workers keep their leases in case they resume. */
-const exempt = /^ClusterService\/|\/(?:LeaseTasks|HeartbeatTask|CancelOperation)$/
 
 export function createWriteGate(store: { readonly table: ResourceReader }): WriteGate {
   // A write that was in flight when the pause arrived may have committed after its shard's backup.
@@ -32,9 +29,7 @@ export function createWriteGate(store: { readonly table: ResourceReader }): Writ
 export function withWriteGate(handlers: Handlers, gate: WriteGate): Handlers {
   const entries = Object.entries(handlers).map(([path, handler]): [string, Handler] => [
     path,
-    reads.test(path) || exempt.test(path)
-      ? handler
-      : (request, call) => gate(() => handler(request, call)),
+    propertiesOf(path).isGated ? (request, call) => gate(() => handler(request, call)) : handler,
   ])
   return Object.fromEntries(entries)
 }

@@ -35,7 +35,6 @@ test('all is meant by {}, and filled parts pass', () => {
     { filter: { minAttemptCount: 2 } },
   ]
   for (const json of right) refuseEmptyFilter('RedriveDeadLettersRequest', json)
-  refuseEmptyFilter('ListTasksRequest', { filter: { labelSelector: '' } })
 })
 
 test('an empty part beside a filled one is refused by name', () => {

@@ -9,10 +9,7 @@ import { internalRoot, type JsonProblem, JsonProblems, type JsonValue, snakeCase
 
 type Members = Readonly<Record<string, JsonValue>>
 
-const bulkRequestName = /^(?:Bulk\w+|(?:Purge|Redrive)DeadLetters)Request$/
-
 export function refuseEmptyFilter(request: string, json: Members): void {
-  if (!bulkRequestName.test(request)) return
   const { filter = null, queueId = null, queue_id: sameId = null } = json
   const queue = queueId ?? sameId
   const given = Object.entries(isObject(filter) ? filter : {})

@@ -22,6 +22,7 @@ import {
 } from '#proto'
 import { readTraceHeaders } from '../request/caller-trace.ts'
 import type { CallContext, Proof } from '../request/context.ts'
+import { propertiesOf } from '../request/method-table.ts'
 import { toRichStatus } from '../request/status.ts'
 import { refuseEmptyFilter } from './empty-filter.ts'
 import { openApiDocument, openApiPath } from './openapi.ts'
@@ -133,7 +134,7 @@ export class RestGateway {
         }
         putAt(json, field, value)
       }
-      refuseEmptyFilter(route.request, json)
+      if (propertiesOf(route.method).effect === 'bulkChange') refuseEmptyFilter(route.request, json)
       return fromJson(route.request, json, { refuseWords: true })
     } catch (error) {
       const violations = error instanceof JsonProblems ? error.problems : []

@@ -72,13 +72,13 @@ async function start(
   return await startOperation(context, { ...started, selection, namespace, details }, options, call)
 }
 
-export function bulkScheduleSteps(node: ShardContext & TimeSources): OperationSteps {
+export function bulkScheduleSteps(node: ShardContext & TimeSources) {
   const context = { ...node, cache: new ScheduleCache(node) }
   return {
     OPERATION_KIND_PAUSE_SCHEDULES: createScheduleStep(context, pauseCommand),
     OPERATION_KIND_RESUME_SCHEDULES: createScheduleStep(context, resumeCommand),
     OPERATION_KIND_DELETE_SCHEDULES: createScheduleStep(context, deleteCommand, isDeleted),
-  }
+  } satisfies OperationSteps
 }
 
 function createScheduleStep(

@@ -19,6 +19,7 @@ import { startOperation } from '../operations/operation-service.ts'
 import type { ShardContext } from '../request/context.ts'
 import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import type { RequestOf } from '../request/methods.ts'
+import { operationTable } from '../request/operation-table.ts'
 import { locate } from '../request/shard-calls.ts'
 import { createCallContext } from '../request/status.ts'
 import { checkRequestId } from '../request/validate.ts'
@@ -65,7 +66,8 @@ export const backfillMethods: ScheduleMethods = {
     if (maxAffected < 0 || maxAffected > apiLimits.backfillCountMax) {
       v.add('max_affected', `must be 1 to ${apiLimits.backfillCountMax}`)
     }
-    const maxPerSecond = request.maxPerSecond || apiLimits.backfillPerSecondDefault
+    const maxPerSecond =
+      request.maxPerSecond || operationTable.OPERATION_KIND_BACKFILL.perSecondDefault
     if (!(maxPerSecond > 0 && maxPerSecond <= apiLimits.backfillPerSecondMax)) {
       v.add('max_per_second', `must be above 0, up to ${apiLimits.backfillPerSecondMax}`)
     }

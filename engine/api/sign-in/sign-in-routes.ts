@@ -8,7 +8,7 @@ import { TLSSocket } from 'node:tls'
 import { z } from 'zod'
 import { SchedulerError } from '#engine/kernel/errors'
 import { readRootKey } from '../access/callers.ts'
-import { type MethodRule, findMethodRule } from '../access/roles.ts'
+import { type MethodRule, propertiesOf } from '../request/method-table.ts'
 import type { ApiNode } from '../cluster/api-node.ts'
 import type { Proof } from '../request/context.ts'
 import { toRichStatus } from '../request/status.ts'
@@ -148,7 +148,7 @@ function createSessions(node: SignInNode): Sessions | undefined {
  */
 function findDashboardRule(method: string): MethodRule {
   const isOfAdmins = method.startsWith('AccessService/') && !method.endsWith('/GetCaller')
-  return isOfAdmins ? { role: 'ROLE_ADMIN', of: 'namespace' } : findMethodRule(method)
+  return isOfAdmins ? { role: 'ROLE_ADMIN', of: 'namespace' } : propertiesOf(method).rule
 }
 
 async function readStepBody(request: IncomingMessage): Promise<Step> {

@@ -9,7 +9,7 @@ import type { OperationKind, OperationRequest } from '#engine/catalog/operation-
 import { Router } from '#engine/cluster/router'
 import { SchedulerError } from '#engine/kernel/errors'
 import { apiLimits } from '#proto'
-import type { PageResult } from '../operations/operation-runner.ts'
+import type { OperationSteps, PageResult } from '../operations/operation-runner.ts'
 import { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { taskSteps } from './task-steps.ts'
 
@@ -47,7 +47,7 @@ async function start(t: TestContext): Promise<Bulk> {
     if (losesAnswer) throw new SchedulerError('OUTCOME_UNKNOWN', 'the link was cut')
     return answer
   }
-  const steps = taskSteps({ router, clock, shardCount: () => 1 })
+  const steps: OperationSteps = taskSteps({ router, clock, shardCount: () => 1 })
   const page: Bulk['page'] = (kind, cursor, options = {}) => {
     const bounds = { dryRun: false, maxAffected: 0, maxPerSecond: 0 }
     const details = { filter: {}, ...labels }

@@ -172,7 +172,7 @@ function parseBulkFilter(v: Violations, wire: MessageOutputs['TaskFilter'] | nul
   return filter
 }
 
-export function taskSteps(context: ShardContext): OperationSteps {
+export function taskSteps(context: ShardContext) {
   return {
     OPERATION_KIND_CANCEL_TASKS: cancelStep(context),
     OPERATION_KIND_PURGE_QUEUE: cancelStep(context),
@@ -182,7 +182,7 @@ export function taskSteps(context: ShardContext): OperationSteps {
     OPERATION_KIND_REDRIVE: createTaskStep(context, redriveCommand, undefined, waitersLast),
     OPERATION_KIND_UPDATE_TASK_LABELS: editStep(context, labelEdit),
     OPERATION_KIND_UPDATE_TASK_POLICY: editStep(context, policyEdit),
-  }
+  } satisfies OperationSteps
 }
 
 export function cancelStep(context: ShardContext): OperationStep {

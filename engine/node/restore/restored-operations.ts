@@ -2,6 +2,7 @@
 // restored. The old cluster continued them after that point, so they must not start the same
 // at-most-once tasks again (RESTORED-1).
 
+import { operationTable } from '#engine/api/request/operation-table'
 import { decodeOperation, encodeOperation, hasEnded } from '#engine/catalog/operation-record'
 import type { StoredResources } from '#engine/catalog/resource-table'
 import { toTimestamp } from '#engine/kernel/wire-time'
@@ -26,22 +27,18 @@ function adjustOperation(value: Uint8Array, lostMs: number): Uint8Array | undefi
   const record = decodeOperation(value)
   const { operation, request } = record
   if (hasEnded(operation)) return value
-  switch (request.kind) {
-    case 'OPERATION_KIND_BACKUP':
+  switch (operationTable[request.kind].atRestore) {
+    case 'drop':
       return undefined
-    case 'OPERATION_KIND_BACKFILL': {
+    case 'resumeInDoubt': {
       const details = { ...request.details, lostMs }
       return encodeOperation({ ...record, request: { ...request, details } })
     }
-    // Cancel a redrive, a rerun or an undo. It could restart even the at-most-once tasks that may
-    // already have run, and only a person may decide that.
-    case 'OPERATION_KIND_RERUN_TASKS':
-    case 'OPERATION_KIND_UNCANCEL_TASKS':
-    case 'OPERATION_KIND_REDRIVE': {
+    case 'cancel': {
       const end = { state: 'OPERATION_STATE_CANCELLED', endTime: toTimestamp(lostMs) } as const
       return encodeOperation({ ...record, operation: { ...operation, ...end } })
     }
-    default:
+    case 'resume':
       return value
   }
 }
