@@ -10,7 +10,7 @@ import { ProcessCluster } from '#cli/local-cluster'
 import { Machine } from '../chaos/machine.ts'
 import { Network, type NetworkParts } from '../chaos/network.ts'
 import { ownSession } from '../chaos/programs.ts'
-import { NameServer } from './name-server.ts'
+import { NameServer } from '../servers/name-server.ts'
 
 /** The receivers and the name server are at this address. Clients have another one. */
 export const receiverAddress = '10.77.0.200'
@@ -33,7 +33,7 @@ export interface SiteOptions {
 export class Site {
   readonly ids: readonly number[]
   readonly network: Network
-  readonly nameServer = new NameServer()
+  readonly nameServer = new NameServer(() => ({ addresses: [receiverAddress] }))
   readonly #options: SiteOptions
   readonly #machines: readonly Machine[]
   #cluster: ProcessCluster | undefined
