@@ -1,29 +1,41 @@
-// A DNS cache with one lookup in flight per name. The system resolver has only a few threads:
-// without this a burst makes one lookup per connection, and a slow name server blocks all names.
+// Resolves the names of receivers, brokers, token servers and alert channels. This file caches the
+// answers, and names/name-lookup.ts finds them.
+//   NAME-3. A name has at most one lookup in flight.
+//   NAME-4. An expired answer is served only if its refresh is slow or has failed (RFC 8767), and
+//       never after a name server has said that the name no longer exists.
 
-import { lookup as systemLookup, type LookupAddress } from 'node:dns'
-import type { Clock } from '#base/clock'
+import type { LookupAddress } from 'node:dns'
+import type { LookupFunction } from 'node:net'
+import { type Clock, systemClock } from '#base/clock'
+import { setBounded } from '#engine/kernel/caches'
+import { NameLookup, type Resolve, type Resolved } from './names/name-lookup.ts'
 
-export type Resolved = (
-  error: NodeJS.ErrnoException | null,
-  addresses: readonly LookupAddress[],
-) => void
+export type { Resolve, Resolved }
 
-export type Resolve = (hostname: string, resolved: Resolved) => void
+export const resolverLimits = {
+  ttlMsMin: 1_000,
+  /** A longer lifetime would save few queries, and would hide an edit of the hosts file. */
+  ttlMsMax: 60_000,
+  /** The hosts file and the system's resolver give no lifetimes. */
+  ttlMsDefault: 5_000,
+  /**
+   * Callers wait this long for a refresh. If they got the expired answer at once, the first request
+   * after a quiet time would always go to the old address of a host that has moved.
+   */
+  refreshWaitMs: 500,
+  staleMsMax: 600_000,
+  answersMax: 32_768,
+} as const
 
 interface Answer {
-  readonly atMs: number
+  readonly untilMs: number
   readonly addresses: readonly LookupAddress[]
 }
 
-/** How long a resolved name is cached. */
-const answerAgeMsMax = 5_000
-const answersMax = 1_024
-
-export const resolveBySystem: Resolve = (hostname, resolved) => {
-  systemLookup(hostname, { all: true }, (error, addresses) => {
-    resolved(error, error === null ? addresses : [])
-  })
+interface PendingLookup {
+  readonly callers: Resolved[]
+  /** The expired addresses, once the lookup has taken too long. */
+  stale?: readonly LookupAddress[]
 }
 
 export function createResolver(options: {
@@ -31,35 +43,61 @@ export function createResolver(options: {
   readonly resolve: Resolve
 }): Resolve {
   const { clock } = options
-  const waiting = new Map<string, Resolved[]>()
+  const { ttlMsMin, ttlMsMax, ttlMsDefault, refreshWaitMs, staleMsMax, answersMax } = resolverLimits
+  const lookups = new Map<string, PendingLookup>()
   const answers = new Map<string, Answer>()
 
-  function startLookup(hostname: string): void {
-    options.resolve(hostname, (error, addresses) => {
-      const asked = waiting.get(hostname) ?? []
-      waiting.delete(hostname)
+  function startLookup(hostname: string, caller: Resolved, expired: Answer | undefined): void {
+    const lookup: PendingLookup = { callers: [caller] }
+    lookups.set(hostname, lookup)
+    const answer: Resolved = (error, addresses) => {
+      for (const resolved of lookup.callers.splice(0)) resolved(error, addresses)
+    }
+    const timer =
+      expired &&
+      clock.after(refreshWaitMs, () => {
+        lookup.stale = expired.addresses
+        answer(null, expired.addresses)
+      })
+    options.resolve(hostname, (error, addresses, ttlMs = ttlMsDefault) => {
+      timer?.cancel()
+      lookups.delete(hostname)
       if (error === null) {
-        if (answers.size >= answersMax) answers.clear()
-        answers.set(hostname, { atMs: clock.monotonicMs(), addresses })
-      }
-      for (const resolved of asked) resolved(error, addresses)
+        const untilMs = clock.monotonicMs() + Math.min(Math.max(ttlMs, ttlMsMin), ttlMsMax)
+        setBounded(answers, hostname, { untilMs, addresses }, answersMax)
+      } else if (error.code === 'ENOTFOUND') answers.delete(hostname)
+      else if (expired !== undefined) return answer(null, expired.addresses)
+      answer(error, addresses)
     })
   }
 
   return (hostname, resolved) => {
     const known = answers.get(hostname)
-    if (known !== undefined && clock.monotonicMs() - known.atMs < answerAgeMsMax) {
-      // Call back asynchronously even for a cached result, because the caller may not be ready for
-      // it yet.
-      process.nextTick(resolved, null, known.addresses)
-      return
-    }
-    const asked = waiting.get(hostname)
-    if (asked !== undefined) {
-      asked.push(resolved)
-      return
-    }
-    waiting.set(hostname, [resolved])
-    startLookup(hostname)
+    const lookup = lookups.get(hostname)
+    const overdueMs = clock.monotonicMs() - (known?.untilMs ?? -Infinity)
+    const addresses = overdueMs < 0 ? known?.addresses : lookup?.stale
+    // The callback is always asynchronous, because the caller may not be ready for it yet.
+    if (addresses !== undefined) process.nextTick(resolved, null, addresses)
+    else if (lookup !== undefined) lookup.callers.push(resolved)
+    else startLookup(hostname, resolved, overdueMs < staleMsMax ? known : undefined)
+  }
+}
+
+/** Returns a resolver for this machine. Records expire in real time, whatever a test's clock says. */
+export function createMachineResolver(systemLookupsMax: number): Resolve {
+  const { resolve } = new NameLookup({ clock: systemClock, systemLookupsMax })
+  return createResolver({ clock: systemClock, resolve })
+}
+
+/** All callers on a thread share this resolver, except for webhooks. */
+export const resolveName: Resolve = createMachineResolver(1)
+
+/** Adapts a resolver to the `lookup` option of a socket. */
+export function toSocketLookup(resolve: Resolve): LookupFunction {
+  return (hostname, { all }, callback) => {
+    resolve(hostname, (error, addresses) => {
+      if (all === true) callback(error, [...addresses])
+      else callback(error, addresses[0]?.address ?? '', addresses[0]?.family)
+    })
   }
 }

@@ -68,7 +68,7 @@ class Fixture {
 
   private newLeader(): CalendarRefresher {
     const { clock, store, view, warnings } = this
-    const downloads = new IcalDownloads({ clock, view, allowNetworks: () => ['127.0.0.1/32'] })
+    const downloads = new IcalDownloads({ view, allowNetworks: () => ['127.0.0.1/32'] })
     const warn = (_: string, { error }: { readonly error?: unknown }): void => {
       warnings.push(String(error))
     }

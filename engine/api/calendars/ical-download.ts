@@ -3,11 +3,10 @@
 //       (delivery/address-guard.ts), and against the namespace's allowed hosts.
 
 import { Client } from 'undici'
-import type { Clock } from '#base/clock'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import { createReloadingGuard } from '#engine/delivery/address-guard'
 import { describeConnectFailure } from '#engine/delivery/failures'
-import { createResolver, resolveBySystem } from '#engine/delivery/resolver'
+import { resolveName } from '#engine/delivery/resolver'
 import { type Connector, createConnector, type Route } from '#engine/delivery/webhook/connector'
 import { version } from '#engine/kernel/version'
 import { apiLimits, readIcalText } from '#proto'
@@ -49,17 +48,16 @@ export class IcalDownloads {
   private readonly end = new AbortController()
 
   constructor(options: {
-    readonly clock: Clock
     readonly view: ResourceView
     /** Returns the private networks, in CIDR notation, from which files may be downloaded. */
     readonly allowNetworks: () => readonly string[]
     readonly route?: Route | undefined
   }) {
-    const { clock, allowNetworks, view } = options
+    const { allowNetworks, view } = options
     this.view = view
     this.connector = createConnector({
       guard: createReloadingGuard(allowNetworks),
-      resolve: createResolver({ clock, resolve: resolveBySystem }),
+      resolve: resolveName,
       route: options.route,
     })
   }

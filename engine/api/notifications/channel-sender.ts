@@ -24,7 +24,7 @@ import {
 } from '#engine/delivery/notifications/notification'
 import { type JsonPost, postJson } from '#engine/delivery/notifications/post-json'
 import { sendMail } from '#engine/delivery/notifications/send-mail'
-import { createResolver, resolveBySystem } from '#engine/delivery/resolver'
+import { resolveName } from '#engine/delivery/resolver'
 import {
   credentialHeader,
   defaultSecret,
@@ -78,10 +78,13 @@ export class ChannelSender {
     this.cluster = config().cluster.name
     this.view = new ResourceView(store)
     this.secrets = new StoredSecrets({ keyring, clock, table: () => store.table })
-    const resolve = createResolver({ clock, resolve: resolveBySystem })
     const guard = createReloadingGuard(() => config().webhook.allowNetworks)
-    this.guarded = createConnector({ guard, resolve, route })
-    this.toListedRelay = createConnector({ guard: { refuses: () => false }, resolve, route })
+    this.guarded = createConnector({ guard, resolve: resolveName, route })
+    this.toListedRelay = createConnector({
+      guard: { refuses: () => false },
+      resolve: resolveName,
+      route,
+    })
   }
 
   /**

@@ -11,7 +11,7 @@ import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import type { AwsConfig } from '#engine/kernel/aws-config'
 import { joinKey, type QualifiedName } from '#machine'
 import { type AddressGuard, createReloadingGuard } from '../address-guard.ts'
-import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
+import { type Resolve, resolveName } from '../resolver.ts'
 import type { Warn } from '../thread-crash.ts'
 import { ignore } from './driver-support.ts'
 import { DriverThreads } from './driver-threads.ts'
@@ -60,7 +60,7 @@ export class ConnectionRegistry implements SettingsSource {
 
   constructor(options: ConnectionRegistryOptions) {
     this.options = options
-    const { resources, clock } = options
+    const { resources } = options
     this.view = new ResourceView({
       get table() {
         return resources()
@@ -68,7 +68,7 @@ export class ConnectionRegistry implements SettingsSource {
     })
     this.drivers = new DriverThreads(options)
     this.guard = createReloadingGuard(options.allowNetworks)
-    this.resolve = createResolver({ clock, resolve: options.resolve ?? resolveBySystem })
+    this.resolve = options.resolve ?? resolveName
   }
 
   settingsOf(namespace: string, id: string): PublishQueueSettings | string {

@@ -73,7 +73,7 @@ function blocked(host: string, addresses: readonly string[]): OpenError {
   return new OpenError('BLOCKED', new AddressRefused(host, addresses).message)
 }
 
-async function lookUp(host: string, resolve: Resolve): Promise<string[]> {
+export async function lookUp(host: string, resolve: Resolve): Promise<string[]> {
   if (isIP(host) !== 0) return [host]
   const { promise, resolve: found, reject } = Promise.withResolvers<string[]>()
   resolve(host, (error, addresses) => {

@@ -5,7 +5,7 @@ import type { Clock } from '#base/clock'
 import { type AwsLogin, fetchAwsKeys } from '#engine/kernel/aws-keys'
 import type { Expiring } from '#engine/kernel/renewing-secret'
 import { createAddressGuard } from '../address-guard.ts'
-import { resolveBySystem } from '../resolver.ts'
+import { resolveName } from '../resolver.ts'
 import type { OauthClient } from '../webhook/oauth-tokens.ts'
 import type { BrokerCredential } from './broker-login.ts'
 import { toConnectError } from './driver-support.ts'
@@ -34,7 +34,7 @@ async function fetchBearerToken(client: OauthClient, networks: readonly string[]
   const { createConnector } = await import('../webhook/connector.ts')
   const { fetchToken } = await import('../webhook/oauth-tokens.ts')
   const guard = createAddressGuard(networks)
-  const { connect } = createConnector({ guard, resolve: resolveBySystem })
+  const { connect } = createConnector({ guard, resolve: resolveName })
   const answer = await fetchToken(client, connect).catch((error: unknown) => {
     throw toConnectError(error, `the token server ${new URL(client.tokenUrl).host}`)
   })

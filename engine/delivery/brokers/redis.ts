@@ -3,9 +3,10 @@
 // publish queue replaces a lost publisher with a new one (BROKER-3). Redis cannot deduplicate, so
 // consumers must do that by `idempotency-key`.
 
-import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
+import { resolveName } from '../resolver.ts'
 import { asBuffer, ignore, toNotReadyError } from './driver-support.ts'
+import { lookUp } from './endpoints.ts'
 import {
   disconnectedError,
   type Driver,
@@ -162,9 +163,9 @@ class RedisPublisher implements Publisher {
   }
 
   private async resolveAllowedAddress(name: string): Promise<string> {
-    const all = isIP(name) === 0 ? await lookup(name, { all: true }) : [{ address: name }]
-    const allowed = all.find(({ address }) => !this.options.isRefused(address))
-    if (allowed !== undefined) return allowed.address
+    const all = await lookUp(name, resolveName)
+    const allowed = all.find((address) => !this.options.isRefused(address))
+    if (allowed !== undefined) return allowed
     const why = `the cluster names ${name}, which is not at an allowed address`
     throw new PublishError('UNSENT', why, { kind: 'BLOCKED' })
   }

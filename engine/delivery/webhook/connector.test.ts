@@ -4,9 +4,8 @@
 import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import test from 'node:test'
-import { systemClock } from '#base/clock'
 import { type AddressGuard, createAddressGuard } from '../address-guard.ts'
-import { createResolver, type Resolve, type Resolved } from '../resolver.ts'
+import type { Resolve } from '../resolver.ts'
 import { buildAttempt, httpServer, listen, report, testExecutor } from '../testing/test-servers.ts'
 import { createConnector } from './connector.ts'
 
@@ -64,43 +63,6 @@ test('a connection whose remote address is refused is closed without a byte', as
   const target = { guard, resolve, hostname: '127.0.0.1', port: server.port }
   assert.match(await connect(target), /127\.0\.0\.1: not a public address/)
   await server.quiet()
-})
-
-// If this broke, a burst to one host would make a DNS lookup per request and exhaust the resolver's
-// threads.
-test('one question at a time for a name, and its answer is kept for seconds only', async () => {
-  let nowMs = 0
-  const pending: Resolved[] = []
-  const resolver = createResolver({
-    clock: { ...systemClock, monotonicMs: () => nowMs },
-    resolve: (_hostname, resolved) => pending.push(resolved),
-  })
-  const ask = (name: string): Promise<string> =>
-    new Promise((resolve) => {
-      resolver(name, (error, addresses) => {
-        resolve(error?.message ?? addresses[0]?.address ?? '')
-      })
-    })
-  const answer = (address: string): void => {
-    pending.shift()?.(null, [{ address, family: 4 }])
-  }
-  const both = Promise.all([ask('a.example'), ask('a.example')])
-  assert.equal(pending.length, 1)
-  answer('192.0.2.1')
-  assert.deepEqual(await both, ['192.0.2.1', '192.0.2.1'])
-  nowMs = 4_999
-  assert.equal(await ask('a.example'), '192.0.2.1')
-  assert.equal(pending.length, 0)
-  nowMs = 5_000
-  const later = ask('a.example')
-  assert.equal(pending.length, 1, 'too old: asked again')
-  answer('192.0.2.2')
-  assert.equal(await later, '192.0.2.2')
-  const failing = ask('b.example')
-  pending.shift()?.(new Error('no such name'), [])
-  assert.equal(await failing, 'no such name')
-  void ask('b.example')
-  assert.equal(pending.length, 1, 'failures are not kept')
 })
 
 // If this broke, the default configuration would let every tenant reach this machine.

@@ -4,10 +4,12 @@
 //   EGRESS-2. The remote address is checked again after connecting, before a byte is sent.
 
 import { connect as connectSocket, isIP, type LookupFunction, type Socket } from 'node:net'
+import { createSecureContext } from 'node:tls'
 import { buildConnector } from 'undici'
 import { memoized } from '#engine/kernel/caches'
 import { type AddressGuard, AddressRefused } from '../address-guard.ts'
-import type { Resolve } from '../resolver.ts'
+import { countNetworkEvent } from '../network-counters.ts'
+import { type Resolve, toSocketLookup } from '../resolver.ts'
 import type { ClientCertificate } from './destination.ts'
 import { makeParserLenient } from './lenient-parser.ts'
 
@@ -45,16 +47,17 @@ export function createConnector(options: {
       // Without HTTP/2 a connection carries one attempt at a time, so a reset affects only that
       // attempt.
       allowH2: false,
-      ...(ca === undefined ? {} : { ca }),
-      ...(certificate === undefined ? {} : { cert: certificate.cert, key: certificate.key }),
+      // All connections share the context, because building one takes 1 ms, or 20 ms with a
+      // bundle of authorities.
+      secureContext: createSecureContext({ ca, cert: certificate?.cert, key: certificate?.key }),
     })
   }
   /** Sockets not yet handed to the HTTP client, including those in the TLS handshake. */
   const opening = new Set<Socket>()
 
-  const connectBy =
-    (secure: buildConnector.connector): buildConnector.connector =>
-    (target, callback) => {
+  const connectWith = (certificate?: ClientCertificate): buildConnector.connector => {
+    let secure: buildConnector.connector | undefined
+    return (target, callback) => {
       const host = target.hostname
       const isSecure = target.protocol === 'https:'
       const port = Number(target.port) || (isSecure ? 443 : 80)
@@ -63,25 +66,30 @@ export function createConnector(options: {
         callback(new AddressRefused(host, [host], port), null)
         return
       }
+      // If OpenSSL rejects the certificate, this throws, and undici fails the request.
+      const startTls = isSecure ? (secure ??= buildTlsConnector(certificate)) : undefined
       const lookup = createGuardedLookup(guard, options.resolve, port)
       const handOver: buildConnector.Callback = (...result) => {
         opening.delete(socket)
         callback(...result)
-        if (result[0] === null) makeParserLenient(result[1])
+        if (result[0] !== null) return
+        countNetworkEvent(isSecure ? 'tlsConnection' : 'plainConnection')
+        makeParserLenient(result[1])
       }
       const socket = open({ host, port, lookup }, (error) => {
         const refusal = error ?? checkRemoteAddress(socket, { host, port }, guard)
         if (refusal !== undefined) {
           socket.destroy()
           handOver(refusal, null)
-        } else if (isSecure) secure({ ...target, httpSocket: socket }, handOver)
+        } else if (startTls) startTls({ ...target, httpSocket: socket }, handOver)
         else handOver(null, socket)
       })
       opening.add(socket)
     }
+  }
   const direct: Connector = {
-    connect: connectBy(buildTlsConnector()),
-    connectAs: memoized((certificate) => connectBy(buildTlsConnector(certificate))),
+    connect: connectWith(),
+    connectAs: memoized((certificate) => connectWith(certificate)),
     stop() {
       for (const socket of opening) socket.destroy(new Error('the node is stopping'))
     },
@@ -133,22 +141,12 @@ function checkRemoteAddress(
  * Returns a DNS lookup function that yields only the addresses that the guard allows (EGRESS-1).
  */
 function createGuardedLookup(guard: AddressGuard, resolve: Resolve, port: number): LookupFunction {
-  return (hostname, options, callback) => {
+  return toSocketLookup((hostname, resolved) => {
     resolve(hostname, (error, addresses) => {
-      if (error !== null) {
-        callback(error, '')
-        return
-      }
-      const family = typeof options.family === 'number' ? options.family : 0
-      const usable = addresses.filter(
-        (one) => (family === 0 || one.family === family) && !guard.refuses(one.address, port),
-      )
-      const first = usable[0]
-      if (first === undefined) {
-        const all = addresses.map((one) => one.address)
-        callback(new AddressRefused(hostname, all, port), '')
-      } else if (options.all === true) callback(null, usable)
-      else callback(null, first.address, first.family)
+      const usable = addresses.filter(({ address }) => !guard.refuses(address, port))
+      if (error !== null || usable.length > 0) return resolved(error, usable)
+      const all = addresses.map(({ address }) => address)
+      resolved(new AddressRefused(hostname, all, port), [])
     })
-  }
+  })
 }

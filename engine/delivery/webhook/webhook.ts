@@ -10,7 +10,7 @@ import type {
   WebhookLimits,
 } from '../attempt.ts'
 import { InFlightAttempts } from '../in-flight.ts'
-import { createResolver, type Resolve, resolveBySystem } from '../resolver.ts'
+import { createMachineResolver, createResolver, type Resolve } from '../resolver.ts'
 import { Connections } from './connections.ts'
 import { createConnector, type Route } from './connector.ts'
 import { connectionWaitMsMax, Delivery, type DeliveryOwner } from './delivery.ts'
@@ -34,6 +34,8 @@ export interface WebhookExecutorOptions extends WebhookLimits, PreparerOptions {
 }
 
 const idleConnectionsDefault = 2_048
+/** Reads of the store may take half of libuv's pool (READ-1), and the log needs threads too. */
+const systemLookupsMax = Math.max(2, Number(process.env['UV_THREADPOOL_SIZE'] ?? 0) >> 2)
 /** With less time left, a second request after a 401 is not worth sending. */
 const retryTimeoutMsMin = 100
 
@@ -57,7 +59,9 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     this.clock = clock
     this.underWay = new InFlightAttempts({ max: concurrency, limit: 'webhook.concurrency', clock })
     this.prepare = createPreparer(options)
-    const resolve = createResolver({ clock, resolve: options.resolve ?? resolveBySystem })
+    const resolve = options.resolve
+      ? createResolver({ clock, resolve: options.resolve })
+      : createMachineResolver(systemLookupsMax)
     const connector = createConnector({
       guard,
       resolve,

@@ -14,6 +14,7 @@ import type { NodeLog } from '../process/log.ts'
 import { addAliases } from './metrics-aliases.ts'
 import { DiskMetrics } from './metrics-disk.ts'
 import { addForecastMetrics } from './metrics-forecast.ts'
+import { addNetworkMetrics } from './metrics-network.ts'
 import { MetricsPage, type Sample } from './metrics-page.ts'
 import { addQueueMetrics } from './metrics-queues.ts'
 import { addRaftMetrics } from './metrics-raft.ts'
@@ -41,6 +42,7 @@ export function createMetricsCollector(
     // Nothing is awaited until all values are read, so that a deprecated metric and its replacement
     // have the same value.
     addDispatch(page, node)
+    addNetworkMetrics(page)
     addLoad(page, node)
     addRaftMetrics(page, node)
     disk.addTo(page)

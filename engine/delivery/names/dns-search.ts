@@ -1,0 +1,82 @@
+// Asks DNS for a name's addresses, in the search domains too. The queries run on the event loop, so
+// a name server that never answers costs a socket and no thread.
+
+import type { LookupAddress } from 'node:dns'
+import { Resolver } from 'node:dns/promises'
+import type { Clock } from '#base/clock'
+import type { NameSettings } from './name-settings.ts'
+
+export interface Found {
+  readonly addresses: readonly LookupAddress[]
+  /** The lifetime of the records. Only DNS tells it. */
+  readonly ttlMs?: number
+}
+
+/**
+ * TIMEOUT and SERVFAIL are failures of name servers, which the system's resolver would meet too.
+ * NONE means that DNS has no address, or could not be asked.
+ */
+type Miss = 'TIMEOUT' | 'SERVFAIL' | 'NONE'
+
+export interface DnsOptions {
+  readonly clock: Clock
+  /** Name servers that replace the machine's. */
+  readonly servers?: readonly string[]
+}
+
+/** A query ends before its connection times out, so that the failure is blamed on DNS. */
+export const queryTimeoutMs = 8_000
+/** Some name servers ignore AAAA queries. This wait leaves time to repeat a lost one. */
+export const ipv6WaitMs = 2_500
+
+/** Tries the same names as glibc, in the same order. */
+export async function searchDns(
+  name: string,
+  settings: NameSettings,
+  options: DnsOptions,
+): Promise<Found | Miss> {
+  const searched = name.endsWith('.') ? [] : settings.searchDomains.map((one) => `${name}.${one}`)
+  const isQualified = name.split('.').length > settings.ndots
+  let miss: Miss = 'NONE'
+  let isSearchSilent = false
+  for (const candidate of isQualified ? [name, ...searched] : [...searched, name]) {
+    if (isSearchSilent && candidate !== name) continue
+    const result = await queryAddresses(candidate, settings, options)
+    if (typeof result !== 'string') return result
+    if (result !== 'NONE') miss = result
+    if (result === 'TIMEOUT' && candidate !== name) isSearchSilent = true
+  }
+  return miss
+}
+
+async function queryAddresses(
+  name: string,
+  { asksForIpv6 }: NameSettings,
+  { clock, servers }: DnsOptions,
+): Promise<Found | Miss> {
+  // Each name gets its own client. A shared one would fit its timeouts to the fast names, blame the
+  // server for the dead ones, and keep one source port, which makes answers easier to forge.
+  const client = new Resolver({ timeout: 1_000, tries: 5 })
+  if (servers !== undefined) client.setServers(servers)
+  // A stalled thread runs its timers first, so the answers that have arrived are read before this.
+  const giveUp = (): void => clock.soon(() => client.cancel())
+  const timers = [clock.after(queryTimeoutMs, giveUp)]
+  let miss: Miss = 'NONE'
+  const noteFailure = ({ code }: NodeJS.ErrnoException): [] => {
+    if (code === 'ETIMEOUT' || code === 'ECANCELLED') miss = 'TIMEOUT'
+    else if (code === 'ESERVFAIL') miss = 'SERVFAIL'
+    return []
+  }
+  const pending4 = client.resolve4(name, { ttl: true }).catch(noteFailure)
+  const pending6 = asksForIpv6 ? client.resolve6(name, { ttl: true }).catch(noteFailure) : []
+  const ipv4 = await pending4
+  if (ipv4.length > 0) timers.push(clock.after(ipv6WaitMs, giveUp))
+  const records = [...ipv4, ...(await pending6)]
+  for (const timer of timers) timer.cancel()
+  if (records.length === 0) return miss
+  return {
+    addresses: records.map(({ address }, at) => ({ address, family: at < ipv4.length ? 4 : 6 })),
+    // Half an answer may lack the only family that this machine can reach, so it expires soon.
+    ttlMs: miss === 'NONE' ? 1_000 * Math.min(...records.map(({ ttl }) => ttl)) : 0,
+  }
+}

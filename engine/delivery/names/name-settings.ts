@@ -1,0 +1,129 @@
+// Reads how this machine resolves names: hosts(5), resolv.conf(5), nsswitch.conf(5) and
+// gai.conf(5). Node's DNS client takes only the name servers from them.
+
+import type { LookupAddress } from 'node:dns'
+import { readFileSync } from 'node:fs'
+import { isIP } from 'node:net'
+import { hostname, networkInterfaces } from 'node:os'
+
+/** The texts of the files, which are empty if a file is missing, and facts about the machine. */
+export interface NameSources {
+  readonly hosts: string
+  readonly resolvConf: string
+  readonly nsswitch: string
+  readonly gaiConf: string
+  readonly platform: string
+  readonly ownName: string
+  readonly ownAddresses: readonly string[]
+}
+
+export interface NameSettings {
+  readonly hosts: ReadonlyMap<string, readonly LookupAddress[]>
+  readonly searchDomains: readonly string[]
+  /** A name with fewer dots is tried in the search domains first. */
+  readonly ndots: number
+  readonly asksForIpv6: boolean
+  readonly prefersIpv6: boolean
+  /** Returns whether the system might answer differently than the hosts file and DNS. */
+  needsSystem(name: string): boolean
+}
+
+/** These sources of nsswitch.conf know only the names of this machine and its neighbours. */
+const localSource = /^(myhostname|mymachines|libvirt(_guest)?|mdns[46]?_minimal)$/
+const systemdStub = '127.0.0.53'
+
+/** Throws if the process has no free file descriptor. */
+export function readNameSources(): NameSources {
+  const { LOCALDOMAIN: domains, RES_OPTIONS: options = '' } = process.env
+  const overrides = `\noptions ${options}\n${domains === undefined ? '' : `search ${domains}`}`
+  return {
+    hosts: readIfPresent('/etc/hosts'),
+    resolvConf: readIfPresent('/etc/resolv.conf') + overrides,
+    nsswitch: readIfPresent('/etc/nsswitch.conf'),
+    gaiConf: readIfPresent('/etc/gai.conf'),
+    platform: process.platform,
+    ownName: hostname().toLowerCase(),
+    ownAddresses: listOwnAddresses(),
+  }
+}
+
+export function parseNameSettings(sources: NameSources): NameSettings {
+  const { ownName } = sources
+  const lines = splitLines(sources.resolvConf)
+  const listValues = (keyword: string): string[] =>
+    lines.flatMap(([first, ...values]) => (first === keyword ? values : []))
+  const options = listValues('options')
+  const search = lines.findLast(([first]) => first === 'search' || first === 'domain')
+  const domains = search?.slice(1) ?? [ownName.split('.').slice(1).join('.')]
+  const services = listHostServices(sources.nsswitch, listValues('nameserver'))
+  const [first, second] = services.filter((service) => !localSource.test(service))
+  // Other systems choose name servers by domain, for example for a VPN, and no file says so. The
+  // option `use-vc` means that DNS works only over TCP.
+  const isPlain =
+    sources.platform === 'linux' &&
+    first === 'files' &&
+    second === 'dns' &&
+    !options.includes('use-vc')
+  const hasMoreSources = services.some((service) => service !== 'files' && service !== 'dns')
+  // Operators turn the preference for IPv6 off with this line.
+  const prefersIpv4 = /^[ \t]*precedence\s+::ffff:0:0\/96\s+100\b/m.test(sources.gaiConf)
+  return {
+    hosts: parseHosts(isPlain ? sources.hosts : ''),
+    searchDomains: domains.map((domain) => domain.replace(/\.$/, '')).filter(Boolean),
+    ndots: Number(options.findLast((option) => /^ndots:\d+$/.test(option))?.slice(6) ?? 1),
+    asksForIpv6: !options.includes('no-aaaa'),
+    prefersIpv6: !prefersIpv4 && sources.ownAddresses.some(isGlobalIpv6),
+    needsSystem: (name) =>
+      !isPlain ||
+      /(^|\.)localhost\.?$/.test(name) ||
+      (hasMoreSources && (name === ownName || /^[^.]+(\.local)?\.?$/.test(name))),
+  }
+}
+
+export function isGlobalIpv6(address: string): boolean {
+  return /^[23][\da-f]{3}:/.test(address)
+}
+
+function listHostServices(nsswitch: string, nameServers: readonly string[]): string[] {
+  const line = /^[ \t]*hosts[ \t]*:([^#\n]*)/m.exec(nsswitch)?.[1] ?? 'files dns'
+  const services = line.replaceAll(/\[.*?\]/g, ' ').match(/\S+/g) ?? []
+  // systemd-resolved gives the same answers through its stub server, except for local names.
+  return services.flatMap((service) =>
+    service === 'resolve' && nameServers[0] === systemdStub ? ['dns', service] : [service],
+  )
+}
+
+function parseHosts(text: string): Map<string, LookupAddress[]> {
+  const hosts = new Map<string, LookupAddress[]>()
+  for (const [address = '', ...names] of splitLines(text)) {
+    const family = isIP(address)
+    if (family === 0) continue
+    for (const name of names) hosts.set(name, [...(hosts.get(name) ?? []), { address, family }])
+  }
+  return hosts
+}
+
+/** Returns the words of each line, in lower case and without comments. */
+function splitLines(text: string): string[][] {
+  const lines = text.toLowerCase().split('\n')
+  return lines.map((line) => line.replace(/[#;].*/, '').match(/\S+/g) ?? [])
+}
+
+function readIfPresent(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'ENOENT' || code === 'EACCES') return ''
+    throw error
+  }
+}
+
+function listOwnAddresses(): string[] {
+  try {
+    return Object.values(networkInterfaces()).flatMap((all = []) => all.map((one) => one.address))
+  } catch {
+    // A sandbox may refuse the call. IPv4 is then tried first.
+    return []
+  }
+}

@@ -1,0 +1,213 @@
+// Tests name resolution against a name server on loopback. A failure means that a dead name delays
+// others, or that a request goes to another address than the system would have chosen.
+
+import assert from 'node:assert/strict'
+import { isIP } from 'node:net'
+import { test, type TestContext } from 'node:test'
+import { type Clock, systemClock } from '#base/clock'
+import * as fc from '#fast-check'
+import { type NameReply, NameServer, type Zone } from '#test-tools'
+import { ipv6WaitMs, queryTimeoutMs } from './names/dns-search.ts'
+import { NameLookup, type NameLookupOptions } from './names/name-lookup.ts'
+import { type NameSources, parseNameSettings } from './names/name-settings.ts'
+import { readNetworkCount } from './network-counters.ts'
+import { createResolver, resolverLimits } from './resolver.ts'
+import { until } from './testing/test-servers.ts'
+
+const plainMachine: NameSources = {
+  hosts: '',
+  resolvConf: '',
+  nsswitch: 'hosts: files dns',
+  gaiConf: '',
+  platform: 'linux',
+  ownName: 'node1',
+  ownAddresses: ['192.0.2.9', 'fe80::1'],
+}
+
+/** Starts a name server and a resolver, whose clock stands still until `pass` is called. */
+async function setUp(t: TestContext, zone: Zone, options: Partial<NameLookupOptions> = {}) {
+  const server = new NameServer(zone)
+  const servers = [await server.listen('127.0.0.1', 0)]
+  t.after(() => server.close())
+  let nowMs = 0
+  const timers = new Set<{ atMs: number; act: () => void }>()
+  const clock: Clock = {
+    ...systemClock,
+    monotonicMs: () => nowMs,
+    after(delayMs, act) {
+      const timer = { atMs: nowMs + delayMs, act }
+      timers.add(timer)
+      return { cancel: () => void timers.delete(timer) }
+    },
+  }
+  const pass = (ms: number): void => {
+    nowMs += ms
+    for (const timer of timers) if (timer.atMs <= nowMs && timers.delete(timer)) timer.act()
+  }
+  const machine = { ...plainMachine }
+  const { resolve } = new NameLookup({
+    clock,
+    servers,
+    systemLookupsMax: 2,
+    readSources: () => ({ ...machine }),
+    askSystem: () => Promise.reject(Object.assign(new Error('unknown'), { code: 'ENOTFOUND' })),
+    ...options,
+  })
+  const resolver = createResolver({ clock, resolve })
+  const ask = (name: string): Promise<string> =>
+    new Promise((done) => {
+      resolver(name, (error, all) => done(error?.code ?? all.map((one) => one.address).join(' ')))
+    })
+  return { server, machine, ask, pass, timers }
+}
+
+test('dead names delay no other name, and take no thread (NAME-1)', async (t) => {
+  const { ask, pass } = await setUp(t, (name) => {
+    if (name === 'shop.test') return { addresses: ['192.0.2.1'] }
+    return name === 'dead0.test' ? 'SERVFAIL' : 'SILENCE'
+  })
+  const failedBefore = readNetworkCount('lookupFailed')
+  const dead = Array.from({ length: 30 }, (_, n) => ask(`dead${n}.test`))
+  assert.equal(await ask('shop.test'), '192.0.2.1')
+  await dead[0]
+  pass(queryTimeoutMs)
+  assert.deepEqual(new Set(await Promise.all(dead)), new Set(['EAI_AGAIN']))
+  assert.equal(readNetworkCount('lookupFailed') - failedBefore, 30)
+})
+
+test('an answer lasts for its lifetime, and longer only while DNS fails (NAME-3, NAME-4)', async (t) => {
+  let reply: NameReply = { addresses: ['192.0.2.1'], ttl: 30 }
+  const { ask, pass, server, timers } = await setUp(t, () => reply)
+  await Promise.all([ask('a.test'), ask('a.test'), ask('b.test')])
+  reply = { addresses: ['192.0.2.2'], ttl: 86_400 }
+  pass(29_999)
+  assert.equal(await ask('a.test'), '192.0.2.1')
+  assert.equal(server.queryCount, 4)
+  pass(1)
+  assert.equal(await ask('a.test'), '192.0.2.2')
+
+  reply = 'SILENCE'
+  pass(resolverLimits.ttlMsMax)
+  const waiting = ask('a.test')
+  pass(resolverLimits.refreshWaitMs)
+  assert.deepEqual([await waiting, await ask('a.test')], ['192.0.2.2', '192.0.2.2'])
+  const failedBefore = readNetworkCount('lookupFailed')
+  pass(queryTimeoutMs)
+  await until(() => readNetworkCount('lookupFailed') > failedBefore)
+
+  reply = 'NXDOMAIN'
+  assert.equal(await ask('a.test'), 'ENOTFOUND')
+  reply = 'SERVFAIL'
+  assert.equal(await ask('a.test'), 'EAI_AGAIN', 'a deleted name does not come back')
+  assert.equal(await ask('b.test'), '192.0.2.1')
+  pass(resolverLimits.staleMsMax)
+  assert.equal(await ask('b.test'), 'EAI_AGAIN')
+  assert.equal(timers.size, 0)
+})
+
+test('the hosts file comes before DNS, and may change', async (t) => {
+  const { ask, pass, machine } = await setUp(t, () => ({ addresses: ['192.0.2.1'] }))
+  machine.hosts = '192.0.2.7\tapp A.test # b.test\r\n#192.0.2.8 b.test\n::1 a.test\nbad b.test'
+  assert.equal(await ask('a.TEST'), '::1 192.0.2.7')
+  assert.equal(await ask('b.test'), '192.0.2.1')
+  machine.hosts = ''
+  pass(resolverLimits.ttlMsDefault)
+  assert.equal(await ask('a.TEST'), '192.0.2.1')
+})
+
+test("search domains are tried in the system's order", async (t) => {
+  const asked: string[] = []
+  const { ask, pass, machine } = await setUp(t, (name, family) => {
+    if (family === 4) asked.push(name)
+    return name === 'app.y.test' ? { addresses: ['192.0.2.1'] } : 'NXDOMAIN'
+  })
+  machine.ownName = 'node1.own.test'
+  for (const [resolvConf, name, expected] of [
+    ['search x.test y.test z.test', 'app', 'app.x.test app.y.test'],
+    ['search x.test', 'a.b', 'a.b a.b.x.test'],
+    ['search x.test\noptions edns0 ndots:2', 'a.b', 'a.b.x.test a.b'],
+    ['search x.test\noptions ndots:5', 'a.b.', 'a.b'],
+    ['search x.test\ndomain z.test.', 'a', 'a.z.test a'],
+    ['search .', 'a', 'a'],
+    ['', 'a', 'a.own.test a'],
+  ] as const) {
+    machine.resolvConf = resolvConf
+    pass(5_000)
+    assert.equal(await ask(name), name === 'app' ? '192.0.2.1' : 'ENOTFOUND')
+    assert.equal(asked.splice(0).join(' '), expected, resolvConf)
+  }
+})
+
+test('IPv6 comes first where the system prefers it, and ignored AAAA queries do no harm', async (t) => {
+  const { ask, pass, machine, timers } = await setUp(t, (name, family) => {
+    if (name === 'old.test' && family === 6) return 'SILENCE'
+    return { addresses: name === 'six.test' ? ['2001:db8::1'] : ['192.0.2.1', '2001:db8::1'] }
+  })
+  assert.equal(await ask('six.test'), '2001:db8::1')
+  assert.equal(await ask('both.test'), '192.0.2.1 2001:db8::1')
+  const old = ask('old.test')
+  await until(() => timers.size === 2)
+  pass(ipv6WaitMs)
+  assert.equal(await old, '192.0.2.1')
+  machine.ownAddresses = ['2001:db8::9']
+  assert.equal(await ask('both.test'), '2001:db8::1 192.0.2.1')
+  machine.gaiConf = 'precedence ::ffff:0:0/96  100'
+  pass(5_000)
+  assert.equal(await ask('both.test'), '192.0.2.1 2001:db8::1')
+})
+
+test('the system resolves what DNS does not know, on a few threads (NAME-2)', async (t) => {
+  const running: (() => void)[] = []
+  const { ask, timers } = await setUp(
+    t,
+    (name) => (name === 'shop.test' ? { addresses: ['192.0.2.1'] } : 'NXDOMAIN'),
+    {
+      askSystem: () =>
+        new Promise((done) => running.push(() => done([{ address: '192.0.2.5', family: 4 }]))),
+    },
+  )
+  const others = ['a.test', 'b.test', 'c.test', 'not a name'].map(ask)
+  await until(() => timers.size === 0)
+  assert.equal(await ask('shop.test'), '192.0.2.1')
+  assert.equal(running.length, 2)
+  for (const _ of others) {
+    await until(() => running.length > 0)
+    running.shift()?.()
+  }
+  assert.deepEqual(new Set(await Promise.all(others)), new Set(['192.0.2.5']))
+})
+
+test('a source that precedes DNS keeps its names', async (t) => {
+  const { ask, pass, machine } = await setUp(t, () => ({ addresses: ['192.0.2.1'] }))
+  const names = ['app.localhost', 'printer.local', 'guest', 'shop.test', 'db.svc.cluster.local']
+  const systemd = 'hosts: files myhostname resolve [!UNAVAIL=return] dns'
+  const cases: [Partial<NameSources>, systemCount: number][] = [
+    [{ nsswitch: '' }, 1],
+    [{ nsswitch: 'hosts: files mdns4_minimal [NOTFOUND=return] dns' }, 3],
+    [{ nsswitch: systemd, resolvConf: 'nameserver 127.0.0.53' }, 3],
+    [{ nsswitch: systemd }, 5],
+    [{ nsswitch: 'hosts: files ldap dns' }, 5],
+    [{ nsswitch: 'hosts: dns files', hosts: '192.0.2.7 shop.test' }, 5],
+    [{ platform: 'darwin' }, 5],
+  ]
+  for (const [sources, systemCount] of cases) {
+    Object.assign(machine, plainMachine, sources)
+    pass(5_000)
+    const expected = names.map((_, at) => (at < systemCount ? 'ENOTFOUND' : '192.0.2.1'))
+    assert.deepEqual(await Promise.all(names.map(ask)), expected, JSON.stringify(sources))
+  }
+})
+
+test('any text in the files gives usable settings', () => {
+  const words = 'search options ndots: ndots:3 hosts: [ ] # . ::1 192.0.2.1 \n \n'.split(' ')
+  const texts = fc.array(fc.oneof(fc.constantFrom(...words), fc.string()), { size: 'medium' })
+  fc.assert(
+    fc.property(texts, (parts) => {
+      const text = parts.join(' ')
+      const files = { hosts: text, resolvConf: text, nsswitch: text, gaiConf: text }
+      const { hosts, ndots, searchDomains } = parseNameSettings({ ...plainMachine, ...files })
+      assert.ok(ndots >= 0 && searchDomains.every((domain) => /^[^\s#]+$/.test(domain)))
+      assert.ok([...hosts.values()].flat().every(({ address }) => isIP(address) !== 0))
+    }),
+  )
+})
