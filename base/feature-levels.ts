@@ -120,6 +120,10 @@ export const rulesSince = {
   jitteredRunsFollowSchedule: 13,
   /** The first loss of a worker that ran several tasks uses up no attempt (ATTEMPT-8). */
   sharedLossesAreFree: 13,
+  /** A run that a pause takes back keeps its etag, request ids and idempotency key. */
+  withdrawnRunsKeepIdentity: 14,
+  /** A schedule counts its expired runs, and remembers one as its last failure. */
+  schedulesKeepExpiries: 14,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

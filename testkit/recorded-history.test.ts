@@ -72,6 +72,17 @@ test('a schedule shows its last success and failure after their tasks are gone',
   assert.match(ofRun.explanations[0]?.message ?? '', /no longer stored, and failed: .*400/)
 })
 
+test('an expired run is counted, and remembered as the last failure', async (t) => {
+  const { client, clock } = await startRecordingCluster(t)
+  const task = { worker: { handler: 'nobody' }, startDeadlineMs: hourMs }
+  await client.schedules.create({ scheduleId: 's', cron: '0 1 * * *', task, retentionMs: hourMs })
+  await clock.advance(6 * hourMs)
+  assert.deepEqual((await client.call('ListTasks', {})).tasks, [])
+  const { stats, lastTaskState } = await client.schedules.get('s')
+  assert.deepEqual([stats?.expiredCount, lastTaskState], [1, 'EXPIRED'])
+  assert.match(stats?.lastFailure?.errorMessage ?? '', /expired before it could start/)
+})
+
 test('rates count the tasks that retention has removed, and a busy job only its newest', async (t) => {
   const { client, clock } = await startShardedCluster(t)
   const charge = job('charge', {

@@ -280,6 +280,7 @@ const schedules: Readonly<Record<string, View>> = {
       lastSuccess: optional,
       lastFailure: optional,
       recoveredCount: optional,
+      expiredCount: optional,
     },
   },
   ScheduleExplanation: {

@@ -590,6 +590,7 @@ export function scheduleStatsOf(wire: MessageOutputs['ScheduleStats']): Schedule
     lastSuccess: wire.lastSuccess ? runOutcomeOf(wire.lastSuccess) : undefined,
     lastFailure: wire.lastFailure ? runOutcomeOf(wire.lastFailure) : undefined,
     recoveredCount: Number(wire.recoveredCount),
+    expiredCount: Number(wire.expiredCount),
   }
 }
 

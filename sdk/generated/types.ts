@@ -2468,14 +2468,16 @@ export interface ScheduleStats {
   /** The run that was the last to complete, even if its task is no longer stored. */
   readonly lastSuccess?: RunOutcome | undefined
   /**
-   * The run that was the last to fail, even if its task is no longer stored or has been redriven
-   * since.
+   * The run that was the last to fail or expire, even if its task is no longer stored or has been
+   * redriven since.
    */
   readonly lastFailure?: RunOutcome | undefined
   /**
    * Runs that completed after a redrive. The other counts include only the first end of each run.
    */
   readonly recoveredCount?: number
+  /** Runs EXPIRED, which `cancelledCount` includes. They are counted from feature level 14 on. */
+  readonly expiredCount?: number
 }
 
 /**

@@ -84,6 +84,7 @@ function Figures({ route, schedule, runs, isCut }: SummaryProps): ComponentChild
       `of ${plural(stats.runCount, 'run')}`,
     ),
     tile(only('FAILED'), 'Failed', count(failed), failed > 0 ? 'bad' : '', retried),
+    stats.expiredCount && tile(only('EXPIRED'), 'Expired', count(stats.expiredCount), 'bad'),
     tile(only('SKIPPED'), 'Skipped', skippedText(schedule, runs, isCut), '', mostly),
     tile('', 'Last success', relativeTime(stats.lastSuccess?.endTime)),
     tile('', 'Last failure', relativeTime(stats.lastFailure?.endTime)),

@@ -1295,11 +1295,13 @@ type ScheduleStats struct {
 	RunningCount int
 	// The run that was the last to complete, even if its task is no longer stored.
 	LastSuccess RunOutcome
-	// The run that was the last to fail, even if its task is no longer stored or has been redriven
-	// since.
+	// The run that was the last to fail or expire, even if its task is no longer stored or has been
+	// redriven since.
 	LastFailure RunOutcome
 	// Runs that completed after a redrive. The other counts include only the first end of each run.
 	RecoveredCount int64
+	// Runs EXPIRED, which CancelledCount includes. They are counted from feature level 14 on.
+	ExpiredCount int64
 }
 
 // SkipCount says how many occurrences were skipped for a reason.

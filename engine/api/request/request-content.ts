@@ -13,7 +13,7 @@ const newerFields: ReadonlyMap<string, readonly string[]> = new Map([
   ['inFlightAttempt', ['earlierTarget']],
   ['overrides', ['newIdempotencyKey', 'attemptTimeout', 'retryPolicy']],
   ['callbacks', ['queue']],
-  ['stats', ['lastSuccess', 'lastFailure', 'recoveredCount']],
+  ['stats', ['lastSuccess', 'lastFailure', 'recoveredCount', 'expiredCount']],
 ])
 
 export function hashRequest(request: object): number {

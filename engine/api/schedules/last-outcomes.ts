@@ -29,10 +29,11 @@ export function runOutcomeToWire(
 export function findRememberedRun(
   { lastSuccess, lastFailure, runs }: ScheduleLife,
   nominalMs: number,
-): (RunOutcome & { readonly state: 'COMPLETED' | 'FAILED' }) | undefined {
+): (RunOutcome & { readonly state: 'COMPLETED' | 'FAILED' | 'EXPIRED' }) | undefined {
   if (runs.includes(nominalMs)) return undefined
   if (lastSuccess?.nominalMs === nominalMs) return { ...lastSuccess, state: 'COMPLETED' }
-  return lastFailure?.nominalMs === nominalMs ? { ...lastFailure, state: 'FAILED' } : undefined
+  if (lastFailure?.nominalMs !== nominalMs) return undefined
+  return { ...lastFailure, state: lastFailure.isExpired ? 'EXPIRED' : 'FAILED' }
 }
 
 export function explainLastOutcomes(schedule: ScheduleRecord): Explanation[] {
@@ -56,7 +57,7 @@ export function explainRemovedRun(
   const run = findRememberedRun(lifeOf(schedule), nominalMs)
   if (run === undefined) return undefined
   const id = idOf(occurrenceKey(schedule.key, nominalMs))
-  const end = run.state === 'FAILED' ? `failed: ${run.error}` : 'completed'
+  const end = run.state === 'COMPLETED' ? 'completed' : `failed: ${run.error}`
   const message = `it ran as task ${id}, which is no longer stored, and ${end}`
   return buildExplanation('RAN', message, run.endedAtMs)
 }

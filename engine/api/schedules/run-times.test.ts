@@ -76,6 +76,27 @@ test('a waiting run keeps its own edit, and is skipped when its schedule is dele
   assert.equal((await fetchTask(fixture, id)).skipReason, 'SKIP_REASON_SCHEDULE_ENDED')
 })
 
+test('a waiting run keeps its renewed key, etag and request ids through a pause', async (t) => {
+  const { fixture, id, call, update } = await startWaiting(t)
+  const edit = { task: { taskId: id, priority: 9 }, newIdempotencyKey: true, requestId: 'edit' }
+  const read = async () => {
+    const { etag, renewedIdempotencyKey } = await fetchTask(fixture, id)
+    return { etag, key: renewedIdempotencyKey }
+  }
+  await fixture.ask('TaskService/UpdateTask', edit)
+  const edited = await read()
+  assert.notEqual(edited.key, '')
+  await call('Pause')
+  assert.deepEqual(await read(), edited)
+  await call('Resume')
+  await fixture.ask('TaskService/UpdateTask', edit)
+  assert.deepEqual(await read(), edited)
+  await call('Pause')
+  await update('new')
+  await call('Resume')
+  assert.deepEqual(await read(), { ...edited, etag: 'v3' })
+})
+
 test('a waiting run with a priority of its own still takes a new payload', async (t) => {
   for (const isPaused of [false, true]) {
     const { fixture, id, call, update, readPayload } = await startWaiting(t)

@@ -212,6 +212,7 @@ function statsToWire(key: string, life: ScheduleLife): Output<'ScheduleStats'> {
     runningCount: life.runningCount,
     lastSuccess: runOutcomeToWire(key, life.lastSuccess),
     lastFailure: runOutcomeToWire(key, life.lastFailure),
+    expiredCount: String(counts.expired ?? 0),
     recoveredCount: String(life.recoveredCount ?? 0),
   }
 }

@@ -38,6 +38,8 @@ export interface ScheduleResponse {
 }
 
 export interface TaskResponse {
+  readonly etag: string
+  readonly renewedIdempotencyKey: string
   readonly taskId: string
   readonly state: string
   readonly skipReason: string

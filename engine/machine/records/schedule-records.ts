@@ -5,6 +5,7 @@
 import {
   type Callback,
   type IdempotencyRecord,
+  type Revision,
   type RunSource,
   skipReasons,
   type TaskDefinition,
@@ -98,6 +99,14 @@ export interface BufferedRun {
   readonly isOwed?: boolean | undefined
   /** True for a failed run that was redriven, and so already has a task record (SCHEDULE-13). */
   readonly isRedriven?: boolean | undefined
+  readonly withdrawn?: WithdrawnTask | undefined
+}
+
+/** What clients know of a task that a pause has taken back. The run's next task inherits it. */
+export interface WithdrawnTask {
+  readonly version: number
+  readonly requests: readonly IdempotencyRecord[]
+  readonly revision?: Revision | undefined
 }
 
 /** A run whose task was created before its jitter had passed (SCHEDULE-19). */
@@ -129,6 +138,8 @@ export interface ScheduleCounts {
   readonly missed: number
   /** The number of skipped occurrences for each reason, in the order of `skipReasons`. */
   readonly skipped: readonly number[]
+  /** How many of the runs in `cancelled` have expired. */
+  readonly expired?: number | undefined
 }
 
 /** The end of a run, which its schedule remembers beyond the task's retention. */
@@ -137,6 +148,7 @@ export interface RunOutcome {
   readonly endedAtMs: number
   /** The error is empty for a success. */
   readonly error: string
+  readonly isExpired?: boolean | undefined
 }
 
 /** The idempotency record of a manual run. */

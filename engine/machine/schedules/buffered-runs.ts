@@ -35,7 +35,17 @@ export function previewBufferedRun(schedule: ScheduleRecord, buffered: BufferedR
     requests: [],
     origin: { scheduleKey, nominalMs, run },
   }
-  return buildInitialTask(fields, { number: 0, atMs: schedule.updatedAtMs })
+  const task = buildInitialTask(fields, { number: 0, atMs: schedule.updatedAtMs })
+  return Object.assign(task, buildInheritedFields(buffered))
+}
+
+/** Builds the fields that a run takes from its earlier task, if a pause has taken one back. */
+export function buildInheritedFields({
+  withdrawn,
+}: BufferedRun): Pick<TaskRecord, 'version' | 'requests' | 'extra'> | undefined {
+  if (withdrawn === undefined) return undefined
+  const { version, requests, revision } = withdrawn
+  return { version, requests, ...(revision && { extra: { ...plainTask, revision } }) }
 }
 
 export function isBufferedRun(task: TaskRecord): boolean {
@@ -83,5 +93,5 @@ export function storeIfBuffered(state: State, task: TaskRecord): TaskRecord {
     s.firedCount += 1
     s.life = { ...life, counts: { ...life.counts, runs: runs + 1, cancelled: cancelled + 1 } }
   })
-  return insertTask(state, { ...task, extra: { ...plainTask, slot: 'AWAITED' } })
+  return insertTask(state, { ...task, extra: { ...plainTask, ...task.extra, slot: 'AWAITED' } })
 }

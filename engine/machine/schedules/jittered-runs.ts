@@ -35,7 +35,8 @@ export function listIfJittered(
   const { nominalMs, fireAtMs, definition } = run
   if (fireAtMs <= state.clockMs) return {}
   if (!isRuleActive(state, 'jitteredRunsFollowSchedule')) return {}
-  const entry = { nominalMs, fireAtMs, version: definition === undefined ? 1 : 0 }
+  const version = run.withdrawn?.version ?? 1
+  const entry = { nominalMs, fireAtMs, version: definition === undefined ? version : 0 }
   const others = life.jittered?.filter((one) => one.fireAtMs > state.clockMs) ?? []
   return { jittered: [...others, entry].slice(-limits.runsListedMax) }
 }
@@ -119,7 +120,10 @@ export function updateJitteredRuns(
   })
   const buffer = life.buffer.map((run) => {
     const { definition, ...unedited } = run
-    return hasJitter(run) && definition !== undefined && !keepsEdit(definition) ? unedited : run
+    if (!hasJitter(run) || (definition !== undefined && keepsEdit(definition))) return run
+    const { withdrawn } = run
+    if (withdrawn === undefined) return unedited
+    return { ...unedited, withdrawn: { ...withdrawn, version: withdrawn.version + 1 } }
   })
   updateScheduleLife(state, schedule, { jittered, buffer })
 }
@@ -132,6 +136,10 @@ export function withdrawJitteredRuns(state: State, schedule: ScheduleRecord): vo
     const { nominalMs, fireAtMs, version } = entry
     const { source, missedCount, firstMissedMs } = task.origin.run
     const edit = task.version !== version && { definition: task.definition }
+    const revision = task.extra?.revision
+    const identity = isRuleActive(state, 'withdrawnRunsKeepIdentity') && {
+      withdrawn: { version: task.version, requests: task.requests, ...(revision && { revision }) },
+    }
     withdrawTask(state, task)
     changeSchedule(state, schedule, (s) => {
       const life = lifeOf(s)
@@ -141,7 +149,7 @@ export function withdrawJitteredRuns(state: State, schedule: ScheduleRecord): vo
         ...life,
         ...unlistJittered(life, nominalMs),
         buffer: [
-          { nominalMs, fireAtMs, source, missedCount, firstMissedMs, ...edit },
+          { nominalMs, fireAtMs, source, missedCount, firstMissedMs, ...edit, ...identity },
           ...life.buffer,
         ],
         runs: life.runs.filter((ms) => ms !== nominalMs),

@@ -1,11 +1,18 @@
 // A schedule remembers its last success and its last failure. The tasks of a monthly schedule are
 // usually removed long before its next run, and a failed month would then look like a good one.
 
+import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
 import type { ScheduleLife } from '../records/schedule-records.ts'
+import type { State } from '../state.ts'
+
+export function countsAsExpired(state: State, run: TaskRecord): boolean {
+  return run.state === 'EXPIRED' && isRuleActive(state, 'schedulesKeepExpiries')
+}
 
 /** Returns what the schedule remembers of a run that has just ended, or undefined if nothing. */
 export function buildOutcomeChange(
+  state: State,
   life: ScheduleLife,
   run: TaskRecord,
 ): Partial<ScheduleLife> | undefined {
@@ -14,6 +21,10 @@ export function buildOutcomeChange(
   if (run.state === 'FAILED') {
     const error = extra?.endNote || run.attempts.at(-1)?.error || run.endReason
     return { lastFailure: { nominalMs, endedAtMs, error } }
+  }
+  if (countsAsExpired(state, run)) {
+    const error = `it expired before it could start${extra?.endNote ? ` (${extra.endNote})` : ''}`
+    return { lastFailure: { nominalMs, endedAtMs, error, isExpired: true } }
   }
   if (run.state !== 'COMPLETED') return undefined
   const lastSuccess = { nominalMs, endedAtMs, error: '' }

@@ -14,12 +14,12 @@
 //   SCHEDULE-16. The same holds for occurrences that fall due while a paused cluster or queue holds
 //       the schedule's runs back, and afterwards until those runs have ended.
 
-import { wasPassedOver } from './buffered-runs.ts'
+import { buildInheritedFields, wasPassedOver } from './buffered-runs.ts'
 import { insertCallback } from '../tasks/callbacks.ts'
 import type { RunAnswer, StepItem } from '../command.ts'
 import { awaitsSlot } from '../records/family-records.ts'
 import { withRequest } from '../tasks/idempotency.ts'
-import { buildOutcomeChange } from './run-outcomes.ts'
+import { buildOutcomeChange, countsAsExpired } from './run-outcomes.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { hasFailedInDoubt, isRunInDoubt } from '../tasks/lost-period.ts'
@@ -213,6 +213,7 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
         : { ...definition, fireAtMs },
     requests: [],
     origin: buildOrigin(schedule, nominalMs, { source, missedCount, firstMissedMs }),
+    ...buildInheritedFields(run),
   })
   const own = isOwn(source) ? 1 : 0
   changeSchedule(state, schedule, (s) => {
@@ -373,7 +374,7 @@ export function handleRunEnded(state: State, task: TaskRecord): void {
   const schedule = scheduleOf(state, task)
   if (schedule === undefined) return
   const outcome = isRuleActive(state, 'schedulesKeepOutcomes')
-    ? buildOutcomeChange(lifeOf(schedule), task)
+    ? buildOutcomeChange(state, lifeOf(schedule), task)
     : undefined
   if (extra?.slot === 'AWAITED') {
     leaveBuffer(state, schedule, origin.nominalMs)
@@ -428,6 +429,7 @@ function computeLifeAfterRun(
       completed: counts.completed + (done ? 1 : 0),
       failed: counts.failed + (failed ? 1 : 0),
       cancelled: counts.cancelled + (done || failed ? 0 : 1),
+      ...(countsAsExpired(state, task) && { expired: (counts.expired ?? 0) + 1 }),
     },
     ...(failed && !hasFailedInDoubt(state, task) ? { failuresInRow: life.failuresInRow + 1 } : {}),
     // A run stays listed if its cancel can be undone, or it would escape later pauses.

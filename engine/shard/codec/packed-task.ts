@@ -8,7 +8,8 @@ import type { AttemptRecord, IdempotencyRecord, TaskRecord } from '#machine'
 import { PackedReader, PackedWriter } from './byte-cursor.ts'
 import { packr } from './layout.ts'
 import { compilePacking } from './packed-layout.ts'
-import { attempt, type RareParts, rareParts, request, task } from './task-layout.ts'
+import { request } from './edit-layout.ts'
+import { attempt, type RareParts, rareParts, task } from './task-layout.ts'
 
 /**
  * The first byte of a packed record. Format 1 is a msgpack array, which begins with 0x90 or more.

@@ -17,7 +17,8 @@ import {
 } from './layout.ts'
 import { packedFormat, packTask, unpackTask } from './packed-task.ts'
 import { life } from './schedule-codec.ts'
-import { requests, task } from './task-layout.ts'
+import { requests } from './edit-layout.ts'
+import { task } from './task-layout.ts'
 
 /**
  * In format 1, task records are msgpack and each index entry is a row. From format 2 on, newly

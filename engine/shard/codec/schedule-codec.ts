@@ -18,8 +18,10 @@ import {
   skipReasons,
   type StepItem,
   type TaskOrigin,
+  type WithdrawnTask,
 } from '#machine'
 import { callback, callbackFields, definition } from './definition-codec.ts'
+import { requests, revision } from './edit-layout.ts'
 import {
   bytes,
   type Codec,
@@ -108,7 +110,13 @@ const backlog = orNone(
   recordLayout<Backlog>(3, { runFromMs: number, untilMs: number, missedUntilMs: number }),
 )
 
-const bufferedRun = recordLayout<BufferedRun>(8, {
+const withdrawnTask = recordLayout<WithdrawnTask>(3, {
+  version: number,
+  requests,
+  revision: optional(revision, { since: 14 }),
+})
+
+const bufferedRun = recordLayout<BufferedRun>(9, {
   nominalMs: number,
   fireAtMs: number,
   source,
@@ -117,6 +125,7 @@ const bufferedRun = recordLayout<BufferedRun>(8, {
   definition: optional(definition, { since: 0, none: 0 }),
   isOwed: optional(flag, { since: 10 }),
   isRedriven: optional(flag, { since: 11 }),
+  withdrawn: optional(withdrawnTask, { since: 14 }),
 })
 
 const jitteredRun = recordLayout<JitteredRun>(3, {
@@ -125,7 +134,7 @@ const jitteredRun = recordLayout<JitteredRun>(3, {
   version: number,
 })
 
-const counts = recordLayout<ScheduleCounts>(7, {
+const counts = recordLayout<ScheduleCounts>(8, {
   runs: number,
   ownRuns: number,
   completed: number,
@@ -133,6 +142,7 @@ const counts = recordLayout<ScheduleCounts>(7, {
   cancelled: number,
   missed: number,
   skipped: shareRepeated(listOf(number), isSameList),
+  expired: optional(number, { since: 14 }),
 })
 
 export const lastOccurrence = recordLayout<LastOccurrence>(2, {
@@ -140,10 +150,11 @@ export const lastOccurrence = recordLayout<LastOccurrence>(2, {
   localMs: number,
 })
 
-const runOutcome = recordLayout<RunOutcome>(3, {
+const runOutcome = recordLayout<RunOutcome>(4, {
   nominalMs: number,
   endedAtMs: number,
   error: text,
+  isExpired: optional(flag, { since: 14 }),
 })
 
 export const life = recordLayout<ScheduleLife>(29, {

@@ -10,12 +10,10 @@ import {
   type CancelMark,
   type DefinitionExtra,
   endReasons,
-  type IdempotencyRecord,
   type Lease,
   namesByCode,
   overrunStages,
   type ReleasedAttempt,
-  type Revision,
   slotStates,
   type SnoozedAttempt,
   type TaskExtra,
@@ -31,6 +29,7 @@ import {
   resultDetailFields,
   taskState,
 } from './definition-codec.ts'
+import { requests, revision } from './edit-layout.ts'
 import { family } from './family-layout.ts'
 import {
   bytes,
@@ -98,13 +97,6 @@ const lease = recordLayout<Lease>(19, {
   isShared: optional(flag, { since: 13, none: 0 }),
 })
 
-export const request = recordLayout<IdempotencyRecord>(3, {
-  hash: number,
-  version: number,
-  attempt: number,
-})
-export const requests = listOf(request)
-
 const cause = recordLayout<CallbackCause>(4, {
   event: callbackEvent,
   includesPayload: flag,
@@ -128,13 +120,6 @@ const snoozed = recordLayout<SnoozedAttempt>(3, {
   attempt: number,
   token: number,
   output: attemptOutput,
-})
-
-const revision = recordLayout<Revision>(4, {
-  index: number,
-  keyIndex: number,
-  outdatedToken: number,
-  hasLostAttempts: flag,
 })
 
 const extra = recordLayout<TaskExtra>(17, {

@@ -7,7 +7,9 @@ import {
   type BufferedRun,
   type Command,
   overlapPolicies,
+  type RunOutcome,
   runSources,
+  type ScheduleCounts,
   type ScheduleLife,
   type SchedulePolicy,
   type ScheduleStep,
@@ -15,6 +17,7 @@ import {
   type StepItem,
   type TaskDefinition,
   type TaskOrigin,
+  type WithdrawnTask,
 } from '#machine'
 import {
   bytes,
@@ -93,6 +96,26 @@ export function arbitraryLife(
     definition: maybe(definition),
     isOwed: maybe(yes),
     isRedriven: maybe(yes),
+    withdrawn: maybe(
+      complete<WithdrawnTask>({
+        version: natural,
+        requests: list(complete({ hash: natural, version: natural, attempt: natural })),
+        revision: maybe(
+          complete({
+            index: natural,
+            keyIndex: natural,
+            outdatedToken: natural,
+            hasLostAttempts: flag,
+          }),
+        ),
+      }),
+    ),
+  })
+  const outcome = complete<RunOutcome>({
+    nominalMs: natural,
+    endedAtMs: natural,
+    error: text,
+    isExpired: maybe(yes),
   })
   return complete<ScheduleLife>({
     policy: arbitraryPolicy(definition),
@@ -111,7 +134,7 @@ export function arbitraryLife(
     buffer: list(buffered),
     missedCount: natural,
     firstMissedMs: natural,
-    counts: complete({
+    counts: complete<ScheduleCounts>({
       runs: natural,
       ownRuns: natural,
       completed: natural,
@@ -119,6 +142,7 @@ export function arbitraryLife(
       cancelled: natural,
       missed: natural,
       skipped: list(natural),
+      expired: maybe(natural),
     }),
     failuresInRow: natural,
     failuresForgiven: natural,
@@ -129,8 +153,8 @@ export function arbitraryLife(
     stopping: maybe(list(list(natural))),
     heldUntilMs: maybe(natural),
     lastOccurrence: maybe(complete({ nominalMs: natural, localMs: natural })),
-    lastSuccess: maybe(complete({ nominalMs: natural, endedAtMs: natural, error: text })),
-    lastFailure: maybe(complete({ nominalMs: natural, endedAtMs: natural, error: text })),
+    lastSuccess: maybe(outcome),
+    lastFailure: maybe(outcome),
     recoveredCount: maybe(natural),
   })
 }

@@ -1060,11 +1060,13 @@ class ScheduleStats:
     last_success: Optional[RunOutcome] = None
     """The run that was the last to complete, even if its task is no longer stored."""
     last_failure: Optional[RunOutcome] = None
-    """The run that was the last to fail, even if its task is no longer stored or has been redriven
-    since."""
+    """The run that was the last to fail or expire, even if its task is no longer stored or has been
+    redriven since."""
     recovered_count: int = 0
     """Runs that completed after a redrive. The other counts include only the first end of each
     run."""
+    expired_count: int = 0
+    """Runs EXPIRED, which `cancelled_count` includes. They are counted from feature level 14 on."""
 
 
 @dataclass(frozen=True)
