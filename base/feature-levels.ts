@@ -194,6 +194,8 @@ export const shardsSince = {
   stateFormat4: 13,
   /** A pause of the cluster can refuse writes (CUTOVER-1). */
   refusedWrites: 13,
+  /** Copies are linked to their originals, and a run's copy has its time (RERUN-3). */
+  lineages: 14,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

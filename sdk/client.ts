@@ -18,6 +18,7 @@ import type {
   ListTasksOptions,
   NamespaceOptions,
   PageOptions,
+  PolicyChange,
   PreviewOptions,
   ReadOptions,
   RedriveOptions,
@@ -39,6 +40,7 @@ import {
 import { ConfigClient } from './config/config-client.ts'
 import { ConnectionClient } from './resources/connection-client.ts'
 import { answered, invalidArgument, SchedulerError } from './base/errors.ts'
+import { toWirePolicy } from './tasks/policy-change.ts'
 import { watchEvents } from './tasks/event-stream.ts'
 import { FailureClient } from './monitoring/failure-client.ts'
 import {
@@ -315,6 +317,15 @@ export class SchedulerClient {
       scheduleTime: wireTime(options.at, 'at'),
     }
     return taskOf(await this.calls.fetch('RetryTask', 'task', request, options))
+  }
+
+  /**
+   * Runs a finished task again, and returns its copy, which has a new id and idempotency key. A
+   * failed member of a group or chain is restarted in its place instead, and is itself returned.
+   */
+  async rerunTask(taskId: string, options: NamespaceOptions & PolicyChange = {}): Promise<Task> {
+    const request = { ...this.calls.scope(options), ...toWirePolicy(options), taskId }
+    return taskOf(await this.calls.fetch('RerunTask', 'task', request, options))
   }
 
   /** Deletes a finished task. With `force`, an unfinished task is cancelled and deleted. */

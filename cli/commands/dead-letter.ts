@@ -99,11 +99,13 @@ export const deadLetterCommands = [
   command({
     usage: 'purge',
     summary: 'delete dead letters in a bulk operation',
-    options: selectOptions,
-    examples: ['dlq purge --queue mail --dry-run'],
+    options: { ...selectOptions, '--settled': 'delete only those whose work a rerun has done' },
+    examples: ['dlq purge --queue mail --dry-run', 'dlq purge --all --settled'],
     async run(session, options) {
       isByFilter([], options, selection)
-      const request = await prepareBulk(session, options, 'deletes')
+      const onlySettled = options.settled === true
+      const verb = onlySettled ? 'deletes the settled ones among' : 'deletes'
+      const request = { ...(await prepareBulk(session, options, verb)), onlySettled }
       await followOperation(session, await session.call('PurgeDeadLetters', request), options)
     },
   }),
@@ -130,11 +132,7 @@ async function parseRedriveOverrides(options: Options<typeof redriveOptions>) {
 }
 
 /** Prints the number of matches and returns the request. */
-async function prepareBulk(
-  session: Session,
-  options: Options<typeof selectOptions>,
-  verb: 'redrives' | 'deletes',
-) {
+async function prepareBulk(session: Session, options: Options<typeof selectOptions>, verb: string) {
   const { queueId, filter } = await parseDeadLetterFilter(options)
   const counted = { ...filter, queues: queueId === '' ? [] : [queueId] }
   const leftOut = verb === 'redrives' ? await findLeftOut(session, { queueId, filter }) : undefined

@@ -13,7 +13,14 @@ export async function warnIfSucceeded(session: Session, taskId: string): Promise
   const found = await call('GetDeadLetter', { namespace, taskId, view: 'VIEW_BASIC' }).catch(
     (error: unknown) => out.verbose(`not checked for a late success: ${errorMessage(error)}`),
   )
-  if (!found?.deadLetter?.lateSuccessTime) return
+  const { lateSuccessTime, supersededBy, settled } = found?.deadLetter ?? {}
+  if (supersededBy) {
+    const effect = settled
+      ? 'has done its work, which a redrive repeats'
+      : 'has taken over its work'
+    out.note(`warning: task/${taskId} was run again, and task/${supersededBy} ${effect}`)
+  }
+  if (!lateSuccessTime) return
   out.note(
     `warning: task/${taskId} did succeed, but reported it too late; a redrive repeats its work`,
   )
@@ -35,9 +42,13 @@ export async function findLeftOut(
     ({ task }) => task?.endReason === 'END_REASON_DEPENDENCY_FAILED',
   )
   const succeeded = letters?.filter((one) => one.lateSuccessTime && !dependent?.includes(one))
+  const superseded = letters?.filter(
+    (one) => one.supersededBy && !one.lateSuccessTime && !dependent?.includes(one),
+  )
   const reasons = [
     [succeeded?.length, 'succeeded late, because the work is done; see "dlq list"'],
     [dependent?.length, 'failed because of other tasks, and will resume when those are redriven'],
+    [superseded?.length, 'a rerun has taken over; "dlq get" shows their copies'],
   ] as const
   return {
     count: reasons.reduce((sum, [count = 0]) => sum + count, 0),

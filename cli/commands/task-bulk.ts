@@ -1,4 +1,4 @@
-// `schedctl task cancel|run|delete`, by id or by filter, and `schedctl task label|policy|rerun`.
+// `schedctl task cancel|run|delete|rerun`, by id or by filter, and `schedctl task label|policy`.
 
 import type { TaskState } from '#sdk'
 import {
@@ -153,14 +153,19 @@ export const taskBulkCommands = [
     },
   }),
   command({
-    usage: 'rerun',
+    usage: 'rerun [ids...]',
     summary: 'run finished tasks again, as copies with new ids',
     options: { ...selectOptions, ...policyOptions },
-    examples: ['task rerun --payload-field customer=acme --attempt-timeout 2m --dry-run'],
-    notes: 'By default it copies completed and failed tasks, at 10 per second.',
-    async run(session, options) {
+    examples: [
+      'task rerun --payload-field customer=acme --attempt-timeout 2m --dry-run',
+      'task rerun order-1',
+    ],
+    notes:
+      'By default a filter selects completed and failed tasks, at 10 per second. Failed members ' +
+      'of groups are redriven in their place. A filter skips tasks that already have a copy.',
+    async run(session, options, ids) {
       const { call, out, namespace } = session
-      isByFilter([], options, selection)
+      if (!isByFilter(ids, options, selection)) return await rerunByIds(session, options, ids)
       const filter = await parseTaskFilter(options)
       const bulk = { namespace, filter, options: parseBulkOptions(options) }
       const started = await call('BulkRerunTasks', { ...bulk, ...parsePolicyChange(options) })
@@ -170,6 +175,29 @@ export const taskBulkCommands = [
     },
   }),
 ]
+
+async function rerunByIds(
+  { write, done, out, namespace }: Session,
+  options: Options<typeof bulkOptions & typeof policyOptions>,
+  ids: readonly string[],
+): Promise<void> {
+  const validateOnly = options.dryRun === true
+  if ((options.max ?? options.rate) !== undefined) {
+    out.note('warning: --max and --rate apply only to filters')
+  }
+  const request = { namespace, validateOnly, ...parsePolicyChange(options) }
+  // An id that is given twice must not get two copies.
+  for (const taskId of new Set(ids)) {
+    const { task } = await write('RerunTask', { ...request, taskId })
+    const copied = validateOnly ? 'copied' : `copied to task/${task?.taskId}`
+    const outcome = task?.taskId === taskId ? 'redriven in its group' : copied
+    await done(
+      taskKind,
+      task,
+      `task/${taskId} ${validateOnly ? `would be ${outcome} (dry run)` : outcome}`,
+    )
+  }
+}
 
 function warnOfEtag({ out }: Session, { etag }: { readonly etag?: string }): void {
   if (etag !== undefined) out.note('warning: --etag applies only to ids, and is not checked')

@@ -4,7 +4,7 @@ import type { Operation__Output } from '#proto'
 import { findOperationWords } from '#proto/fields'
 import { exitCodes } from '../process/exit-codes.ts'
 import { describeTransfer } from '../views/cluster-kinds.ts'
-import { operationKind } from '../views/resource-kinds.ts'
+import { formatNote, operationKind } from '../views/resource-kinds.ts'
 import type { Session } from './session.ts'
 
 /** The timeout of one long poll, and so the interval between progress lines. */
@@ -61,6 +61,7 @@ export async function followOperation(
   const reason = operation.error === null ? '' : `: ${operation.error.message}`
   await done(operationKind, operation, `${name} ${verdict}${reason} (${formatProgress(operation)})`)
   if (operation.dryRun && operation.detail !== '') out.note(operation.detail)
+  for (const note of operation.notes) out.note(formatNote(note))
   const [first] = operation.failures
   if (first !== undefined) {
     const why = `${first.resourceId}: ${first.error?.message ?? ''}`

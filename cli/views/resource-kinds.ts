@@ -1,6 +1,7 @@
 // Table columns and detail views of queues, namespaces, calendars, connections, targets, operations
 // and events.
 
+import type { OperationNote } from '#proto'
 import type { Message } from '#proto/fields'
 import { describeTransfer } from './cluster-kinds.ts'
 import { listClosingDetails, buildViewNames } from './standard-view.ts'
@@ -298,6 +299,10 @@ function formatOperationState({ state, stopping, dryRun }: Json): string {
   return dryRun === true ? `${name} (dry run)` : name
 }
 
+export function formatNote({ count, message, exampleId }: OperationNote): string {
+  return `${text(count)} ${text(message)} (for example ${text(exampleId)})`
+}
+
 export const operationKind: MessageKind = {
   message: 'Operation',
   name: 'operation',
@@ -325,6 +330,10 @@ export const operationKind: MessageKind = {
     ['unchanged', text(item['unchangedCount'])],
     ['error', text(object(item['error'])['message'])],
     ['failures', text(item['failures'])],
+    ...((item['notes'] ?? []) as object[]).map((note): [string, string] => [
+      'note',
+      formatNote(note),
+    ]),
     ['started', show.time(item['createTime'])],
     ['ended', show.time(item['endTime'])],
     ['kept until', show.time(item['expireTime'])],

@@ -363,9 +363,10 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
     {
       header: 'ERROR',
       // Add the job, and the name of a group's child, because the id is often only a hash.
-      cell: ({ task, lateSuccessTime }) =>
+      cell: ({ task, lateSuccessTime, supersededBy, settled }) =>
         [
           lateSuccessTime && 'SUCCEEDED LATE',
+          supersededBy && (settled ? 'SETTLED' : 'RUN AGAIN'),
           text(task?.target?.worker?.handler),
           text(task?.parent?.name),
           formatAttemptError(task?.lastError ?? {}),
@@ -389,6 +390,11 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
         ? `${show.time(letter.lateSuccessTime)}; a redrive would repeat the work`
         : '',
     ],
+    [letter.settled ? 'settled by' : 'superseded by', text(letter.supersededBy)],
+    ...(letter.copies ?? []).map(({ taskId, state }): [string, string] => [
+      'copy',
+      `${text(taskId)} ${enumName('TASK_STATE_', state)}`,
+    ]),
     // The task's own reason would repeat the one above.
     ...taskDetails(letter.task ?? {}, show).filter(([name]) => name !== 'reason'),
     ...(letter.attempts ?? []).map((attempt): [string, string] => [

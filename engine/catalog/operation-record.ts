@@ -44,6 +44,9 @@ export interface BegunPage {
   readonly unchanged: number
   /** The id that the next page starts after, or null if the shard has no more. */
   readonly nextAfterId: string | null
+  /** What the page has found out about the records that it does not change. */
+  readonly notes?: OperationMessage['notes'] | undefined
+  readonly failures?: OperationMessage['failures']
 }
 
 type StoredFields = [1, Uint8Array, OperationRequest, OperationRecord['phase'], string, BegunPage?]

@@ -40,6 +40,8 @@ export const errorTable = {
   TASK_NOT_ENDED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The task is not a dead letter. */
   TASK_NOT_FAILED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
+  /** The task cannot run again by itself. The message says what to do instead. */
+  TASK_NOT_REPEATABLE: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** The task has no result, since it is not `COMPLETED`. */
   TASK_NOT_COMPLETED: { grpc: status.FAILED_PRECONDITION, tryAgain: 'no' },
   /** An attempt of the task is running. */

@@ -92,7 +92,7 @@ export interface CreateTask {
   readonly reservation?: Reservation | undefined
   /**
    * How long a repetition of this request is recognised. It is used only if another task holds the
-   * dedupe key, or with `replaces`.
+   * dedupe key, or with `replaces` or `source`.
    */
   readonly memoryMs?: number | undefined
   /** If true, an existing task with this key is replaced. Otherwise the command is refused. */
@@ -102,6 +102,19 @@ export interface CreateTask {
    * handler nor counts as its duplicate (DEDUPE-2).
    */
   readonly isJob?: boolean | undefined
+  /** If set, the task is a copy that runs this finished task again. */
+  readonly source?: CopySource | undefined
+}
+
+export interface CopySource {
+  readonly key: string
+  /** The number and the version that the task had when its definition was copied. */
+  readonly number: number
+  readonly version: number
+  /** If true, a filter has selected the task, so it is not copied if it is superseded (RERUN-3). */
+  readonly isBulk: boolean
+  /** The keys of its original and its copies from before feature level 14, which are linked now. */
+  readonly unlinkedKeys: readonly string[]
 }
 
 /**
@@ -224,6 +237,8 @@ export interface RetryTask extends ConditionalWrite {
   readonly isTimeChosen?: boolean | undefined
   /** If true, the task gets a new idempotency key. */
   readonly renewsKey?: boolean | undefined
+  /** If true, a filter has selected the task, so it stays if it is superseded (RERUN-3). */
+  readonly isBulk?: boolean | undefined
 }
 
 /** Removes the record of a task before its retention has passed. */

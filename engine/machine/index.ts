@@ -1,7 +1,20 @@
 // The replicated state machine of one shard: everything that other folders may import.
 
 export { hasLostWorker, restartedWorkerError } from './attempts/interruptions.ts'
-export { ancestorsOf, findRemovalBlocker, mayStillRun } from './groups/ancestors.ts'
+export {
+  ancestorsOf,
+  findRemovalBlocker,
+  hasCancelledAncestor,
+  mayStillRun,
+} from './groups/ancestors.ts'
+export {
+  compareAge,
+  findSuperseder,
+  listLineage,
+  listStarters,
+  type Superseder,
+  wasRunAgain,
+} from './tasks/copies.ts'
 export { hasFailedWaiting } from './groups/barriers.ts'
 export {
   isBufferedRun,

@@ -4,6 +4,8 @@
 import { assert } from '#base/assert'
 
 export const limits = {
+  /** A task lists at most this many of its original and its copies, including itself. */
+  lineageTasksMax: 16,
   /** A task's record keeps this many of its newest attempts, and its first. All are counted. */
   attemptsKeptMax: 10,
   /** How many attempts in a row may be broken off before further ones count (ATTEMPT-4). */

@@ -12,7 +12,7 @@ import { noSession } from './attempts/leases.ts'
 import { limits } from './limits.ts'
 import type { TaskRecord } from './records/records.ts'
 import { readTaskOrBufferedRun } from './schedules/buffered-runs.ts'
-import { hasEnded, isWaiting } from './tasks/task-rules.ts'
+import { hasEnded, isWaiting, plainTask } from './tasks/task-rules.ts'
 import { taskKeys } from './testing/random-commands.ts'
 import {
   assertAllEnd,
@@ -159,6 +159,9 @@ function checkFate(
     assert.ok(asked, 'TASK-1: only a client starts a task anew')
   } else if (hasEnded(before)) {
     const same = applyAllowedChanges(before, task)
+    // It also learns of its copies, which changes neither its result nor its etag (RERUN-4).
+    const lineage = task.extra?.lineage
+    if (lineage !== undefined) same.extra = { ...(same.extra ?? plainTask), lineage }
     assert.deepEqual(task, same, 'TASK-1: a terminal result is immutable')
   }
   assert.ok(task.version >= before.version)

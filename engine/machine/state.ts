@@ -5,7 +5,6 @@
 import { assert, AssertionFailure } from '#base/assert'
 import { Slab } from '#base/slab'
 import { preserveAttemptFacts } from './attempts/attempt-facts.ts'
-import { logBytes } from './attempts/attempt-output.ts'
 import type { Outcome } from './command.ts'
 import { TaskCounts } from './records/counts.ts'
 import { DueCounts } from './records/due-counts.ts'
@@ -34,6 +33,7 @@ import type {
 import { measureChanged, measureCreated, type Measurement } from './effects/measurements.ts'
 import { type QueueState, registerOrder, wakeNext } from './dispatch/ordering-waits.ts'
 import { Order } from './dispatch/ordering-keys.ts'
+import { estimateScheduleBytes, estimateTaskBytes, reservationBytes } from './store/record-sizes.ts'
 import { Overlay } from './store/overlay.ts'
 import { enqueueTask } from './dispatch/queue-assignment.ts'
 import { ReadyLanes } from './dispatch/ready.ts'
@@ -41,6 +41,7 @@ import type {
   AttemptRecord,
   CancelMark,
   Lease,
+  Lineage,
   ReservationRecord,
   SessionRecord,
   ShardMeta,
@@ -49,17 +50,12 @@ import type {
   TaskRecord,
 } from './records/records.ts'
 import { cacheIfActive, cacheIfNear } from './store/cache-admission.ts'
-import type { BufferedRun, ScheduleRecord } from './records/schedule-records.ts'
+import type { ScheduleRecord } from './records/schedule-records.ts'
 import { SessionTable } from './attempts/session-table.ts'
 import { type TaskState, taskStates } from './records/states.ts'
 import * as tasks from './tasks/task-rules.ts'
 import { Timers } from './timers/timers.ts'
 import type { TaskTransition } from './effects/transitions.ts'
-
-const recordBytes = 200
-const reservationBytes = 100
-const bufferedRunBytes = 30
-const numberBytes = 9
 
 /** The limits on work per entry and on memory that tests may lower. Production uses `limits`. */
 export type Bounds = Record<
@@ -197,36 +193,6 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     touched: [],
     flushedDuringLoad: undefined,
   }
-}
-
-function estimateScheduleBytes({ spec, template, life }: ScheduleRecord): number {
-  const bytes = recordBytes + spec.length + estimateDefinitionBytes(template)
-  if (life === undefined) return bytes
-  const waiting = life.buffer.length * bufferedRunBytes + bufferedBytes(life.buffer)
-  return bytes + life.skippedSpec.length + life.runs.length * numberBytes + waiting
-}
-
-/** Sums the spec sizes of the buffered runs that override their schedule's template. */
-export function bufferedBytes(buffer: readonly BufferedRun[]): number {
-  let bytes = 0
-  for (const { definition } of buffer) bytes += definition?.spec.length ?? 0
-  return bytes
-}
-
-function estimateDefinitionBytes({ spec, extra }: TaskDefinition): number {
-  let bytes = spec.length
-  if (extra !== undefined) for (const one of extra.callbacks) bytes += one.definition.spec.length
-  return bytes
-}
-
-function estimateTaskBytes(task: TaskRecord): number {
-  const event = task.extra?.cause?.task.definition.spec.length ?? 0
-  let bytes =
-    recordBytes + estimateDefinitionBytes(task.definition) + event + tasks.collectedBytes(task)
-  for (const { response, output, earlierTarget } of task.attempts) {
-    bytes += response.length + logBytes(output) + (earlierTarget?.length ?? 0)
-  }
-  return bytes + logBytes(task.lease?.output) + logBytes(task.extra?.snoozed?.output)
 }
 
 // ---- tasks
@@ -371,6 +337,14 @@ export function amendCancelMark(
 ): void {
   state.tasks.beforeChange(task)
   setCancelMark(task, mark)
+  state.tasks.afterChange(task)
+  mixTask(state, task)
+}
+
+/** Changes only what the task knows about its copies, so it emits no event and keeps the etag. */
+export function amendLineage(state: State, task: TaskRecord, lineage: Lineage): void {
+  state.tasks.beforeChange(task)
+  addExtra(task, { lineage })
   state.tasks.afterChange(task)
   mixTask(state, task)
 }

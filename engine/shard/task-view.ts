@@ -24,7 +24,7 @@ export function triggerSourceOf(task: TaskRecord): RunSource | 'API' | 'CALLBACK
   if ((task.extra?.redriveCount ?? 0) > 0) return 'REDRIVE'
   if (task.extra?.cause !== undefined) return 'CALLBACK'
   if (task.origin === undefined) return 'API'
-  return task.origin.run?.source ?? 'SCHEDULE'
+  return task.origin.run?.source ?? (task.extra?.lineage === undefined ? 'SCHEDULE' : 'MANUAL')
 }
 
 export function lastFailure(task: Pick<TaskRecord, 'attempts'>): AttemptRecord | undefined {

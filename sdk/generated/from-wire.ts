@@ -72,6 +72,7 @@ import type {
   NatsDestination,
   NotificationRule,
   OperationFailure,
+  OperationNote,
   PagerDutyChannel,
   ParentLink,
   PausedSchedulesCondition,
@@ -99,6 +100,7 @@ import type {
   SqsDestination,
   Target,
   Task,
+  TaskCopy,
   TaskResult,
   TemplateOfSchedule,
   TraceContext,
@@ -419,6 +421,13 @@ export function logLineOf(wire: MessageOutputs['LogLine']): LogLine {
   }
 }
 
+export function taskCopyOf(wire: MessageOutputs['TaskCopy']): TaskCopy {
+  return {
+    taskId: wire.taskId,
+    state: optionalName('TASK_STATE_', wire.state),
+  }
+}
+
 export function deadLetterOf(wire: MessageOutputs['DeadLetter']): DeadLetter {
   return {
     task: taskOf(wire.task ?? unset('Task')),
@@ -427,6 +436,9 @@ export function deadLetterOf(wire: MessageOutputs['DeadLetter']): DeadLetter {
     attempts: wire.attempts.map(attemptOf),
     expireTime: dateOf(wire.expireTime),
     lateSuccessTime: dateOf(wire.lateSuccessTime),
+    copies: wire.copies.map(taskCopyOf),
+    supersededBy: wire.supersededBy,
+    settled: wire.settled,
   }
 }
 
@@ -1060,6 +1072,15 @@ export function transferProgressOf(wire: MessageOutputs['TransferProgress']): Tr
   }
 }
 
+export function operationNoteOf(wire: MessageOutputs['OperationNote']): OperationNote {
+  return {
+    code: wire.code,
+    count: Number(wire.count),
+    message: wire.message,
+    exampleId: wire.exampleId,
+  }
+}
+
 export function operationOf(wire: MessageOutputs['Operation']): BegunOperation {
   return {
     namespace: wire.namespace,
@@ -1083,6 +1104,7 @@ export function operationOf(wire: MessageOutputs['Operation']): BegunOperation {
     selection: wire.selection,
     scannedCount: wire.scannedCount === undefined ? undefined : Number(wire.scannedCount),
     transfer: wire.transfer ? transferProgressOf(wire.transfer) : undefined,
+    notes: wire.notes.map(operationNoteOf),
   }
 }
 

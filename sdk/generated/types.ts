@@ -2140,6 +2140,14 @@ export interface LogLine {
   readonly attemptNumber: number
 }
 
+/** A copy that runs a finished task again. */
+export interface TaskCopy {
+  /** The id of the copy. */
+  readonly taskId: string
+  /** The state of the copy. */
+  readonly state: TaskState | undefined
+}
+
 /** A FAILED task of a queue, with the details of its failure. */
 export interface DeadLetter {
   /** The task, in the view asked for. */
@@ -2157,6 +2165,19 @@ export interface DeadLetter {
    * redrive would repeat work that is done, so a bulk redrive leaves the task out.
    */
   readonly lateSuccessTime: Date | undefined
+  /**
+   * The copies that reruns have made since this task was created, oldest first, as far as they are
+   * still kept.
+   */
+  readonly copies: readonly TaskCopy[]
+  /**
+   * The id of the task that has taken over the work since a rerun: it is unfinished, has succeeded,
+   * or is a newer copy that has failed. If this is set, bulk reruns and redrives leave the dead
+   * letter out.
+   */
+  readonly supersededBy: string
+  /** True if the task in `supersededBy` has succeeded, so that the work is done. */
+  readonly settled: boolean
 }
 
 /** A child or a predecessor, as the task that waited for it sees it. */
@@ -3244,6 +3265,18 @@ export interface TransferProgress {
   readonly installing: boolean
 }
 
+/** A remark about some of the resources that an operation has selected. */
+export interface OperationNote {
+  /** A machine-readable code, such as `SETTLED`. */
+  readonly code: string
+  /** How many resources it concerns. */
+  readonly count: number
+  /** A human-readable description. It is worded to follow `count`. */
+  readonly message: string
+  /** The id of one of the resources. */
+  readonly exampleId: string
+}
+
 /** A long-running operation. It survives failovers and continues from where it was. */
 export interface BegunOperation {
   /** The namespace; empty for operations of the cluster. */
@@ -3304,6 +3337,11 @@ export interface BegunOperation {
    * snapshot that is under way, or the slowest of several.
    */
   readonly transfer?: TransferProgress | undefined
+  /**
+   * Which of the matching resources were left out or treated specially, and why. A dry run has them
+   * too.
+   */
+  readonly notes: readonly OperationNote[]
 }
 
 /**

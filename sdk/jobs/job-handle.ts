@@ -2,16 +2,15 @@
 
 import { monotonicMs } from '../base/clock.ts'
 import type { SchedulerClient } from '../client.ts'
-import { answered, SchedulerError } from '../base/errors.ts'
-import { taskOf } from '../generated/from-wire.ts'
+import { SchedulerError } from '../base/errors.ts'
 import type { GroupProgress, LogLine, Task, TaskState } from '../generated/types.ts'
 import { retryThroughOutages } from '../calls/call-retry-state.ts'
 import { elsewhere, shape } from '../base/shape.ts'
-import { pick } from '../base/wire-values.ts'
 import { type Duration, optionalMs } from './durations.ts'
 import { JobFailed } from './job-failed.ts'
 import { type JobStyle, toUpperCaseChoice } from './job-style.ts'
 import { readResult } from './payloads.ts'
+import { runAgain } from './run-again.ts'
 import type { StandardSchema } from './standard-schema.ts'
 
 export interface ResultOptions {
@@ -43,25 +42,6 @@ const checkResultOptions = shape<ResultOptions>({ timeout: elsewhere, signal: el
 /** If the cluster does not respond, a wait overruns its timeout by at most this long. */
 const answerMsMax = 2_000
 const callMsMax = 10_000
-/** The fields that a job which runs again takes from its earlier task. */
-const copiedFields = [
-  'namespace',
-  'target',
-  'payload',
-  'contentType',
-  'queue',
-  'priority',
-  'labels',
-  'metadata',
-  'retryPolicy',
-  'attemptTimeout',
-  'startDeadline',
-  'deliveryGuarantee',
-  'callbacks',
-  'concurrencyKey',
-  'orderingKey',
-  'fairness',
-] as const
 const endStates: readonly TaskState[] = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED']
 
 /** Describes what a task is, unless it is a task of the job `name`. */
@@ -161,25 +141,21 @@ export class JobHandle<Result = unknown> {
   }
 
   /**
-   * Enqueues a finished job again, with the same input and options. That creates a new task with a
-   * new id, whose handle is returned. The finished task keeps its state and its result.
+   * Runs a finished job again, with the same input, options and scheduled time, and returns the
+   * handle of the new task. The finished task keeps its state and its result.
+   *
+   * A failed member of a group or chain is restarted under its own id instead, so that the others
+   * go on. If a job failed because of its members, only the failed ones are restarted.
    */
   async runAgain(): Promise<JobHandle<Result>> {
     const client = this.#owner.client()
-    const request = { namespace: client['namespace'], taskId: this.id }
-    const stored = answered((await client.call('GetTask', request)).task, 'GetTask')
-    const { state, awaited } = this.#checkJob(taskOf(stored))
+    const task = this.#checkJob(await client.getTask(this.id))
+    const { state } = task
     if (!endStates.includes(state)) {
       const message = `the job ${this.id} is still ${state}: only a finished job can run again`
       throw new SchedulerError('TASK_NOT_ENDED', message, { tryAgain: 'no' })
     }
-    if (awaited !== undefined) {
-      const why = 'has waited for other jobs, whose results a new job would not get'
-      const message = `the job ${this.id} ${why}: enqueue its group or chain again`
-      throw new SchedulerError('FAILED_PRECONDITION', message, { tryAgain: 'no' })
-    }
-    const { task } = await client.call('CreateTask', { task: pick(stored, ...copiedFields) })
-    return new JobHandle(this.#owner, answered(task, 'CreateTask').taskId)
+    return new JobHandle(this.#owner, await runAgain(client, task))
   }
 
   /**

@@ -24,7 +24,8 @@ export class OperationClient {
 
   /**
    * Starts an operation that runs the matching finished tasks again, as copies with new ids. By
-   * default it copies COMPLETED and FAILED tasks, at 10 per second.
+   * default it copies COMPLETED and FAILED tasks, at 10 per second. Failed members of groups are
+   * restarted in their place, and the operation's `notes` say which tasks were left out.
    */
   async rerunTasks(
     filter: TaskFilterOptions,

@@ -28,6 +28,7 @@ import type {
   QueueChangeOptions,
 } from './queue-types.ts'
 import type { BulkScheduleOptions } from './schedule-types.ts'
+import { flag } from '../base/shape.ts'
 import { policyFields, toWirePolicy } from '../tasks/policy-change.ts'
 import { maskOf, pageOf, wireEnums, wireTime } from '../base/wire-values.ts'
 
@@ -179,12 +180,16 @@ export class QueueClient {
     return operationOf(await this.calls.fetch('RedriveDeadLetters', 'operation', request, options))
   }
 
-  /** Starts an operation that deletes all matching dead letters. */
+  /**
+   * Starts an operation that deletes all matching dead letters or, with `onlySettled`, only those
+   * whose work a rerun has done.
+   */
   async purgeDeadLetters(
     filter: DeadLetterFilter,
-    options: BulkOptions = {},
+    options: BulkOptions & { readonly onlySettled?: boolean } = {},
   ): Promise<BegunOperation> {
-    const request = this.buildDeadLetterRequest(filter, options)
+    const selected = this.buildDeadLetterRequest(filter, options, { onlySettled: flag })
+    const request = { ...selected, onlySettled: options.onlySettled ?? false }
     return operationOf(await this.calls.fetch('PurgeDeadLetters', 'operation', request, options))
   }
 

@@ -103,7 +103,7 @@ test('tasks are found by their payload, given a new policy, and run again', asyn
   await page.getByText('1 of 1 copied').waitFor()
   await saveScreenshots(page, 'rerun-done')
   await page.getByRole('link', { name: 'Show the copies' }).click()
-  await page.getByRole('link', { name: /^ann~rerun-/ }).click()
+  await page.getByRole('link', { name: /^ann@rerun-/ }).click()
   await page.getByText('Copy of').waitFor()
   const copy = await client.getTask(decodeURIComponent(page.url().split('/').at(-1) ?? ''))
   assert.deepEqual([copy.attemptTimeoutMs, copy.retry?.maxAttempts], [120_000, 7])

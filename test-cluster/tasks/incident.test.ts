@@ -95,10 +95,10 @@ test('copies keep their order and content, and say why others cannot be made', (
     const { copies, failures } = await rerun(scene, {})
     assert.deepEqual(
       copies.map(({ state }) => state),
-      Array(12).fill('TASK_STATE_COMPLETED'),
+      Array(13).fill('TASK_STATE_COMPLETED'),
     )
     const reasons = failures.map(({ error }) => error?.message ?? '').sort()
-    assert.match(reasons.join('\n'), /^.*scheduled time.*\n.*waited for.*$/)
+    assert.match(reasons.join('\n'), /^.*waited for.*$/)
     // A prefix would normally be searched in the order of the ids, which is random.
     await rerun(scene, { filter: { taskIdPrefix: 'o-' } })
     const sentTo = (host: string) => scene.requests().filter(({ url }) => url.includes(host))

@@ -13,6 +13,7 @@ import { type Filter, toTaskFilterOptions, toTaskQuery } from '../tasks/filter.t
 import { parseNumberField } from '../form-input.ts'
 import { plural } from '../wording.ts'
 import { cancel, type FilterKind, fixFields, retry } from './bulk-kinds.ts'
+import { formatNotes } from './operation-words.ts'
 import { rerun } from './policy-kinds.ts'
 import { watchOperation } from './progress.ts'
 
@@ -28,6 +29,8 @@ interface BulkProps extends ButtonLook {
 }
 
 interface Counted {
+  /** The sentences in which a dry run says what it would leave out. */
+  readonly notes?: readonly string[]
   readonly amount: number
   readonly isLowerBound: boolean
   /** The filter that was used for the count. The page's filter may have changed since. */
@@ -44,7 +47,12 @@ export function BulkButton(props: BulkProps): ComponentChildren {
   const [found, setFound] = useState<Counted>()
   const open = (answer: Counted): void => {
     if (answer.amount > 0 || answer.isLowerBound) setFound(answer)
-    else notify(`No matching ${props.kind.noun} can be ${props.kind.done}.`)
+    else
+      notify(
+        [`No matching ${props.kind.noun} can be ${props.kind.done}.`, ...(answer.notes ?? [])].join(
+          ' ',
+        ),
+      )
   }
   const onClick = (): void =>
     void countMatchingTasks(props).then(open, (error: unknown) => notify(failureText(error), true))
@@ -82,7 +90,10 @@ async function countByDryRun(
   const request = { filter, options: { dryRun: true } }
   const { operation = {} } = await post<'BulkCancelTasksResponse'>(at, request)
   const isLowerBound = operation.state !== 'OPERATION_STATE_SUCCEEDED'
-  return { amount: Number(operation.totalCount ?? 0), isLowerBound, filter }
+  // The bound of a rerun also counts the children that the copies will start.
+  const started = operation.notes?.find(({ code }) => code === 'STARTED_AGAIN')
+  const amount = Number(operation.totalCount ?? 0) + Number(started?.count ?? 0)
+  return { amount, isLowerBound, filter, notes: formatNotes(operation) }
 }
 
 /**
@@ -150,6 +161,7 @@ function buildConfirmationForm(
       `${many} will be ${done}.${isDangerous ? undoNote : ''}`,
       kind.groupNote && ` ${kind.groupNote}`,
       kind.all.note && ` ${kind.all.note}`,
+      found.notes?.map((note) => ` ${note}`),
     ],
     isDangerous,
     fields: [

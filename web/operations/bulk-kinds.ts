@@ -205,7 +205,7 @@ export const retry: BulkKind = {
   },
   each: {
     method: 'TaskService/RetryTask',
-    note: 'Any that succeeded too late will repeat their work.',
+    note: 'Any that succeeded too late will repeat their work. So will settled ones.',
     change: (task, _, requestId) => post(`${pathOf(task)}:retry`, { requestId }).then(Boolean),
     command: (ids, namespace) =>
       ids.map((id) => schedctl('task retry', [id], { namespace })).join('\n'),

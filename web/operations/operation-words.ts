@@ -23,6 +23,10 @@ export function describeOperationState(
   return findOperationWords(kind).queued ? ['finished', ''] : [name]
 }
 
+export function formatNotes({ notes = [] }: Operation): string[] {
+  return notes.map((note) => `${count(note.count)} ${note.message}.`)
+}
+
 export function progressText(operation: Operation): string {
   const { kind = '', totalCount, succeededCount, unchangedCount, failedCount, error } = operation
   if (operation.dryRun === true) return `${count(totalCount)} would change; nothing was changed`
@@ -37,7 +41,6 @@ export function progressText(operation: Operation): string {
   const isRedriven = kind === 'OPERATION_KIND_REDRIVE' && operation.endTime && succeededCount
   const wait = !operation.endTime && sentence(/it is waiting.*/.exec(operation.detail ?? '')?.[0])
   const note = isRedriven ? 'Any that fail again return to Failures.' : wait
-  return [parts.filter(Boolean).join(', '), sentence(error?.message) || note]
-    .filter(Boolean)
-    .join('. ')
+  const remarks = [sentence(error?.message) || note, ...formatNotes(operation)].filter(Boolean)
+  return [parts.filter(Boolean).join(', '), remarks.join(' ')].filter(Boolean).join('. ')
 }

@@ -34,7 +34,7 @@ import type { Column } from '../table.ts'
 import { idOf, nameCell, noteLine, taskColumns, timeCell } from '../tasks/cells.ts'
 import { FilterBar, withPayloadSearches } from '../tasks/filter-bar.ts'
 import { type Filter, parseTaskFilter, toTaskQuery, withTimeRange } from '../tasks/filter.ts'
-import { repeatWarning } from '../tasks/task-actions.ts'
+import { describeRepeat } from '../tasks/task-actions.ts'
 import { type Bounds, useRangedPages } from '../tasks/ranged-pages.ts'
 import { plural } from '../wording.ts'
 
@@ -176,12 +176,18 @@ async function fetchDownReceivers(
 
 // ------------------------------------------------------------------------------------ one by one
 
-type Row = Task & { readonly hasSucceededLate: boolean }
+type Row = Task & {
+  readonly hasSucceededLate: boolean
+  readonly isSuperseded: boolean
+  readonly isSettled: boolean
+}
 
 const tasksOf = ({ deadLetters }: Message<'ListDeadLettersResponse'>): Row[] | undefined =>
-  deadLetters?.map(({ task = {}, lateSuccessTime }) => ({
+  deadLetters?.map(({ task = {}, lateSuccessTime, supersededBy, settled }) => ({
     ...task,
     hasSucceededLate: lateSuccessTime !== undefined,
+    isSuperseded: supersededBy !== undefined,
+    isSettled: settled === true,
   }))
 
 function DeadLetters(props: ViewProps): ComponentChildren {
@@ -230,9 +236,10 @@ function buildColumns(route: Route): Column<Row>[] {
     {
       title: 'Last error',
       isLong: true,
-      cell: ({ lastError, hasSucceededLate }) => [
+      cell: ({ lastError, hasSucceededLate, isSuperseded, isSettled }) => [
         longText(lastError?.message),
         hasSucceededLate && noteLine('succeeded too late'),
+        isSuperseded && noteLine(isSettled ? 'settled by a rerun' : 'taken over by a rerun'),
       ],
     },
   ]
@@ -249,7 +256,8 @@ function retryColumn({ route, session }: PageProps, after: () => Promise<void>):
     // Use the same API call as the task's page, so that both buttons require the same role.
     const act = invoke(path`/v1/namespaces/${namespace}/tasks/${id}:retry`, `Retrying ${id}.`)
     const command = schedctl('task retry', [id], { namespace })
-    const warning = row.hasSucceededLate && { question: repeatWarning }
+    const question = describeRepeat(row)
+    const warning = question !== undefined && { question }
     return h(Action, { label: 'Retry', name: `Retry ${id}`, command, after, act, ...warning })
   }
   return { title: '', isActions: true, cell }

@@ -27,7 +27,7 @@ import type { PageProps } from '../session.ts'
 import { pairLines } from '../form-input.ts'
 import { formatTaskTitle, taskTitle } from '../tasks/cells.ts'
 import { listChildGroups, findActiveWait } from '../tasks/family.ts'
-import { TaskActions } from '../tasks/task-actions.ts'
+import { describeRepeat, TaskActions } from '../tasks/task-actions.ts'
 import { originalLink, taskCopiesLink } from '../tasks/rerun-links.ts'
 import { renderRequest, timeline } from '../tasks/timeline.ts'
 import { inDisplayZone, verdict } from '../tasks/verdict.ts'
@@ -57,7 +57,10 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const mayChange = session.mayCall('TaskService/UpdateTask', namespace)
   const duplicate = (): void => setOriginal(task)
   const command = schedctl('task get', [id], { namespace, output: 'json' })
-  const hasSucceededLate = explanations.some(({ code }) => code === 'LATE_SUCCESS')
+  const repeatWarning = describeRepeat({
+    hasSucceededLate: explanations.some(({ code }) => code === 'LATE_SUCCESS'),
+    isSuperseded: explanations.some(({ code }) => code === 'SUPERSEDED'),
+  })
   const hasStarted = attempts.length > 0 || task.inFlightAttempt !== undefined
   const endsChain = steps?.at(-1)?.taskId === id
   // The children that the last step of a chain has waited for are the other steps.
@@ -79,7 +82,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
           task,
           after: reload,
           duplicate,
-          hasSucceededLate,
+          repeatWarning,
         }),
     ],
     errorAlert(error),
@@ -120,7 +123,7 @@ function renderDetails(task: Task, route: Route): ComponentChildren {
     ['Ended', endTime && absoluteTime(endTime)],
     ['Deleted after', expireTime && absoluteTime(expireTime)],
     ['Copy of', originalLink(route, task)],
-    ['Reruns', scheduleId ? undefined : taskCopiesLink(route, task)],
+    ['Reruns', taskCopiesLink(route, task)],
     ['Labels', labels.length === 0 ? undefined : labels],
     ['Metadata', labelText(task.metadata ?? {})],
     ['Priority', task.priority],

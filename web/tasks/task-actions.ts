@@ -25,19 +25,31 @@ import { detectContentType } from './work-settings.ts'
 
 interface ActionsProps extends PageProps {
   readonly task: Task
-  readonly hasSucceededLate: boolean
+  readonly repeatWarning: string | undefined
   readonly after: () => Promise<void>
   readonly duplicate: () => void
 }
 
-export const repeatWarning =
-  'This task did succeed, but reported it too late. A retry repeats its work.'
+/** Says why a retry of a dead letter would repeat work, if it would. */
+export function describeRepeat(facts: {
+  readonly hasSucceededLate: boolean
+  readonly isSuperseded: boolean
+}): string | undefined {
+  if (facts.hasSucceededLate) {
+    return 'This task did succeed, but reported it too late. A retry repeats its work.'
+  }
+  if (!facts.isSuperseded) return undefined
+  return 'A rerun has taken over the work of this task. A retry may repeat that work.'
+}
+
+const rerunQuestion =
+  'A copy with a new id and idempotency key does the work again, and so do any jobs that it starts.'
 
 const pathOf = ({ namespace = '', taskId = '' }: Task): string =>
   path`/v1/namespaces/${namespace}/tasks/${taskId}`
 
 export function TaskActions(props: ActionsProps): ComponentChildren {
-  const { route, session, task, after, duplicate, hasSucceededLate } = props
+  const { route, session, task, after, duplicate, repeatWarning } = props
   const { namespace, id } = route
   const { queue: queues = [] } = useSuggestions(namespace)
   const [form, setForm] = useState<Omit<FormProps, 'close'>>()
@@ -68,13 +80,13 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
       !isBehindOthers && [
         h(Action, {
           ...action('retry', 'Retry', 'Retrying the task.'),
-          ...(hasSucceededLate ? { question: repeatWarning } : { isMain: true }),
+          ...(repeatWarning ? { question: repeatWarning } : { isMain: true }),
         }),
         mayRedrive &&
           opener('Edit and retry', () =>
             setForm({
               ...editForm(task, queues),
-              ...(hasSucceededLate && { intro: repeatWarning }),
+              ...(repeatWarning && { intro: repeatWarning }),
             }),
           ),
       ],
@@ -83,6 +95,9 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
       : isWaiting && h(Action, { ...runNow, isMain: true }),
     isWaiting && opener('Reschedule', () => setForm(rescheduleForm(task))),
     (isWaiting || state === 'ready') && opener('Edit', () => setForm(editForm(task, queues))),
+    state === 'completed' &&
+      task.awaited === undefined &&
+      h(Action, { ...action('rerun', 'Run again', 'A copy is due now.'), question: rerunQuestion }),
     opener('Duplicate', duplicate),
     h(
       Menu,

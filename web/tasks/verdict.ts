@@ -24,9 +24,12 @@ export function verdict(
   task: Task,
   explanations: readonly Explanation[],
 ): ComponentChildren {
-  const { tone, headline, reasons } = explainTaskState(task, explanations)
-  const lateSuccess = explanations.find(({ code }) => code === 'LATE_SUCCESS')?.message ?? ''
-  const lines = [...reasons, lateSuccess]
+  const others = explanations.filter(({ code }) => code !== 'SUPERSEDED')
+  const { tone, headline, reasons } = explainTaskState(task, others)
+  const repeats = explanations.filter(
+    ({ code }) => code === 'LATE_SUCCESS' || code === 'SUPERSEDED',
+  )
+  const lines = [...reasons, ...repeats.map(({ message = '' }) => message)]
     .filter(Boolean)
     .map((text) => h('p', null, sentence(inDisplayZone(text))))
   const text = h('div', { class: 'verdict' }, h('strong', null, headline), lines)

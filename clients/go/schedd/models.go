@@ -1500,6 +1500,23 @@ type DeadLetter struct {
 	// When an attempt reported a success that came too late to complete the task. If this is set, a
 	// redrive would repeat work that is done, so a bulk redrive leaves the task out.
 	LateSuccessTime time.Time
+	// The copies that reruns have made since this task was created, oldest first, as far as they
+	// are still kept.
+	Copies []TaskCopy
+	// The id of the task that has taken over the work since a rerun: it is unfinished, has
+	// succeeded, or is a newer copy that has failed. If this is set, bulk reruns and redrives leave
+	// the dead letter out.
+	SupersededBy string
+	// True if the task in SupersededBy has succeeded, so that the work is done.
+	Settled bool
+}
+
+// TaskCopy is a copy that runs a finished task again.
+type TaskCopy struct {
+	// The id of the copy.
+	TaskID string `api:"taskId"`
+	// The state of the copy.
+	State TaskState
 }
 
 // TaskFilter is a filter that selects tasks. Fields are joined by AND, the values of a repeated
@@ -1723,6 +1740,9 @@ type Operation struct {
 	// How far a running backup has come. For an operation that moves replicas, it describes the
 	// snapshot that is under way, or the slowest of several.
 	Transfer *TransferProgress
+	// Which of the matching resources were left out or treated specially, and why. A dry run has
+	// them too.
+	Notes []OperationNote
 }
 
 // OperationKind says what an operation does. Empty: not set.
@@ -1811,6 +1831,18 @@ type TransferProgress struct {
 	TimeLeft time.Duration
 	// True if the snapshot has arrived and is being installed.
 	Installing bool
+}
+
+// OperationNote is a remark about some of the resources that an operation has selected.
+type OperationNote struct {
+	// A machine-readable code, such as `SETTLED`.
+	Code string
+	// How many resources it concerns.
+	Count int64
+	// A human-readable description. It is worded to follow Count.
+	Message string
+	// The id of one of the resources.
+	ExampleID string `api:"exampleId"`
 }
 
 // scheduleFields are all that an update can change.

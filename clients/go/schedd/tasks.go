@@ -94,6 +94,12 @@ func (t Tasks) Cancel(ctx context.Context, id string, options ...Option) (*Task,
 	return t.postAction(ctx, id, ":cancel", nil, options)
 }
 
+// Rerun runs a finished task again, and returns its copy, which has a new id and idempotency key.
+// A failed member of a group or chain is restarted in its place, and is itself returned.
+func (t Tasks) Rerun(ctx context.Context, id string, options ...Option) (*Task, error) {
+	return t.postAction(ctx, id, ":rerun", nil, options)
+}
+
 // Delete deletes a task that has ended. It takes [Force], [AllowMissing] and [WithEtag].
 func (t Tasks) Delete(ctx context.Context, id string, options ...Option) error {
 	r := t.client.newRequest(http.MethodDelete, "tasks", nil, options...).on(id, "")

@@ -136,6 +136,7 @@ func TestTasksAreFoundByPayloadAndRunWithANewPolicy(t *testing.T) {
 	equal(t, must(client.DeadLetters.Redrive(ctx, "b", WithPolicy(longer), NewIdempotencyKey())).AttemptTimeout, time.Hour)
 	equal(t, finish(operations.RerunTasks(ctx, filter, PolicyChange{}, BulkOptions{})), 1)
 	equal(t, len(collect(client.Tasks.List(ctx, filter, ListOptions{}))), 2)
+	equal(t, must(client.Tasks.Rerun(ctx, "a")).Labels["schedd/rerun-of"], "a")
 	_, err := operations.RerunTasks(ctx, TaskFilter{Payload: &PayloadFilter{}}, longer, BulkOptions{})
 	equal(t, errors.Is(err, ErrInvalidArgument), true)
 }

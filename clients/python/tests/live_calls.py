@@ -281,6 +281,10 @@ class LiveTest(unittest.TestCase):
         (copy,) = tasks.list(payload=of_a, states=["PENDING", "READY"])
         self.assertEqual(copy.attempt_timeout, MINUTE)
         self.assertEqual(copy.retry_policy and copy.retry_policy.max_attempts, 7)
+        tasks.cancel("b")
+        self.assertEqual(tasks.rerun("b").labels, {"schedd/rerun-of": "b"})
+        purge = self.client.dead_letters.purge(only_settled=True)
+        self.assertIn("whose work a rerun has done", purge.detail)
 
     def test_dead_letters(self) -> None:
         tasks, letters = self.client.tasks, self.client.dead_letters

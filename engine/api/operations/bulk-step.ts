@@ -125,7 +125,8 @@ async function processPage<R extends Versioned>(
   if (page.onlyCounts) page.tally.succeeded += wanted.length
   if (page.onlyCounts || wanted.length === 0) return nextAfterId
   const versions = wanted.map(({ key, version }) => [key, version] as const)
-  const begun = { records: versions, unchanged, nextAfterId }
+  const { notes } = page.tally
+  const begun = { records: versions, unchanged, nextAfterId, ...(notes && { notes }) }
   await page.begin?.(begun)
   try {
     await kind.change(page, wanted)
@@ -155,6 +156,7 @@ async function finishInterruptedPage<R extends Versioned>(
   const { left } = await readPageProgress(kind, page, begun)
   const { tally } = page
   tally.failures.length = 0
+  if (begun.notes !== undefined) tally.notes = begun.notes
   await kind.change(page, left)
   tally.succeeded = (await readPageProgress(kind, page, begun)).doneCount
   const othersCount = begun.records.length - tally.succeeded - tally.failures.length

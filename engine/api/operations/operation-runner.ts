@@ -28,6 +28,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { operationTable } from '../request/operation-table.ts'
 import { toRichStatus } from '../request/status.ts'
+import { countAffected, mergeNotes, type OperationNotes } from './operation-notes.ts'
 import { toTransferMessage } from './transfer-view.ts'
 import { Checkpoint, putOperation } from './checkpoint.ts'
 
@@ -60,6 +61,7 @@ export interface PageResult {
   readonly succeeded: number
   readonly unchanged: number
   readonly failures: OperationMessage['failures']
+  readonly notes?: OperationNotes | undefined
   /** The number of tasks whose payloads were searched. */
   readonly scanned?: number
   /** A new description of the operation, which may say what it is waiting for. */
@@ -302,6 +304,8 @@ function applyPageResult(
     state: 'OPERATION_STATE_RUNNING',
     updateTime,
     detail,
+    // The notes of the count are dropped when the changes begin, which note the same again.
+    notes: mergeNotes(record.cursor === '' ? [] : record.operation.notes, page.notes),
   }
   if (phase === 'count') {
     const total = plus(totalCount, page.succeeded)
@@ -342,7 +346,8 @@ function isOutage(error: unknown): boolean {
 function finishCounting(record: OperationRecord, nowMs: number): OperationRecord {
   const { request, operation } = record
   const { totalCount } = operation
-  const isExcess = request.maxAffected > 0 && Number(totalCount) > request.maxAffected
+  const affectedCount = countAffected(operation)
+  const isExcess = request.maxAffected > 0 && affectedCount > request.maxAffected
   if (request.dryRun) {
     const excess = `; it would be refused: more than max_affected (${request.maxAffected})`
     const detail = operation.detail + (isExcess ? excess : '')
@@ -352,8 +357,8 @@ function finishCounting(record: OperationRecord, nowMs: number): OperationRecord
   if (isExcess) {
     const error = new SchedulerError(
       'RESOURCE_BUSY',
-      `${totalCount} would be changed, more than max_affected (${request.maxAffected}): nothing ` +
-        'was changed; narrow the filter or raise the bound',
+      `${affectedCount} would be changed, more than max_affected (${request.maxAffected}): ` +
+        'nothing was changed; narrow the filter or raise the bound',
     )
     return { ...record, operation: markFailed(operation, error, nowMs) }
   }

@@ -240,6 +240,7 @@ const methodTable = {
   'TaskService/DeleteTask': ['taskChange', editor],
   'TaskService/RunTask': ['taskChange', editor],
   'TaskService/RetryTask': ['taskChange', editor],
+  'TaskService/RerunTask': ['taskChange', editor],
   'TaskService/WaitTask': ['read', viewer],
   'TaskService/ListAttempts': ['list', viewer],
   'TaskService/GetTaskResult': ['read', editor],

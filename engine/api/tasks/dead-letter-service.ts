@@ -5,7 +5,14 @@ import { Violations } from '#engine/kernel/violations'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import { attemptToWire } from '#engine/shard/task-output'
-import { type Command, findUncountedSuccess, isKnownDone } from '#machine'
+import {
+  type Command,
+  compareAge,
+  findUncountedSuccess,
+  idOf,
+  isKnownDone,
+  stateAt,
+} from '#machine'
 import { namePatterns } from '#proto'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging, fingerprint } from '../request/paging.ts'
@@ -25,6 +32,7 @@ import {
   updateTriesMax,
   writeTask,
 } from './task-calls.ts'
+import { RelatedTasks } from './related-tasks.ts'
 import { parseDueTime, readRequestTime } from './task-input.ts'
 import { listContentWarnings } from './content-warnings.ts'
 import { admitOverrides, assertOverridesFit, withOverrides } from './task-overrides.ts'
@@ -62,8 +70,14 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
     )
     const { page, next } = merge(answers, pageSize)
     const full = request.view === 'VIEW_FULL'
+    const related = await onEveryShard(context, call, (shard) => {
+      const tasks = page.filter(({ position }) => position.shard === shard).map(({ task }) => task)
+      return RelatedTasks.forCall(context, { namespace, shard, stale }, call).load(tasks)
+    })
     return {
-      deadLetters: page.map((found) => toWire({ ...found, shard: found.position.shard }, full)),
+      deadLetters: page.map(({ position: { shard }, ...found }) =>
+        toWire({ ...found, shard }, related[shard - 1] as RelatedTasks, full),
+      ),
       nextPageToken: next === undefined ? '' : writeToken(next, name, context.shardCount()),
     }
   },
@@ -71,7 +85,9 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
   async GetDeadLetter(context, request, call) {
     const read = await readTask(context, request, call)
     if (read.task.state !== 'FAILED') throw notFound(`${read.key} among the dead letters`)
-    return { deadLetter: toWire(read, request.view !== 'VIEW_BASIC') }
+    const scope = { ...read, stale: isStale(request) }
+    const related = await RelatedTasks.forCall(context, scope, call).load([read.task])
+    return { deadLetter: toWire(read, related, request.view !== 'VIEW_BASIC') }
   },
 
   async RedriveDeadLetter(context, request, call) {
@@ -105,11 +121,13 @@ export const deadLetterMethods: Methods<'QueueService', TaskContext> = {
   },
 }
 
-function toWire(found: FoundTask, full: boolean): Output<'DeadLetter'> {
+function toWire(found: FoundTask, related: RelatedTasks, full: boolean): Output<'DeadLetter'> {
   const { task } = found
   const wire = foundToWire(found, full)
   const newest = full ? task.attempts.toReversed() : []
   const success = isKnownDone(task) ? findUncountedSuccess(task) : undefined
+  const copies = related.listOthers(task).filter((other) => compareAge(other, task) > 0)
+  const superseder = related.findSuperseder(task)
   return {
     task: wire,
     reason: wire.deadLetterReason,
@@ -117,5 +135,11 @@ function toWire(found: FoundTask, full: boolean): Output<'DeadLetter'> {
     attempts: newest.map((attempt) => attemptToWire(task, attempt, true)),
     expireTime: wire.expireTime,
     lateSuccessTime: toTimestamp(success?.lateSuccessAtMs ?? 0),
+    copies: copies.map((copy) => ({
+      taskId: idOf(copy.key),
+      state: `TASK_STATE_${stateAt(copy, found.clockMs)}`,
+    })),
+    supersededBy: superseder === undefined ? '' : idOf(superseder.key),
+    settled: superseder?.outcome === 'SUCCEEDED',
   }
 }

@@ -55,7 +55,8 @@ export async function listInOrder(scan: OrderedScan, cursor: string): Promise<Li
   const { order, needsChange } = scan
   const position = parseCursor(cursor)
   const { pass } = position
-  const { records: listed, nextAfterId: afterId } = await scan.list(position.afterId, pass.idPrefix)
+  const found = await scan.list(position.afterId, pass.idPrefix)
+  const { records: listed, skipped = 0, nextAfterId: afterId } = found
   const open = listed.filter((task) => order(task) >= pass.number && needsChange(task))
   // If this is the last page and nothing was deferred before it, it holds all remaining tasks.
   // Sorting them is then enough, and no further pass is needed.
@@ -70,7 +71,7 @@ export async function listInOrder(scan: OrderedScan, cursor: string): Promise<Li
     next = { number: Math.min(order(task), next?.number ?? Infinity), idPrefix }
   }
   const owed = position.owed + (pass.number === 0 ? putOff.length : -records.length)
-  const page = { records, skipped: pass.number === 0 ? listed.length - open.length : 0 }
+  const page = { records, skipped: pass.number === 0 ? skipped + listed.length - open.length : 0 }
   if (afterId !== undefined) {
     return { ...page, nextAfterId: formatCursor({ pass, afterId, next, owed }) }
   }
@@ -88,6 +89,10 @@ export async function listInOrder(scan: OrderedScan, cursor: string): Promise<Li
  */
 export function hasDeferredTasks(cursor: string): boolean {
   return cursor.startsWith('{')
+}
+
+export function isFirstPass(cursor: string): boolean {
+  return parseCursor(cursor).pass.number === 0
 }
 
 function parseCursor(cursor: string): Position {

@@ -1,233 +1,235 @@
-// Implements BulkRerunTasks, which runs finished tasks again by creating a copy of each.
+// Carries out BulkRerunTasks page by page. rerun-selection.ts decides which tasks run again, and
+// rerun-command.ts how.
 //   RERUN-1. An operation copies a task at most once, however often a page is repeated. The copy's
 //       id is derived from the operation and the original, and its shard remembers the creation
 //       even after the copy has run and been removed.
-//   RERUN-2. An operation selects only tasks that ended before it began, and never its own copies.
 
 import { pause } from '#base/clock'
 import type { BegunPage } from '#engine/catalog/operation-record'
 import { SchedulerError } from '#engine/kernel/errors'
 import { hash53 } from '#engine/kernel/hash'
-import { Violations } from '#engine/kernel/violations'
-import { readPayloadLength } from '#engine/shard/codec/spec-parts'
-import { decodeSpec } from '#engine/shard/codec/task-spec'
-import { createTaskMatcher, type TaskFilter } from '#engine/shard/query/task-filter'
-import { type Command, joinKey, namespaceOf, type TaskRecord } from '#machine'
-import { buildFailure, type BulkPage, stepThroughShards } from '../operations/bulk-step.ts'
-import { operationLimits, type OperationStep } from '../operations/operation-runner.ts'
-import { startOperation } from '../operations/operation-service.ts'
+import type { RefusalCode, TaskRecord } from '#machine'
+import {
+  buildFailure,
+  type BulkPage,
+  type Listed,
+  stepThroughShards,
+} from '../operations/bulk-step.ts'
+import { addNote } from '../operations/operation-notes.ts'
+import type { OperationStep } from '../operations/operation-runner.ts'
 import type { ServiceContext } from '../request/context.ts'
-import type { Methods } from '../request/methods.ts'
-import { assertFeatureEnabled, buildWriteRequest } from '../request/shard-calls.ts'
-import { checkPolicyChange, encodePolicyChange, readPolicyChange } from './policy-change.ts'
-import { buildCopy, deriveCopyKey, operationLabel, originalLabel } from './rerun-copy.ts'
+import { toGroupError } from '../request/group-refusals.ts'
+import { buildWriteRequest } from '../request/shard-calls.ts'
+import { isFirstPass, listInOrder, waitersLast } from './family-order.ts'
+import { readPolicyChange } from './policy-change.ts'
+import { RelatedTasks } from './related-tasks.ts'
+import {
+  admitCopies,
+  buildRerunCommand,
+  chooseCopyKey,
+  type Rerun,
+  type RerunCommand,
+  wasRedrivenBy,
+} from './rerun-command.ts'
+import { type Decision, RerunSelection } from './rerun-selection.ts'
 import { estimateCommandBytes } from './task-calls.ts'
 import { TaskQuotas } from './task-quotas.ts'
-import { listTasks, readTasks, resolveBulkSelection } from './task-steps.ts'
+import { listTasks, readTasks } from './task-steps.ts'
+import { linksCopies } from './unlinked-copies.ts'
 import { usageReader } from './usage-reader.ts'
 
-interface Copy {
-  readonly original: TaskRecord
-  readonly command: Extract<Command, { type: 'CreateTask' }>
-}
-
-const what = 'runs finished tasks again'
-/** Somebody decided that cancelled and expired tasks should not run, so they must be asked for. */
-const defaultStates = ['COMPLETED', 'FAILED'] as const
-const copiedStates = /_(?:COMPLETED|FAILED|CANCELLED|EXPIRED)$/
+export const rerunDescription = 'runs finished tasks again'
 /** An operation checks a full quota again after this long. */
 const quotaWaitMs = 1_000
-
-export const rerunMethods: Methods<'OperationService'> = {
-  async BulkRerunTasks(context, request, call) {
-    assertFeatureEnabled(context, 'reruns', 'BulkRerunTasks')
-    const v = new Violations()
-    checkPolicyChange(v, '', request)
-    if (request.filter?.states.some((state) => !copiedStates.test(state))) {
-      v.add('filter.states', 'may name only COMPLETED, FAILED, CANCELLED and EXPIRED')
-    }
-    const { filter: given, ...selected } = await resolveBulkSelection(context, v, request, call)
-    const nowMs = context.clock.latestMs?.() ?? context.clock.wallMs()
-    const untilMs = Math.min(given.endTime?.untilMs ?? Infinity, nowMs + 1)
-    const endTime = { ...given.endTime, untilMs }
-    const filter: TaskFilter = { states: defaultStates, ...given, endTime, keepsKeyOrder: true }
-    const details = { filter, ...encodePolicyChange(request) }
-    const kind = 'OPERATION_KIND_RERUN_TASKS'
-    return await startOperation(
-      context,
-      { ...selected, kind, what, details },
-      request.options,
-      call,
-    )
-  },
-}
+/** These refusals mean that somebody else has run the task again since it was listed. */
+const overtakenCodes: readonly RefusalCode[] = [
+  'VERSION_MISMATCH',
+  'TASK_NOT_ENDED',
+  'TASK_NOT_FAILED',
+]
 
 export function rerunStep(context: ServiceContext): OperationStep {
   const quotas = new TaskQuotas(context, usageReader(context))
-  return stepThroughShards(context, (page) =>
-    page.begun ? finishInterruptedPage(context, page, page.begun) : copyPage(context, quotas, page),
-  )
+  return stepThroughShards(context, (page) => {
+    const work = new RerunPage(context, page)
+    if (page.begun) return work.finishInterrupted(page.begun)
+    return page.onlyCounts ? work.count() : work.run(quotas)
+  })
 }
 
-async function copyPage(
-  context: ServiceContext,
-  quotas: TaskQuotas,
-  page: BulkPage,
-): Promise<string | null> {
-  const { tally } = page
-  const { records, nextAfterId = null } = await listTasks(context, page)
-  const originals = await dropDerivedTasks(context, page, records)
-  const copies = planCopies(context, page, originals)
-  if (page.onlyCounts) {
-    tally.succeeded = copies.length
+/** Each public method returns the id after which the next page starts, or null at a shard's end. */
+class RerunPage {
+  readonly #page: BulkPage
+  readonly #rerun: Rerun
+  readonly #selection: RerunSelection
+  readonly #commands = new Map<TaskRecord, RerunCommand>()
+
+  constructor(context: ServiceContext, page: BulkPage) {
+    const { request, operationId = '' } = page
+    this.#page = page
+    this.#rerun = {
+      context,
+      related: RelatedTasks.forPage(context, page),
+      policy: readPolicyChange(request),
+      requestHash: hash53(operationId),
+      operationId,
+      linksCopies: linksCopies(request),
+    }
+    this.#selection = new RerunSelection(this.#rerun, page)
+  }
+
+  async count(): Promise<string | null> {
+    const { tally, request, afterId } = this.#page
+    const { nextAfterId = null } = await this.#list(afterId, '')
+    tally.succeeded = this.#commands.size
+    for (const [task, { type }] of this.#commands) {
+      if (type !== 'CreateTask') continue
+      addNote(tally, 'STARTED_AGAIN', task.key, (await this.#selection.countStarted(task)).count)
+    }
     // The runner keeps no failures while it counts, so a dry run names one in its description.
-    const [{ resourceId, error } = {}] = tally.failures
-    if (error && page.request.dryRun) {
-      tally.detail = `${what}, except for some such as ${resourceId}: ${error.message}`
+    const [first] = tally.failures
+    if (first !== undefined && request.dryRun) {
+      const { resourceId, error } = first
+      tally.detail = `${rerunDescription}, except for some such as ${resourceId}: ${error?.message}`
+      addNote(tally, 'REFUSED', resourceId, tally.failures.length)
     }
     return nextAfterId
   }
-  const refusal = await findQuotaRefusal(quotas, page, copies)
-  tally.detail = refusal === undefined ? what : `${what}; it is waiting, because ${refusal}`
-  if (refusal !== undefined) {
-    // The page will be listed and counted again. A whole page may never fit into a small quota.
-    tally.failures = []
-    tally.scanned &&= 0
-    const limit = Math.floor(records.length / 2)
-    if (limit > 0) return await copyPage(context, quotas, { ...page, limit })
-    await pause(context.clock, quotaWaitMs)
-    return page.afterId
-  }
-  tally.unchanged = records.length - originals.length
-  if (copies.length === 0) return nextAfterId
-  // Save numbers instead of versions. They tell an original from a later task with the same id.
-  const numbers = originals.map(({ key, number }) => [key, number] as const)
-  await page.begin?.({ records: numbers, unchanged: tally.unchanged, nextAfterId })
-  await writeCopies(context, page, copies)
-  return nextAfterId
-}
 
-/** Repeats a page whose write has an unknown outcome. The quotas have admitted it already. */
-async function finishInterruptedPage(
-  context: ServiceContext,
-  page: BulkPage,
-  begun: BegunPage,
-): Promise<string | null> {
-  const { tally, operationId = '' } = page
-  const keys = begun.records.map(([key]) => key)
-  const copyKeys = keys.map((key) => deriveCopyKey(key, operationId, context.shardCount()))
-  const existing = await readTasks(context, page, copyKeys)
-  const originals = await readTasks(context, page, keys)
-  const left: TaskRecord[] = []
-  for (const [at, [key, number]] of begun.records.entries()) {
-    const original = originals[at]
-    if (existing[at] !== undefined) tally.succeeded += 1
-    else if (original?.number === number) left.push(original)
-    else tally.failures.push(buildFailure(key, 'it was removed, and may not have been copied'))
-  }
-  tally.unchanged = begun.unchanged
-  await writeCopies(context, page, planCopies(context, page, left))
-  return begun.nextAfterId
-}
-
-/**
- * Leaves out the tasks whose work the copy of another task repeats: callbacks, and the earlier
- * copies and started children of a task that is selected too. Otherwise an operator who tries a
- * rerun for the second time would send everything twice.
- */
-async function dropDerivedTasks(
-  context: ServiceContext,
-  page: BulkPage,
-  tasks: readonly TaskRecord[],
-): Promise<TaskRecord[]> {
-  const matches = createTaskMatcher(page.request.details['filter'] as TaskFilter)
-  const nowMs = context.clock.wallMs()
-  const sourceKeys = [...new Set(tasks.flatMap((task) => findSourceKey(task) ?? []))]
-  const sources = sourceKeys.length === 0 ? [] : await readTasks(context, page, sourceKeys)
-  const selected = sources.filter((one) => one && matches(one, { state: one.state, nowMs }))
-  const selectedKeys = new Set(selected.map((one) => one?.key))
-  return tasks.filter((task) => {
-    // The filter's end time does not suffice for RERUN-2, because the nodes' clocks may differ.
-    const isOwnCopy = decodeSpec(task.definition.spec).labels[operationLabel] === page.operationId
-    return !isOwnCopy && task.extra?.cause === undefined && !selectedKeys.has(findSourceKey(task))
-  })
-}
-
-/** Finds the task whose handler started this one, or of which it is a copy. */
-function findSourceKey({ key, definition, extra }: TaskRecord): string | undefined {
-  const link = extra?.family?.link
-  if (link?.stage === 'started') return link.parentKey
-  const id = decodeSpec(definition.spec).labels[originalLabel]
-  return id === undefined ? undefined : joinKey(namespaceOf(key), id)
-}
-
-/** Builds the commands, and counts the tasks that cannot be copied as failed. */
-function planCopies(
-  context: ServiceContext,
-  page: BulkPage,
-  originals: readonly TaskRecord[],
-): Copy[] {
-  const { request, tally, operationId = '' } = page
-  const rerun = { operationId, policy: readPolicyChange(request), nowMs: context.clock.wallMs() }
-  // A replacing creation is remembered apart from its task, which RERUN-1 needs. It finds nothing
-  // to replace, because nobody else uses the id.
-  const memory = {
-    replaces: true,
-    requestHash: hash53(operationId),
-    memoryMs: operationLimits.keptMs,
-  } as const
-  return originals.flatMap((original): Copy[] => {
-    const definition = findQueueProblem(context, original) ?? buildCopy(original, rerun)
-    if (typeof definition === 'string') {
-      tally.failures.push(buildFailure(original.key, definition))
-      return []
+  async run(quotas: TaskQuotas): Promise<string | null> {
+    const page = this.#page
+    const { tally } = page
+    const {
+      records,
+      skipped = 0,
+      nextAfterId = null,
+    } = await listInOrder(
+      {
+        list: (afterId, idPrefix) => this.#list(afterId, idPrefix),
+        needsChange: () => true,
+        // All copies are made in the first pass, and redrives follow. A parent that completes
+        // because of a redrive can then never be taken for a completed task and copied.
+        order: (task) =>
+          this.#commands.get(task)?.type === 'RetryTask' ? Math.max(1, waitersLast(task)) : 0,
+      },
+      page.afterId,
+    )
+    const refusal = await this.#findQuotaRefusal(quotas, records)
+    if (refusal !== undefined) {
+      // The page will be listed and counted again. A whole page may never fit into a small quota.
+      tally.detail = `${rerunDescription}; it is waiting, because ${refusal}`
+      tally.failures = []
+      tally.notes = []
+      tally.scanned &&= 0
+      const { context } = this.#rerun
+      const limit = Math.floor(records.length / 2)
+      if (limit > 0) return await new RerunPage(context, { ...page, limit }).run(quotas)
+      await pause(context.clock, quotaWaitMs)
+      return page.afterId
     }
-    const key = deriveCopyKey(original.key, operationId, context.shardCount())
-    return [{ original, command: { type: 'CreateTask', key, definition, ...memory } }]
-  })
-}
-
-function findQueueProblem({ view }: ServiceContext, task: TaskRecord): string | undefined {
-  const id = task.definition.queue
-  const queue = view.queue(namespaceOf(task.key), id)?.message
-  if (queue === undefined) return `its queue ${id} no longer exists`
-  const isClosed = queue.drain !== null || queue.state === 'QUEUE_STATE_DRAINING'
-  return isClosed ? `its queue ${id} is draining and takes no new tasks` : undefined
-}
-
-async function findQuotaRefusal(
-  quotas: TaskQuotas,
-  { request: { namespace }, timeoutMs }: BulkPage,
-  copies: readonly Copy[],
-): Promise<string | undefined> {
-  const tasks = copies.map(({ command: { definition } }) => ({
-    namespace,
-    queue: definition.queue,
-    payloadBytes: readPayloadLength(definition.spec),
-  }))
-  try {
-    await quotas.admit(tasks, { timeoutMs })
-    return undefined
-  } catch (error) {
-    if (error instanceof SchedulerError && error.code === 'OVERLOADED') return error.message
-    throw error
+    tally.detail = rerunDescription
+    tally.unchanged = skipped
+    if (records.length === 0) return nextAfterId
+    // Save numbers instead of versions. They tell an original from a later task with the same id.
+    const numbers = records.map(({ key, number }) => [key, number] as const)
+    const { notes, failures } = tally
+    await page.begin?.({
+      records: numbers,
+      unchanged: skipped,
+      nextAfterId,
+      notes,
+      failures: [...failures],
+    })
+    await this.#write(records)
+    return nextAfterId
   }
-}
 
-async function writeCopies(
-  { router }: ServiceContext,
-  { shard, deadlineMs, tally }: BulkPage,
-  copies: readonly Copy[],
-): Promise<void> {
-  if (copies.length === 0) return
-  const commands = copies.map(({ command }) => command)
-  const bytes = commands.reduce((sum, command) => sum + estimateCommandBytes(command), 0)
-  const write = buildWriteRequest(commands, bytes)
-  const { outcomes } = await router.call(shard, 'write', write, deadlineMs)
-  for (const [at, { original }] of copies.entries()) {
-    const outcome = outcomes[at]
-    // A repeated creation is a success too, because the page is counted only once.
-    if (outcome?.ok) tally.succeeded += 1
-    else tally.failures.push(buildFailure(original.key, `it was refused: ${outcome?.code}`))
+  /** Repeats a page whose write has an unknown outcome. The quotas have admitted it already. */
+  async finishInterrupted(begun: BegunPage): Promise<string | null> {
+    const [page, rerun] = [this.#page, this.#rerun]
+    const { tally } = page
+    const keys = begun.records.map(([key]) => key)
+    const copyKeys = keys.map((key) => chooseCopyKey(rerun, key))
+    const copies = await readTasks(rerun.context, page, copyKeys)
+    const tasks = await readTasks(rerun.context, page, keys)
+    await rerun.related.load(tasks.filter((task) => task !== undefined))
+    tally.unchanged = begun.unchanged
+    tally.notes = begun.notes
+    tally.failures = [...(begun.failures ?? [])]
+    for (const [at, [key, number]] of begun.records.entries()) {
+      const task = tasks[at]
+      if (copies[at] !== undefined || (task && wasRedrivenBy(rerun, task))) tally.succeeded += 1
+      else if (task?.number !== number) {
+        tally.failures.push(buildFailure(key, 'it was removed, and may not have been copied'))
+      } else if (this.#selection.matches(task)) {
+        const command = buildRerunCommand(rerun, task)
+        if (typeof command === 'string') tally.failures.push(buildFailure(key, command))
+        else this.#commands.set(task, command)
+      } else tally.unchanged += 1
+    }
+    await this.#write([...this.#commands.keys()])
+    return begun.nextAfterId
+  }
+
+  /** Lists the tasks that run again, builds their commands, and accounts for the others. */
+  async #list(afterId: string, idPrefix: string): Promise<Listed<TaskRecord>> {
+    const { context, related } = this.#rerun
+    const { records, nextAfterId } = await listTasks(context, { ...this.#page, afterId }, idPrefix)
+    await related.load(records)
+    // A later pass lists the same tasks again, and must not count them twice.
+    const isCounted = isFirstPass(this.#page.afterId)
+    let skipped = 0
+    for (const task of records.filter((one) => !this.#selection.isOwnWork(one))) {
+      const decision = await this.#selection.decide(task)
+      if (decision.type === 'run') this.#commands.set(task, decision.command)
+      if (decision.type === 'skip') skipped += 1
+      if (isCounted) this.#report(task, decision)
+    }
+    return { records: [...this.#commands.keys()], skipped, nextAfterId }
+  }
+
+  #report({ key, origin }: TaskRecord, decision: Decision): void {
+    const { tally } = this.#page
+    if (decision.type === 'refuse') tally.failures.push(buildFailure(key, decision.problem))
+    else if (decision.type === 'skip') addNote(tally, decision.note, key)
+    else if (decision.command.type === 'RetryTask') addNote(tally, 'REDRIVEN', key)
+    else if (origin !== undefined) addNote(tally, 'RUN_COPIED', key)
+  }
+
+  #listCommands(tasks: readonly TaskRecord[]): RerunCommand[] {
+    return tasks.flatMap((task) => this.#commands.get(task) ?? [])
+  }
+
+  async #findQuotaRefusal(
+    quotas: TaskQuotas,
+    tasks: readonly TaskRecord[],
+  ): Promise<string | undefined> {
+    try {
+      await admitCopies(quotas, this.#listCommands(tasks), { timeoutMs: this.#page.timeoutMs })
+      return undefined
+    } catch (error) {
+      if (error instanceof SchedulerError && error.code === 'OVERLOADED') return error.message
+      throw error
+    }
+  }
+
+  async #write(tasks: readonly TaskRecord[]): Promise<void> {
+    if (tasks.length === 0) return
+    const { shard, deadlineMs, tally } = this.#page
+    const commands = this.#listCommands(tasks)
+    const bytes = commands.reduce((sum, command) => sum + estimateCommandBytes(command), 0)
+    const write = buildWriteRequest(commands, bytes)
+    const { outcomes } = await this.#rerun.context.router.call(shard, 'write', write, deadlineMs)
+    for (const [at, { key }] of tasks.entries()) {
+      const outcome = outcomes[at]
+      if (outcome === undefined) throw new SchedulerError('INTERNAL', 'a command has no outcome')
+      // A repeated command is a success too, because the page is counted only once.
+      if (outcome.ok) tally.succeeded += 1
+      else if (overtakenCodes.includes(outcome.code)) tally.unchanged += 1
+      else {
+        const message = toGroupError(outcome, key)?.message ?? `it was refused: ${outcome.code}`
+        tally.failures.push(buildFailure(key, message))
+      }
+    }
   }
 }

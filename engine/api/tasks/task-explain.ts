@@ -34,6 +34,7 @@ import {
   timeoutAtMs,
   type VisibleTaskState,
 } from '#machine'
+import { findOriginalId } from './rerun-copy.ts'
 import type { MessageOutputs } from '#proto'
 import type { ResourceContext } from '../request/context.ts'
 import { describeDuration } from '../service/time-words.ts'
@@ -136,6 +137,11 @@ function explainCreation(task: TaskRecord): Explanation {
   const link = extra?.family?.link
   if (link !== undefined) {
     const message = `it was made as the child ${link.name} of task ${idOf(link.parentKey)}`
+    return buildExplanation('CREATED', message, createdAtMs)
+  }
+  const originalId = findOriginalId(task)
+  if (originalId !== idOf(task.key)) {
+    const message = `it was made as a copy, to run task ${originalId} again`
     return buildExplanation('CREATED', message, createdAtMs)
   }
   const by = origin === undefined ? 'by a client' : `by schedule ${origin.scheduleKey}`

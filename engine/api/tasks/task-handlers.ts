@@ -5,7 +5,7 @@ import { deadLetterMethods } from './dead-letter-service.ts'
 import { failureMethods } from './failure-counts.ts'
 import { groupMethods } from './group-service.ts'
 import { receiverMethods } from './receiver-list.ts'
-import { rerunMethods } from './rerun-step.ts'
+import { bulkRerunMethods, rerunMethods } from './rerun-service.ts'
 import { taskActionMethods } from './task-actions.ts'
 import { taskListMethods } from './task-list.ts'
 import { taskLogMethods } from './task-log.ts'
@@ -18,11 +18,17 @@ import { usageReader } from './usage-reader.ts'
 
 export function taskService(node: TaskReadContext, nodeCount?: () => number): Handlers {
   const context = { ...node, quotas: new TaskQuotas(node, usageReader(node), nodeCount) }
-  const tables = [taskWriteMethods, taskActionMethods, taskReadMethods, taskListMethods]
+  const tables = [
+    taskWriteMethods,
+    taskActionMethods,
+    rerunMethods,
+    taskReadMethods,
+    taskListMethods,
+  ]
   return {
     ...serve('TaskService', context, ...tables, taskLogMethods, failureMethods, groupMethods),
     ...serve('QueueService', context, deadLetterMethods, bulkDeadLetterMethods),
     ...serve('TargetService', context, receiverMethods),
-    ...serve('OperationService', context, bulkTaskMethods, rerunMethods, undoMethods),
+    ...serve('OperationService', context, bulkTaskMethods, bulkRerunMethods, undoMethods),
   }
 }

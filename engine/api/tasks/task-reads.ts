@@ -9,13 +9,14 @@ import { countThatFits } from '#engine/shard/query/record-bytes'
 import { attemptToWire, resultToWire, taskToWire, visibleState } from '#engine/shard/task-output'
 import { countedStates, findDecidingAttempt, terminalStates, type VisibleTaskState } from '#machine'
 import { apiLimits } from '#proto'
-import type { ServiceContext } from '../request/context.ts'
+import type { CallContext, ServiceContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
 import { checkPaging } from '../request/paging.ts'
 import { isStale, type Located, onEveryShard, readShard } from '../request/shard-calls.ts'
 import { responseMarginMs } from '../request/status.ts'
 import { checkNamespace, checkSpan } from '../request/validate.ts'
 import { parseTaskFilter } from './filter-input.ts'
+import { describeSuperseder, RelatedTasks } from './related-tasks.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { explainWait, readCircumstances } from './group-explain.ts'
 import {
@@ -128,6 +129,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
     const read = await readTask(context, request, call, { explains: true })
     const explanations = explain(read.task, await readCircumstances(context, read))
     explanations.push(...(await explainWait(context, read, call)))
+    explanations.push(...(await explainRerun(context, read, call)))
     return { task: withBlockReason(context, read, false), explanations }
   },
 
@@ -154,6 +156,20 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
     const count = states.reduce((sum, state) => sum + countOf(state), 0)
     return { count: String(count), byState, lowerBound: answers.some((each) => each.lowerBound) }
   },
+}
+
+/** Says which task has taken over the work of a finished one, if any has. */
+async function explainRerun(
+  context: ServiceContext,
+  read: ReadTask,
+  call: CallContext,
+): Promise<Output<'Explanation'>[]> {
+  if (read.task.endedAtMs === 0) return []
+  const related = await RelatedTasks.forCall(context, read, call).load([read.task])
+  const superseder = related.findSuperseder(read.task)
+  if (superseder === undefined) return []
+  const message = `${describeSuperseder(superseder)}; bulk reruns and redrives leave this task out`
+  return [{ code: 'SUPERSEDED', message, time: null }]
 }
 
 function withBlockReason(context: ServiceContext, read: ReadTask, full: boolean): Output<'Task'> {

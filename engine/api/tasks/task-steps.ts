@@ -40,6 +40,7 @@ import {
   waitersLast,
 } from './family-order.ts'
 import { withBufferedRuns } from './buffered-run-pages.ts'
+import { applyScreen, type Screen, screenPurge, screenRedrive } from './dead-letter-selection.ts'
 import { parseTaskFilter, timeFields } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { changesPolicy, checkPolicyChange, encodePolicyChange } from './policy-change.ts'
@@ -52,6 +53,7 @@ import {
   readStoredOverrides,
   withOverrides,
 } from './task-overrides.ts'
+import { listUnlinkedReruns } from './unlinked-copies.ts'
 
 /** The maximum number of records that one page scans, whether or not they match. */
 const scanPerPageMax = 5_000
@@ -103,8 +105,8 @@ export const bulkDeadLetterMethods: Methods<'QueueService'> = {
   ),
 }
 
-type DeadLetterRequest = RequestOf<'PurgeDeadLetters'> &
-  Partial<Pick<RequestOf<'RedriveDeadLetters'>, 'overrides' | 'onDifference'>>
+type DeadLetterRequest = Omit<RequestOf<'PurgeDeadLetters'>, 'onlySettled'> &
+  Partial<RequestOf<'PurgeDeadLetters'> & RequestOf<'RedriveDeadLetters'>>
 
 function createBulkMethod(kind: OperationKind, what: string, more: NewOperation['details'] = {}) {
   return async (context: ServiceContext, request: RequestOf<'BulkRunTasks'>, call: CallContext) => {
@@ -134,7 +136,8 @@ function createDeadLetterMethod(kind: OperationKind, what: string) {
   return async (context: ServiceContext, request: DeadLetterRequest, call: CallContext) => {
     const v = new Violations()
     const namespace = checkBulk(v, request)
-    const { queueId, options, overrides = null, onDifference } = request
+    const { queueId, options, overrides = null, onDifference, onlySettled = false } = request
+    if (onlySettled) assertFeatureEnabled(context, 'lineages', 'only_settled')
     if (request.filter === null && queueId === '') {
       v.add('filter', 'is required without a queue_id; an empty one means every dead letter')
     }
@@ -152,9 +155,11 @@ function createDeadLetterMethod(kind: OperationKind, what: string) {
     const isNew = findOperationByRequestId(context, options?.requestId ?? '', call) === undefined
     const redrive = overrides && isNew && { namespace, filter, overrides, onDifference }
     const warnings = redrive ? await checkDifferences(context, redrive, call) : []
-    const details = { filter, ...encodeOverrides(overrides) }
+    const unlinkedReruns = listUnlinkedReruns(context.store.table, namespace)
+    const details = { filter, ...encodeOverrides(overrides), onlySettled, unlinkedReruns }
     const selection = describeSelection('TaskFilter', { ...request.filter, ...inQueue })
-    const started = { kind, what, selection, namespace, details }
+    const description = onlySettled ? `${what} whose work a rerun has done` : what
+    const started = { kind, what: description, selection, namespace, details }
     return { ...(await startOperation(context, started, options, call)), warnings }
   }
 }
@@ -176,17 +181,26 @@ export function taskSteps(context: ShardContext) {
   return {
     OPERATION_KIND_CANCEL_TASKS: cancelStep(context),
     OPERATION_KIND_PURGE_QUEUE: cancelStep(context),
-    OPERATION_KIND_DELETE_TASKS: createTaskStep(context, deleteCommand, isDeleted),
-    OPERATION_KIND_PURGE_DEAD_LETTERS: createTaskStep(context, deleteCommand, isDeleted),
+    OPERATION_KIND_DELETE_TASKS: createTaskStep(context, deleteCommand, { isDone: isDeleted }),
+    OPERATION_KIND_PURGE_DEAD_LETTERS: createTaskStep(context, deleteCommand, {
+      isDone: isDeleted,
+      screen: screenPurge,
+    }),
     OPERATION_KIND_RUN_TASKS: createTaskStep(context, runCommand),
-    OPERATION_KIND_REDRIVE: createTaskStep(context, redriveCommand, undefined, waitersLast),
+    OPERATION_KIND_REDRIVE: createTaskStep(context, redriveCommand, {
+      order: waitersLast,
+      screen: screenRedrive,
+    }),
     OPERATION_KIND_UPDATE_TASK_LABELS: editStep(context, labelEdit),
     OPERATION_KIND_UPDATE_TASK_POLICY: editStep(context, policyEdit),
   } satisfies OperationSteps
 }
 
 export function cancelStep(context: ShardContext): OperationStep {
-  return createTaskStep(context, cancelCommand, (task) => task?.state === 'CANCELLED', waitersFirst)
+  return createTaskStep(context, cancelCommand, {
+    isDone: (task) => task?.state === 'CANCELLED',
+    order: waitersFirst,
+  })
 }
 
 /**
@@ -240,18 +254,25 @@ async function editTasks(
   )
 }
 
+interface StepOptions {
+  readonly isDone?: BulkKind<TaskRecord>['isDone']
+  readonly order?: FamilyOrder
+  readonly screen?: Screen
+}
+
 function createTaskStep(
   context: ShardContext,
   commandFor: CommandFor<TaskRecord>,
-  isDone?: BulkKind<TaskRecord>['isDone'],
-  order?: FamilyOrder,
+  { isDone, order, screen }: StepOptions = {},
 ): OperationStep {
   const kind: BulkKind<TaskRecord> = {
     commandFor,
     isDone,
     list(page) {
-      const list = (afterId: string, idPrefix = '') =>
-        listTasks(context, { ...page, afterId }, idPrefix)
+      const list = async (afterId: string, idPrefix = ''): Promise<Listed<TaskRecord>> => {
+        const listed = await listTasks(context, { ...page, afterId }, idPrefix)
+        return screen === undefined ? listed : await applyScreen(context, page, listed, screen)
+      }
       if (order === undefined || page.onlyCounts) return list(page.afterId)
       const needsChange = (task: TaskRecord): boolean =>
         commandFor(task, page.request, context.clock.wallMs()) !== undefined
@@ -341,7 +362,7 @@ export const redriveCommand: CommandFor<TaskRecord> = (task, request, nowMs) => 
   const overrides = readStoredOverrides(request)
   // The version keeps a repeated command from redriving a task that has failed again.
   const expectedVersion = task.version
-  const retry = { key: task.key, expectedVersion, fireAtMs: nowMs, requestHash: 0 }
+  const retry = { key: task.key, expectedVersion, fireAtMs: nowMs, requestHash: 0, isBulk: true }
   if (overrides === undefined) return { type: 'RetryTask', ...retry }
   const definition = withOverrides(task.definition, overrides)
   const renewsKey = overrides.newIdempotencyKey || undefined

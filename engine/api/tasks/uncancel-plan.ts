@@ -6,7 +6,14 @@
 
 import { recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import { exclusiveKeyOf, hasBarrier, isKnownDone, type TaskRecord, taskStates } from '#machine'
+import {
+  exclusiveKeyOf,
+  hasBarrier,
+  isKnownDone,
+  type TaskRecord,
+  taskStates,
+  wasRunAgain,
+} from '#machine'
 import { ChildCensus } from './child-census.ts'
 import { familyPrefix } from './child-id.ts'
 
@@ -28,6 +35,7 @@ interface MarkedTask extends Pick<TaskRecord, 'key' | 'number' | 'endedAtMs'> {
   readonly isMember: boolean
   readonly wasRunning: boolean
   readonly isDone: boolean
+  readonly isCopied: boolean
   readonly dedupeKey: string | undefined
 }
 
@@ -58,6 +66,7 @@ export class UncancelPlanner {
       isMember: hasBarrier(task) || extra?.family?.link !== undefined,
       wasRunning: taskStates[extra?.cancelMark?.state ?? 'PENDING'].isLeased,
       isDone: isKnownDone(task),
+      isCopied: wasRunAgain(task),
       dedupeKey,
     })
   }
@@ -112,10 +121,12 @@ export class UncancelPlanner {
   private describeRepeat({
     wasRunning,
     isDone,
+    isCopied,
     dedupeKey = '',
     endedAtMs,
   }: MarkedTask): string | undefined {
     if (isDone) return 'one of its attempts has reported a success since'
+    if (isCopied) return 'it has been run again as a copy'
     if (wasRunning) return 'it was running, and may have done its work'
     const isSuperseded = (this.lastUseMs.get(dedupeKey) ?? 0) >= endedAtMs
     return isSuperseded ? 'another task with its dedupe key has run since' : undefined

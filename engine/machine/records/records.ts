@@ -281,8 +281,13 @@ export interface TaskOrigin {
   readonly scheduleKey: string
   /** The occurrence: the time the schedule named, not the time it ran. */
   readonly nominalMs: number
-  /** This is absent if an older build fired the task. The schedule does not count such a run. */
+  /**
+   * This is absent if the task is a run's copy, or an older build fired it. The schedule does not
+   * count such a task.
+   */
   readonly run?: RunOrigin | undefined
+  /** The missed occurrences that a run's copy covers, as its original did. */
+  readonly missed?: Pick<RunOrigin, 'missedCount' | 'firstMissedMs'> | undefined
 }
 
 export const runSources = ['SCHEDULE', 'MANUAL', 'BACKFILL', 'CATCHUP'] as const
@@ -391,6 +396,17 @@ export interface TaskExtra {
   readonly unread?: UnreadSnoozes | undefined
   /** When the task first ran, if it snoozed then. A snooze leaves no attempt record. */
   readonly firstStartMs?: number | undefined
+  readonly lineage?: Lineage | undefined
+}
+
+/** Links a task with its original and its copies, which stand for the same work (copies.ts). */
+export interface Lineage {
+  /** The key of the first copy. Unlike the original's key, it is never used again. */
+  readonly id: string
+  /** The keys of the newest `lineageTasksMax` tasks, oldest first. */
+  readonly keys: readonly string[]
+  /** The key of another task of the lineage that has completed since this one was created. */
+  readonly settledBy?: string | undefined
 }
 
 /**

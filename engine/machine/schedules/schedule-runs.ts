@@ -52,7 +52,6 @@ import {
 } from '../records/schedule-records.ts'
 import {
   addExtra,
-  bufferedBytes,
   changeSchedule,
   changeTask,
   insertSkipped,
@@ -60,6 +59,7 @@ import {
   removeTask,
   type State,
 } from '../state.ts'
+import { bufferedBytes } from '../store/record-sizes.ts'
 import { keepSlotWhileStopping, noteStopped } from './stopping-runs.ts'
 import { cancelNow } from '../tasks/cancel-task.ts'
 import { hasEnded, isWaiting } from '../tasks/task-rules.ts'

@@ -116,7 +116,11 @@ function visitCommand(state: State, command: Command, records: RecordReader): vo
 function visitCreation(state: State, command: CreateTask, records: RecordReader): void {
   const { key, requestHash, reservation, definition } = command
   visitTask(records, key)
-  const mayBeRemembered = command.replaces === true || state.creationsUntilMs > state.clockMs
+  visitTask(records, command.source?.key)
+  const mayBeRemembered =
+    command.replaces === true ||
+    command.source !== undefined ||
+    state.creationsUntilMs > state.clockMs
   if (mayBeRemembered) visitRequest(records, key, requestHash)
   if (reservation === undefined) return
   visitRequest(records, reservation.key, requestHash)
@@ -141,7 +145,8 @@ function visitTask(records: RecordReader, key: string | undefined): void {
   const scheduleKey = extractScheduleKey(key)
   if (scheduleKey !== undefined) records.readSchedule(scheduleKey)
   if (task?.extra === undefined) return
-  const { reservation, family } = task.extra
+  const { reservation, family, lineage } = task.extra
+  if (lineage !== undefined) for (const other of lineage.keys) records.readTask(other)
   if (reservation !== undefined) records.readReservation(reservation.key)
   if (family === undefined) return
   ancestorsOf({ read: (one) => records.readTask(one) }, task)

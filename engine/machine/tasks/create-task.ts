@@ -25,10 +25,12 @@ import { addExtra, changeTask, insertTask, ok, removeTask, type State } from '..
 import { buildReplacingRevision, isKeyUnsafe, isRefusal } from './revisions.ts'
 import { hasEnded, isWaiting, plainTask } from './task-rules.ts'
 import { cancelNow } from './cancel-task.ts'
+import { createCopy } from './copies.ts'
 import { redefine } from './edit-task.ts'
 import { refuseIfStillNeeded } from './write-preconditions.ts'
 
 export function createTask(state: State, command: CreateTask): Outcome {
+  if (command.source !== undefined) return createCopy(state, command, command.source)
   const { key, requestHash, reservation } = command
   const existing = state.tasks.read(key)
   if (existing !== undefined) {

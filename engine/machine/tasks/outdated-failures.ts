@@ -3,6 +3,7 @@
 // act on a charge that has been paid.
 //   CALLBACK-3. No attempt of a job's failure handler begins while the failed task is unfinished
 //       again, or is known to have succeeded. If the task fails again, that has its own callback.
+//       The same holds if a copy runs in the task's place.
 //
 // Other callbacks report an event, and are delivered whatever has happened since.
 
@@ -10,6 +11,7 @@ import { isKnownDone } from '../attempts/late-success.ts'
 import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { addExtra, changeTask, markEnded, type State } from '../state.ts'
+import { findSuperseder, listLineage } from './copies.ts'
 import { hasEnded } from './task-rules.ts'
 
 /** Cancels the callback to a failure handler if its failure is over. Returns whether it did. */
@@ -23,8 +25,9 @@ export function cancelIfFailureIsOver(state: State, callback: TaskRecord): boole
   // The clients name a job's failure handler after the job.
   const job = task.definition.extra?.handler ?? ''
   if (job === '' || callback.definition.extra?.handler !== `${job}:failure`) return false
-  const isDone = task.state === 'COMPLETED' || isKnownDone(task)
-  if (hasEnded(task) && !isDone) return false
+  const ofCopy = findSuperseder(task, listLineage(state.tasks, task))?.outcome
+  const isDone = task.state === 'COMPLETED' || isKnownDone(task) || ofCopy === 'SUCCEEDED'
+  if (hasEnded(task) && !isDone && ofCopy !== 'UNFINISHED') return false
   const endNote = `the job that had failed has ${isDone ? 'succeeded' : 'been redriven'} since`
   changeTask(state, callback, 'CANCELLED', (t) => {
     markEnded(state, t, 'REPLACED')

@@ -8,6 +8,7 @@ import {
 } from '../groups/barriers.ts'
 import type { Outcome, RetryTask } from '../command.ts'
 import { barrierOf, isTolerable } from '../records/family-records.ts'
+import { isSuperseded } from './copies.ts'
 import { exclusiveKeyOf, reserve, withRequest } from './idempotency.ts'
 import { isRuleActive } from '../level.ts'
 import { computeDueMsAfterEdit } from './lost-period.ts'
@@ -32,6 +33,9 @@ export function retryTask(state: State, command: RetryTask): Outcome {
   const repeated = findPreviousOutcome(task, hash)
   if (repeated !== undefined) return repeated
   if (task.state !== 'FAILED') return { ok: false, code: 'TASK_NOT_FAILED', version: task.version }
+  if (command.isBulk === true && isSuperseded(state, task)) {
+    return { ok: false, code: 'VERSION_MISMATCH', version: task.version }
+  }
   const refused =
     refuseIfVersionDiffers(task, command.expectedVersion) ??
     refuseIfDedupeKeyTaken(state, task) ??

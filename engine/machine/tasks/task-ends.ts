@@ -1,11 +1,12 @@
 // Handles the consequences of a task's end: frees its dedupe key, inserts its callbacks, and
-// updates its parent, siblings, children and schedule. `changeTask` only queues each ended task.
-// The queue is processed after the command, when all records are consistent.
+// updates its parent, siblings, children, copies and schedule. `changeTask` only queues each ended
+// task. The queue is processed after the command, when all records are consistent.
 //   TASK-3. Every end is handled here once, in order, before the next command. A failed task that
 //       is redriven ends again, and is handled again.
 
 import { countEnd } from '../groups/barriers.ts'
 import { notifyEnd } from './callbacks.ts'
+import { settleLineage } from './copies.ts'
 import { releaseReservation } from './idempotency.ts'
 import { handleHandlerStopped, handleRunEnded } from '../schedules/schedule-runs.ts'
 import type { State } from '../state.ts'
@@ -23,6 +24,7 @@ export function processEndedTasks(state: State): void {
   for (const task of ended) {
     if (task.extra !== undefined) releaseReservation(state, task)
     notifyEnd(state, task)
+    if (task.extra?.lineage !== undefined && task.state === 'COMPLETED') settleLineage(state, task)
     if (task.extra?.family !== undefined) {
       if (task.state === 'CANCELLED') sweepChildren(state, task)
       countEnd(state, task)

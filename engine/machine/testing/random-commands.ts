@@ -100,7 +100,7 @@ function randomWrite(prng: Prng, leader: Machine): Command {
     const plain = { type: 'CreateTask', key, definition, requestHash: request } as const
     const create = definition.extra?.handler && kind < 2 ? { ...plain, isJob: true } : plain
     if (prng.range(0, 6) === 0) return { ...create, replaces: true, memoryMs: 5_000 }
-    if (prng.range(0, 3) > 0) return create
+    if (prng.range(0, 3) > 0) return kind === 3 ? asCopy(leader, create) : create
     return {
       ...create,
       reservation: randomReservation(prng),
@@ -120,6 +120,18 @@ function randomWrite(prng: Prng, leader: Machine): Command {
   }
   if (kind > 5) return randomChange(prng, leader, { key, expectedVersion, request })
   return { type: 'CancelTask', key, expectedVersion, requestHash: request === 0 ? 0 : 20 + request }
+}
+
+/** Turns a creation into the copy of a finished task, if there is one. */
+function asCopy(leader: Machine, create: Extract<Command, { type: 'CreateTask' }>): Command {
+  const ended = taskKeys
+    .flatMap((key) => leader.readTask(key) ?? [])
+    .filter((one) => one.endedAtMs > 0)
+  if (ended[0] === undefined || leader.readTask(create.key) !== undefined) return create
+  const { key, number, version } = ended[0]
+  const unlinkedKeys = ended.slice(1, 2).map((one) => one.key)
+  const source = { key, number, version, isBulk: create.requestHash === 0, unlinkedKeys }
+  return { ...create, memoryMs: 5_000, source }
 }
 
 function randomChange(

@@ -13,6 +13,7 @@ import {
   sumTally,
   type TaskRecord,
   taskStates,
+  wasRunAgain,
 } from '#machine'
 import type { TaskCandidate } from './candidates.ts'
 import { chooseDueMs, findGroupBarrier } from './past-tasks.ts'
@@ -154,6 +155,7 @@ function findObstacle(task: TaskRecord, root: TaskRecord | undefined): string | 
 function describeProgress(task: TaskRecord): string | undefined {
   const { state, extra } = task
   if (state === 'COMPLETED' || isKnownDone(task)) return 'it has run since'
+  if (wasRunAgain(task)) return 'it has been run again as a copy'
   if (taskStates[state].isLeased) return 'it was running'
   // A new task's key is its id, which the receiver may know from this task's earlier content.
   if (extra?.revision?.keyIndex) {

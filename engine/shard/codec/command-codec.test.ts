@@ -58,11 +58,11 @@ test('fields that a newer build added at the end are ignored', () => {
       const whole = [...commandToFields(drawn)]
       // A field that was added in a later version is stored as the placeholder 0 when it is absent.
       const least: Partial<Record<Command['type'], number>> = {
-        CreateTask: 8,
+        CreateTask: 9,
         CancelTask: 6,
         GrantLeases: 7,
         UpdateTask: 6,
-        RetryTask: 8,
+        RetryTask: 9,
         DeleteTask: 8,
         RemoveSchedule: 8,
       }

@@ -99,6 +99,10 @@ const declared: Declarations = {
     memoryMs: optional(number, { since: 0, none: 0 }),
     replaces: optional(flag, { since: 10, none: 0 }),
     isJob: optional(flag, { since: 11, isDroppable: true, none: 0 }),
+    source: optional(
+      layout({ key: text, number, version: number, isBulk: flag, unlinkedKeys: listOf(text) }),
+      { since: 14, none: 0 },
+    ),
   },
   UpdateTask: { code: 3, since: 0, ...target, definition, requestHash: number, renewsKey },
   CancelTask: {
@@ -136,6 +140,8 @@ const declared: Declarations = {
     // This is safe to drop, because below its level the state machine treats every time as chosen.
     isTimeChosen: optional(flag, { since: 11, isDroppable: true, none: 0 }),
     renewsKey,
+    // This is safe to drop, because no task is linked to a copy below its level.
+    isBulk: optional(flag, { since: 14, isDroppable: true, none: 0 }),
   },
   DeleteTask: { code: 23, since: 0, ...target, force: flag, ...removal },
   TouchLeases: {

@@ -14,6 +14,7 @@ import {
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
+import { buildCopyCommand, copyParts } from '../testing/golden-copies.ts'
 import {
   failedParts,
   groupCommands,
@@ -154,13 +155,8 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
     ...(['REJECT', 'RETURN_EXISTING', 'REPLACE', 'DEBOUNCE'] as const).map(
       (onConflict): Command & { type: 'CreateTask' } => {
         const held = { ...reservation, onConflict }
-        return {
-          type: 'CreateTask',
-          key: 'default/a',
-          definition,
-          requestHash: 0,
-          reservation: held,
-        }
+        const creation = { key: 'default/a', definition, requestHash: 0 }
+        return { type: 'CreateTask', ...creation, reservation: held }
       },
     ),
     { type: 'CreateTask', key: 'default/a', definition: keyed, requestHash: 0 },
@@ -190,6 +186,7 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
       replaces: true,
       isJob: true,
     },
+    buildCopyCommand(definition, hash),
   ],
   UpdateTask: [
     { type: 'UpdateTask', key: 'x/ü', expectedVersion: 3, definition: once, requestHash: 0 },
@@ -432,6 +429,7 @@ const firstCases: readonly Case[] = [
     return ofTask(endReason, { ...task, ...plain, state: 'CANCELLED', endReason, extra })
   }),
   ofTask('family', { ...task, endReason: 'WAIT_TIMEOUT', extra: { ...plainTask, ...groupParts } }),
+  ofTask('copy', { ...task, ...copyParts }),
   ofTask('ranked', { ...task, extra: { ...plainTask, ...rankedParts } }),
   ofTask('firstError', { ...task, extra: { ...plainTask, ...failedParts } }),
   { name: 'schedule', bytes: encodeSchedule(schedule), value: schedule, read: decodeSchedule },

@@ -51,10 +51,11 @@ const run = recordLayout<RunOrigin>(6, {
   times: optional(bytes, { since: 0 }),
 })
 
-export const origin = recordLayout<TaskOrigin>(3, {
+export const origin = recordLayout<TaskOrigin>(4, {
   scheduleKey: text,
   nominalMs: number,
   run: optional(run, { since: 0 }),
+  missed: optional(recordLayout(2, { missedCount: number, firstMissedMs: number }), { since: 14 }),
 })
 
 const scheduleCallback: Codec<ScheduleCallback> = {

@@ -11,6 +11,7 @@ import {
   type DefinitionExtra,
   endReasons,
   type Lease,
+  type Lineage,
   namesByCode,
   overrunStages,
   type ReleasedAttempt,
@@ -122,7 +123,13 @@ const snoozed = recordLayout<SnoozedAttempt>(3, {
   output: attemptOutput,
 })
 
-const extra = recordLayout<TaskExtra>(17, {
+const lineage = recordLayout<Lineage>(3, {
+  id: text,
+  keys: listOf(text),
+  settledBy: optional(text, { since: 14 }),
+})
+
+const extra = recordLayout<TaskExtra>(18, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -145,6 +152,7 @@ const extra = recordLayout<TaskExtra>(17, {
   revision: optional(revision, { since: 13 }),
   unread: optional(recordLayout(3, { count: number, token: number, error: text }), { since: 13 }),
   firstStartMs: optional(number, { since: 13 }),
+  lineage: optional(lineage, { since: 14 }),
 })
 
 /**

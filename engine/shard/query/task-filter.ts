@@ -99,7 +99,7 @@ export interface Moment {
  */
 export function createTaskMatcher(
   filter: TaskFilter,
-  machine?: Machine,
+  machine?: Pick<Machine, 'readTask'>,
 ): (task: TaskRecord, moment: Moment) => boolean {
   const tasks = { read: (key: string) => machine?.readTask(key) }
   const isBelow = (task: TaskRecord): boolean =>

@@ -59,6 +59,7 @@ export function redriveCommands(definition: TaskDefinition, requestHash: number)
     { ...redrive, expectedVersion: 0, requestHash },
     { ...redrive, expectedVersion: 9, definition, requestHash: 0 },
     { ...redrive, expectedVersion: 0, requestHash: 0, isTimeChosen: true },
+    { ...redrive, expectedVersion: 9, requestHash: 0, isBulk: true },
   ]
 }
 

@@ -165,6 +165,15 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
   }),
   CreateTask: complete({
     type: typed('CreateTask'),
+    source: maybe(
+      complete({
+        key: text,
+        number: natural,
+        version: natural,
+        isBulk: fc.boolean(),
+        unlinkedKeys: list(text),
+      }),
+    ),
     key: text,
     definition,
     requestHash: natural,
@@ -219,6 +228,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     definition: maybe(definition),
     isTimeChosen: maybe(yes),
     renewsKey: maybe(yes),
+    isBulk: maybe(yes),
   }),
   DeleteTask: complete({
     type: typed('DeleteTask'),
@@ -387,6 +397,7 @@ const taskExtra = complete<TaskExtra>({
     }),
   ),
   firstStartMs: maybe(natural),
+  lineage: maybe(complete({ id: text, keys: list(text), settledBy: maybe(text) })),
 })
 
 export const task: fc.Arbitrary<TaskRecord> = complete({ ...taskFields, extra: maybe(taskExtra) })

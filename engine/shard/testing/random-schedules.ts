@@ -56,6 +56,7 @@ export const origin: fc.Arbitrary<TaskOrigin> = complete({
       times: maybe(bytes),
     }),
   ),
+  missed: maybe(complete({ missedCount: natural, firstMissedMs: natural })),
 })
 
 function arbitraryPolicy(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary<SchedulePolicy> {

@@ -1389,6 +1389,16 @@ class Attempt:
 
 
 @dataclass(frozen=True)
+class TaskCopy:
+    """A copy that runs a finished task again."""
+
+    task_id: str = ""
+    """The id of the copy."""
+    state: TaskState = "UNSPECIFIED"
+    """The state of the copy."""
+
+
+@dataclass(frozen=True)
 class DeadLetter:
     """A FAILED task of a queue, with the details of its failure."""
 
@@ -1405,6 +1415,15 @@ class DeadLetter:
     late_success_time: Optional[datetime] = None
     """When an attempt reported a success that came too late to complete the task. If this is set, a
     redrive would repeat work that is done, so a bulk redrive leaves the task out."""
+    copies: Sequence[TaskCopy] = field(default_factory=list)
+    """The copies that reruns have made since this task was created, oldest first, as far as they
+    are still kept."""
+    superseded_by: str = ""
+    """The id of the task that has taken over the work since a rerun: it is unfinished, has
+    succeeded, or is a newer copy that has failed. If this is set, bulk reruns and redrives leave
+    the dead letter out."""
+    settled: bool = False
+    """True if the task in `superseded_by` has succeeded, so that the work is done."""
 
 
 OperationKind = Annotated[Literal[
@@ -1471,6 +1490,20 @@ class TransferProgress:
 
 
 @dataclass(frozen=True)
+class OperationNote:
+    """A remark about some of the resources that an operation has selected."""
+
+    code: str = ""
+    """A machine-readable code, such as `SETTLED`."""
+    count: int = 0
+    """How many resources it concerns."""
+    message: str = ""
+    """A human-readable description. It is worded to follow `count`."""
+    example_id: str = ""
+    """The id of one of the resources."""
+
+
+@dataclass(frozen=True)
 class Operation:
     """A long-running operation. It survives failovers and continues from where it was."""
 
@@ -1522,6 +1555,9 @@ class Operation:
     transfer: Optional[TransferProgress] = None
     """How far a running backup has come. For an operation that moves replicas, it describes the
     snapshot that is under way, or the slowest of several."""
+    notes: Sequence[OperationNote] = field(default_factory=list)
+    """Which of the matching resources were left out or treated specially, and why. A dry run has
+    them too."""
 
 
 @dataclass(frozen=True)

@@ -72,13 +72,17 @@ class DeadLetters:
     def purge(
         self,
         *,
+        only_settled: bool = False,
         dry_run: bool = False,
         max_affected: Optional[int] = None,
         request_id: Optional[str] = None,
         **where: Unpack[TaskFilter],
     ) -> Operation:
-        """Deletes all matching dead letters."""
-        body = {"options": {"dryRun": dry_run, "maxAffected": max_affected}}
+        """Deletes all matching dead letters, or only those whose work a rerun has done."""
+        body: Json = {"options": {"dryRun": dry_run, "maxAffected": max_affected}}
+        # Nodes before 0.10.0 refuse the field, even if it is false.
+        if only_settled:
+            body["onlySettled"] = True
         return _start_operation(self._calls, "deadLetters:purge", where, body, request_id)
 
     def _path(self, task_id: str) -> str:

@@ -214,6 +214,13 @@ class Tasks:
             Task, (self._post_action(task_id, "retry", body, request_id)).get("task")
         )
 
+    def rerun(self, task_id: str, *, request_id: Optional[str] = None) -> Task:
+        """Runs a finished task again, and returns its copy, which has a new id.
+
+        A failed member of a group or chain is restarted in its place, and is itself returned.
+        """
+        return decode(Task, (self._post_action(task_id, "rerun", {}, request_id)).get("task"))
+
     def delete(
         self,
         task_id: str,

@@ -1,0 +1,56 @@
+// Counts the resources that an operation leaves out or treats specially, so that it can say so.
+
+import type { OperationMessage } from '#engine/catalog/operation-record'
+import { idOf } from '#machine'
+
+export type OperationNotes = OperationMessage['notes']
+
+/** Clients show the text after the count, as in "3 left out, because …". */
+const texts = {
+  SETTLED: 'left out, because a rerun has done the work',
+  COPY_UNFINISHED: 'left out, because a rerun is still doing the work',
+  NEWER_COPY: 'left out, because only the newest copy of a task runs again',
+  SUCCEEDED_LATE: 'left out, because an attempt did succeed, although too late to count',
+  DEPENDENCY_FAILED: 'left out, because a task that failed for others resumes when those run again',
+  CALLBACK: 'left out, because a task that runs again sends its own callbacks',
+  STARTER_COPIED: 'left out, because the copy of a parent starts its own children',
+  PARTLY_DONE: 'left out, because a copy would repeat children that have completed',
+  REDRIVEN: 'redriven within a group or chain instead of copied, under the same idempotency key',
+  RUN_COPIED: "copied from a schedule's runs; copies ignore its overlap policy and its pause",
+  STARTED_AGAIN: 'more would run, because the copy of a parent starts its children again',
+  REFUSED: 'cannot run again',
+  NOT_SETTLED: 'kept, because no rerun has done the work',
+  FAILED_COPY: 'deleted although a rerun has failed too; --settled (only_settled) keeps such work',
+} as const
+
+export type NoteCode = keyof typeof texts
+
+/** Adds `count` resources, of which `key` is one, to a page's notes. */
+export function addNote(
+  tally: { notes?: OperationNotes | undefined },
+  code: NoteCode,
+  key: string,
+  count: number = 1,
+): void {
+  const note = { code, count: String(count), message: texts[code], exampleId: idOf(key) }
+  if (count > 0) tally.notes = mergeNotes(tally.notes, [note])
+}
+
+export function mergeNotes(
+  earlier: OperationNotes = [],
+  later: OperationNotes = [],
+): OperationNotes {
+  const byCode = new Map(earlier.map((note) => [note.code, note]))
+  for (const note of later) {
+    const known = byCode.get(note.code)
+    const count = String(Number(known?.count ?? 0) + Number(note.count))
+    byCode.set(note.code, { ...(known ?? note), count })
+  }
+  return [...byCode.values()]
+}
+
+/** Counts what `max_affected` limits: the changed resources, and the tasks that they will start. */
+export function countAffected({ totalCount, notes }: OperationMessage): number {
+  const started = notes.find(({ code }) => code === ('STARTED_AGAIN' satisfies NoteCode))
+  return Number(totalCount) + Number(started?.count ?? 0)
+}

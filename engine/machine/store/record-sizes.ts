@@ -1,0 +1,40 @@
+// Estimates the sizes of records, which bound the cache and decide when a flush is due.
+
+import { logBytes } from '../attempts/attempt-output.ts'
+import type { TaskDefinition, TaskRecord } from '../records/records.ts'
+import type { BufferedRun, ScheduleRecord } from '../records/schedule-records.ts'
+import { collectedBytes } from '../tasks/task-rules.ts'
+
+const recordBytes = 200
+export const reservationBytes = 100
+const bufferedRunBytes = 30
+const numberBytes = 9
+
+export function estimateScheduleBytes({ spec, template, life }: ScheduleRecord): number {
+  const bytes = recordBytes + spec.length + estimateDefinitionBytes(template)
+  if (life === undefined) return bytes
+  const waiting = life.buffer.length * bufferedRunBytes + bufferedBytes(life.buffer)
+  return bytes + life.skippedSpec.length + life.runs.length * numberBytes + waiting
+}
+
+/** Sums the spec sizes of the buffered runs that override their schedule's template. */
+export function bufferedBytes(buffer: readonly BufferedRun[]): number {
+  let bytes = 0
+  for (const { definition } of buffer) bytes += definition?.spec.length ?? 0
+  return bytes
+}
+
+function estimateDefinitionBytes({ spec, extra }: TaskDefinition): number {
+  let bytes = spec.length
+  if (extra !== undefined) for (const one of extra.callbacks) bytes += one.definition.spec.length
+  return bytes
+}
+
+export function estimateTaskBytes(task: TaskRecord): number {
+  const event = task.extra?.cause?.task.definition.spec.length ?? 0
+  let bytes = recordBytes + estimateDefinitionBytes(task.definition) + event + collectedBytes(task)
+  for (const { response, output, earlierTarget } of task.attempts) {
+    bytes += response.length + logBytes(output) + (earlierTarget?.length ?? 0)
+  }
+  return bytes + logBytes(task.lease?.output) + logBytes(task.extra?.snoozed?.output)
+}

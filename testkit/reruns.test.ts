@@ -1,0 +1,277 @@
+// Tests how finished tasks run again, by id and by filter. A failure means that a repair charges a
+// customer twice or not at all, or that an error names a remedy which does not work.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { all, application, chain, job, NonRetryableError, type TaskFilterOptions } from '#sdk'
+import { startShardedCluster } from './testing/recorded-cluster.ts'
+
+const failed: TaskFilterOptions = { states: ['FAILED'] }
+
+async function collect<T>(items: AsyncIterable<T>) {
+  const found: T[] = []
+  for await (const item of items) found.push(item)
+  return found
+}
+
+async function startBilling(t: TestContext) {
+  const { schedd, client, clock } = await startShardedCluster(t)
+  const declined = new Set<string>()
+  const paid: string[] = []
+  const suspended: string[] = []
+  const pay = (customer: string): string => {
+    if (declined.has(customer)) throw new NonRetryableError('the card was declined')
+    paid.push(customer)
+    return `${customer}+`
+  }
+  const charge = job('charge', { run: pay })
+  const bill = job('bill', {
+    run: (customers: string[], { start }) =>
+      start(
+        all(customers.map((name) => charge.with(name, { name, in: name === 'late' ? '1d' : 0 }))),
+      ),
+  })
+  const dun = job('dun', {
+    run: pay,
+    onFailure(customer) {
+      if (declined.has('suspension')) throw new Error('the accounts are down')
+      suspended.push(String(customer))
+    },
+  })
+  const close = job('close', {
+    cron: '0 2 * * *',
+    run: (_, { task }) =>
+      pay(`${task.nominalTime?.toISOString().slice(0, 10)}/${task.missedCount}`),
+  })
+  const app = application({ name: 'shop', jobs: [charge, bill, dun, close] })
+  await schedd.work(app, { log() {}, onHandlerError() {} })
+  const settle = () => clock.advance('5s')
+  /** Returns an operation's count, followed by its notes and its errors. */
+  const finish = async (started: Promise<{ operationId: string }>): Promise<string> => {
+    await settle()
+    const { operationId } = await started
+    await settle()
+    const { operation } = await client.call('GetOperation', { operationId })
+    assert.ok(operation?.endTime)
+    const notes = operation.notes.map(({ code, count }) => `${count} ${code}`).sort()
+    const errors = [operation, ...operation.failures].flatMap(({ error }) => error?.message ?? [])
+    return [operation.succeededCount, ...notes, ...errors].join(', ')
+  }
+  return {
+    client,
+    clock,
+    declined,
+    suspended,
+    charge,
+    bill,
+    dun,
+    close,
+    settle,
+    finish,
+    rerun: (filter: TaskFilterOptions, options: object = {}) =>
+      finish(client.operations.rerunTasks(filter, { perSecond: 1_000, ...options })),
+    takePaid: (): string => paid.splice(0).sort().join(' '),
+  }
+}
+
+test('RERUN-5: only the failed members of groups and chains run again', async (t) => {
+  const { client, declined, charge, bill, settle, rerun, takePaid } = await startBilling(t)
+  declined.add('b').add('x+')
+  const month = await bill.enqueue(['a', 'b', 'c'], { id: 'month' })
+  const steps = await chain(charge.with('x'), charge, charge).enqueue()
+  await settle()
+  assert.equal(takePaid(), 'a c x')
+  declined.clear()
+  assert.equal(await rerun(failed, { dryRun: true }), '2, 2 DEPENDENCY_FAILED, 2 REDRIVEN')
+  await assert.rejects(client.rerunTask('month'), /rerun --parent month --state failed/)
+  const remedy = { ...failed, parentId: 'month', includeDescendants: true }
+  assert.equal(await rerun(remedy, { maxAffected: 1, attemptTimeoutMs: 77_000 }), '1, 1 REDRIVEN')
+  assert.deepEqual([takePaid(), (await client.getTask('month')).state], ['b', 'COMPLETED'])
+  const timeouts = (await collect(month.children())).map((one) => one.attemptTimeoutMs === 77_000)
+  assert.deepEqual(timeouts, [false, true, false])
+
+  const again = await steps.runAgain()
+  assert.deepEqual([again.id, await again.result(), takePaid()], [steps.id, 'x+++', 'x+ x++'])
+  await assert.rejects(client.rerunTask(steps.id), /create it as a new task with the input/)
+  assert.equal(await (await charge.enqueue('x++')).result(), 'x+++')
+})
+
+test('a repeated request runs a task once, even if it has completed meanwhile', async (t) => {
+  const { client, declined, charge, bill, settle, takePaid } = await startBilling(t)
+  declined.add('a').add('b')
+  const month = await bill.enqueue(['a'])
+  await charge.enqueue('b', { id: 'b' })
+  await settle()
+  declined.clear()
+  const [member] = await collect(month.children())
+  for (const taskId of [member?.taskId ?? '', 'b']) {
+    await client.call('RerunTask', { taskId, validateOnly: true })
+    const first = await client.rerunTask(taskId, { requestId: 'r' })
+    await settle()
+    if (taskId === 'b') await client.deleteTask(first.taskId)
+    assert.equal((await client.rerunTask(taskId, { requestId: 'r' })).taskId, first.taskId)
+  }
+  await settle()
+  assert.equal(takePaid(), 'a b')
+})
+
+test('RERUN-4: a success settles its original for good, and only settled work is purged', async (t) => {
+  const { client, declined, charge, settle, finish, rerun, takePaid } = await startBilling(t)
+  for (const id of 'ab') {
+    declined.add(id)
+    await charge.enqueue(id, { id })
+  }
+  await settle()
+  declined.delete('a')
+  assert.equal(await rerun(failed), '2')
+  const { deadLetter } = await client.call('GetDeadLetter', { taskId: 'a' })
+  const taskId = deadLetter?.supersededBy ?? ''
+  assert.deepEqual(deadLetter?.copies, [{ taskId, state: 'TASK_STATE_COMPLETED' }])
+  assert.equal(deadLetter.settled, true)
+  await client.deleteTask(taskId)
+  assert.equal(await rerun(failed), '1, 1 NEWER_COPY, 1 SETTLED')
+  assert.equal(await finish(client.queues.redriveAll({})), '1, 1 SETTLED, 2 NEWER_COPY')
+  const purge = (options: object) => finish(client.queues.purgeDeadLetters({}, options))
+  assert.equal(await purge({ dryRun: true }), '4, 1 FAILED_COPY')
+  assert.equal(await purge({ onlySettled: true }), '1, 3 NOT_SETTLED')
+
+  // Naming an id still works, and the original's success settles its failed copies.
+  declined.clear()
+  await client.retryTask('b')
+  await settle()
+  assert.deepEqual([await rerun(failed), takePaid()], ['0, 2 SETTLED', 'a b'])
+  const [copy] = (await client.call('ListDeadLetters', {})).deadLetters
+  const named = { taskId: copy?.task?.taskId ?? '', validateOnly: true }
+  assert.match(
+    (await client.call('RerunTask', named)).warnings[0]?.message ?? '',
+    /task b has done/,
+  )
+})
+
+test('RERUN-3: operations that run at once, and an undo, do not double the work', async (t) => {
+  const { client, declined, charge, settle, finish, rerun, takePaid } = await startBilling(t)
+  declined.add('a')
+  await charge.enqueue('a', { id: 'a' })
+  await settle()
+  declined.clear()
+  await client.queues.pause('default')
+  const { operations, queues } = client
+  const started = [operations.rerunTasks({}), operations.rerunTasks({}), queues.redriveAll({})]
+  for (const one of started) await finish(one)
+  await client.queues.resume('default')
+  await settle()
+  assert.equal(takePaid(), 'a')
+
+  await charge.enqueue('c', { id: 'c', in: '1m' })
+  const { operation } = await client.call('BulkCancelTasks', { filter: {} })
+  await settle()
+  assert.equal(await rerun({ states: ['CANCELLED'] }), '1')
+  const undo = client.call('UncancelTasks', { cancelledBy: operation?.operationId ?? '' })
+  const undone = await finish(undo.then((one) => one.operation ?? assert.fail()))
+  assert.match(undone, /^0, .*run again as a copy/)
+})
+
+test('a cancelled copy gives the work back, and a reused id inherits nothing', async (t) => {
+  const { client, declined, charge, settle, rerun, takePaid } = await startBilling(t)
+  declined.add('a').add('other')
+  await charge.enqueue('a', { id: 'a' })
+  await settle()
+  await client.queues.pause('default')
+  const { taskId } = await client.rerunTask('a')
+  assert.equal(await rerun(failed), '0, 1 COPY_UNFINISHED')
+  await client.cancelTask(taskId)
+  await client.queues.resume('default')
+  assert.equal(
+    await rerun({ states: ['FAILED', 'CANCELLED'] }, { dryRun: true }),
+    '1, 1 NEWER_COPY',
+  )
+  assert.equal(await rerun(failed), '1')
+  await client.deleteTask('a')
+  await charge.enqueue('other', { id: 'a' })
+  await settle()
+  declined.delete('a')
+  await rerun({ ...failed, labelSelector: 'schedd/rerun-of=a' })
+  declined.clear()
+  assert.deepEqual([await rerun(failed), takePaid()], ['1, 1 SETTLED', 'a other'])
+})
+
+test("a parent's copy counts its children, and repeats them only if that is asked for", async (t) => {
+  const { client, bill, settle, rerun, takePaid } = await startBilling(t)
+  await bill.enqueue(['a', 'b', 'c'])
+  await settle()
+  takePaid()
+  assert.equal(await rerun({}, { dryRun: true }), '1, 3 STARTED_AGAIN, 3 STARTER_COPIED')
+  assert.match(await rerun({}, { maxAffected: 3 }), /4 would be changed, more than/)
+  await rerun({}, { maxAffected: 4 })
+  assert.equal(takePaid(), 'a b c')
+
+  const half = await bill.enqueue(['d', 'late'])
+  await settle()
+  await half.cancel()
+  await settle()
+  assert.deepEqual(
+    [await rerun({ states: ['CANCELLED'] }), takePaid()],
+    ['1, 1 PARTLY_DONE', 'd late'],
+  )
+
+  const month = await bill.enqueue(['e', 'late'], { id: 'month' })
+  await settle()
+  for await (const { taskId } of month.children({ states: ['PENDING'] }))
+    await client.cancelTask(taskId)
+  await assert.rejects(month.runAgain(), /select that state to get copies/)
+  await rerun({ parentId: 'month', includeDescendants: true, states: ['CANCELLED'] })
+  assert.equal(takePaid(), 'e late')
+})
+
+test("a run's copy has its scheduled time, and its schedule does not count it", async (t) => {
+  const { client, clock, close, settle, rerun, takePaid } = await startBilling(t)
+  const scheduleId = 'shop:close'
+  await clock.advance('3h')
+  const readSchedule = async () => (await client.call('GetSchedule', { scheduleId })).schedule
+  const before = await readSchedule()
+  assert.equal(await rerun({ scheduleId }), '1, 1 RUN_COPIED')
+  const [run, copy] = await collect(client.tasks({ scheduleId }))
+  for (const task of [run, copy]) await (await close.handle(task?.taskId ?? '').runAgain()).result()
+  assert.equal(takePaid(), Array(4).fill('2030-01-01/0').join(' '))
+  assert.deepEqual(await readSchedule(), before)
+  assert.equal((await client.call('ListOccurrences', { scheduleId })).tasks.length, 1)
+
+  await client.call('PauseSchedule', { scheduleId })
+  await clock.advance('1d')
+  await client.call('ResumeSchedule', { scheduleId })
+  await settle()
+  const [skipped] = await collect(client.tasks({ scheduleId, states: ['SKIPPED'] }))
+  await (await close.handle(skipped?.taskId ?? '').runAgain()).result()
+  assert.equal(takePaid(), '2030-01-02/0')
+})
+
+test('CALLBACK-3: a failure handler that still waits is dropped once a copy has paid', async (t) => {
+  const { clock, declined, suspended, dun, settle } = await startBilling(t)
+  declined.add('a').add('b').add('suspension')
+  const [first] = [await dun.enqueue('a'), await dun.enqueue('b')]
+  await settle()
+  declined.delete('a')
+  await (await first.runAgain()).result()
+  declined.clear()
+  await clock.advance('1h')
+  assert.deepEqual(suspended, ['b'])
+})
+
+test('the remedies for a draining and a deleted queue work', async (t) => {
+  const { client, settle } = await startBilling(t)
+  const queueId = 'old'
+  await client.call('CreateQueue', { queue: { queueId } })
+  await client.call('CreateTask', { task: { taskId: 'a', queue: queueId, target: { worker: {} } } })
+  await assert.rejects(client.rerunTask('a'), { code: 'TASK_NOT_ENDED' })
+  await client.cancelTask('a')
+  await client.call('DrainQueue', { queueId })
+  await assert.rejects(client.rerunTask('a'), /schedctl queue undrain old/)
+  await client.call('UndrainQueue', { queueId })
+  await client.cancelTask((await client.rerunTask('a')).taskId)
+  await client.call('DeleteQueue', { queueId })
+  await settle()
+  await assert.rejects(client.rerunTask('a'), /schedctl queue create old/)
+  await client.call('CreateQueue', { queue: { queueId } })
+  assert.equal((await client.rerunTask('a')).queue, queueId)
+})
