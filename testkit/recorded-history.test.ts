@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { application, job } from '#sdk'
+import { application, chain, job } from '#sdk'
 import {
   app,
   dayMs,
@@ -90,12 +90,13 @@ test('rates count the tasks that retention has removed, and a busy job only its 
     retry: { attempts: 1 },
     run: (n: number) => assert.notEqual(n, 0),
   })
+  const thank = job('thank', { run() {} })
   const queues = { cards: { retention: { maxAgeByState: { completed: '1m' } } } } as const
-  const shop = application({ name: 'shop', jobs: [charge], queues, client })
+  const shop = application({ name: 'shop', jobs: [charge, thank], queues, client })
   const running = await shop.start({ log: () => {}, onHandlerError: () => {} })
   t.after(() => running.stop({ deadlineMs: 0, graceMs: 0 }))
-  const readRate = async (): Promise<unknown[]> => {
-    const stats = (await client.call('GetJob', { jobId: 'charge' })).job?.stats
+  const readRate = async (jobId = 'charge'): Promise<unknown[]> => {
+    const stats = (await client.call('GetJob', { jobId })).job?.stats
     return [stats?.recentCount, stats?.failureRate]
   }
   await charge.enqueueMany([...Array(50).keys()])
@@ -108,4 +109,9 @@ test('rates count the tasks that retention has removed, and a busy job only its 
   await charge.enqueueMany(Array<number>(100).fill(1))
   await clock.advance(1_000)
   assert.deepEqual(await readRate(), [100, 0])
+
+  // A failed charge does not count against the job that would have followed it.
+  for (const cents of [0, 1]) await chain(charge.with(cents), thank).enqueue()
+  await clock.advance(1_000)
+  assert.deepEqual(await readRate('thank'), [1, 0])
 })

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
-import { createDeliveryPrinter } from './dev-demo.ts'
+import { createDeliveryPrinter, suggestNextSteps } from './dev-demo.ts'
 
 test('deliveries fit a terminal, and the address of the dashboard stays in sight', () => {
   const said: string[] = []
@@ -25,4 +25,10 @@ test('deliveries fit a terminal, and the address of the dashboard stays in sight
   for (let from = 0; from + 20 <= said.length; from += 1) {
     assert.ok(said.slice(from, from + 20).some((text) => text.includes(dashboard)))
   }
+})
+
+test('the demo suggests killing a node only if a majority remains', () => {
+  const suggestsKill = (endpoints: string[]): boolean =>
+    suggestNextSteps('', '', { pid: 7, endpoints, dashboard: '' }).join().includes('kill -9 7')
+  assert.deepEqual([['a'], ['a', 'b'], ['a', 'b', 'c']].map(suggestsKill), [false, false, true])
 })

@@ -139,10 +139,10 @@ async function createSchedule(client: SchedulerClient, url: string): Promise<boo
   }
 }
 
-function suggestNextSteps(
+export function suggestNextSteps(
   url: string,
   groupId: string,
-  { pid, endpoints, dashboard }: DemoOptions,
+  { pid, endpoints, dashboard }: Pick<DemoOptions, 'pid' | 'endpoints' | 'dashboard'>,
 ): string[] {
   const [endpoint = ''] = endpoints
   const schedctl = schedctlCommand()
@@ -157,7 +157,10 @@ function suggestNextSteps(
     `  ${schedctl} schedule get ${scheduleId}`,
     `  ${schedctl} job list`,
     `  ${schedctl} dlq redrive --queue demo-billing   # charges those cards again`,
-    `  kill -9 ${pid ?? '<pid of node 1>'}        # a node dies: tasks go on firing`,
+    // Fewer than three nodes have no majority without the one that dies.
+    ...(endpoints.length < 3
+      ? []
+      : [`  kill -9 ${pid ?? '<pid of node 1>'}        # a node dies: tasks go on firing`]),
   ]
 }
 

@@ -133,6 +133,8 @@ async function failedGroup(shown: DashboardFixture): Promise<void> {
       .getByRole('button', { name: /^Retry/ })
       .click()
   // Retrying the group's own task would do nothing, so each page offers to retry the members.
+  await page.goto('/#/default/')
+  await page.getByRole('button', { name: 'Retry members for queue default' }).waitFor()
   await page.goto('/#/default/failures?target=scan-library')
   await page.getByText('Their own target is not at fault').first().waitFor()
   assert.equal(await page.getByRole('button', { name: /^Retry \d/ }).count(), 0)

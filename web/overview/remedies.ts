@@ -7,13 +7,11 @@ import { routeToWorkers } from '../application-label.ts'
 import { resumeCluster } from '../cluster/pause.ts'
 import { Action } from '../controls.ts'
 import { FormButton, type Values } from '../form.ts'
-import { count } from '../format.ts'
-import { BulkButton } from '../operations/bulk-all.ts'
-import { retry } from '../operations/bulk-kinds.ts'
 import type { Route } from '../route.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { capitalized } from '../wording.ts'
+import { RetryQueue } from './retry-queue.ts'
 import type { Problem } from './verdict.ts'
 
 const kindOf = ({ kind = 'PROBLEM_KIND_UNSPECIFIED' }: Problem): string =>
@@ -69,14 +67,11 @@ export function renderFixButton(
   switch (kindOf(problem)) {
     case 'CLUSTER_PAUSED':
       return resumeCluster(session)
-    case 'DEAD_LETTERS': {
-      const [label, subject] = [`Retry ${count(problem.count)}`, `Queue ${id}`]
-      const look = { label, subject, name: `${label} of queue ${id}` }
+    case 'DEAD_LETTERS':
       return (
         session.mayCall('QueueService/RedriveDeadLetters', namespace) &&
-        h(BulkButton, { ...look, route, kind: retry, filter: { queues: [id] } })
+        h(RetryQueue, { route, problem })
       )
-    }
     case 'NAMESPACE_PAUSED': {
       const act = async (): Promise<string> => {
         await patch(at, { namespace: { paused: false }, updateMask: 'paused' })

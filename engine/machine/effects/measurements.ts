@@ -29,7 +29,7 @@ export type Measurement = { readonly key: string; readonly queue: string } & (
   | {
       readonly type: 'finished'
       readonly state: TaskState
-      /** The worker's handler, which names the task's job. */
+      /** The worker's handler, which names the job towards whose figures this end counts. */
       readonly handler: string | undefined
       /** How long a job's last attempt took, if there was one. */
       readonly durationMs: number | undefined
@@ -69,7 +69,9 @@ export function measureChanged({ measurements }: Sink, task: TaskRecord, was: Be
     measurements.push(measureAttemptEnd(task, was, was.lease))
   }
   if (taskStates[state].isTerminal) {
-    const handler = task.definition.extra?.handler
+    // A job that never ran because an earlier one failed must not raise its own failure rate.
+    const isBlameless = task.endReason === 'DEPENDENCY_FAILED' && task.attempts.length === 0
+    const handler = isBlameless ? undefined : task.definition.extra?.handler
     const last = handler === undefined ? undefined : task.attempts.at(-1)
     const durationMs = last && Math.max(0, last.endedAtMs - last.startedAtMs)
     measurements.push({ key, queue, type: 'finished', state, handler, durationMs })
