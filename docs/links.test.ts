@@ -31,7 +31,7 @@ const toAnchor = (heading: string): string =>
     .replaceAll(' ', '-')
 
 function exists(path: string, anchor: string | undefined): boolean {
-  // The notice on a moved page is only for the users of released programs.
+  // The index that remains of a moved page is only for the users of released programs.
   if (hasMoved(path)) return false
   if (anchor === undefined) return existsSync(join(root, path))
   const text = withoutBlocks(pages.find((page) => page.path === path)?.text ?? '')
@@ -91,16 +91,19 @@ test('the index links to every page, and the README to the index', () => {
   assert.deepEqual(unlinked('README.md', /^docs\/README/), [])
 })
 
-test('a moved page leads to its new place, and at most a notice remains of it', () => {
+test('a moved page leads to its new place, and at most a short index remains of it', () => {
   assert.deepEqual(Object.keys(moved), Object.keys(moved).toSorted())
   for (const [from, to] of Object.entries(moved)) {
     const [path = '', anchor] = to.split('#')
     const target = join('docs', path)
     assert.ok(exists(target, anchor), `${from} moved to ${to}, which does not exist`)
-    const notice = pages.find((page) => page.path === `docs/${from}`)
-    if (notice === undefined) continue
-    assert.match(notice.text, /^# .+\n\nThis page has moved to \[.+\]\(.+\)\.\n$/)
-    assert.deepEqual(findLinks(notice), [{ target, anchor }])
+    const index = pages.find((page) => page.path === `docs/${from}`)
+    if (index === undefined) continue
+    assert.ok(index.text.split('\n').length <= 12, `${from} is more than an index`)
+    assert.ok(
+      findLinks(index).some((link) => link.target === target && link.anchor === anchor),
+      from,
+    )
   }
 })
 
@@ -131,7 +134,7 @@ const printedLinks = [
   ...releasedAlerts.map((alert) => `operate/runbooks.md#schedd${alert}`),
 ]
 
-test('every link that a released program prints leads to its heading, or to a notice', () => {
+test('every link that a released program prints leads to its heading, or to an index', () => {
   const dead = printedLinks.filter((link) => {
     const [path = '', anchor] = `docs/${link}`.split('#')
     return hasMoved(path) ? !existsSync(join(root, path)) : !exists(path, anchor)

@@ -46,7 +46,7 @@ const imports = {
   webhook: 'schedd.invalid/schedd.git/clients/go/webhook',
 }
 
-/** Builds the source of a program that takes the index of the block to run and an endpoint. */
+/** Builds the source of a program that takes the index of the block to run. */
 export function buildProgram(blocks: readonly Block[]): string {
   const functions = blocks.map(
     ({ code }, at) =>
@@ -60,7 +60,9 @@ export function buildProgram(blocks: readonly Block[]): string {
       ${functions.join('\n')}
     }
     func main() {
-      client, err := schedd.NewClient(schedd.Config{Endpoints: os.Args[2:], Timeout: time.Minute})
+      config := schedd.ConfigFromEnv()
+      config.Timeout = time.Minute
+      client, err := schedd.NewClient(config)
       if err == nil {
         err = blocks[os.Args[1]](context.Background(), client, nil)
       }

@@ -13,13 +13,15 @@ import type { SchedulerClient } from '#sdk'
 import { offlineNamespaces } from '../chaos/programs.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { eventually, startFixture, within } from '../rig/cluster-fixture.ts'
-import { findMissingLine, manualPages, root } from '../manual/page.ts'
+import { findMissingLine, isRecipe, manualPages, root } from '../manual/page.ts'
 import { type Go, goFor } from '../servers/go.ts'
 import { writeTestServer } from '../servers/test-server.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { parseBlocks, buildProgram } from './go-blocks.ts'
 
-const pages = manualPages().map((page) => readFileSync(join(root, page), 'utf8'))
+const pages = manualPages()
+  .filter((page) => !isRecipe(page))
+  .map((page) => readFileSync(join(root, page), 'utf8'))
 const guide = pages.join('\n')
 const secret = `whsec_${Buffer.alloc(32, 1).toString('base64')}`
 const waitMs = 90_000
@@ -119,7 +121,7 @@ async function runGuide(t: TestContext, project: Project): Promise<void> {
   const schedctl = `schedctl() { '${process.execPath}' '${join(root, 'cli/main.ts')}' "$@"; }`
   for (const [at, { isRun, trigger, output }] of snippets.entries()) {
     if (!isRun) continue
-    const program = start(t, project, 'rest', `${at}`, `http://${admin}`)
+    const program = start(t, project, 'rest', `${at}`)
     if (trigger !== '') await go.run(`${schedctl}; ${trigger}`, folder)
     await program.prints(output)
     if (trigger === '') await program.succeeds()

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { after, test } from 'node:test'
-import { manualPages, parsePage, root } from './page.ts'
+import { isRecipe, manualPages, parsePage, root } from './page.ts'
 import { runPages } from './run-page.ts'
 
 const inDocs = (folder: string, ...names: string[]): string[] =>
@@ -40,7 +40,7 @@ after(() => rmSync(scratch, { recursive: true, force: true }))
 function listRuns(): string[][] {
   if (chosen !== undefined) return [[chosen]]
   const others = manualPages()
-    .filter((page) => !sharing.flat().includes(page))
+    .filter((page) => !isRecipe(page) && !sharing.flat().includes(page))
     .filter((page) => parsePage(readFileSync(join(root, page), 'utf8')).steps.length > 0)
   const runs = [...sharing, ...others.map((page) => [page])]
   return runs.filter((_, at) => at % partCount === part - 1)

@@ -12,16 +12,21 @@ export function manualPages(): string[] {
     'README.md',
     'sdk/README.md',
     'docs/{quickstart,concepts}.md',
-    'docs/{guides,operate,reference}/*.md',
+    'docs/{guides,operate,recipes,reference}/*.md',
   ]
   return globSync(patterns, { cwd: root }).sort()
 }
+
+/** recipes.cluster.ts runs these pages, once in each language. */
+export const isRecipe = (page: string): boolean => page.startsWith('docs/recipes/')
 
 export type Step = { readonly line: number; readonly code: string } & (
   | {
       readonly type: 'sh' | 'ts' | 'python'
       readonly exitCode: number
       readonly isBackground: boolean
+      /** The step comes from a `run` marker, so the page never shows its output. */
+      readonly isHidden?: true
     }
   | { readonly type: 'yaml' | 'output' }
   | { readonly type: 'file'; readonly name: string }
@@ -79,7 +84,7 @@ export function parsePage(text: string): Page {
     }
     if (part.type !== 'marker') markers = []
     else if (part.name === 'needs') needs.push(...(part.text.split(', ') as Need[]))
-    else if (part.name === 'run') steps.push(...buildSteps({ ...part, name: 'sh' }, []))
+    else if (part.name === 'run') steps.push(buildHiddenStep(part))
     else if (blockMarkers.includes(part.name)) markers.push(part)
   }
   const isRun = !parts.some(({ type, name }) => type === 'marker' && name === 'page not run')
@@ -111,6 +116,10 @@ function findProblem({ type, name, text }: Part, markers: readonly Part[]): stri
     return `a page can need ${knownNeeds.join(', ')}`
   }
   return undefined
+}
+
+function buildHiddenStep({ text: code, line }: Part): Step {
+  return { type: 'sh', line, code, exitCode: 0, isBackground: false, isHidden: true }
 }
 
 function buildSteps({ name, text, line }: Part, markers: readonly Part[]): Step[] {

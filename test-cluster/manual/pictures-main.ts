@@ -16,7 +16,6 @@ const widthPx = 1_200
 const pictures = [
   { name: 'failures', route: 'failures', heightPx: 640 },
   { name: 'task', route: 'tasks/invoice-1001', heightPx: 640 },
-  { name: 'schedules', route: 'schedules', heightPx: 560 },
   { name: 'group', route: 'tasks/nightly-billing', heightPx: 700 },
   { name: 'forecast', route: 'forecast', heightPx: 700 },
   { name: 'history', route: 'history?range=1h', heightPx: 600 },
@@ -33,6 +32,30 @@ void test('the pictures of the manual', async (t) => {
   // The jobs come last, so that their failures do not crowd the other pictures.
   await seedJobs(shown)
   await savePicture(shown.page, { name: 'jobs', route: 'jobs', heightPx: 560 })
+})
+
+const shopSchedules = [
+  ['charge-subscriptions', '0 6 * * *', 'America/New_York'],
+  ['expire-carts', '*/15 * * * *', 'UTC'],
+  ['monthly-invoices', '0 7 1 * *', 'Europe/London'],
+  ['newsletter-japan', '0 8 * * TUE', 'Asia/Tokyo'],
+  ['nightly-export', '30 3 * * *', 'UTC'],
+  ['sales-report', '0 9 * * MON-FRI', 'Europe/Berlin'],
+] as const
+
+// The README and the home page show this picture, so it has a cluster without staged failures.
+void test('the picture of a healthy shop', async (t) => {
+  const shown = await startDashboard(t, { cluster: { nodes: 3 } })
+  assert.ok(shown !== undefined, 'the pictures need a browser')
+  const { client, receiver, page } = shown
+  for (const [scheduleId, cron, timeZone] of shopSchedules) {
+    await client.schedules.create({ scheduleId, cron, timeZone, task: { webhook: receiver.url } })
+    for (let run = 0; run < 20; run++) {
+      const { task } = await client.call('TriggerSchedule', { scheduleId })
+      await client.waitTask(task?.taskId ?? '')
+    }
+  }
+  await savePicture(page, { name: 'schedules', route: 'schedules', heightPx: 672 })
 })
 
 /** Adds more simultaneous runs than their queue can start on time, so that the forecast warns. */

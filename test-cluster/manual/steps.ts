@@ -40,6 +40,14 @@ if [[ $pipe && /dev/stdin -ef /dev/null ]] && mkdir "$pipe.busy" 2> /dev/null; t
   eval "$answer"
 fi`
 
+/** Repeats a command until it succeeds. If it never does, the example's output may say why. */
+const eventually = `#!/bin/bash
+until eval "$*" > ~/last-try 2>&1; do
+  if ((SECONDS > 90)); then cat ~/last-try "$OUTPUT"; exit 1; fi
+  sleep 0.2
+done
+`
+
 /** The smallest configuration; an example shows only the sections that it adds. */
 const baseConfig: Readonly<Record<string, object>> = {
   node: { id: 1, dataDirectory: 'data' },
@@ -56,7 +64,8 @@ export class Reader {
   private readonly folder: string
   private readonly env: NodeJS.ProcessEnv
   private outputFile = ''
-  private isStillPrinting = false
+  /** The last program that the page shows, to which an `output` block refers. */
+  private shown: { readonly child: ChildProcess; readonly outputFile: string } | undefined
 
   constructor(folder: string, env: NodeJS.ProcessEnv) {
     this.folder = folder
@@ -69,6 +78,7 @@ export class Reader {
     const schedctl = `exec '${process.execPath}' '${join(root, 'cli/main.ts')}'`
     this.write('home/bin/schedctl', `#!/bin/bash\n${reuseSchedctl}\n${schedctl} "$@"\n`)
     this.write('home/bin/schedd', `#!/bin/sh\n${schedctl} serve "$@"\n`)
+    this.write('home/bin/eventually', eventually)
     const sdk = 'home/node_modules/@schedd/client'
     const exports = { '.': './index.js', './receiver': './receiver.js' }
     this.write(`${sdk}/package.json`, JSON.stringify({ type: 'module', exports }))
@@ -102,7 +112,7 @@ export class Reader {
   private async run(step: Program): Promise<void> {
     const readyFile = join(this.folder, `${step.line}.ready`)
     const child = this.start(step, this.buildCommand(step, readyFile))
-    this.isStillPrinting = step.isBackground
+    if (!step.isHidden) this.shown = { child, outputFile: this.outputFile }
     if (!step.isBackground) {
       await waitUntil(() => (child.exitCode ?? child.signalCode) !== null)
       const code = child.exitCode ?? child.signalCode
@@ -120,7 +130,7 @@ export class Reader {
       const file = this.write(`home/${step.line}.mts`, step.code)
       return `node ~/host.mjs ${file} ${step.isBackground ? readyFile : ''}`
     }
-    const keep = `trap '(export -p; echo "cd $PWD") > ${join(this.folder, 'variables')}' EXIT`
+    const keep = `trap '(unset OUTPUT; export -p; echo "cd $PWD") > ${join(this.folder, 'variables')}' EXIT`
     // A command in the background needs its own process, so that it prints while it runs.
     return `${step.isBackground ? 'unset REUSED_SCHEDCTL' : keep}\n${step.code}`
   }
@@ -134,7 +144,7 @@ export class Reader {
     const cwd = join(this.folder, 'home')
     const child = spawn('bash', ['-c', script], {
       cwd,
-      env: this.env,
+      env: { ...this.env, OUTPUT: this.shown?.outputFile },
       stdio: ['ignore', output, output],
     })
     closeSync(output)
@@ -142,8 +152,11 @@ export class Reader {
   }
 
   private async expect(expected: string): Promise<void> {
+    assert.ok(this.shown !== undefined, 'no program comes before this output')
+    const { child, outputFile } = this.shown
+    this.outputFile = outputFile
     const findMissing = (): string | undefined => findMissingLine(expected, this.output())
-    if (this.isStillPrinting) await waitUntil(() => findMissing() === undefined)
+    await waitUntil(() => child.exitCode !== null || findMissing() === undefined)
     const missing = findMissing()
     assert.ok(missing === undefined, `the output lacks the line "${missing}"`)
   }
