@@ -15,7 +15,7 @@ export const oldestLevel = 6
 
 /**
  * Rules of the state machine. Each holds from the log entry that raises the shard to its level, so
- * that all replicas change at the same index. Code asks with `follows`.
+ * that all replicas change at the same index. Code asks with `isRuleActive`.
  */
 export const rulesSince = {
   /** A worker keeps the lease of a cancelled task until its handler has stopped (LEASE-7). */

@@ -82,13 +82,11 @@ const headline: BuildTable = (read) => {
     const cells = sides.map((side) => showMedian(convertFor(label, read('midnight', figure, side))))
     return [label, '', ...cells]
   }
-  const delivered = showMedian(read('sustained-200', 'minute 2: delivered'))
   return [
     ['', 'one node', 'BullMQ', 'three nodes', replicatedPeer],
     ['jobs enqueued per second by one caller', ...rates('enqueue')],
     ['jobs run per second with 1 slot', ...rates('backlog-1')],
     ['the same with 100 slots', ...rates('backlog-100')],
-    ['webhooks per minute, held for two minutes', delivered, '', '', ''],
     atMidnight('p99 delay when 200,000 are due at once (s)', 'dispatch delay p99'),
     atMidnight('p99 of creations during and after that peak (ms)', 'creation p99'),
     atMidnight('memory after that peak (MiB)', 'memory'),

@@ -36,16 +36,18 @@ function extendMarkdown({ renderer: { rules }, utils }) {
 export default defineConfig({
   title: 'schedd',
   description: 'The manual of schedd, a clustered task scheduler',
-  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  head: [['link', { rel: 'icon', href: `${base}icon.svg` }]],
   base,
   outDir,
   srcDir: 'dist',
   cacheDir: 'node_modules/.cache/vitepress',
   markdown: { anchor: { slugify }, attrs: { disable: true }, config: extendMarkdown },
   themeConfig: {
+    logo: '/icon.svg',
     siteTitle: `schedd ${version}`,
     nav: [
       { text: 'Quickstart', link: '/quickstart' },
+      { text: 'Recipes', link: '/recipes/daily-job', activeMatch: '/recipes/' },
       { text: 'Contents', link: '/contents' },
       { text: 'API', items: references },
       ...(publicUrl === undefined ? [] : [{ text: 'Source', link: publicUrl }]),

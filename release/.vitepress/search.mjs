@@ -7,13 +7,17 @@ function processTerm(term) {
   const fillers =
     'a an and are can do does for how i if in is it my of on the to what when why with'
   if (fillers.split(' ').includes(word)) return null
+  const compounds = { cronjob: 'cron job', shutdown: 'shut down', timezone: 'tim zon' }
+  const singular = word.replace(/s$/, '')
+  if (Object.hasOwn(compounds, singular)) return compounds[singular].split(' ')
   return word.replace(/(?<=..)ie[sd]$/, 'y').replace(/(?<=...)(ing|ed|es|e|(?<!s)s)$/, '')
 }
 
-/** Ranks the guides above generated lists, and those above the pages for contributors. */
+/** Ranks recipes first, then guides, then lists and rare cases, then the pages for contributors. */
 function boostDocument(id) {
+  if (id.includes('/recipes/')) return 1.3
   if (/\/internals\/|\/changes\.|\/contents\./.test(id)) return 0.3
-  return /\/reference\/(methods|schedctl|limits)|\/from-|\/migrate\./.test(id) ? 0.5 : 1
+  return /\/reference\/(methods|schedctl|limits|\w+-rules)|\/from-|\/migrate\./.test(id) ? 0.5 : 1
 }
 
 export const search = {

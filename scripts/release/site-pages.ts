@@ -3,9 +3,11 @@
 import { dirname, join, relative } from 'node:path'
 import { linkToSource } from '../public-url.ts'
 
-/** These pages have another place on the site. All others keep their path within docs/. */
+/** These files have another place on the site. All others keep their path within docs/. */
 export const renamedPages: Readonly<Record<string, string>> = {
-  'README.md': 'index.md',
+  'release/home.md': 'index.md',
+  'web/icon.svg': 'public/icon.svg',
+  'README.md': 'overview.md',
   'docs/README.md': 'contents.md',
   'ARCHITECTURE.md': 'internals/architecture.md',
   'CONTRIBUTING.md': 'internals/contributing.md',
@@ -27,6 +29,13 @@ const tabNames: Readonly<Record<string, string>> = {
 
 /** Matches a code block, or a marker for the tests of examples. */
 const blockOrMarker = /(^ *```[^]*?^ *```$)|^ *<!--[^]*?-->\n?/gm
+
+/** Copies a recipe's program to where a page asks for it, so that the page shows tested code. */
+export function includePrograms(text: string, read: (path: string) => string): string {
+  return text.replaceAll(/<!-- the program of (\S+) -->/g, (_, path: string) =>
+    (read(path).match(/^```(js|python|go)\n[^]*?^```$/gm) ?? []).join('\n'),
+  )
+}
 
 export function convertPage(path: string, text: string): string {
   // The parts alternate between prose and code blocks.

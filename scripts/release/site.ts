@@ -11,6 +11,7 @@ import {
   convertPage,
   findSitePath,
   formatRedirect,
+  includePrograms,
   renamedPages,
 } from './site-pages.ts'
 import { runNodeTool, runPython, toolsFolder } from './tools.ts'
@@ -37,7 +38,8 @@ async function buildManual(base: string): Promise<string> {
   for (const path of globSync(['docs/**', ...Object.keys(renamedPages)], { cwd: root })) {
     const place = findSitePath(path)
     if (place === undefined || place in moved) continue
-    if (path.endsWith('.md')) write(join(staging, place), convertPage(path, read(path)))
+    if (path.endsWith('.md'))
+      write(join(staging, place), convertPage(path, includePrograms(read(path), read)))
     else copy(join(root, path), join(staging, place))
   }
   const sidebar = buildSidebar(read('docs/README.md'))
