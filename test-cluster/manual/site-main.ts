@@ -6,21 +6,41 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { siteFolder } from '../../scripts/release/site.ts'
-import { eventually } from '../rig/cluster-fixture.ts'
 import { startBrowser } from '../servers/browser.ts'
 
-/** One of the first five results for each question must be on this page. */
+/** One of the first three results for each question must match, as `page#section`. */
 const questions = {
-  'how do I retry a failed job': 'guides/jobs',
-  'cron time zone': 'guides/schedules',
-  'rate limit': 'guides/queues',
-  'verify a webhook signature': 'guides/webhooks',
-  'cancel a task': 'guides/tasks',
-  'what is a dead letter': 'guides/queues',
-  'run in docker': 'operate/containers',
-  'restore a backup': 'operate/restore',
-  'prevent duplicate jobs': 'concepts',
-  'java maven': 'guides/install',
+  'delay a job': /delayed-job/,
+  'cron every monday': /daily-job|schedules#cron/,
+  'daylight saving': /#daylight-saving-time/,
+  'prevent duplicate jobs': /unique-jobs|#avoid-duplicates/,
+  'rate limit per user': /limit-each-customer/,
+  'exponential backoff': /retries/,
+  'retry failed jobs': /retries|#when-a-job-has-failed/,
+  'cancel a job': /delayed-job|cancel-a-task/,
+  'job priority': /#which-task-goes-next|#when-a-task-starts/,
+  'verify webhook signature': /webhooks#signatures/,
+  'SIGTERM worker': /graceful-shutdown|#stop-a-worker/,
+  'job not running': /#a-job-is-stuck|#a-task-is-late/,
+  'run jobs in order': /queues#order|workflow/,
+  'wait for job result': /#enqueue-and-follow-a-job|#wait-for-other-work/,
+  'report progress': /#the-handlers-context|#logs-and-progress/,
+  'unit test a job': /guides\/testing/,
+  'prometheus metrics': /monitoring#metrics/,
+  'kubernetes': /containers#kubernetes/,
+  'enqueue in a database transaction': /#the-outbox/,
+  'skip holidays': /schedules#calendars/,
+  'run a job every day': /daily-job/,
+  'graceful shutdown': /graceful-shutdown/,
+  'workflow': /workflow/,
+  'job stuck': /stuck-job/,
+  'timezone': /time-zones/,
+  'rate limit': /queues#limits/,
+  'cancel a task': /cancel-a-task/,
+  'what is a dead letter': /queues#.*dead-letters/,
+  'run in docker': /containers/,
+  'restore a backup': /operate\/restore/,
+  'java maven': /install#java/,
 }
 
 /** No server listens here. The browser's requests are answered from the site's folder. */
@@ -40,6 +60,11 @@ test('the site', async (t) => {
       .catch(() => errors.push(url))
   })
 
+  await t.test('the home page shows a program in three languages', async () => {
+    await page.goto(`${site}index.html`)
+    assert.deepEqual(await page.locator('.tabs label').allTextContents(), ['Node', 'Python', 'Go'])
+  })
+
   await t.test('a moved page redirects, and diagrams are drawn', async () => {
     await page.goto(`${site}guides/choosing.html`, { waitUntil: 'commit' })
     await page.waitForURL(`${site}concepts.html#avoid-duplicates`)
@@ -56,12 +81,14 @@ test('the site', async (t) => {
   await page.getByRole('button', { name: 'Search' }).click()
   for (const [question, answer] of Object.entries(questions)) {
     await t.test(`a search answers "${question}"`, async () => {
+      const results = page.locator('a.result')
+      await page.locator('.search-input').clear()
+      await results.first().waitFor({ state: 'detached' })
       await page.locator('.search-input').fill(question)
-      await eventually(answer, async () => {
-        const results = (await page.locator('a.result').all()).slice(0, 5)
-        const links = (await Promise.all(results.map((one) => one.getAttribute('href')))).join()
-        return links.includes(`/${answer}.html`) || links
-      })
+      await results.first().waitFor()
+      const best = (await results.all()).slice(0, 3)
+      const links = await Promise.all(best.map((one) => one.getAttribute('href')))
+      assert.match(links.join('\n').replaceAll('.html', ''), answer)
     })
   }
   assert.deepEqual(errors, [])
