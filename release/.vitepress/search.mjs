@@ -7,6 +7,7 @@ function processTerm(term) {
   const fillers =
     'a an and are can do does for how i if in is it my of on the to what when why with'
   if (fillers.split(' ').includes(word)) return null
+  // Readers also write these as one word. The values are the stems of what the manual writes.
   const compounds = { cronjob: 'cron job', shutdown: 'shut down', timezone: 'tim zon' }
   const singular = word.replace(/s$/, '')
   if (Object.hasOwn(compounds, singular)) return compounds[singular].split(' ')
