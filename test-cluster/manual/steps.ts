@@ -130,7 +130,8 @@ export class Reader {
       const file = this.write(`home/${step.line}.mts`, step.code)
       return `node ~/host.mjs ${file} ${step.isBackground ? readyFile : ''}`
     }
-    const keep = `trap '(unset OUTPUT; export -p; echo "cd $PWD") > ${join(this.folder, 'variables')}' EXIT`
+    const variables = join(this.folder, 'variables')
+    const keep = `trap '(unset OUTPUT; export -p; echo "cd $PWD") > ${variables}' EXIT`
     // A command in the background needs its own process, so that it prints while it runs.
     return `${step.isBackground ? 'unset REUSED_SCHEDCTL' : keep}\n${step.code}`
   }
