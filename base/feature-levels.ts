@@ -196,6 +196,8 @@ export const shardsSince = {
   refusedWrites: 13,
   /** Copies are linked to their originals, and a run's copy has its time (RERUN-3). */
   lineages: 14,
+  /** A calendar moves runs to the working day before (CALENDAR-2). */
+  previousDays: 14,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -390,7 +390,8 @@ export const fieldRows: FieldTable = {
       label: 'Except at', section: 'times',
     },
     calendars: {
-      flag: '--calendar <id[=mode]>', help: 'apply a calendar: exclude (default), only, next-day',
+      flag: '--calendar <id[=mode]>',
+      help: 'apply a calendar: exclude (default), only, next-day, previous-day',
       label: 'Calendars', hint: 'holidays=exclude', section: 'times',
     },
     timeZone: {

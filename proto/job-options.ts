@@ -89,11 +89,9 @@ const jobRows: { readonly [M in Message]: { readonly [F in keyof FieldTable[M]]?
       names: { go: 'rRule' },
       doc: 'An RFC 5545 recurrence rule, such as "FREQ=MONTHLY;BYDAY=-1FR".',
     },
-    shortMonths: { excluded: 'it is part of the hand-written option `monthly`' },
     times: plainScheduleOnly,
     excludeCron: plainScheduleOnly,
     excludeTimes: plainScheduleOnly,
-    calendars: plainScheduleOnly,
   },
   Schedule: {
     namespace: setByJob,

@@ -20,11 +20,13 @@ const conversions: Readonly<Record<string, Conversion>> = {
   cron: { type: 'string', convert: 'toCronList' },
   intervals: { type: 'time.Duration', convert: 'toIntervals' },
   rrules: { type: 'string', convert: 'toRules' },
+  calendars: { type: '*[]CalendarUse', convert: 'toCalendars' },
 }
 
 /** Sentences that are added to an option's comment in Go only. */
 const notes: Readonly<Record<string, string>> = {
   cron: 'Put each expression on a line of its own.',
+  calendars: 'It is a pointer so that When stays comparable.',
   concurrencyKey: 'Use [Definition.KeyedBy] to compute the key from the input.',
 }
 

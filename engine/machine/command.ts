@@ -19,6 +19,7 @@ import type {
   Backlog,
   LastOccurrence,
   OverlapPolicy,
+  PinnedDays,
   SchedulePolicy,
 } from './records/schedule-records.ts'
 import type { OutcomeIn, TaskState } from './records/states.ts'
@@ -435,6 +436,8 @@ export interface ScheduleStep {
    * (SCHEDULE-16).
    */
   readonly isHeld?: boolean | undefined
+  /** If set, these replace the schedule's pinned days. */
+  readonly pinnedDays?: PinnedDays | undefined
 }
 
 /** The leader proposes this to run or skip a schedule's due occurrences and set the next one. */

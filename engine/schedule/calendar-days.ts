@@ -1,13 +1,14 @@
 // Applies calendars, which are sets of days, to a schedule. A day is "left out" if it is in an
 // EXCLUDE calendar or missing from an ONLY calendar, and its times are dropped. A day is "closed"
-// if it is in a NEXT_DAY calendar, and its times move to a later day.
-//   CALENDAR-1. A closed day's times move to the next day that is not closed; exclusions apply
-//       after that move.
+// if it is in a NEXT_DAY calendar, and its times move to a later day. PREVIOUS_DAY calendars close
+// days too, and earlier-days.ts moves their times.
+//   CALENDAR-1. With NEXT_DAY, a closed day's times move to the next day that is not closed.
+//       Exclusions apply after that move.
 
 import { daySeconds, firstDayOf, monthIndexOf, monthOf, weekdayOf } from './months.ts'
 import type { Zone } from './zone.ts'
 
-export type CalendarMode = 'EXCLUDE' | 'ONLY' | 'NEXT_DAY'
+export type CalendarMode = 'EXCLUDE' | 'ONLY' | 'NEXT_DAY' | 'PREVIOUS_DAY'
 
 export interface PlainCalendar {
   /** Single dates, such as `2027-12-25`. */
@@ -30,7 +31,7 @@ type DayTest = (day: number) => boolean
 export const closedDaysMax = 400
 
 export class DayRules {
-  private readonly zone: Zone
+  readonly zone: Zone
   private readonly excluded: readonly DayTest[]
   private readonly required: readonly DayTest[]
   private readonly closed: readonly DayTest[]
@@ -41,7 +42,7 @@ export class DayRules {
     this.zone = zone
     this.excluded = testsOf('EXCLUDE')
     this.required = testsOf('ONLY')
-    this.closed = testsOf('NEXT_DAY')
+    this.closed = [...testsOf('NEXT_DAY'), ...testsOf('PREVIOUS_DAY')]
   }
 
   get leavesOut(): boolean {

@@ -53,8 +53,13 @@ function has({ days, annualDays, weekdays }: PlainCalendar, dayMillis: number): 
 function naive(listed: readonly number[], uses: readonly CalendarUse[]): number[] {
   const of = (mode: CalendarUse['mode']): PlainCalendar[] =>
     uses.filter((use) => use.mode === mode).map(({ calendar }) => calendar)
+  const isKept = (ms: number): boolean =>
+    !of('EXCLUDE').some((one) => has(one, ms)) && of('ONLY').every((one) => has(one, ms))
+  const isWorking = (ms: number): boolean =>
+    isKept(ms) && !of('PREVIOUS_DAY').some((one) => has(one, ms))
   const placed = listed.map((ms) => {
     let moved = ms
+    if (isKept(ms)) while (moved >= from && !isWorking(moved)) moved -= dayMs
     for (
       let tries = 0;
       of('NEXT_DAY').some((one) => has(one, moved - (moved % dayMs)));
@@ -65,9 +70,7 @@ function naive(listed: readonly number[], uses: readonly CalendarUse[]): number[
     }
     return moved
   })
-  const isKept = (ms: number): boolean =>
-    !of('EXCLUDE').some((one) => has(one, ms)) && of('ONLY').every((one) => has(one, ms))
-  return [...new Set(placed.filter((ms) => ms > 0 && isKept(ms)))].sort((a, b) => a - b)
+  return [...new Set(placed.filter((ms) => ms >= from && isKept(ms)))].sort((a, b) => a - b)
 }
 
 test(`calendars leave out, keep and move what a naive model does, in ${cases} cases (CALENDAR-1)`, () => {
@@ -75,12 +78,15 @@ test(`calendars leave out, keep and move what a naive model does, in ${cases} ca
   for (let left = cases; left > 0; left -= 1) {
     const hours = [...new Set([prng.range(0, 24), prng.range(0, 24)])]
     const dates = prng.pick(['*', '*', '1-7', '2,3,15'])
+    const move = prng.pick(['NEXT_DAY', 'PREVIOUS_DAY'] as const)
     const uses = Array.from({ length: prng.range(1, 4) }, (): CalendarUse => {
-      const mode = prng.pick(['EXCLUDE', 'ONLY', 'NEXT_DAY', 'NEXT_DAY'] as const)
+      const mode = prng.pick(['EXCLUDE', 'ONLY', move, move] as const)
       return { mode, calendar: randomCalendar(prng) }
     })
     const cron = [`0 ${hours.join(',')} ${dates} * *`]
-    const listed = compileSpec({ ...plain, cron }, 's').preview(from, 900)
+    const listed = compileSpec({ ...plain, cron }, 's')
+      .preview(from, 900)
+      .filter((ms) => ms < from + 400 * dayMs)
     const untilMs = from + 50 * dayMs
     const expected = naive(listed, uses).filter((ms) => ms < untilMs)
     const evaluator = compileSpec({ ...plain, cron, calendars: uses }, 's')
@@ -104,7 +110,7 @@ test(`calendars leave out, keep and move what a naive model does, in ${cases} ca
         ms < untilMs &&
         !naive(
           [ms],
-          uses.filter(({ mode }) => mode !== 'NEXT_DAY'),
+          uses.filter(({ mode }) => mode !== move),
         ).includes(ms),
     )
     assert.deepEqual(skipped, left0, told())
@@ -135,9 +141,30 @@ test('the times of a closed day keep their wall time, over a clock change too', 
   assert.equal(single.explainMove(moved), 'moved by a calendar from a day before')
 })
 
+test('a time moves to an earlier day once, out of or into a clock change, from wherever the search starts', () => {
+  const moves = [
+    ['30 2 29 3 *', '03-29', '03-28T01:30'],
+    ['0 3 29 3 *', '03-29', '03-28T02:00'],
+    ['30 2 30 3 *', '03-30', '03-29T01:30'],
+    ['30 2 25 10 *', '10-25', '10-24T00:30'],
+    ['30 2 26 10 *', '10-26', '10-25T00:30'],
+  ] as const
+  for (const [cron, closed, expected] of moves) {
+    const calendars = [
+      { mode: 'PREVIOUS_DAY' as const, calendar: { ...noDays, annualDays: [closed] } },
+    ]
+    const zone = { timeZone: 'Europe/Berlin', endMs: from + 360 * dayMs }
+    const evaluator = compileSpec({ ...plain, ...zone, cron: [cron], calendars }, 's')
+    const runMs = Date.parse(`2026-${expected}Z`)
+    for (let ms = runMs - 4 * hourMs; ms < runMs + 4 * hourMs; ms += hourMs / 6) {
+      assert.equal(evaluator.next(ms), ms < runMs ? runMs : undefined, `${cron} after ${iso(ms)}`)
+    }
+  }
+})
+
 test('a calendar without end leaves a schedule without times, in bounded work', () => {
   const always = { ...noDays, weekdays: [1, 2, 3, 4, 5, 6, 7] }
-  for (const mode of ['EXCLUDE', 'NEXT_DAY'] as const) {
+  for (const mode of ['EXCLUDE', 'NEXT_DAY', 'PREVIOUS_DAY'] as const) {
     const calendars = [{ mode, calendar: always }]
     const evaluator = compileSpec({ ...plain, cron: ['* * * * * *'], calendars }, 's')
     assert.equal(evaluator.next(from), undefined)

@@ -1,6 +1,6 @@
 // Computes a schedule's next occurrence: the union of its rules, less exclusions, without jitter. A
 // time is "listed" if a rule produces it and no exclusion covers it. Calendars may then drop a
-// listed time, or move it from a closed day to the next open one. Each search has a work budget.
+// listed time, or move it from a closed day to an open one. Each search has a work budget.
 //   EVALUATOR-1. next(a) is the first time after a, regardless of earlier calls: for any b in [a,
 //       next(a)), next(b) is next(a). So a new leader continues where the old one was.
 //   EVALUATOR-2. next(a) > a, and its work is bounded: a search that gives up reports that, and the
@@ -8,6 +8,7 @@
 //   EVALUATOR-3. At most one occurrence per second: the earliest wins.
 
 import { closedDaysMax, DayRules } from './calendar-days.ts'
+import { EarlierDays, type ListedTimes, type PinnedDays } from './earlier-days.ts'
 import { daySeconds, timeMaxSeconds } from './months.ts'
 import { RruleError } from './rrule-syntax.ts'
 import { type Rule, buildRules, type WallRule } from './spec-rules.ts'
@@ -78,6 +79,9 @@ export class Evaluator {
   private readonly excludedMs: ReadonlySet<number>
   private readonly exclusions: Exclusions
   private readonly days: DayRules
+  /** These two are set only if a calendar moves times to earlier days. */
+  private readonly earlier: EarlierDays | undefined
+  private readonly source: { readonly spec: PlainSpec; readonly seed: string } | undefined
   private readonly skipsGaps: boolean
   private readonly startMs: number
   private readonly untilMs: number
@@ -92,7 +96,7 @@ export class Evaluator {
   private older: Answer | undefined
 
   /** Use {@link compileSpec}. */
-  constructor(spec: PlainSpec, seed: string) {
+  constructor(spec: PlainSpec, seed: string, pins?: PinnedDays) {
     const checked = checkSpec(spec, seed)
     const { zone } = checked
     const exclusions = new Exclusions(checked.excludeCron.map(createWallPattern))
@@ -111,6 +115,10 @@ export class Evaluator {
     this.excludedMs = new Set(spec.excludeTimes)
     this.exclusions = exclusions
     this.days = new DayRules(zone, spec.calendars ?? [])
+    if (spec.calendars?.some(({ mode }) => mode === 'PREVIOUS_DAY')) {
+      this.earlier = new EarlierDays(this.days, pins)
+      this.source = { spec, seed }
+    }
     this.skipsGaps = spec.gap === 'SKIP' && walls.length > 0
   }
 
@@ -125,8 +133,12 @@ export class Evaluator {
   }
 
   /** Whether a calendar moves the times of closed days to later days. */
-  get moves(): boolean {
-    return this.days.moves
+  get movesLater(): boolean {
+    return this.days.moves && !this.movesEarlier
+  }
+
+  get movesEarlier(): boolean {
+    return this.earlier !== undefined
   }
 
   /**
@@ -253,7 +265,7 @@ export class Evaluator {
   explainMove(timeMs: number): string {
     if (this.wallRules.some((rule) => rule.isShifted(timeMs))) return 'moved out of the DST gap'
     if (!this.days.moves || this.isListed(timeMs)) return ''
-    return 'moved by a calendar from a day before'
+    return `moved by a calendar from ${this.movesEarlier ? 'a later day' : 'a day before'}`
   }
 
   occursAt(timeMs: number): boolean {
@@ -299,11 +311,53 @@ export class Evaluator {
     return this.findNextListed(timeMs - 1, this.createWindow(timeMs + 1, ruleBudget)) === timeMs
   }
 
+  // ------------------------------------------------------------ moves to earlier days (CALENDAR-2)
+
+  /** Returns an evaluator that respects the days which one schedule has pinned. */
+  withPins(pins: PinnedDays | undefined): Evaluator {
+    const { earlier, source } = this
+    if (pins === undefined || source === undefined || earlier?.agreesWith(pins)) return this
+    return new Evaluator(source.spec, source.seed, pins)
+  }
+
+  pinOccurrence(timeMs: number): PinnedDays | undefined {
+    return this.earlier?.pinOccurrence(timeMs)
+  }
+
+  /** Returns the pins that save a planned run, if its day was closed too late to move it. */
+  pinStrandedRun(plannedMs: number, nowMs: number): PinnedDays | undefined {
+    const earliestMs = Math.max(nowMs + 1, this.startMs)
+    return this.earlier?.pinStrandedRun(plannedMs, earliestMs, this.createListedTimes())
+  }
+
+  /** Finds a future time that would move into the past, or to before the start. */
+  findStrandedTime(nowMs: number): number | undefined {
+    const fromMs = Math.max(nowMs + 1, this.startMs)
+    return this.earlier?.findStrandedTime(fromMs, fromMs, this.createListedTimes())
+  }
+
+  findStartOfDay(timeMs: number): number {
+    return this.days.toInstant(this.days.toLocalDay(timeMs) * daySeconds)
+  }
+
+  private createListedTimes(look: SearchWindow = this.createWindow(0, searchBudget)): ListedTimes {
+    return {
+      find: (fromMs, untilMs) => {
+        look.days.left -= 1
+        return hasBudgetLeft(look)
+          ? this.findNextListed(fromMs - 1, { ...look, untilMs })
+          : undefined
+      },
+      isShifted: (timeMs) => this.wallRules.some((rule) => rule.isShifted(timeMs)),
+    }
+  }
+
   // ------------------------------------------------------------------------------ with calendars
 
   /** Finds the first time after `afterMs` that runs once all calendars are applied. */
   private findNextRunnable(afterMs: number, look: SearchWindow): number | undefined {
-    const { days } = this
+    const { days, earlier } = this
+    if (earlier) return earlier.findRun(afterMs + 1, look.untilMs, this.createListedTimes(look))
     let timeMs = this.findNextAfterMoves(afterMs, look)
     while (timeMs !== undefined && days.leavesOut) {
       const day = days.toLocalDay(timeMs)

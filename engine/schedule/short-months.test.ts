@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { compileSpec } from './evaluator.ts'
+import { findShortMonthGaps } from './short-months.ts'
 import type { PlainSpec } from './spec.ts'
 
 function daysOf(parts: Partial<PlainSpec>, count: number): string[] {
@@ -33,4 +34,19 @@ test('days that fall together run once, and an exclusion keeps its own day', () 
   assert.deepEqual(daysOf({ cron: ['0 9 29-31 2 *'] }, 2), inFebruary)
   const spec = { cron: ['0 9 31 * *'], excludeCron: ['* * 31 * *'] }
   assert.deepEqual(daysOf(spec, 2), ['2027-02-28', '2027-04-30'])
+})
+
+test('a rule that inherits 29 February is warned of, and the remedy renews it every year', () => {
+  const anchorMs = Date.UTC(2028, 1, 29)
+  const countWarnings = (rule: string, ms = anchorMs): number =>
+    findShortMonthGaps({ cron: [], rrules: [rule] }, new Date(ms), 's').length
+  for (const rule of ['FREQ=YEARLY', 'FREQ=YEARLY;BYMONTH=2', 'FREQ=MONTHLY;INTERVAL=12']) {
+    assert.equal(countWarnings(rule), 1, rule)
+    assert.deepEqual(daysOf({ rrules: [rule], anchorMs }, 2), ['2028-02-29', '2029-02-28'])
+  }
+  for (const part of ['BYMONTH=2;BYMONTHDAY=29', 'BYMONTH=3', 'BYDAY=1MO']) {
+    assert.equal(countWarnings(`FREQ=YEARLY;${part}`), 0, part)
+  }
+  assert.equal(countWarnings('FREQ=YEARLY', Date.UTC(2028, 2, 31)), 0)
+  assert.equal(countWarnings('FREQ=YEARLY;BYMONTH=3,9', Date.UTC(2028, 2, 31)), 1)
 })

@@ -1,4 +1,4 @@
-// Finds the months in which a monthly schedule has no run, because they lack its day.
+// Finds the months in which a monthly or yearly schedule has no run, because they lack its day.
 
 import { parseCron } from './cron.ts'
 import { parseRrule } from './rrule-syntax.ts'
@@ -42,17 +42,28 @@ function checkCronDays(text: string, seed: string): string | undefined {
 
 function checkRuleDays(text: string, anchor: Date): string | undefined {
   const { frequency, interval, months, monthDays, days } = parseRrule(text)
-  if (frequency !== 'MONTHLY' || days.length > 0) return undefined
-  const day = monthDays.length === 0 ? anchor.getUTCDate() : Math.min(...monthDays)
+  if (frequency !== 'MONTHLY' && frequency !== 'YEARLY') return undefined
+  if (days.length > 0) return undefined
+  const isInherited = monthDays.length === 0
+  const day = isInherited ? anchor.getUTCDate() : Math.min(...monthDays)
+  if (frequency === 'YEARLY') {
+    const implied = isInherited ? [anchor.getUTCMonth() + 1] : everyMonth
+    return describeSkippedMonths(day, months.length > 0 ? months : implied, isInherited)
+  }
   const reached = everyMonth.map((step) => ((anchor.getUTCMonth() + step * interval) % 12) + 1)
   const meant = reached.filter((month) => months.length === 0 || months.includes(month))
-  return describeSkippedMonths(day, meant)
+  return describeSkippedMonths(day, meant, isInherited)
 }
 
-function describeSkippedMonths(day: number, months: readonly number[]): string | undefined {
+function describeSkippedMonths(
+  day: number,
+  months: readonly number[],
+  isInherited = false,
+): string | undefined {
   const short = shortMonths.filter(({ month, length }) => months.includes(month) && length < day)
-  // A schedule for 29 February alone is meant for leap days, so it needs no warning.
-  if (short.length === 0 || new Set(months).size === 1) return undefined
+  // A schedule that names 29 February alone is meant for leap days. One that inherits the day from
+  // its start is not: a customer who happens to subscribe on that day must still renew every year.
+  if (short.length === 0 || (new Set(months).size === 1 && !isInherited)) return undefined
   const names = short.map(({ name }) => name).join(', ')
   const when = day === 29 ? `${names}, except in leap years` : names
   const remedy =

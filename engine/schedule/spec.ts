@@ -89,6 +89,7 @@ export function checkSpec(spec: PlainSpec, seed: string): CheckedSpec {
     violations.push({ field, description })
   }
   checkCounts(spec, report)
+  checkPreviousDay(spec, report)
   // Parsing is slow, so a list that is too long is not parsed.
   const tooLong = new Set(violations.map(({ field }) => field))
   const parseAll = <T>(field: string, texts: readonly string[], parse: (text: string) => T): T[] =>
@@ -139,6 +140,18 @@ function checkCounts(spec: PlainSpec, report: Report): void {
   ] as const
   for (const [field, count, max] of counts) {
     if (count > max) report(field, `has ${count} entries; at most ${max}: use several schedules`)
+  }
+}
+
+function checkPreviousDay({ calendars = [], intervals }: PlainSpec, report: Report): void {
+  const at = calendars.findIndex(({ mode }) => mode === 'PREVIOUS_DAY')
+  if (at < 0) return
+  const field = `calendars[${at}].mode`
+  if (calendars.some(({ mode }) => mode === 'NEXT_DAY')) {
+    report(field, 'moves runs earlier, but another calendar moves them later; choose one direction')
+  }
+  if (intervals.some(({ anchor }) => anchor === 'COMPLETION')) {
+    report(field, 'cannot bring forward an interval that counts from the end of a run; use EXCLUDE')
   }
 }
 

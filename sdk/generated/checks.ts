@@ -186,7 +186,7 @@ export const checkInterval: Check = shape<Interval>({
 
 export const checkCalendarUse: Check = shape<CalendarUse>({
   calendarId: text,
-  mode: oneOf('EXCLUDE', 'ONLY', 'NEXT_DAY'),
+  mode: oneOf('EXCLUDE', 'ONLY', 'NEXT_DAY', 'PREVIOUS_DAY'),
 })
 
 export const checkScheduleTimes: Check = shape<ScheduleTimes>({

@@ -3441,8 +3441,8 @@ export interface Problem {
    */
   readonly severity: AlertSeverity
   /**
-   * What the problem is about: a `queue`, `schedule`, `receiver`, `worker`, `application`, `rule`,
-   * `namespace` or `cluster`.
+   * What the problem is about: a `queue`, `schedule`, `calendar`, `receiver`, `worker`,
+   * `application`, `rule`, `namespace` or `cluster`.
    */
   readonly subjectKind: string
   /**
@@ -3856,6 +3856,12 @@ export type CalendarMode =
    * Times on the calendar's days move to the same time on the next day that is not in the calendar.
    */
   | 'NEXT_DAY'
+  /**
+   * Times on the calendar's days move to the same time on the nearest earlier day that all of the
+   * schedule's calendars allow. It cannot be combined with NEXT_DAY, or with an interval from the
+   * end of a run.
+   */
+  | 'PREVIOUS_DAY'
 
 /**
  * What happens to a local time that does not exist because the clocks went forward. It does not
@@ -4370,6 +4376,8 @@ export type ProblemKind =
    * these tasks.
    */
   | 'UNREADABLE'
+  /** The dates of a calendar in use end within six weeks, or have ended. It has no count. */
+  | 'CALENDAR_ENDING'
 
 /** Where a rate comes from. */
 export type ForecastBasis =

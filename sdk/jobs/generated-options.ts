@@ -2,6 +2,7 @@
 // Generated from proto/job-options.ts by `npm run generate`; do not edit.
 
 import {
+  checkCalendarUse,
   checkCallbackInput,
   checkDedupeInput,
   checkFairnessInput,
@@ -232,6 +233,8 @@ export interface ScheduleOptions {
   readonly every?: Duration | undefined
   /** An RFC 5545 recurrence rule, such as "FREQ=MONTHLY;BYDAY=-1FR". */
   readonly rrule?: string | undefined
+  /** Calendars of the namespace that exclude, select or move days. At most 16. */
+  readonly calendars?: JobStyle<ScheduleSettings['calendars']> | undefined
   /** The earliest possible time. The default is the time of creation. */
   readonly startTime?: ScheduleSettings['startTime'] | undefined
   /** Last possible time, included. Unset means no end. */
@@ -251,6 +254,11 @@ export interface ScheduleOptions {
    * FIRST.
    */
   readonly dstOverlapPolicy?: 'first' | 'last' | 'both' | undefined
+  /**
+   * What happens to a day in `cron` or `rrules` that some months lack, such as the 31st. The
+   * default is SKIP, with a warning.
+   */
+  readonly shortMonths?: 'skip' | 'last-day' | undefined
   /** What happens if the previous run has not ended. By default the new run is skipped. */
   readonly overlap?:
     | 'skip'
@@ -278,11 +286,13 @@ export const scheduleOptions: codecs.OptionTable<ScheduleOptions, ScheduleSettin
   cron: { field: 'cron', codec: codecs.unchanged(textOr(listOf(text))) },
   every: { field: 'intervals', codec: codecs.interval },
   rrule: { field: 'rrules', codec: codecs.unchanged(text) },
+  calendars: { field: 'calendars', codec: codecs.nested(listOf(checkCalendarUse)) },
   startTime: { field: 'startTime', codec: codecs.unchanged(elsewhere) },
   endTime: { field: 'endTime', codec: codecs.unchanged(elsewhere) },
   timeZone: { field: 'timeZone', codec: codecs.unchanged(text) },
   dstGapPolicy: { field: 'dstGapPolicy', codec: codecs.choice('shift-forward', 'skip') },
   dstOverlapPolicy: { field: 'dstOverlapPolicy', codec: codecs.choice('first', 'last', 'both') },
+  shortMonths: { field: 'shortMonths', codec: codecs.choice('skip', 'last-day') },
   overlap: {
     field: 'overlap',
     codec: codecs.choice(

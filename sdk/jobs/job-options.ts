@@ -142,8 +142,9 @@ export function toScheduleSettings(when: When, advice = ''): ScheduleSettings {
   const settings = codecs.convertOptions(scheduleOptions, when)
   if (monthly === undefined) return settings
   const choices = { 'last-day': 'LAST_DAY', skip: 'SKIP' } as const
-  const shortMonths = monthly.shortMonths && choices[monthly.shortMonths]
-  return withoutUnset<ScheduleSettings>({ ...settings, cron: monthlyToCron(monthly), shortMonths })
+  const merged = { ...monthly, shortMonths: monthly.shortMonths ?? when.shortMonths }
+  const shortMonths = merged.shortMonths && choices[merged.shortMonths]
+  return withoutUnset<ScheduleSettings>({ ...settings, cron: monthlyToCron(merged), shortMonths })
 }
 
 function monthlyToCron({ day, at = '00:00', shortMonths }: Monthly): string {

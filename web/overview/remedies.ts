@@ -48,6 +48,8 @@ export function chooseDetailsLink(
       return ['See workers', routeToWorkers(id)]
     case 'FORECAST_LATE':
       return ['See forecast', { page: 'forecast', query: { queue } }]
+    case 'CALENDAR_ENDING':
+      return ['See calendars', { page: 'settings', id: 'calendars' }]
     case 'RULE_BROKEN':
       return ['See alerts', { page: 'alerts' }]
     case 'CLUSTER_DEGRADED':

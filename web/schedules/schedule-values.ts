@@ -30,7 +30,10 @@ export const titles = {
 
 const changes: Record<string, Partial<table.Setting>> = {
   'spec.timeZone': { suggestions: Intl.supportedValuesOf('timeZone'), isHalf: false },
-  'spec.calendars': { help: 'One per line, with exclude, only or next-day.', isHalf: false },
+  'spec.calendars': {
+    help: 'One per line, with exclude, only, next-day or previous-day.',
+    isHalf: false,
+  },
   bufferLimit: { isFor: ({ overlapPolicy }) => overlapPolicy === 'buffer-all', isHalf: false },
   // Replace the whole jitter, so that clearing this field makes the queue's jitter apply again.
   'jitter.max': { paths: ['jitter'] },

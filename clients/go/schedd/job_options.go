@@ -112,6 +112,9 @@ type When struct {
 	Every time.Duration
 	// An RFC 5545 recurrence rule, such as "FREQ=MONTHLY;BYDAY=-1FR".
 	RRule string
+	// Calendars of the namespace that exclude, select or move days. At most 16. It is a pointer so
+	// that When stays comparable.
+	Calendars *[]CalendarUse
 	// The earliest possible time. The default is the time of creation.
 	StartTime time.Time
 	// Last possible time, included. Unset means no end.
@@ -125,6 +128,9 @@ type When struct {
 	// What happens to a local time that occurs twice because the clocks go back. The default is
 	// FIRST.
 	DSTOverlapPolicy DSTOverlapPolicy
+	// What happens to a day in Cron or RRules that some months lack, such as the 31st. The default
+	// is SKIP, with a warning.
+	ShortMonths ShortMonths
 	// What happens if the previous run has not ended. By default the new run is skipped.
 	Overlap OverlapPolicy
 	// How many runs may be unfinished at the same time before the overlap policy applies. The
@@ -183,11 +189,13 @@ func (o When) applyTo(target *Schedule) {
 	override(&target.Spec.Cron, toCronList(o.Cron))
 	override(&target.Spec.Intervals, toIntervals(o.Every))
 	override(&target.Spec.RRules, toRules(o.RRule))
+	override(&target.Spec.Calendars, toCalendars(o.Calendars))
 	override(&target.Spec.StartTime, o.StartTime)
 	override(&target.Spec.EndTime, o.EndTime)
 	override(&target.Spec.TimeZone, o.TimeZone)
 	override(&target.Spec.DSTGapPolicy, o.DSTGapPolicy)
 	override(&target.Spec.DSTOverlapPolicy, o.DSTOverlapPolicy)
+	override(&target.Spec.ShortMonths, o.ShortMonths)
 	override(&target.OverlapPolicy, o.Overlap)
 	override(&target.MaxConcurrentRuns, o.MaxConcurrentRuns)
 	override(&target.BufferLimit, o.BufferLimit)

@@ -157,6 +157,7 @@ func (w When) toSchedule() (*Schedule, error) {
 	spec := &schedule.Spec
 	kindCount := min(len(spec.Cron), 1) + len(spec.Intervals) + len(spec.RRules)
 	if w.Monthly != (Monthly{}) {
+		w.Monthly.ShortMonths = cmp.Or(w.Monthly.ShortMonths, w.ShortMonths)
 		cron, err := w.Monthly.cron()
 		if err != nil {
 			return nil, err

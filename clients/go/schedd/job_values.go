@@ -33,6 +33,13 @@ func toCronList(lines string) (expressions []string) {
 	return expressions
 }
 
+func toCalendars(uses *[]CalendarUse) []CalendarUse {
+	if uses == nil {
+		return nil
+	}
+	return *uses
+}
+
 func toIntervals(every time.Duration) []Interval {
 	if every == 0 {
 		return nil

@@ -1088,6 +1088,10 @@ const (
 	// Times on the calendar's days move to the same time on the next day that is not in the
 	// calendar.
 	CalendarNextDay CalendarMode = "CALENDAR_MODE_NEXT_DAY"
+	// Times on the calendar's days move to the same time on the nearest earlier day that all of the
+	// schedule's calendars allow. It cannot be combined with NEXT_DAY, or with an interval from the
+	// end of a run.
+	CalendarPreviousDay CalendarMode = "CALENDAR_MODE_PREVIOUS_DAY"
 )
 
 // DSTGapPolicy says what happens to a local time that does not exist because the clocks went

@@ -63,10 +63,10 @@ export class ProblemList {
   /** All problems by key, including those that are hidden because their cause is listed. */
   private readonly all: ReadonlyMap<string, Problem>
 
-  /** `clusterProblems` holds additional cluster-wide problems that the caller has already found. */
-  constructor(scene: ProblemInputs, clusterProblems: readonly Problem[] = []) {
+  /** `known` holds additional problems that the caller has already found. */
+  constructor(scene: ProblemInputs, known: readonly Problem[] = []) {
     this.scene = scene
-    const found = [...clusterProblems, ...globalFinders.flatMap((find) => find(scene))]
+    const found = [...known, ...globalFinders.flatMap((find) => find(scene))]
     for (const { message } of scene.view.namespaces()) {
       for (const find of namespaceFinders) found.push(...find(message.namespace, scene))
       for (const queue of scene.survey.queuesOf(message.namespace).values()) {

@@ -13,6 +13,12 @@ import { isLowerBound } from '../forecast/forecast-notes.ts'
 import { predict } from '../forecast/forecast-service.ts'
 import type { LatePeriod } from '../forecast/prediction.ts'
 import type { ResourceContext } from '../request/context.ts'
+import {
+  type CalendarUsers,
+  findCalendarProblems,
+  findCalendarUsers,
+  listEndingCalendars,
+} from './calendar-problems.ts'
 import { findHealthProblems, findIncompleteChecks } from './cluster-problems.ts'
 import { ProblemList } from './problem-list.ts'
 import { listCriteria } from './problem.ts'
@@ -25,7 +31,7 @@ export const problemLimits = {
   reusePerRead: 20,
   /** The longest time for which a survey is cached. */
   surveyAgeMsMax: 5_000,
-  /** The longest time for which a forecast is cached. */
+  /** The longest time for which a forecast or the users of calendars are cached. */
   forecastAgeMsMax: 60_000,
 } as const
 
@@ -53,6 +59,7 @@ export class ProblemReader {
   private readonly options: ReaderContext
   private readonly surveys: SingleFlightCache<readonly [Survey, ClusterView | undefined]>
   private readonly forecasts: SingleFlightCache<Forecast | undefined>
+  private readonly calendarUsers: SingleFlightCache<CalendarUsers>
 
   constructor(context: ReaderContext) {
     const { surveyAgeMsMax, forecastAgeMsMax } = problemLimits
@@ -60,6 +67,9 @@ export class ProblemReader {
     this.options = context
     this.surveys = new SingleFlightCache(context.clock, surveyAgeMsMax, () =>
       Promise.all([this.takeSurvey(), context.viewCluster?.()]),
+    )
+    this.calendarUsers = new SingleFlightCache(context.clock, forecastAgeMsMax, () =>
+      findCalendarUsers(context, listEndingCalendars(context.view, context.clock.wallMs())),
     )
     this.forecasts = new SingleFlightCache(context.clock, forecastAgeMsMax, () =>
       this.computeForecast(limits).catch(ignoreSchedulerError),
@@ -75,6 +85,8 @@ export class ProblemReader {
     const [survey, cluster] = await this.surveys.get()
     const isAnswered = survey.unreadShards.length === 0
     const forecast = isAnswered && needsForecast ? await this.forecasts.get() : undefined
+    const ends = isAnswered ? listEndingCalendars(view, clock.wallMs()) : []
+    const users: CalendarUsers = ends.length > 0 ? await this.calendarUsers.get() : new Map()
     const scene = {
       survey,
       view,
@@ -84,7 +96,11 @@ export class ProblemReader {
       forecast: Map.groupBy(forecast?.periods ?? [], ({ capacity }) => capacity.scope),
     }
     const gaps = findIncompleteChecks(survey, needsForecast && forecast === undefined)
-    const list = new ProblemList(scene, [...gaps, ...(cluster ? findHealthProblems(cluster) : [])])
+    const list = new ProblemList(scene, [
+      ...gaps,
+      ...findCalendarProblems(ends, users, scene.nowMs),
+      ...(cluster ? findHealthProblems(cluster) : []),
+    ])
     const isWhole = gaps.length === 0 && forecast?.isWhole !== false
     return { list, completeAtMs: isWhole ? (forecast?.atMs ?? scene.nowMs) : 0 }
   }
@@ -98,6 +114,7 @@ export class ProblemReader {
     if (list.get(key) !== undefined) return list
     this.surveys.expire()
     this.forecasts.expire()
+    this.calendarUsers.expire()
     return (await this.read()).list
   }
 

@@ -24,6 +24,7 @@ export interface Problem {
   readonly subjectKind:
     | 'queue'
     | 'schedule'
+    | 'calendar'
     | 'receiver'
     | 'worker'
     | 'application'

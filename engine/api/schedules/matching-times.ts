@@ -12,6 +12,7 @@ import type { RequestOf } from '../request/methods.ts'
 import { checkDuration, checkRange } from '../request/policy-input.ts'
 import { checkNamespace } from '../request/validate.ts'
 import { jitterRange } from '../tasks/task-extras.ts'
+import { warnOfCalendars } from './calendar-warnings.ts'
 import { readSchedule, type ScheduleMethods } from './schedule-calls.ts'
 import { compileUnsavedSpec } from './schedule-input.ts'
 
@@ -46,7 +47,7 @@ export const matchingTimeMethods: ScheduleMethods = {
         ? context.cache.timesOf((await readSchedule(context, request, call)).schedule)
         : compileUnsavedSpec(context, joinKey(namespace, 'unsaved'), spec, 'spec')
     const found = listMatchingTimes(times, { fromMs, untilMs, count }, requestedJitter(request))
-    return { ...found, tzdataVersion }
+    return { ...found, tzdataVersion, warnings: warnOfCalendars(context, namespace, times, 'spec') }
   },
 }
 

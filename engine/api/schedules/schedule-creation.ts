@@ -19,6 +19,7 @@ import { sha256Hex } from '../tasks/task-extras.ts'
 import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import { checkQuota } from '../tasks/task-quotas.ts'
 import { usageReader } from '../tasks/usage-reader.ts'
+import { warnOfCalendars, warnOfStrandedTime } from './calendar-warnings.ts'
 import {
   requireAccepted,
   locateSchedule,
@@ -107,7 +108,12 @@ export async function planCreation(
     updatesRuns: false,
     requestHash,
   }
-  return { name, checked, command, warnings: collectWarnings(key, checked, nowMs) }
+  const warnings = [
+    ...collectWarnings(key, checked, nowMs),
+    ...warnOfCalendars(context, name.namespace, checked.times),
+    ...warnOfStrandedTime(checked.times, nowMs),
+  ]
+  return { name, checked, command, warnings }
 }
 
 /** Returns whether the schedule existed before the write. Throws if the write was refused. */

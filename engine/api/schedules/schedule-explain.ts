@@ -27,6 +27,7 @@ import { checkNamespace, required } from '../request/validate.ts'
 import { type Warning, formatWarning } from '../request/warnings.ts'
 import { describeDuration } from '../service/time-words.ts'
 import { type Explanation, buildExplanation, iso } from '../tasks/task-explain.ts'
+import { warnOfCalendars, warnOfStrandedTime } from './calendar-warnings.ts'
 import { explainLastOutcomes, explainRemovedRun } from './last-outcomes.ts'
 import { listMatchingTimes } from './matching-times.ts'
 import { findOccurrenceAt } from './occurrences.ts'
@@ -38,7 +39,7 @@ import {
   type ScheduleContext,
   type ScheduleMethods,
 } from './schedule-calls.ts'
-import { missingCalendars, compileUnsavedSpec } from './schedule-input.ts'
+import { compileUnsavedSpec } from './schedule-input.ts'
 import { findNextRunnableMs, runsLeft } from './schedule-output.ts'
 import { summarizeSpec } from './schedule-summary.ts'
 import { scheduleWarnings } from './schedule-warnings.ts'
@@ -98,11 +99,15 @@ export const explainMethods: ScheduleMethods = {
     const { nowMs, atMs } = question
     const explanations =
       atMs === undefined
-        ? [...explainWarnings(key, times), ...explainIrregularTimes(times, nowMs, aheadMs)]
+        ? [
+            ...explainWarnings(key, times),
+            ...warnOfStrandedTime(times, nowMs).map(asFinding),
+            ...explainIrregularTimes(times, nowMs, aheadMs),
+          ]
         : [explainFromSpec(times, atMs, nowMs)]
     return {
       summary: summarizeSpec(key, given, true),
-      explanations,
+      explanations: [...explanations, ...explainCalendars(context, namespace, times)],
       nextTimes: listNextTimes(times, atMs ?? nowMs, Number(maxRuns) || Infinity),
     }
   },
@@ -125,16 +130,14 @@ async function explainSavedSchedule(
     const text = `it can not be evaluated, and its occurrences wait until it can: ${why}`
     return { summary, explanations: [buildExplanation('UNEVALUABLE', text, 0)], nextTimes: [] }
   }
-  const missing = missingCalendars(context, read.namespace, message).map(({ id }) =>
-    buildExplanation('CALENDAR_MISSING', `calendar ${id} no longer exists: it has no days`, 0),
-  )
+  const ofCalendars = explainCalendars(context, read.namespace, times)
   if (atMs !== undefined) {
     const recorded = await explainRecordedOccurrence(context, read, atMs, call)
     const first = recorded ?? explainFromSpec(times, atMs, nowMs)
     const more = first.code === 'LISTED' ? explainMissingRecord(schedule, atMs, nowMs) : []
     return {
       summary,
-      explanations: [first, ...more, ...missing],
+      explanations: [first, ...more, ...ofCalendars],
       nextTimes: listNextTimes(times, atMs),
     }
   }
@@ -142,7 +145,7 @@ async function explainSavedSchedule(
   const explanations = [
     ...explainState(schedule, times, nowMs),
     ...(await explainBlockingRuns(context, read, call)),
-    ...missing,
+    ...ofCalendars,
     ...explainWarnings(schedule.key, times),
     ...policyWarnings({ policy: life.policy, template: schedule.template, times }, nowMs).map(
       asFinding,
@@ -170,6 +173,15 @@ function listNextTimes(
 
 function explainWarnings(key: string, { stored }: ScheduleTimes): Explanation[] {
   return scheduleWarnings(key, stored).map(asFinding)
+}
+
+function explainCalendars(
+  context: ScheduleContext,
+  namespace: string,
+  times: ScheduleTimes,
+): Explanation[] {
+  const warnings = warnOfCalendars(context, namespace, times)
+  return warnings.map(({ code, message }) => buildExplanation(code, message, 0))
 }
 
 const asFinding = (one: Warning): Explanation => buildExplanation(one.code, formatWarning(one), 0)

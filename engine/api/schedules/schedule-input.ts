@@ -125,7 +125,11 @@ export async function checkSchedule(
     // became the shard's leader would count days of 24 hours instead (TOPOLOGY-17).
     localDays: unchangedDays ?? context.router.allows('localDays'),
   }
-  const times = compile(context, { v, field: `${path}spec` }, { key, stored }, known?.spec)
+  const compiled = compile(context, { v, field: `${path}spec` }, { key, stored }, known?.spec)
+  const times = { ...compiled, evaluator: compiled.evaluator.withPins(before?.life?.pinnedDays) }
+  if (times.evaluator.movesEarlier) {
+    assertFeatureEnabled(context, 'previousDays', 'the calendar mode PREVIOUS_DAY')
+  }
   const { cron = [], excludeCron = [] } = message.spec ?? {}
   if ([...cron, ...excludeCron].some(hasNearestWeekday)) {
     // The schedule would stop whenever an older node led its shard.
@@ -239,7 +243,7 @@ function checkPolicies(message: ScheduleMessage, v: Violations): void {
   checkRetention({ v, field: `${path}retention` }, retention)
 }
 
-export function missingCalendars(
+function missingCalendars(
   { sources }: ScheduleContext,
   namespace: string,
   { spec }: ScheduleMessage,

@@ -73,6 +73,8 @@ function describeRestrictions(key: string, spec: Spec): string[] {
     if (mode === 'CALENDAR_MODE_ONLY') clauses.push(`only on days of calendar ${calendarId}`)
     else if (mode === 'CALENDAR_MODE_NEXT_DAY') {
       clauses.push(`on days of calendar ${calendarId} moved to the next other day`)
+    } else if (mode === 'CALENDAR_MODE_PREVIOUS_DAY') {
+      clauses.push(`on days of calendar ${calendarId} moved to the working day before`)
     } else clauses.push(`not on days of calendar ${calendarId}`)
   }
   const startMs = timestampMs(startTime)

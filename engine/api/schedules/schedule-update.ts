@@ -18,6 +18,7 @@ import { buildCommandGuards, isRefused, parseEtag, readShard } from '../request/
 import { required } from '../request/validate.ts'
 import { listRunWarnings } from '../tasks/content-warnings.ts'
 import { describeInFlightAttempt } from '../tasks/task-calls.ts'
+import { warnOfCalendars } from './calendar-warnings.ts'
 import {
   requireAccepted,
   requireWrittenSchedule,
@@ -163,6 +164,7 @@ async function tryUpdate(
   const { settledMs, lastOccurrence, keptNextMs } = continuation
   const warnings = [
     ...collectWarnings(key, checked, subject.nowMs),
+    ...warnOfCalendars(context, read.namespace, checked.times),
     ...ofRuns,
     ...ofJob,
     ...continuation.warnings,

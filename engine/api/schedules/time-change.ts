@@ -60,6 +60,10 @@ export function planContinuation(change: TimeChange): Continuation {
       : continueInLocalTime(change, last, plannedMs)
   const nextMs = after.next(settledMs)
   const plain = { settledMs, lastOccurrence, warnings: [] }
+  // A calendar may just have closed the planned day, and only a step can then save that run.
+  if (hasSameTimes && after.movesEarlier && plannedMs > change.nowMs) {
+    return { ...plain, keptNextMs: plannedMs }
+  }
   if (before === undefined || nextMs === undefined) return plain
   if (nextMs <= change.nowMs) return { ...plain, warnings: checkCatchUp(change, before, settledMs) }
   if (hasSameTimes && plannedMs <= change.nowMs) return plain
@@ -68,7 +72,7 @@ export function planContinuation(change: TimeChange): Continuation {
   if (effect === undefined) return plain
   // The spec is the same, so only a calendar has changed. Replanning with the calendar's new days
   // would repeat or lose a run that it had moved to another day.
-  if (hasSameTimes && after.moves) return { ...plain, keptNextMs: plannedMs }
+  if (hasSameTimes && after.movesLater) return { ...plain, keptNextMs: plannedMs }
   const warning =
     effect === 'REPEATED'
       ? warnOfRepeat(schedule, last.nominalMs, nextMs)

@@ -126,6 +126,13 @@ export interface LastOccurrence {
   readonly localMs: number
 }
 
+/** The local days that later changes of a PREVIOUS_DAY calendar do not affect (CALENDAR-2). */
+export interface PinnedDays {
+  readonly runDay: number
+  readonly lastClosedDay: number
+  readonly keptDay: number
+}
+
 export interface ScheduleCounts {
   /** The number of runs that have started. */
   readonly runs: number
@@ -214,6 +221,7 @@ export interface ScheduleLife {
   readonly recoveredCount?: number | undefined
   /** The runs that may wait for their jitter, now or after an undo. At most `runsListedMax`. */
   readonly jittered?: readonly JitteredRun[] | undefined
+  readonly pinnedDays?: PinnedDays | undefined
 }
 
 /** A recurring definition. Its tasks are `<key>@<nominal time>` on the same shard. */

@@ -115,6 +115,7 @@ function isCurrent(schedule: ScheduleRecord, step: ScheduleStep): boolean {
 function applyStep(state: State, schedule: ScheduleRecord, step: ScheduleStep): void {
   let lastNominalMs = schedule.lastNominalMs
   if (step.isHeld === true) updateScheduleLife(state, schedule, { heldUntilMs: step.settledMs })
+  if (step.pinnedDays) updateScheduleLife(state, schedule, { pinnedDays: step.pinnedDays })
   for (const item of step.items) {
     if (lifeOf(schedule).isExhausted) break
     if (item.type === 'run') lastNominalMs = item.nominalMs

@@ -11,9 +11,11 @@
 //   SCHEDULE-11. A calendar change affects only future times. Past times were decided under the old
 //       calendar and do not run because of the change.
 
+import type { Evaluator } from '#engine/schedule/index'
 import {
   type Backlog,
   lifeOf,
+  type PinnedDays,
   type ScheduleLife,
   type ScheduleRecord,
   type ScheduleStep,
@@ -66,7 +68,7 @@ export function planStep(
 
 /**
  * Recomputes the next time of a schedule that is not due, after a calendar change. Returns
- * undefined if the time should stay. It always stays if a calendar moves runs to other days, since
+ * undefined if the time should stay. It always stays if a calendar moves runs to later days, since
  * the planned run may have been moved from a day that has passed. If the returned step's
  * `settledMs` is before `nowMs`, the caller must plan another step.
  */
@@ -111,6 +113,8 @@ class StepPlanner {
   private readonly bounds: StepBounds
   private readonly items: StepItem[] = []
   private series: SkipSeries | undefined
+  private evaluator: Evaluator
+  private pinnedDays: PinnedDays | undefined
   private runs = 0
   private looks = 0
   private settledMs: number
@@ -122,6 +126,7 @@ class StepPlanner {
     this.schedule = schedule
     this.life = lifeOf(schedule)
     this.times = times
+    this.evaluator = times.evaluator.withPins(this.life.pinnedDays)
     this.bounds = bounds
     this.settledMs = this.life.settledMs
     this.backlog = this.life.backlog
@@ -137,6 +142,7 @@ class StepPlanner {
       if (this.runs >= runsMax || this.looks >= looksMax) break
       if (!this.skipExcluded(timeMs)) break
       this.decide(timeMs)
+      this.pinnedDays = this.evaluator.pinOccurrence(timeMs)
       this.settledMs = Math.max(this.settledMs, timeMs)
       timeMs = this.findNextTime(timeMs)
     }
@@ -149,9 +155,10 @@ class StepPlanner {
     const { nextNominalMs: plannedMs } = this.schedule
     const { lookAtMs, isExhausted } = this.life
     const isDue = [plannedMs, lookAtMs].some((ms) => ms !== 0 && ms <= nowMs)
-    if (isDue || isExhausted || this.times.evaluator.moves) return undefined
+    if (isDue || isExhausted || this.evaluator.movesLater) return undefined
+    this.keepStrandedRun(plannedMs)
     const timeMs = this.findNextTime(Math.max(this.settledMs, nowMs))
-    if (timeMs === plannedMs || this.mayHaveRun(timeMs)) return undefined
+    if ((timeMs === plannedMs && !this.pinnedDays) || this.mayHaveRun(timeMs)) return undefined
     // An older version stored no settled time for a schedule that has never run.
     if (this.settledMs === 0) this.settledMs = this.schedule.createdAtMs
     if (!this.skipExcluded(nowMs + 1)) {
@@ -171,6 +178,7 @@ class StepPlanner {
     const { nextNominalMs } = earlier ?? this.schedule
     this.items.push(...(earlier?.items ?? []))
     this.settledMs = settledMs || this.schedule.createdAtMs
+    this.pinnedDays = earlier?.pinnedDays
     this.awaitsEnd = awaitsEnd
     this.lookAtMs = lookAtMs
     this.skipExcluded(Math.min(this.bounds.nowMs + 1, nextNominalMs || Infinity))
@@ -182,12 +190,20 @@ class StepPlanner {
    * that run, the same occurrence can reappear before the planned time.
    */
   private mayHaveRun(timeMs: number): boolean {
-    const { evaluator } = this.times
+    const { evaluator } = this
     const { nextNominalMs, lastNominalMs } = this.schedule
     const isEarlier = timeMs !== 0 && (nextNominalMs === 0 || timeMs < nextNominalMs)
     const isLastDecided = lastNominalMs !== 0 && this.settledMs === lastNominalMs
     if (!isEarlier || !isLastDecided || evaluator.followsRuns) return false
+    // A run that was moved is never listed, but it could only reappear on its own day.
+    if (evaluator.movesEarlier && evaluator.findStartOfDay(timeMs) > lastNominalMs) return false
     return !evaluator.isListed(lastNominalMs)
+  }
+
+  /** Keeps a run on a newly closed day, if the working day before it has passed (CALENDAR-2). */
+  private keepStrandedRun(plannedMs: number): void {
+    this.pinnedDays = this.evaluator.pinStrandedRun(plannedMs, this.bounds.nowMs)
+    this.evaluator = this.evaluator.withPins(this.pinnedDays)
   }
 
   private buildStep(timeMs: number): PlannedStep {
@@ -205,7 +221,8 @@ class StepPlanner {
       lookAtMs: this.lookAtMs,
       backlog: isPast ? undefined : this.backlog,
     }
-    return { step, looks: this.looks }
+    const { pinnedDays, looks } = this
+    return { step: pinnedDays ? { ...step, pinnedDays } : step, looks }
   }
 
   /**
@@ -214,14 +231,18 @@ class StepPlanner {
    * previous occurrence, which ran under the old rules, could run again at its new time.
    */
   private reevaluateDueTime(timeMs: number): number {
-    const { evaluator } = this.times
+    this.keepStrandedRun(timeMs)
+    const { evaluator } = this
     if (evaluator.followsRuns) return timeMs
     // An older version stored no settled time for a schedule that has never run.
     const beforeMs = this.settledMs === 0 ? this.schedule.createdAtMs : this.settledMs
     const middleMs = beforeMs + Math.floor((timeMs - beforeMs) / 2)
-    const { timeMs: currentMs, isComplete } = evaluator.search(Math.min(middleMs, timeMs - 1))
+    // With PREVIOUS_DAY, the times of all days before the planned one are covered already.
+    const dayBeforeMs = evaluator.movesEarlier ? evaluator.findStartOfDay(timeMs) - 1 : 0
+    const afterMs = dayBeforeMs > beforeMs ? dayBeforeMs : Math.min(middleMs, timeMs - 1)
+    const { timeMs: currentMs, isComplete } = evaluator.search(afterMs)
     if (!isComplete || currentMs === timeMs) return timeMs
-    return (evaluator.moves ? this.keepMovedRun(timeMs, currentMs, beforeMs) : currentMs) ?? 0
+    return (evaluator.movesLater ? this.keepMovedRun(timeMs, currentMs, beforeMs) : currentMs) ?? 0
   }
 
   /**
@@ -233,7 +254,7 @@ class StepPlanner {
     currentMs: number | undefined,
     settledMs: number,
   ): number | undefined {
-    const { evaluator } = this.times
+    const { evaluator } = this
     let timeMs = currentMs ?? Infinity
     // If a day was excluded after its run took place, that run reappears on a later day. Skip it.
     while (timeMs < plannedMs && !evaluator.listsBetween(settledMs, timeMs)) {
@@ -299,7 +320,7 @@ class StepPlanner {
     const missedUntilMs = nowMs - this.life.policy.graceMs
     const isMissed = timeMs < missedUntilMs
     // An outage shorter than the grace period misses no occurrence, but several may be due at once.
-    const pilesUp = this.owesRuns && (this.times.evaluator.next(timeMs) ?? Infinity) <= nowMs
+    const pilesUp = this.owesRuns && (this.evaluator.next(timeMs) ?? Infinity) <= nowMs
     const runFromMs = isMissed ? this.findFirstTimeToRun(timeMs, missedUntilMs) : timeMs
     this.backlog = isMissed || pilesUp ? { untilMs: nowMs, missedUntilMs, runFromMs } : undefined
     return this.backlog
@@ -320,7 +341,7 @@ class StepPlanner {
     const count = catchup === 'ONCE' ? 1 : catchupRunsMax
     if (count >= Number.MAX_SAFE_INTEGER) return windowFromMs
     // Times that count from the end of a run cannot be listed, so the first in the window runs.
-    const otherwiseMs = this.times.evaluator.followsRuns ? windowFromMs : missedUntilMs
+    const otherwiseMs = this.evaluator.followsRuns ? windowFromMs : missedUntilMs
     return this.findStartOfNewest(windowFromMs, missedUntilMs, count) ?? otherwiseMs
   }
 
@@ -338,7 +359,7 @@ class StepPlanner {
 
   /** Returns the earliest of the newest `count` unpaused occurrences in a range. */
   private findStartOfNewest(fromMs: number, untilMs: number, count: number): number | undefined {
-    const { evaluator } = this.times
+    const { evaluator } = this
     const isWanted = (timeMs: number): boolean => !this.isPaused(timeMs)
     const found = findNewestTimes(evaluator, { fromMs, untilMs, count, isWanted })
     this.looks += found.looks
@@ -385,7 +406,7 @@ class StepPlanner {
    * into this step.
    */
   private skipExcluded(untilMs: number): boolean {
-    const { evaluator } = this.times
+    const { evaluator } = this
     if (!evaluator.skips) return true
     const limit = this.bounds.looksMax - this.looks
     const left = evaluator.skippedBetween(this.settledMs + 1, untilMs, limit)
@@ -401,7 +422,7 @@ class StepPlanner {
 
   /** Returns the next time after `afterMs`, or 0 if there is none or it is not known yet. */
   private findNextTime(afterMs: number): number {
-    const { evaluator } = this.times
+    const { evaluator } = this
     const { timeMs: listedMs, isComplete, searchedMs } = evaluator.search(afterMs)
     this.looks += 1
     this.lookAtMs = isComplete ? 0 : this.searchAgainAt(searchedMs)

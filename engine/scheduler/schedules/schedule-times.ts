@@ -88,7 +88,7 @@ export class ScheduleCache {
   }
 
   /** Returns the schedule's compiled times. Throws if this node cannot evaluate the definition. */
-  timesOf({ key, spec }: Pick<ScheduleRecord, 'key' | 'spec'>): ScheduleTimes {
+  timesOf({ key, spec, life }: Pick<ScheduleRecord, 'key' | 'spec' | 'life'>): ScheduleTimes {
     const { times, anchorMs, jitter } = splitSchedule(spec)
     const fits = (one: Compiled): boolean =>
       (one.evaluator.isShareable || one.key === key) &&
@@ -105,6 +105,7 @@ export class ScheduleCache {
       known = { evaluator, generation, key, anchorMs }
       setBounded(this.compiled, name, known, compiledMax)
     }
+    if (life?.pinnedDays) known = { ...known, evaluator: known.evaluator.withPins(life.pinnedDays) }
     return new LazyTimes(spec, known, createJitter(key, jitter, this.sources))
   }
 

@@ -7,6 +7,7 @@ import {
   type JitteredRun,
   type LastOccurrence,
   overlapPolicies,
+  type PinnedDays,
   type RunOrigin,
   runSources,
   type ScheduleCallback,
@@ -158,7 +159,13 @@ const runOutcome = recordLayout<RunOutcome>(4, {
   isExpired: optional(flag, { since: 14 }),
 })
 
-export const life = recordLayout<ScheduleLife>(29, {
+const pinnedDays = recordLayout<PinnedDays>(3, {
+  runDay: number,
+  lastClosedDay: number,
+  keptDay: number,
+})
+
+export const life = recordLayout<ScheduleLife>(30, {
   policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
@@ -188,6 +195,7 @@ export const life = recordLayout<ScheduleLife>(29, {
   lastFailure: optional(runOutcome, { since: 13 }),
   recoveredCount: optional(number, { since: 13 }),
   jittered: optional(listOf(jitteredRun), { since: 13 }),
+  pinnedDays: optional(pinnedDays, { since: 14 }),
 })
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>
@@ -229,4 +237,5 @@ export const step = layout<ScheduleStep>({
   lookAtMs: number,
   backlog,
   isHeld: optional(flag, { since: 11, isDroppable: true }),
+  pinnedDays: optional(pinnedDays, { since: 14 }),
 })

@@ -101,6 +101,7 @@ const calendarModes = {
   CALENDAR_MODE_EXCLUDE: 'EXCLUDE',
   CALENDAR_MODE_ONLY: 'ONLY',
   CALENDAR_MODE_NEXT_DAY: 'NEXT_DAY',
+  CALENDAR_MODE_PREVIOUS_DAY: 'PREVIOUS_DAY',
 } as const
 
 const anchors = {

@@ -85,6 +85,8 @@ function arbitraryPolicy(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary
   })
 }
 
+const pinnedDays = maybe(complete({ runDay: natural, lastClosedDay: natural, keptDay: natural }))
+
 export function arbitraryLife(
   definition: fc.Arbitrary<TaskDefinition>,
 ): fc.Arbitrary<ScheduleLife> {
@@ -156,6 +158,7 @@ export function arbitraryLife(
     lastOccurrence: maybe(complete({ nominalMs: natural, localMs: natural })),
     lastSuccess: maybe(outcome),
     lastFailure: maybe(outcome),
+    pinnedDays,
     recoveredCount: maybe(natural),
   })
 }
@@ -188,6 +191,7 @@ const step: fc.Arbitrary<ScheduleStep> = complete({
   awaitsEnd: flag,
   lookAtMs: natural,
   backlog: orUndefined(backlog),
+  pinnedDays,
   isHeld: maybe(yes),
 })
 

@@ -790,6 +790,7 @@ CalendarMode = Annotated[Literal[
     "EXCLUDE",
     "ONLY",
     "NEXT_DAY",
+    "PREVIOUS_DAY",
 ], "CALENDAR_MODE_"]
 
 

@@ -82,6 +82,8 @@ class ScheduleOptions(TypedDict, total=False):
     """The fixed interval between runs."""
     rrule: Optional[str]
     """An RFC 5545 recurrence rule, such as "FREQ=MONTHLY;BYDAY=-1FR"."""
+    calendars: Sequence[Union[models.CalendarUse, Mapping[str, object]]]
+    """Calendars of the namespace that exclude, select or move days. At most 16."""
     start_time: datetime
     """The earliest possible time. The default is the time of creation."""
     end_time: datetime
@@ -99,6 +101,11 @@ class ScheduleOptions(TypedDict, total=False):
     ]]
     """What happens to a local time that occurs twice because the clocks go back. The default is
     FIRST."""
+    short_months: Union[models.ShortMonths, Literal[
+        "skip", "last-day"
+    ]]
+    """What happens to a day in `cron` or `rrules` that some months lack, such as the 31st. The
+    default is SKIP, with a warning."""
     overlap_policy: Union[models.OverlapPolicy, Literal[
         "skip", "buffer-one", "buffer-all", "cancel-other", "terminate-other", "allow-all"
     ]]

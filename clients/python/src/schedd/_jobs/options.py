@@ -156,11 +156,11 @@ def to_schedule_fields(when: Mapping[str, Any]) -> dict[str, Any]:
     fields = _parse_durations(when)
     fields.pop("immediately", None)
     if "monthly" in fields:
-        fields.update(_convert_monthly(fields.pop("monthly")))
+        fields.update(_convert_monthly(fields.pop("monthly"), fields.get("short_months")))
     return convert_fields(ScheduleFields, fields)
 
 
-def _convert_monthly(monthly: object) -> dict[str, Any]:
+def _convert_monthly(monthly: object, short_months: object) -> dict[str, Any]:
     if not isinstance(monthly, Monthly):
         raise invalid_argument("monthly", 'give Monthly(day=1, at="09:00")')
     if not 1 <= (encode(int, monthly.day, "monthly.day") or 0) <= 31:
@@ -168,8 +168,9 @@ def _convert_monthly(monthly: object) -> dict[str, Any]:
     at = re.fullmatch(r"([01]?\d|2[0-3]):([0-5]\d)", str(monthly.at))
     if at is None:
         raise invalid_argument("monthly.at", 'give hours and minutes, as in "09:00"')
-    choices = {"last-day": "LAST_DAY", "skip": "SKIP", None: None}
-    if monthly.short_months not in choices or (monthly.day > 28 and not monthly.short_months):
+    choices = {"last-day": "LAST_DAY", "skip": "SKIP", None: short_months}
+    is_decided = monthly.short_months or short_months
+    if monthly.short_months not in choices or (monthly.day > 28 and not is_decided):
         why = 'say what happens in a month without that day: "last-day" or "skip"'
         raise invalid_argument("monthly.short_months", why)
     cron = f"{int(at[2])} {int(at[1])} {monthly.day} * *"
