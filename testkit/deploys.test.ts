@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { application, job as defineJob } from '#sdk'
 import { forJob, openShop } from './testing/declared-shop.ts'
 
 const schedule = (handler: string, cron: string) => ({
@@ -141,4 +142,30 @@ test('JOB-4: an unreadable task fails only when every version has refused it', a
     const [{ report } = assert.fail('a task is due')] = await lease('3', { handlers })
     assert.equal((await client.call('CompleteTask', { report })).task?.attemptCount, 1)
   })
+})
+
+test("a moved job finds its schedules and tasks, but not its namesake's", async (t) => {
+  const { client } = await openShop(t)
+  const deploy = async (name: string, queue: string) => {
+    const charge = defineJob('charge', { queue, run() {} })
+    await application({ name, jobs: [charge], client }).declare()
+    await charge.schedule(queue, { cron: '@yearly' })
+    await charge.enqueue(undefined, { id: queue, in: '1d' })
+    return charge
+  }
+  await deploy('other', 'other-old')
+  const namesake = await deploy('other', 'other-new')
+  await deploy('shop', 'default')
+  await deploy('shop', 'old')
+  const charge = await deploy('shop', 'new')
+  const ids = await Array.fromAsync(charge.schedules(), (one) => one.scheduleId)
+  assert.deepEqual(ids, ['default', 'new', 'old'])
+  assert.equal((await Array.fromAsync(charge.tasks.list())).length, 3)
+  assert.equal((await charge.tasks.get('old'))?.queue, 'old')
+  assert.equal(await charge.tasks.get('other-old'), undefined)
+  assert.equal(await charge.tasks.cancel(), 3)
+  assert.equal((await namesake.tasks.count()).pending, 2)
+  const byQueue = await client.call('GetJobQueues', { jobId: 'charge', queue: 'other-new' })
+  assert.deepEqual(byQueue.queues, ['other-new', 'other-old'])
+  assert.deepEqual((await client.call('GetJobQueues', { jobId: 'charge' })).queues, [])
 })

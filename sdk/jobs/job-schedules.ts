@@ -6,7 +6,7 @@ import type { ScheduleInput } from '../generated/types.ts'
 import type { Schedule } from '../resources/schedule-types.ts'
 import type { Declaration } from './job-options.ts'
 import type { When } from './job-types.ts'
-import type { QueueOwner } from './own-queues.ts'
+import { listJobQueues, type QueueOwner } from './own-queues.ts'
 import { isStrict, type Strictness } from './strictness.ts'
 
 export interface ScheduledJob {
@@ -53,7 +53,8 @@ export async function deleteSchedule(
 }
 
 export async function* listSchedules(job: ScheduledJob): AsyncGenerator<Schedule, void, undefined> {
-  const { client, queueNames: queues } = job.owner
+  const { client } = job.owner
+  const queues = await listJobQueues(job.owner, job.name)
   for await (const one of client.schedules.all({ target: job.name, queues })) {
     // The filter also matches a webhook's host or a broker connection with the job's name.
     if (one.task.worker !== undefined && !('schedd/declared' in one.labels)) yield one

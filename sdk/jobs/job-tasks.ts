@@ -89,7 +89,7 @@ export interface JobQueue extends JobTasks {
 
 export interface TaskScope<Result> {
   readonly client: () => SchedulerClient
-  readonly queues: readonly string[]
+  readonly listQueues: () => Promise<readonly string[]>
   /** Restricts the scope to the tasks of this job. */
   readonly job?: string
   /** Without schemas, inputs and results are read as plain JSON. */
@@ -124,10 +124,13 @@ export function createJobTasks<Result, Input>(scope: TaskScope<Result>): JobTask
   }
 }
 
-export function createJobQueue(name: string, scope: Omit<TaskScope<unknown>, 'queues'>): JobQueue {
+export function createJobQueue(
+  name: string,
+  scope: Omit<TaskScope<unknown>, 'listQueues'>,
+): JobQueue {
   const { client } = scope
   return {
-    ...createJobTasks({ ...scope, queues: [name] }),
+    ...createJobTasks({ ...scope, listQueues: () => Promise.resolve([name]) }),
     name,
     pause: async () => void (await client().queues.pause(name)),
     resume: async () => void (await client().queues.resume(name)),
@@ -136,7 +139,8 @@ export function createJobQueue(name: string, scope: Omit<TaskScope<unknown>, 'qu
 }
 
 async function countTasks(scope: TaskScope<unknown>, filter: JobFilter = {}): Promise<JobCounts> {
-  const { count, byState, lowerBound } = await scope.client().countTasks(convert(scope, filter))
+  const plain = { ...convert(scope, filter), queues: await scope.listQueues() }
+  const { count, byState, lowerBound } = await scope.client().countTasks(plain)
   const counts = allStates.map((state) => [state, byState[toTaskState(state)] ?? 0])
   return { ...(Object.fromEntries(counts) as Record<JobState, number>), total: count, lowerBound }
 }
@@ -150,7 +154,8 @@ async function* listTasks<Result, Input>(
   let { limit: left = Infinity } = options
   const page = { full: true, orderBy: 'create_time desc' } as const
   const pageSize = Math.min(left, pageSizeMax)
-  for await (const task of scope.client().tasks({ ...convert(scope, filter), ...page, pageSize })) {
+  const plain = { ...convert(scope, filter), queues: await scope.listQueues() }
+  for await (const task of scope.client().tasks({ ...plain, ...page, pageSize })) {
     yield await toStoredJob<Result, Input>(scope, task)
     left -= 1
     if (left === 0) return
@@ -164,8 +169,8 @@ async function findTask<Result, Input>(
   if (!namePatterns.existingTaskId.test(id)) return undefined
   try {
     const found = await toStoredJob<Result, Input>(scope, await scope.client().getTask(id))
-    const isInScope = scope.queues.includes(found.queue) && (scope.job ?? found.job) === found.job
-    return isInScope ? found : undefined
+    if ((scope.job ?? found.job) !== found.job) return undefined
+    return (await scope.listQueues()).includes(found.queue) ? found : undefined
   } catch (error) {
     if ((error as SchedulerError).code === 'TASK_NOT_FOUND') return undefined
     throw error
@@ -207,10 +212,11 @@ async function changeTasks(
     throw invalidArgument('filter.states', `${why}, but only these: ${affected.join(', ')}`)
   }
   const client = scope.client()
+  const plain = { ...rest, queues: await scope.listQueues() }
   const request = {
     namespace: client['namespace'],
     // A redrive refuses a filter with states.
-    filter: taskFilterToWire(name === 'retry' ? rest : { ...rest, states }),
+    filter: taskFilterToWire(name === 'retry' ? plain : { ...plain, states }),
     options: toWireBulkOptions(options),
   }
   const call = withoutUnset<{ signal?: AbortSignal }>({ signal: options.signal })
@@ -227,8 +233,8 @@ async function changeTasks(
   throw new SchedulerError('FAILED_PRECONDITION', message, { tryAgain: 'no', metadata })
 }
 
-/** Checks a filter, and converts it to the plain client's filter for the tasks of the scope. */
-function convert({ queues, job }: TaskScope<unknown>, filter: JobFilter): TaskFilterOptions {
+/** Checks a filter, and converts it to the plain client's filter, which still lacks the queues. */
+function convert({ job }: TaskScope<unknown>, filter: JobFilter): TaskFilterOptions {
   checkFilter(filter, 'filter')
   const { states, ...others } = filter
   const plain =
@@ -237,8 +243,8 @@ function convert({ queues, job }: TaskScope<unknown>, filter: JobFilter): TaskFi
       : { ...others, states: states.map(toTaskState) }
   // An empty value probably comes from an unset variable, and must not select every task.
   checkDeadLetterFilter(plain)
-  if (job === undefined) return { ...plain, queues }
-  return { ...plain, queues, target: job, targetKinds: ['worker'] }
+  if (job === undefined) return plain
+  return { ...plain, target: job, targetKinds: ['worker'] }
 }
 
 const toTaskState = (state: string): TaskState => toUpperCaseChoice(state) as TaskState

@@ -44,7 +44,7 @@ import type {
 } from './job-types.ts'
 import type { JobItem, JobScheduleOptions, JobSettings, MemberOptions } from './job-types.ts'
 import { serializeInput, violationsText } from './json-values.ts'
-import type { OwnQueues, QueueOwner } from './own-queues.ts'
+import { listJobQueues, type OwnQueues, type QueueOwner } from './own-queues.ts'
 import type { AfterJson, InputOf, KeptByJson, OutputOf, StandardSchema } from './standard-schema.ts'
 import { toJsonSchema } from './standard-schema.ts'
 import { Strictness } from './strictness.ts'
@@ -108,13 +108,14 @@ export class Job<
   }
 
   /**
-   * The job's stored tasks in all queues of its application, to count, list and change them.
-   * Another application may have a job of the same name in other queues.
+   * The job's stored tasks in its application's present and former queues, to count, list and
+   * change them. Another application may have a job of the same name in other queues.
    */
   get tasks(): JobTasks<Result, Input> {
+    const owner = this.getOwner()
     return createJobTasks({
       client: this.handles.client,
-      queues: this.getOwner().queueNames,
+      listQueues: () => listJobQueues(owner, this.name),
       job: this.name,
       schemas: this.declaration,
       handle: (_, id) => this.handle(id),
@@ -241,7 +242,7 @@ export class Job<
   }
 
   /**
-   * Iterates over this job's schedules in the queues of its application, without their inputs. It
+   * Iterates over this job's schedules, also in its former queues, without their inputs. It
    * leaves out the schedule in the job's declaration, which deploys create and remove.
    */
   schedules(): AsyncGenerator<Schedule, void, undefined> {

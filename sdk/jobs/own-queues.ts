@@ -15,6 +15,21 @@ export interface QueueOwner {
   readonly queueNames: readonly string[]
 }
 
+/** Lists the queues in the application's code, and those that other revisions have given the job. */
+export async function listJobQueues(
+  { name, client, queueNames }: QueueOwner,
+  jobId: string,
+): Promise<readonly string[]> {
+  try {
+    const request = { namespace: client['namespace'], jobId, application: name }
+    return [...new Set([...queueNames, ...(await client.call('GetJobQueues', request)).queues])]
+  } catch (error) {
+    // Servers before 0.10.0 lack the method.
+    if (['UNIMPLEMENTED', 'NOT_FOUND'].includes((error as SchedulerError).code)) return queueNames
+    throw error
+  }
+}
+
 export class OwnQueues {
   readonly #owner: QueueOwner
   readonly #settings: ReadonlyMap<string, QueueSettings>

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"net/http"
 	"time"
 )
 
@@ -77,11 +78,17 @@ func (d *Definition[In, Out]) Unschedule(ctx context.Context, client *Client, id
 	return client.Schedules.Delete(ctx, id, AllowMissing())
 }
 
-// Schedules yields this job's schedules in its queue and in formerQueues, without their inputs. It
+// Schedules yields this job's schedules, without their inputs. It looks in its application's present
+// and former queues, and in formerQueues, which only servers before 0.10.0 need to be told. It
 // leaves out the schedule of [Definition.Scheduled], which deploys create and remove.
 func (d *Definition[In, Out]) Schedules(ctx context.Context, client *Client, formerQueues ...string) iter.Seq2[*Schedule, error] {
-	queues := append([]string{cmp.Or(d.options.Queue, "default")}, formerQueues...)
 	return func(yield func(*Schedule, error) bool) {
+		queues, err := d.readQueues(ctx, client)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		queues = append(queues, formerQueues...)
 		for one, err := range client.Schedules.List(ctx, ScheduleFilter{Target: d.name, Queues: queues}, ListOptions{}) {
 			// The filter also matches a webhook's host or a broker connection with the job's name.
 			if err == nil && (findScheduledHandler(one) != d.name || one.Labels["schedd/declared"] != "") {
@@ -92,6 +99,22 @@ func (d *Definition[In, Out]) Schedules(ctx context.Context, client *Client, for
 			}
 		}
 	}
+}
+
+// readQueues asks for the job's queues. A definition does not know its application, so the server
+// infers that from the job's own queue.
+func (d *Definition[In, Out]) readQueues(ctx context.Context, client *Client) ([]string, error) {
+	own := cmp.Or(d.options.Queue, "default")
+	r := client.newRequest(http.MethodGet, "jobs", object{"queue": own}).on(d.name, "/queues")
+	queues, err := fetch[[]string](ctx, client, r, "queues")
+	if errors.Is(err, ErrNotFound) {
+		// Servers before 0.10.0 lack this route.
+		return []string{own}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return append(*queues, own), nil
 }
 
 // readAndCheckOwner returns nil if no schedule has the id.

@@ -44,7 +44,7 @@ func TestJobs(t *testing.T) {
 		{"pools", pools}, {"middleware", middleware}, {"retries", namedErrors}, {"health", health},
 		{"chain", chain}, {"broken", brokenChain}, {"results", anyResult}, {"arguments", anyArgument},
 		{"fields", unknownFields}, {"later", laterChain}, {"last", laterLastStep}, {"fragile", panickingInput},
-		{"steps", newerSteps}, {"foreign", foreignSchedules},
+		{"steps", newerSteps}, {"foreign", foreignSchedules}, {"moved", movedSchedules},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
 	}
@@ -326,4 +326,32 @@ func foreignSchedules(t *testing.T, cluster *scheddtest.Cluster, _ *schedd.Appli
 	for one, err := range lax.Schedules(ctx, client) {
 		t.Errorf("a schedule is left: %v, %v", one, err)
 	}
+}
+
+func movedSchedules(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+	ctx, client := t.Context(), cluster.Client
+	if _, err := client.Calendars.Create(ctx, schedd.Calendar{ID: "bank", AnnualDays: []string{"01-01"}}); err != nil {
+		t.Fatal(err)
+	}
+	when := schedd.When{Cron: "@yearly", Calendars: &[]schedd.CalendarUse{{CalendarID: "bank", Mode: schedd.CalendarPreviousDay}}}
+	var job *schedd.Definition[none, none]
+	for _, queue := range []string{"moved-from", "moved-to"} {
+		job = schedd.Define[none, none]("moved", schedd.JobOptions{Queue: queue})
+		revision := &schedd.Application{Name: app.Name}
+		revision.Add(job)
+		if _, err := revision.Declare(ctx, client); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := job.Schedule(ctx, client, queue, when, none{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var listed []string
+	for one, err := range job.Schedules(ctx, client) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		listed = append(listed, one.ID+one.NextRunTime.Format(" Jan 2"))
+	}
+	expect(t, listed, "[moved-from Dec 31 moved-to Dec 31]")
 }

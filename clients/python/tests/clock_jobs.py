@@ -81,6 +81,18 @@ class JobsTest(unittest.TestCase):
         lax.unschedule("of-lax")
         self.cluster.run(App(self.app.name))
 
+    def test_a_moved_job_finds_its_schedule_for_the_last_working_day(self) -> None:
+        self.cluster.client.calendars.create("bank", annual_days=["01-01"])
+        old = App(self.app.name)
+        before = old.declaration(name="pay:out", queue="former")(lambda: None)
+        self.cluster.run(old)
+        calendars = [{"calendar_id": "bank", "mode": "previous-day"}]
+        before.schedule("ada", {"cron": "@yearly", "calendars": calendars, "short_months": "skip"})
+        after = self.app.declaration(name="pay:out", queue="present")(lambda: None)
+        self.cluster.run(self.app)
+        self.assertEqual([f"{one.next_run_time:%m-%d}" for one in after.schedules()], ["12-31"])
+        after.unschedule("ada")
+
     def test_a_queue_that_cannot_be_removed_yet_stops_no_worker(self) -> None:
         old = App(self.app.name)
         job = old.declaration(name="moved", queue="legacy")(lambda: None)

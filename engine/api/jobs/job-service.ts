@@ -18,6 +18,7 @@ import { checkNamespace } from '../request/validate.ts'
 import { type TimesContext, tryCompileTimes } from '../schedules/schedule-calls.ts'
 import { nextRunMs } from '../schedules/schedule-output.ts'
 import { isServing } from '../workers/worker-versions.ts'
+import { findJobQueues } from './job-queues.ts'
 import { countRecentEnds, ratesToWire } from './job-rates.ts'
 import { countJobTasks, findForeignQueues, type JobTotals } from './job-stats.ts'
 
@@ -50,6 +51,15 @@ const jobMethods: Methods<'JobService', JobContext> = {
       readRecentFailures(context, stored.message, call),
     ])
     return { job, recentFailures }
+  },
+
+  async GetJobQueues(context, request, call) {
+    const v = new Violations()
+    const namespace = checkNamespace(v, 'namespace', request.namespace)
+    if (request.jobId === '') v.add('job_id', 'is required')
+    v.check()
+    await refresh(context, call)
+    return { queues: findJobQueues(context, { ...request, namespace }) }
   },
 
   async ListJobs(context, request, call) {

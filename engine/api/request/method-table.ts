@@ -127,6 +127,7 @@ const methodTable = {
   'ConfigService/DeclareApplication': ['change', editor],
 
   'JobService/GetJob': ['read', viewer],
+  'JobService/GetJobQueues': ['read', viewer],
   'JobService/ListJobs': ['list', viewer],
 
   'SecretService/CreateWebhookSecret': ['change', admin],

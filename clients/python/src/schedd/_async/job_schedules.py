@@ -11,6 +11,7 @@ from schedd._async.schedules import AsyncSchedules
 from schedd._errors import SchedulerError
 from schedd._fields import ScheduleFields
 from schedd._jobs.strictness import Strictness
+from schedd._retries import escape_id
 from schedd.models import Schedule
 
 # Creating a schedule and starting its first run are two calls. This key in the schedule's metadata
@@ -39,11 +40,25 @@ class AsyncJobSchedules:
         await self._read_and_check_owner(schedule_id)
         await self._schedules.delete(schedule_id, allow_missing=True)
 
-    async def list(self, queues: Sequence[str]) -> AsyncIterator[Schedule]:
+    async def list(self, application: str, known_queues: Sequence[str]) -> AsyncIterator[Schedule]:
+        queues = sorted({*known_queues, *await self._read_queues(application)})
         async for one in self._schedules.list(target=self._job, queues=queues):
             # The filter also matches a webhook's host or a broker connection with the job's name.
             if _find_handler(one) == self._job and "schedd/declared" not in one.labels:
                 yield one
+
+    async def _read_queues(self, application: str) -> Sequence[str]:
+        """Asks for the job's queues, which include those that a deploy has moved it out of."""
+        calls = self._schedules._calls
+        path = calls.path(f"jobs/{escape_id('name', self._job)}/queues")
+        try:
+            answer = await calls.read(path, {"application": application})
+        except SchedulerError as error:
+            # Servers before 0.10.0 lack this route.
+            if error.code != "NOT_FOUND":
+                raise
+            return ()
+        return tuple(answer.get("queues", ()))
 
     async def _read_and_check_owner(self, schedule_id: str) -> Optional[Schedule]:
         try:

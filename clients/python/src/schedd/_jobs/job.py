@@ -220,15 +220,15 @@ class Job(Generic[P, R]):
             await self._open_async_schedules().delete(schedule_id)
 
     def schedules(self) -> Iterator[Schedule]:
-        """Yields this job's schedules in the queues of its application, without their arguments.
+        """Yields this job's schedules, also in its former queues, without their arguments.
 
         It leaves out the schedule in the job's definition, which deploys create and remove.
         """
-        return self._open_schedules().list(self._list_queue_names())
+        return self._open_schedules().list(self._app.name, self._list_queue_names())
 
     def aschedules(self) -> AsyncIterator[Schedule]:
         """The asyncio version of `schedules`."""
-        return self._open_async_schedules().list(self._list_queue_names())
+        return self._open_async_schedules().list(self._app.name, self._list_queue_names())
 
     def implement(
         self, function: Callable[P, Union[R, Coroutine[Any, Any, R]]], /
