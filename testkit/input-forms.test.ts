@@ -138,6 +138,15 @@ test('JOB-4: an argument that a deploy has removed delays nothing', async (t) =>
   assert.deepEqual([attemptCount, snoozeCount, contentType], [1, 0, 'application/json'])
 })
 
+test('JOB-4: a field that neither side declares delays nothing', async (t) => {
+  const { clock, define, stateOf } = await openRefunds(t)
+  await define(order).work()
+  const row = { order: 1, name: 'ada' }
+  const run = await define(withCents).refund.enqueue(row)
+  await clock.advance('2s')
+  assert.equal(await stateOf(run), 'COMPLETED')
+})
+
 test('JOB-4: a producer may start before its workers, without a deploy step', async (t) => {
   const { clock, define, stateOf, skip } = await openRefunds(t)
   await define(z.enum(['mail'])).work()

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { z } from 'zod'
-import { findIgnoredField, formOf } from './input-form.ts'
+import { findIgnoredField, formOf, markUndeclaredFields } from './input-form.ts'
 import { decodeInput } from './payloads.ts'
 
 test('an ignored field is found at any depth, and a renamed or free one is not', () => {
@@ -30,4 +30,15 @@ test("a strict schema does not see Python's list of unset fields", async () => {
   const job = { name: 'ship', declaration: { input: z.strictObject({ a: z.int() }) } }
   const payload = Buffer.from('{"$schedd:unset":[["a"]],"a":1}')
   assert.deepEqual(await decodeInput(job, payload), { a: 1 })
+})
+
+test('a field that its producer does not declare is passed over, and hides no new one', () => {
+  const define = (item: z.ZodType) => formOf(z.object({ items: z.array(item) }))
+  const [old, next] = [define(z.object({})), define(z.object({ cents: z.int().optional() }))]
+  const send = (items: object[]): string | undefined => {
+    const input = { 'a,b': 1, items }
+    return findIgnoredField(old, input, markUndeclaredFields({}, next, input).metadata)
+  }
+  assert.equal(send([{ name: 'a' }, { name: 'b' }]), undefined)
+  assert.equal(send([{ name: 'a' }, { name: 'b', cents: 5 }]), 'items[1].cents')
 })

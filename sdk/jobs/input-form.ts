@@ -48,12 +48,41 @@ const languageKey = 'schedd/form-language'
  * hold the form, because released workers compare that exactly.
  */
 export function markStep(task: TaskInput, { id }: InputForm): TaskInput {
-  const metadata = { ...task.metadata, 'schedd/form': id, [languageKey]: 'node' }
+  return id === '' ? task : addMetadata(task, { 'schedd/form': id, [languageKey]: 'node' })
+}
+
+const undeclaredKey = 'schedd/form-undeclared'
+
+/**
+ * Lists in a task's metadata the fields that its producer's own schema ignores, as when a caller
+ * passes a whole row. No new version of the job is coming for those, so no worker waits for one.
+ */
+export function markUndeclaredFields(task: TaskInput, form: InputForm, input: unknown): TaskInput {
+  const fields = form.id === '' ? [] : listIgnoredFields(form, input)
+  if (fields.length === 0) return task
+  return addMetadata(task, { [undeclaredKey]: [...new Set(fields.map(toPattern))].sort().join() })
+}
+
+/** Gives all items of a list one name, which contains no comma. */
+const toPattern = (path: string): string => path.replaceAll(/\[\d+\]|,/g, '*')
+
+/** Returns the path of the first field that the form lacks, and that the producer has declared. */
+export function findIgnoredField(
+  form: InputForm,
+  input: unknown,
+  metadata?: TaskInput['metadata'],
+): string | undefined {
+  const undeclared = new Set(metadata?.[undeclaredKey]?.split(','))
+  return listIgnoredFields(form, input).find((path) => !undeclared.has(toPattern(path)))
+}
+
+function addMetadata(task: TaskInput, more: Readonly<Record<string, string>>): TaskInput {
+  const metadata = { ...task.metadata, ...more }
   const entries = Object.entries(metadata)
   const fits =
     entries.length <= apiLimits.metadataCountMax &&
     Buffer.byteLength(entries.flat().join('')) <= apiLimits.metadataBytesMax
-  return id !== '' && fits ? { ...task, metadata } : task
+  return fits ? { ...task, metadata } : task
 }
 
 /**
@@ -77,8 +106,8 @@ interface Schema {
   readonly items?: Schema
 }
 
-/** Returns the path of the first field of a valid input that the form does not have. */
-export function findIgnoredField(form: InputForm, input: unknown): string | undefined {
+/** Lists the paths of the fields of a valid input that the form does not have. */
+function listIgnoredFields(form: InputForm, input: unknown): string[] {
   const root = form.schema as Schema
   const resolve = (schema: Schema | boolean | undefined): Schema => {
     if (typeof schema !== 'object') return {}
@@ -86,24 +115,25 @@ export function findIgnoredField(form: InputForm, input: unknown): string | unde
     if ($ref === undefined) return schema
     return $ref === '#' ? root : (root.$defs?.[$ref.slice('#/$defs/'.length)] ?? {})
   }
-  const find = (value: unknown, schema: Schema, depth: number): string | undefined => {
-    if (typeof value !== 'object' || value === null || depth > depthMax) return undefined
+  const find = (value: unknown, schema: Schema, depth: number): string[] => {
+    if (typeof value !== 'object' || value === null || depth > depthMax) return []
     const choices = (schema.anyOf ?? schema.oneOf)?.map(resolve).filter((one) => mayFit(value, one))
     if (choices !== undefined) {
       const paths = choices.map((one) => find(value, one, depth + 1))
-      return paths.includes(undefined) ? undefined : paths[0]
+      return paths.find((one) => one.length === 0) ?? paths[0] ?? []
     }
     const isList = Array.isArray(value)
+    const found: string[] = []
     for (const [key, part] of Object.entries(value)) {
       const own = isList
         ? (schema.prefixItems?.[Number(key)] ?? schema.items ?? {})
         : findField(schema, key)
-      const path = own === undefined ? '' : find(part, resolve(own), depth + 1)
-      if (path !== undefined) return (isList ? `[${key}]` : `.${key}`) + path
+      const paths = own === undefined ? [''] : find(part, resolve(own), depth + 1)
+      for (const path of paths) found.push((isList ? `[${key}]` : `.${key}`) + path)
     }
-    return undefined
+    return found
   }
-  return find(input, resolve(root), 0)?.replace(/^\./, '')
+  return find(input, resolve(root), 0).map((path) => path.replace(/^\./, ''))
 }
 
 /** Returns the schema of an object's field, or undefined if the field would be ignored. */

@@ -95,7 +95,7 @@ function checkForm(
   if (isStep && !hasComparableForm(task)) return
   // A step with a form was written for a version of this job that does take an input.
   const ignoresAll = isStep && takesNoInput(job.declaration)
-  const field = ignoresAll ? '*' : findUnknownField(job.declaration, bytes, assigned)
+  const field = ignoresAll ? '*' : findUnknownField(job.declaration, task, bytes, assigned)
   if (field === undefined) return
   if (!assigned.mayIgnoreFields)
     throw new UnknownField(`the job ${job.name} has no field ${field} here`)
@@ -105,6 +105,7 @@ function checkForm(
 
 function findUnknownField(
   { input, digest }: Declaration,
+  { metadata }: WorkerTask,
   bytes: Uint8Array,
   assigned: AssignedForm,
 ): string | undefined {
@@ -113,7 +114,7 @@ function findUnknownField(
   if (form.id === '' || (form.id === assigned.inputForm && !digest)) return undefined
   const given: unknown = JSON.parse(new TextDecoder().decode(bytes) || 'null')
   const inputs: unknown[] = digest && Array.isArray(given) ? given : [given]
-  return inputs.map((one) => findIgnoredField(form, one)).find((one) => one !== undefined)
+  return inputs.map((one) => findIgnoredField(form, one, metadata)).find((one) => one !== undefined)
 }
 
 /** Returns the validated input, and the JSON that it was read from. */

@@ -14,7 +14,7 @@ import { takesNoInput } from './chain-input.ts'
 import { Step } from './chain.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
 import { Member, type Planned } from './group.ts'
-import { formOf, markStep } from './input-form.ts'
+import { formOf, markStep, markUndeclaredFields } from './input-form.ts'
 import { findOtherJob, type HandleOwner, JobHandle } from './job-handle.ts'
 import { checkDeclaration, checkScheduleOptions, type Declaration } from './job-options.ts'
 import {
@@ -313,7 +313,11 @@ export class Job<
       concurrencyKey: typeof key === 'function' ? key(checked.value) : (key ?? ''),
       ...this.buildDigestFields(checked, options),
     }
-    return this.addOptions(content, own)
+    return markUndeclaredFields(
+      this.addOptions(content, own),
+      formOf(this.declaration.input),
+      input,
+    )
   }
 
   /** Combines a task's content with the job's options, and with the options of one call. */
