@@ -92,5 +92,17 @@ async function undeleteSchedule(
   const state = initialPauseReason === '' ? 'active' : `paused${until}`
   const limit =
     maxRuns === 0 ? '' : `, with max_runs ${maxRuns} of originally ${Number(built.maxRuns)}`
-  return { id, result: 'undeleted', detail: state + limit }
+  return { id, result: 'undeleted', detail: state + limit + describeSkippedRuns(candidate) }
+}
+
+/**
+ * Names the waiting runs that the deletion skipped. They are not started here, because a backfill
+ * runs at once, ignores a pause, and does not know how a client had edited them.
+ */
+function describeSkippedRuns({ id, skippedRuns }: ScheduleCandidate): string {
+  if (skippedRuns.length === 0) return ''
+  const from = new Date(Math.min(...skippedRuns)).toISOString()
+  const until = new Date(Math.max(...skippedRuns) + 1).toISOString()
+  const command = `schedule backfill ${id} --from ${from} --until ${until} --overlap buffer-all`
+  return `; the deletion skipped waiting runs (${skippedRuns.length}), which "${command}" starts`
 }

@@ -326,6 +326,7 @@ async function checkSchedules(rig: Rig): Promise<void> {
     anchored: { spec: every(7_000, 'INTERVAL_ANCHOR_START'), labels: { a: 'b' } },
     paused: { ...daily, initialPauseReason: 'on hold' },
     timed: daily,
+    jittered: { spec: every(1), jitter: { max: { seconds: 86_400 } } },
     limited: { ...daily, maxRuns: '5' },
     spent: { spec: every(1), maxRuns: '2', initialPauseReason: 'not yet' },
   }
@@ -347,6 +348,8 @@ async function checkSchedules(rig: Rig): Promise<void> {
   await client.call('ResumeSchedule', { scheduleId: 'spent' })
   const hasEnded = async () => (await read('spent'))?.state === 'SCHEDULE_STATE_COMPLETED' || 'no'
   await eventually('the schedule has had its runs', hasEnded, patiently)
+  const waits = async () => (await read('jittered'))?.stats?.runningCount === 1 || 'no'
+  await eventually('a run waits for its jitter', waits, patiently)
   for (const scheduleId of Object.keys(schedules)) {
     await client.call('DeleteSchedule', { scheduleId })
   }
@@ -355,6 +358,7 @@ async function checkSchedules(rig: Rig): Promise<void> {
   const results = {
     anchored: /^undeleted: active$/,
     paused: /^undeleted: paused$/,
+    jittered: /^undeleted: active; .* runs \(1\), which "schedule backfill jittered --from/,
     timed: /^undeleted: paused until/,
     limited: /^undeleted: active, with max_runs 5/,
     spent,
@@ -364,6 +368,7 @@ async function checkSchedules(rig: Rig): Promise<void> {
   assertResults(await undelete('schedules', '--at', at, '--all'), results)
   assert.deepEqual(await Promise.all(kept.map(describe)), before)
   assertResults(await undelete('schedules', '--at', at, '--all'), { spent })
+  await client.call('DeleteSchedule', { scheduleId: 'jittered' })
 }
 
 async function checkBulkMistakes(rig: Rig): Promise<void> {

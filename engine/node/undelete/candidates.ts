@@ -60,5 +60,7 @@ export interface ScheduleCandidate {
   readonly isKnown: boolean
   /** The runs that `max_runs` still allowed, or undefined if it had no limit. */
   readonly runsLeft: number | undefined
+  /** The nominal times of the runs that waited for their jitter or a slot when it was deleted. */
+  readonly skippedRuns: readonly number[]
   readonly pause: { readonly reason: string; readonly untilMs: number } | undefined
 }

@@ -61,6 +61,7 @@ export class PastSchedules {
     }
     return [...selected].map(([key, shard]) => ({
       ...describe(shard, this.require(shard, key)),
+      skippedRuns: this.shards.get(shard)?.log.skippedRuns.get(key) ?? [],
       isKnown: this.shards.get(shard)?.isComplete === true,
     }))
   }
@@ -83,7 +84,10 @@ export class PastSchedules {
   }
 }
 
-function describe(shard: number, schedule: ScheduleRecord): Omit<ScheduleCandidate, 'isKnown'> {
+function describe(
+  shard: number,
+  schedule: ScheduleRecord,
+): Omit<ScheduleCandidate, 'isKnown' | 'skippedRuns'> {
   const { key, paused } = schedule
   const life = lifeOf(schedule)
   const { reason = '', untilMs = 0 } = life.pause ?? {}

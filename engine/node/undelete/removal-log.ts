@@ -10,10 +10,13 @@ import {
   type Command,
   exclusiveKeyOf,
   hasEnded,
+  isOwn,
+  lifeOf,
   listDependents,
   type Machine,
   type MachineObserver,
   namespaceOf,
+  occurrenceKey,
   type ScheduleRecord,
   type TaskRecord,
 } from '#machine'
@@ -48,6 +51,8 @@ export class RemovalLog implements MachineObserver {
   readonly tasks: Map<string, Removal> = new Map()
   /** For each kept schedule, whether its last removal is wanted. */
   readonly schedules: Map<string, boolean> = new Map()
+  /** For each kept schedule, the nominal times of the waiting runs that its removal skipped. */
+  readonly skippedRuns: Map<string, number[]> = new Map()
   /** The numbers of the tasks that a client has cancelled by id, even after their removal. */
   readonly cancelledById: Set<number> = new Set()
   /** The operations that have cancelled wanted tasks. */
@@ -65,6 +70,8 @@ export class RemovalLog implements MachineObserver {
   private cause = otherCause
   /** The unfinished task that the current command may delete by force, as it was before. */
   private forced: TaskRecord | undefined
+  /** The nominal times of the waiting runs of the schedule that the current command removes. */
+  private waitingRuns: number[] = []
 
   constructor(shard: RaftGroupId, machine: Machine, watch: RemovalWatch, save: (row: Row) => void) {
     this.shard = shard
@@ -86,6 +93,7 @@ export class RemovalLog implements MachineObserver {
   beforeCommand(command: Command): void {
     this.cause = findCause(command)
     this.forced = undefined
+    this.waitingRuns = command.type === 'RemoveSchedule' ? this.listWaitingRuns(command.key) : []
     if (command.type === 'GrantLeases' && this.lastUsers.size > 0) {
       for (const key of command.keys) this.noteGrant(key)
     }
@@ -103,6 +111,13 @@ export class RemovalLog implements MachineObserver {
     // The API gives every call for one task a hash. Only the cluster's own commands have none.
     const number = (task ?? this.tasks.get(command.key))?.number
     if (command.requestHash !== 0 && number !== undefined) this.cancelledById.add(number)
+  }
+
+  private listWaitingRuns(key: string): number[] {
+    const schedule = this.machine.readSchedule(key)
+    if (schedule === undefined) return []
+    const { jittered = [], buffer } = lifeOf(schedule)
+    return [...jittered, ...buffer.filter((run) => isOwn(run.source))].map((run) => run.nominalMs)
   }
 
   /** A grant that the shard refuses counts too, which errs on the side of not repeating work. */
@@ -140,6 +155,9 @@ export class RemovalLog implements MachineObserver {
     const isWanted = this.watch.wantsSchedule?.(schedule, this.cause) === true
     if (!isWanted && !this.schedules.has(key)) return
     this.schedules.set(key, isWanted)
+    const isSkipped = (nominalMs: number): boolean =>
+      this.machine.peekTask(occurrenceKey(key, nominalMs))?.state === 'SKIPPED'
+    this.skippedRuns.set(key, this.waitingRuns.filter(isSkipped))
     const value = Buffer.from(encodeSchedule(schedule))
     this.save({ key: keys.scheduleKey(this.shard, key), value })
   }
