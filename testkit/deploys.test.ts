@@ -158,9 +158,12 @@ test("a moved job finds its schedules and tasks, but not its namesake's", async 
   await deploy('shop', 'default')
   await deploy('shop', 'old')
   const charge = await deploy('shop', 'new')
-  const ids = await Array.fromAsync(charge.schedules(), (one) => one.scheduleId)
+  const ids: string[] = []
+  for await (const { scheduleId } of charge.schedules()) ids.push(scheduleId)
   assert.deepEqual(ids, ['default', 'new', 'old'])
-  assert.equal((await Array.fromAsync(charge.tasks.list())).length, 3)
+  const taskIds: string[] = []
+  for await (const { taskId } of charge.tasks.list()) taskIds.push(taskId)
+  assert.deepEqual(taskIds.sort(), ids)
   assert.equal((await charge.tasks.get('old'))?.queue, 'old')
   assert.equal(await charge.tasks.get('other-old'), undefined)
   assert.equal(await charge.tasks.cancel(), 3)

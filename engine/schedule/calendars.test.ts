@@ -162,6 +162,13 @@ test('a time moves to an earlier day once, out of or into a clock change, from w
   }
 })
 
+test('a costly rule moves back over a long closure', () => {
+  const days = Array.from({ length: 300 }, (_, at) => iso(from + (90 + at) * dayMs).slice(0, 10))
+  const calendars = [{ mode: 'PREVIOUS_DAY' as const, calendar: { ...noDays, days } }]
+  const rrules = ['FREQ=YEARLY;BYDAY=MO,FR;BYSETPOS=-1']
+  assert.equal(compileSpec({ ...plain, rrules, calendars }, 's').next(from), from + 89 * dayMs)
+})
+
 test('a calendar without end leaves a schedule without times, in bounded work', () => {
   const always = { ...noDays, weekdays: [1, 2, 3, 4, 5, 6, 7] }
   for (const mode of ['EXCLUDE', 'NEXT_DAY', 'PREVIOUS_DAY'] as const) {

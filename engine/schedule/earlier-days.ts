@@ -45,7 +45,7 @@ export class EarlierDays {
     // Times beyond the range can move into it.
     const listedUntilMs = this.#startOf(this.#findWorkingDayAfter(days.toLocalDay(untilMs)))
     for (let day = days.toLocalDay(fromMs); ; ) {
-      const sources = this.#isWorking(day) ? [day, ...this.#listClosedAfter(day)] : []
+      const sources = this.#isWorking(day) ? [day, ...this.#listSourcesAfter(day, listed)] : []
       const runMs = Math.min(...sources.map((source) => this.#place(source, day, fromMs, listed)))
       if (runMs !== Infinity) return runMs
       const next = this.#findWorkingDayAfter(day)
@@ -79,7 +79,7 @@ export class EarlierDays {
     const day = this.#days.toLocalDay(fromMs)
     if (day <= this.#pins.lastClosedDay) return undefined
     const working = this.#findWorkingDayUpTo(day)
-    for (const source of this.#listClosedAfter(Math.max(working, day - 1))) {
+    for (const source of this.#listSourcesAfter(Math.max(working, day - 1), listed)) {
       const timeMs = listed.find(Math.max(fromMs, this.#startOf(source)), this.#startOf(source + 1))
       if (timeMs === undefined) continue
       if (this.#move(timeMs, source - working, listed) < earliestMs) return timeMs
@@ -104,7 +104,7 @@ export class EarlierDays {
     return !this.#isClosed(day) && !this.#days.isLeftOut(day)
   }
 
-  /** Both searches give up after `closedDaysMax` days, and then return the day that they reached. */
+  /** Both searches give up after `closedDaysMax` days, and return the day that they reached. */
   #findWorkingDayAfter(from: number): number {
     let day = from + 1
     while (day <= from + closedDaysMax && !this.#isWorking(day)) day += 1
@@ -123,6 +123,21 @@ export class EarlierDays {
     return Array.from({ length }, (_, at) => day + 1 + at).filter(
       (one) => !this.#days.isLeftOut(one),
     )
+  }
+
+  /**
+   * Lists only those that have times. Asking a yearly rule about each day of a long closure would
+   * use up the search's budget.
+   */
+  #listSourcesAfter(day: number, listed: ListedTimes): number[] {
+    const untilMs = this.#startOf(this.#findWorkingDayAfter(day))
+    let listedDay = day
+    return this.#listClosedAfter(day).filter((closed) => {
+      if (listedDay < closed) {
+        listedDay = this.#days.toLocalDay(listed.find(this.#startOf(closed), untilMs) ?? untilMs)
+      }
+      return listedDay === closed
+    })
   }
 
   /** Returns the first run from `fromMs` on that `source` contributes to `day`, or Infinity. */

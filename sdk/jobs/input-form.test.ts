@@ -37,7 +37,11 @@ test('a field that its producer does not declare is passed over, and hides no ne
   const [old, next] = [define(z.object({})), define(z.object({ cents: z.int().optional() }))]
   const send = (items: object[]): string | undefined => {
     const input = { 'a,b': 1, items }
-    return findIgnoredField(old, input, markUndeclaredFields({}, next, input).metadata)
+    return findIgnoredField(
+      old,
+      input,
+      markUndeclaredFields({}, next, JSON.stringify(input)).metadata,
+    )
   }
   assert.equal(send([{ name: 'a' }, { name: 'b' }]), undefined)
   assert.equal(send([{ name: 'a' }, { name: 'b', cents: 5 }]), 'items[1].cents')

@@ -57,8 +57,8 @@ const undeclaredKey = 'schedd/form-undeclared'
  * Lists in a task's metadata the fields that its producer's own schema ignores, as when a caller
  * passes a whole row. No new version of the job is coming for those, so no worker waits for one.
  */
-export function markUndeclaredFields(task: TaskInput, form: InputForm, input: unknown): TaskInput {
-  const fields = form.id === '' ? [] : listIgnoredFields(form, input)
+export function markUndeclaredFields(task: TaskInput, form: InputForm, json: string): TaskInput {
+  const fields = form.id === '' || json === '' ? [] : listIgnoredFields(form, JSON.parse(json))
   if (fields.length === 0) return task
   return addMetadata(task, { [undeclaredKey]: [...new Set(fields.map(toPattern))].sort().join() })
 }

@@ -313,11 +313,8 @@ export class Job<
       concurrencyKey: typeof key === 'function' ? key(checked.value) : (key ?? ''),
       ...this.buildDigestFields(checked, options),
     }
-    return markUndeclaredFields(
-      this.addOptions(content, own),
-      formOf(this.declaration.input),
-      input,
-    )
+    const form = formOf(this.declaration.input)
+    return markUndeclaredFields(this.addOptions(content, own), form, checked.json)
   }
 
   /** Combines a task's content with the job's options, and with the options of one call. */

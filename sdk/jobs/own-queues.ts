@@ -15,7 +15,7 @@ export interface QueueOwner {
   readonly queueNames: readonly string[]
 }
 
-/** Lists the queues in the application's code, and those that other revisions have given the job. */
+/** Lists the queues in the application's code, and those that other revisions gave the job. */
 export async function listJobQueues(
   { name, client, queueNames }: QueueOwner,
   jobId: string,

@@ -106,15 +106,12 @@ func (d *Definition[In, Out]) Schedules(ctx context.Context, client *Client, for
 func (d *Definition[In, Out]) readQueues(ctx context.Context, client *Client) ([]string, error) {
 	own := cmp.Or(d.options.Queue, "default")
 	r := client.newRequest(http.MethodGet, "jobs", object{"queue": own}).on(d.name, "/queues")
-	queues, err := fetch[[]string](ctx, client, r, "queues")
-	if errors.Is(err, ErrNotFound) {
-		// Servers before 0.10.0 lack this route.
-		return []string{own}, nil
-	}
-	if err != nil {
+	var answer struct{ Queues []string }
+	// Servers before 0.10.0 lack this route.
+	if err := client.call(ctx, r, &answer); err != nil && !errors.Is(err, Code("NOT_FOUND")) {
 		return nil, err
 	}
-	return append(*queues, own), nil
+	return append(answer.Queues, own), nil
 }
 
 // readAndCheckOwner returns nil if no schedule has the id.

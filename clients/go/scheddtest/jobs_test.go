@@ -330,16 +330,13 @@ func foreignSchedules(t *testing.T, cluster *scheddtest.Cluster, _ *schedd.Appli
 
 func movedSchedules(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
 	ctx, client := t.Context(), cluster.Client
-	if _, err := client.Calendars.Create(ctx, schedd.Calendar{ID: "bank", AnnualDays: []string{"01-01"}}); err != nil {
-		t.Fatal(err)
-	}
-	when := schedd.When{Cron: "@yearly", Calendars: &[]schedd.CalendarUse{{CalendarID: "bank", Mode: schedd.CalendarPreviousDay}}}
+	when := schedd.When{Cron: "@yearly"}
 	var job *schedd.Definition[none, none]
 	for _, queue := range []string{"moved-from", "moved-to"} {
 		job = schedd.Define[none, none]("moved", schedd.JobOptions{Queue: queue})
-		revision := &schedd.Application{Name: app.Name}
+		revision := &schedd.Application{Name: app.Name, Client: client}
 		revision.Add(job)
-		if _, err := revision.Declare(ctx, client); err != nil {
+		if _, err := revision.Declare(ctx); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := job.Schedule(ctx, client, queue, when, none{}); err != nil {
@@ -351,7 +348,7 @@ func movedSchedules(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Appli
 		if err != nil {
 			t.Fatal(err)
 		}
-		listed = append(listed, one.ID+one.NextRunTime.Format(" Jan 2"))
+		listed = append(listed, one.ID)
 	}
-	expect(t, listed, "[moved-from Dec 31 moved-to Dec 31]")
+	expect(t, listed, "[moved-from moved-to]")
 }

@@ -82,7 +82,8 @@ class JobsTest(unittest.TestCase):
         self.cluster.run(App(self.app.name))
 
     def test_a_moved_job_finds_its_schedule_for_the_last_working_day(self) -> None:
-        self.cluster.client.calendars.create("bank", annual_days=["01-01"])
+        bank = {"calendarId": "bank", "annualDays": ["01-01"]}
+        self.cluster.client.request("POST", "/v1/namespaces/default/calendars", {"calendar": bank})
         old = App(self.app.name)
         before = old.declaration(name="pay:out", queue="former")(lambda: None)
         self.cluster.run(old)

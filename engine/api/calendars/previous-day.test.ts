@@ -34,7 +34,7 @@ async function compareWithModel(t: TestContext, seed: number): Promise<void> {
   const expected: number[] = []
   for (let due = first + 5; due < first + 70; due += 7) {
     let planned = due
-    let isKept = false
+    let kept = 0
     for (let day = due - 5; day <= due + 1; day += 1) {
       const passTo = (hour: number) => fixture.pass(day * dayMs + hour * hourMs - fixture.nowMs)
       await passTo(9)
@@ -55,9 +55,9 @@ async function compareWithModel(t: TestContext, seed: number): Promise<void> {
       await fixture.replanByCalendars()
       if (planned > day) {
         let working = due
-        while (closed.includes(working) && !(isKept && working === planned)) working -= 1
-        isKept = working <= day || (isKept && working === planned)
+        while (closed.includes(working) && working !== kept) working -= 1
         if (working > day) planned = working
+        else kept = planned
         const shownMs = timestampMs((await get(fixture)).nextRunTime) ?? 0
         assert.equal(iso(shownMs), iso(planned * dayMs + 9 * hourMs), `seed ${seed}`)
       }

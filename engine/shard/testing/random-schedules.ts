@@ -7,6 +7,7 @@ import {
   type BufferedRun,
   type Command,
   overlapPolicies,
+  type PinnedDays,
   type RunOutcome,
   runSources,
   type ScheduleCounts,
@@ -85,7 +86,9 @@ function arbitraryPolicy(definition: fc.Arbitrary<TaskDefinition>): fc.Arbitrary
   })
 }
 
-const pinnedDays = maybe(complete({ runDay: natural, lastClosedDay: natural, keptDay: natural }))
+const pinnedDays = maybe(
+  complete<PinnedDays>({ runDay: natural, lastClosedDay: natural, keptDay: natural }),
+)
 
 export function arbitraryLife(
   definition: fc.Arbitrary<TaskDefinition>,
