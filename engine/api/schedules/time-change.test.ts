@@ -21,7 +21,9 @@ const using = (mode: string): object => ({
 /** Creates the schedule on 1 January at noon, and lets it run until `until`. */
 async function setUp(t: TestContext, spec: object, until: string, more: object = {}) {
   const { fixture } = await startAtLevel(t)
-  const toDays = (days: string[]): object[] => days.map((day) => ({ date: `2027-${day}` }))
+  // The day in December keeps the calendar from running out, which would add a warning.
+  const toDays = (days: string[]): object[] =>
+    [...days, '12-25'].map((day) => ({ date: `2027-${day}` }))
   await fixture.pass(parse('01-01T12:00') - fixture.nowMs)
   await fixture.ask('CalendarService/CreateCalendar', {
     calendar: { calendarId, days: toDays(['01-15']) },
