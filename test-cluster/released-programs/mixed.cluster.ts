@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
-import { hasLevel11, releases, unpackReleased } from '../released/released-program.ts'
+import { hasLevel11, testedReleases, unpackReleased } from '../released/released-program.ts'
 import { clientFor, clusterFor } from '../rig/cluster-fixture.ts'
 import { goFor } from '../servers/go.ts'
 import { orSkip } from '../servers/missing-tool.ts'
@@ -34,7 +34,7 @@ async function buildPrograms(t: TestContext): Promise<Program[] | undefined> {
   const goSource = join(folder, 'main.go')
   writeFileSync(goSource, goProgram)
   const programs: Program[] = []
-  for (const release of [...releases.filter(hasLevel11), undefined]) {
+  for (const release of [...testedReleases.filter(hasLevel11), undefined]) {
     const cwd = release === undefined ? checkout : await orSkip(t, unpackReleased(release))
     if (cwd === undefined) return undefined
     const version = release?.version ?? 'today'

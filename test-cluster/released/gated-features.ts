@@ -11,7 +11,9 @@ import { backUp, patiently, reload, schedctl } from '../backup/operator.ts'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
 import { prepareBrokerChecks } from './broker-checks.ts'
 import { level12Namespace } from './fill/level-12.ts'
+import { level13Namespace } from './fill/level-13.ts'
 import { useLevel12 } from './level-12-checks.ts'
+import { useLevel13 } from './level-13-checks.ts'
 import { checkLimits, createLimitedQueues } from './limit-checks.ts'
 import { type MixedCluster, placeLeaders } from './mixed-cluster.ts'
 import { rootKey } from './node-at.ts'
@@ -20,6 +22,7 @@ import {
   lastBeforeLevel10,
   lastBeforeLevel11,
   lastBeforeLevel12,
+  lastBeforeLevel13,
   type Release,
 } from './released-program.ts'
 import { ask } from './rest.ts'
@@ -51,7 +54,19 @@ export async function prepareStageChecks(
   if (release === lastBeforeLevel10) return await prepareProblems(mixed)
   if (release === lastBeforeLevel11) return await prepareJobs(mixed, client)
   if (release === lastBeforeLevel12) return await prepareLimitsAndBroker(t, mixed, client)
-  return await prepareLevel12(mixed)
+  if (release === lastBeforeLevel13) return await prepareLevel12(mixed)
+  return await prepareLevel13(mixed)
+}
+
+/** A new node refuses nothing that came with level 13, and the release reads what it stores. */
+async function prepareLevel13({ cluster }: MixedCluster): Promise<StageChecks> {
+  const admin = cluster.nodes[0]?.admin ?? ''
+  await ask(admin, level13Namespace.call, level13Namespace.body)
+  return {
+    mixed: () => useLevel13(admin, 'mixed'),
+    upgraded: () => useLevel13(admin, 'upgraded'),
+    rolledBack: () => useLevel13(admin, 'rolled-back'),
+  }
 }
 
 /** A new node refuses nothing that came with level 12, and shares limits with the old nodes. */

@@ -14,17 +14,27 @@ import {
 import { getList } from './questions.ts'
 import { ask, asString, type JsonObject, write } from './rest.ts'
 
-function awaitState(address: string, taskId: string, state: string): Promise<true> {
+export function awaitState(
+  address: string,
+  taskId: string,
+  state: string,
+  home: string = level12Home,
+): Promise<true> {
   return eventually(`${taskId} is ${state}`, async () => {
-    const task = (await ask(address, `GET ${level12Home}/tasks/${taskId}`))['task'] as JsonObject
+    const task = (await ask(address, `GET ${home}/tasks/${taskId}`))['task'] as JsonObject
     return task['state'] === `TASK_STATE_${state}` || JSON.stringify(task)
   })
 }
 
 /** Runs a bulk call such as `bulkCancel` to its end, and returns the id of its operation. */
-export async function runOperation(address: string, verb: string, body: object): Promise<string> {
+export async function runOperation(
+  address: string,
+  verb: string,
+  body: object,
+  home: string = level12Home,
+): Promise<string> {
   const options = { requestId: randomUUID() }
-  const call = `POST ${level12Home}/tasks:${verb}`
+  const call = `POST ${home}/tasks:${verb}`
   const { operation } = await write(address, call, { ...body, options })
   const id = asString((operation as JsonObject)['operationId'])
   await eventually(`${verb} ends`, async () => {

@@ -21,6 +21,7 @@ import { lastNamespace, lateTasks } from './fill/tasks.ts'
 import { extendDigest, finishGroupsAndDigest } from './level-10-checks.ts'
 import { finishDeploy, finishWaitingRuns } from './level-11-checks.ts'
 import { endRecordedLeases, rollBackDeploy, undoRecordedCancel } from './level-12-checks.ts'
+import { finishLevel13 } from './level-13-checks.ts'
 import { type NodeAt, startNodeAt } from './node-at.ts'
 import { type Answers, fetchAnswers, getList } from './questions.ts'
 import { fieldsNewSince } from './released-fields.ts'
@@ -28,9 +29,11 @@ import {
   hasLevel10,
   hasLevel11,
   hasLevel12,
+  hasLevel13,
   type Release,
   recordedVersions,
   lastRelease,
+  testedReleases,
   unpackReleased,
 } from './released-program.ts'
 import { ask, type JsonObject, Refused, asString } from './rest.ts'
@@ -52,7 +55,8 @@ for (const release of recordedVersions.filter(hasLevel10)) {
   test(`the log archive of ${release.version} is restored`, (t) => restore(t, release))
 }
 
-for (const release of recordedVersions.filter(hasLevel11)) {
+// The recovery file has had one format since it came with 0.7.0.
+for (const release of testedReleases.filter(hasLevel11)) {
   test(`the recovery file of ${release.version} brings its cluster back`, async (t) => {
     const directory = await orSkip(t, unpackData(t, release))
     if (directory === undefined) return
@@ -126,6 +130,9 @@ async function open(t: TestContext, release: Release): Promise<void> {
   if (hasLevel12(release)) {
     await t.test('undoes its bulk cancel', () => undoRecordedCancel(later.address))
     await t.test('rolls its deploy back', () => rollBackDeploy(later.address))
+  }
+  if (hasLevel13(release)) {
+    await t.test('keeps its jittered runs and its slow rate', () => finishLevel13(later.address))
   }
   await t.test('does not run paused work', () => assertHeld(later, requests))
 }
@@ -294,6 +301,7 @@ async function restore(t: TestContext, release: Release): Promise<void> {
   await finishDeploy(later.address)
   await finishWaitingRuns(later.address, requests)
   if (hasLevel12(release)) await undoRecordedCancel(later.address)
+  if (hasLevel13(release)) await finishLevel13(later.address)
 }
 
 async function compareRestored(address: string, release: Release): Promise<void> {

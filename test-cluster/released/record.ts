@@ -22,6 +22,7 @@ import {
   level11MondaySteps,
 } from './fill/level-11.ts'
 import { level12FridaySteps, level12MondaySteps } from './fill/level-12.ts'
+import { level13FridaySteps, level13MondaySteps } from './fill/level-13.ts'
 import { editorKey, resources } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import { receiverPort, type Step } from './fill/step.ts'
@@ -36,6 +37,7 @@ import {
 import { type NodeAt, shardCount, startNodeAt } from './node-at.ts'
 import { type Answers, fetchAnswers, askEverything } from './questions.ts'
 import { interruptAttempts, removeInBulk, undoDeletion } from './record-level-12.ts'
+import { refuseAsUnreadable, rerunFinished, reviseContent } from './record-level-13.ts'
 import { recordRecovery } from './record-recovery.ts'
 import { lastRelease, unpackReleased } from './released-program.ts'
 import { ask, asString } from './rest.ts'
@@ -140,7 +142,7 @@ async function record(): Promise<void> {
     await runSteps(friday.address, resources)
     const { key } = await ask(friday.address, editorKey.call, editorKey.body)
     await runSteps(friday.address, [...tasks, ...schedules, ...level10Steps, ...level11FridaySteps])
-    await runSteps(friday.address, level12FridaySteps)
+    await runSteps(friday.address, [...level12FridaySteps, ...level13FridaySteps])
     await fanOut(friday.address)
     await awaitStableAnswers(friday.address)
     // The second revision waits for the first one's worker, and by Monday for its own.
@@ -151,7 +153,10 @@ async function record(): Promise<void> {
     const monday = await start(mondayMs)
     await awaitStableAnswers(monday.address)
     await awaitBundle(backup.location)
-    await runSteps(monday.address, level12MondaySteps)
+    await runSteps(monday.address, [...level12MondaySteps, ...level13MondaySteps])
+    await rerunFinished(monday.address)
+    await refuseAsUnreadable(monday.address)
+    await reviseContent(monday.address)
     await interruptAttempts(monday.address)
     const deletion = await removeInBulk(monday.address)
     await awaitArchive(monday)

@@ -30,13 +30,16 @@ export const lastBeforeLevel10: Release = { version: '0.5.0', commit: 'd5d725b3'
 export const lastBeforeLevel11: Release = { version: '0.6.0', commit: 'cc34c0ef' }
 /** The last release without undo, permits for limits and stamped messages. */
 export const lastBeforeLevel12: Release = { version: '0.7.0', commit: '251eac93' }
-export const lastRelease: Release = { version: '0.8.0', commit: 'c1269a9b' }
+/** The last release without reruns, renewed keys, stored buckets and compressed backups. */
+export const lastBeforeLevel13: Release = { version: '0.8.0', commit: 'c1269a9b' }
+export const lastRelease: Release = { version: '0.9.0', commit: '6cea2f03' }
 /** Rolling upgrades and rollbacks are tested from these. */
 export const releases: readonly Release[] = [
   firstRelease,
   lastBeforeLevel10,
   lastBeforeLevel11,
   lastBeforeLevel12,
+  lastBeforeLevel13,
   lastRelease,
 ]
 /** Each release costs minutes, so those in the middle are tested only before a new release. */
@@ -54,6 +57,7 @@ export const recordedVersions: readonly Release[] = [
   lastBeforeLevel10,
   lastBeforeLevel11,
   lastBeforeLevel12,
+  lastBeforeLevel13,
   lastRelease,
 ]
 
@@ -70,6 +74,11 @@ export function hasLevel11({ version }: Release): boolean {
 /** Returns true if the release's fixture has the data of `fill/level-12.ts`. */
 export function hasLevel12({ version }: Release): boolean {
   return isOlder(lastBeforeLevel12.version, version)
+}
+
+/** Returns true if the release's fixture has the data of `fill/level-13.ts`. */
+export function hasLevel13({ version }: Release): boolean {
+  return isOlder(lastBeforeLevel13.version, version)
 }
 
 /**
