@@ -562,6 +562,8 @@ export interface LostPeriod {
   readonly belowNumber: number
   /** The end of the period, or 0 while it is not known yet. */
   readonly untilMs: number
+  /** True if RESTORED-3 applies, which it does unless a version before 0.10.0 made the restore. */
+  readonly capsJitter?: boolean | undefined
 }
 
 /** The number of tasks of one queue in each stored state, in the order of `countedStates`. */

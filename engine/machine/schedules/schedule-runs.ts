@@ -22,7 +22,7 @@ import { withRequest } from '../tasks/idempotency.ts'
 import { buildOutcomeChange, countsAsExpired } from './run-outcomes.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
-import { hasFailedInDoubt, isRunInDoubt } from '../tasks/lost-period.ts'
+import { capJitterIfInDoubt, hasFailedInDoubt, isRunInDoubt } from '../tasks/lost-period.ts'
 import { hasJitter, listIfJittered, unlistJittered, withdrawJitteredRuns } from './jittered-runs.ts'
 import { buildRunDefinition } from './run-age.ts'
 import { occurrenceKey } from './occurrence-name.ts'
@@ -88,7 +88,8 @@ export function reviseSchedule(
 
 /** Starts, buffers or skips an occurrence, as the overlap policy says. */
 export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): RunAnswer {
-  const { nominalMs, fireAtMs, source, overlap, definition } = offer
+  const { nominalMs, source, overlap, definition } = offer
+  const fireAtMs = capJitterIfInDoubt(state, schedule, offer)
   const life = lifeOf(schedule)
   if (!canCreateRun(state, schedule, offer)) return 'EXISTS'
   if (life.buffer.some((run) => run.nominalMs === nominalMs)) return 'EXISTS'

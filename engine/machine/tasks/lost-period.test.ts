@@ -53,12 +53,12 @@ function opened(records: MemoryRecords, meta = records.meta): Machine {
 }
 
 /** The restored cluster starts at 5,000, and its replica restarts after that. */
-function restoredAfter(commands: Command[], untilMs = 0): Machine {
+function restoredAfter(commands: Command[], untilMs = 0, capsJitter = true): Machine {
   const records = new MemoryRecords()
   const old = opened(records)
   apply(old, advance(1_000), ...commands)
   records.write(old.takeChanges())
-  const lostPeriod = { belowNumber: records.meta.nextNumber, untilMs }
+  const lostPeriod = { belowNumber: records.meta.nextNumber, untilMs, capsJitter }
   const first = opened(records, { ...records.meta, lostPeriod })
   for (const { key } of old.leases()) first.restoreHolder(defined(records.readTask(key), key))
   apply(first, advance(1_000), advance(5_000))
@@ -105,6 +105,35 @@ test('runs that a restored schedule catches up on are in doubt too', () => {
     return granted(machine, occurrenceKey(key, nominalMs))
   })
   assert.deepEqual(ends, ['OUTCOME_UNKNOWN', 'runs'])
+})
+
+test('a jittered run is in doubt only if the old cluster may have drawn its jitter unseen (RESTORED-3)', () => {
+  const key = 'n/s'
+  const fields = {
+    key,
+    spec: new Uint8Array(0),
+    template: once,
+    nextNominalMs: 900,
+    requestHash: 0,
+  }
+  const times = { nominalMs: 900, fireAtMs: 20_000, nextNominalMs: 99_000 }
+  const commands: Command[] = [
+    { type: 'RaiseLevel', level: 13 },
+    createPlainSchedule(fields),
+    fireOccurrence({ key, expectedVersion: 1, ...times }),
+    { type: 'PauseSchedule', key, reason: '', by: '', untilMs: 0, ...asked },
+    { type: 'ResumeSchedule', key, atMs: 9_000, catchUp: false, isManual: true, ...asked },
+  ]
+  const restoreBefore = (type: Command['type'], capsJitter = true): string => {
+    const at = commands.findIndex((command) => command.type === type)
+    const machine = restoredAfter(commands.slice(0, at), 0, capsJitter)
+    apply(machine, ...commands.slice(at), advance(20_000))
+    return grantedRuns(machine, 900).join()
+  }
+  assert.equal(restoreBefore('PauseSchedule'), 'runs')
+  assert.equal(restoreBefore('ResumeSchedule'), 'runs')
+  assert.equal(restoreBefore('StepSchedule'), 'OUTCOME_UNKNOWN')
+  assert.equal(restoreBefore('StepSchedule', false), 'OUTCOME_UNKNOWN')
 })
 
 /** The schedule `n/s`, with a backfill of the times 100, 200 and 300 whose runs wait in turn. */

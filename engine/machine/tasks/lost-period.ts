@@ -7,12 +7,14 @@
 //   RESTORED-2. The same applies to a restored task whose wait for other tasks may have ended in
 //       the old cluster, and to the children that are started by a handler which may have run
 //       there.
+//   RESTORED-3. An AT_MOST_ONCE run whose jitter was drawn before the restored point, and ends
+//       after the lost period, is not in doubt, even if a pause has made its task anew.
 
 import { ancestorsOf } from '../groups/ancestors.ts'
 import { awaitsSlot, type Stage, stageOf } from '../records/family-records.ts'
 import { isRuleActive } from '../level.ts'
 import type { TaskDefinition, TaskRecord } from '../records/records.ts'
-import type { BufferedRun, ScheduleRecord } from '../records/schedule-records.ts'
+import { type BufferedRun, isOwn, type ScheduleRecord } from '../records/schedule-records.ts'
 import {
   addExtra,
   addFamily,
@@ -102,6 +104,30 @@ export function isRunInDoubt(
 }
 
 /**
+ * Returns the due time for a new run. If its nominal time lies in the lost period, the old cluster
+ * may have drawn a shorter jitter. The jitter of an AT_MOST_ONCE run therefore ends within that
+ * period, which tells it from the runs whose jitter was restored (RESTORED-3).
+ */
+export function capJitterIfInDoubt(
+  state: State,
+  schedule: ScheduleRecord,
+  { nominalMs, fireAtMs, source }: Pick<BufferedRun, 'nominalMs' | 'fireAtMs' | 'source'>,
+): number {
+  const { lostPeriod } = state
+  if (lostPeriod?.capsJitter !== true || !isOwn(source)) return fireAtMs
+  if (schedule.template.guarantee !== 'AT_MOST_ONCE') return fireAtMs
+  const isLost = isRestored(state, schedule.number) && isBeforeLostPeriodEnd(state, nominalMs)
+  return isLost ? Math.min(fireAtMs, Math.max(nominalMs, lostPeriod.untilMs)) : fireAtMs
+}
+
+function hasJitterBeyondLostPeriod(state: State, { definition, origin }: TaskRecord): boolean {
+  if (state.lostPeriod?.capsJitter !== true || definition.guarantee !== 'AT_MOST_ONCE') return false
+  return (
+    isOwn(origin?.run?.source ?? 'MANUAL') && !isBeforeLostPeriodEnd(state, definition.fireAtMs)
+  )
+}
+
+/**
  * Returns whether the old cluster may already have started the children that are being added to
  * `parent` (RESTORED-2).
  */
@@ -121,13 +147,16 @@ export function mayHaveRunBeforeRestore(state: State, task: TaskRecord): boolean
   return state.lostPeriod !== undefined && mayHaveRun(state, task)
 }
 
-function mayHaveRun(state: State, { number, definition, origin, extra }: TaskRecord): boolean {
+function mayHaveRun(state: State, task: TaskRecord): boolean {
+  const { number, definition, origin, extra } = task
   if (extra?.family?.isInDoubt === true) return true
   if (isRestored(state, number)) {
     // A redrive has overwritten the original due time, so assume that the task may have run.
     return (extra?.redriveCount ?? 0) > 0 || isBeforeLostPeriodEnd(state, dueAtMs(definition))
   }
   if (origin?.run === undefined || !isRestored(state, origin.run.scheduleNumber)) return false
+  // A redrive has overwritten the time at which the jitter ended.
+  if (!extra?.redriveCount && hasJitterBeyondLostPeriod(state, task)) return false
   return isBeforeLostPeriodEnd(state, origin.nominalMs)
 }
 
@@ -148,7 +177,7 @@ function isInDoubt(state: State, task: TaskRecord): boolean {
   // The task was created after the restore. It can still be in doubt if it belongs to a restored
   // schedule, which creates the runs of the lost period a second time.
   if (origin?.run === undefined || !isRestored(state, origin.run.scheduleNumber)) return false
-  if ((task.extra?.redriveCount ?? 0) > 0) return false
+  if ((task.extra?.redriveCount ?? 0) > 0 || hasJitterBeyondLostPeriod(state, task)) return false
   if (origin.run.source !== 'BACKFILL') return isBeforeLostPeriodEnd(state, origin.nominalMs)
   // If an edit moved the run into the lost period, it is not in doubt. `computeDueMsAfterEdit` has
   // then made it due later than its definition says.

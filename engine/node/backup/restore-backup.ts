@@ -456,7 +456,7 @@ function buildRestoredShardMeta(
   // A cutover adds no doubt, but tasks may still be in doubt from an earlier restore.
   const lostPeriod = isCutover
     ? old.lostPeriod
-    : { belowNumber: old.nextNumber, untilMs: stoppedMs }
+    : { belowNumber: old.nextNumber, untilMs: stoppedMs, capsJitter: true }
   const restored = { ...shard, appliedIndex: index, appliedTerm: term, lostPeriod }
   return encodeMeta({ ...kept, shard: restored, membership })
 }

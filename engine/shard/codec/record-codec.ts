@@ -144,7 +144,14 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
     none: 0,
   }),
   level: optional(number, { since: 10, none: 0 }),
-  lostPeriod: optional(recordLayout(2, { belowNumber: number, untilMs: number }), { since: 10 }),
+  lostPeriod: optional(
+    recordLayout(3, {
+      belowNumber: number,
+      untilMs: number,
+      capsJitter: optional(flag, { since: 14 }),
+    }),
+    { since: 10 },
+  ),
   stampedFrom: optional(number, { since: 12 }),
 })
 
