@@ -16,13 +16,21 @@ export interface ClusterPause {
   readonly resumedMs: number
   /** This is set while writes are refused. It is `confirmed` once every node has said so. */
   readonly refusal?: 'requested' | 'confirmed' | undefined
+  /** True from a restore until the first resume. */
+  readonly isAfterRestore?: boolean | undefined
 }
 
 export interface ClusterPauseRecord extends ClusterPause {
   readonly version: number
 }
 
-type StoredFields = [1, Uint8Array, number, ClusterPause['refusal']?]
+type StoredFields = [
+  1,
+  Uint8Array,
+  number,
+  ClusterPause['refusal']?,
+  ClusterPause['isAfterRestore']?,
+]
 
 const recordKey = 'cluster'
 const packr = new Packr({ useRecords: false })
@@ -35,8 +43,13 @@ export function readClusterPause(table: ResourceReader): ClusterPauseRecord | un
 }
 
 export function decodeClusterPause({ value }: Pick<ResourceRecord, 'value'>): ClusterPause {
-  const [, pause, resumedMs, refusal] = packr.unpack(value) as StoredFields
-  return { pause: codec.decode(pause), resumedMs, ...(refusal && { refusal }) }
+  const [, pause, resumedMs, refusal, isAfterRestore] = packr.unpack(value) as StoredFields
+  return {
+    pause: codec.decode(pause),
+    resumedMs,
+    ...(refusal && { refusal }),
+    ...(isAfterRestore && { isAfterRestore }),
+  }
 }
 
 const decodeOnce = memoized(decodeClusterPause)
@@ -49,9 +62,11 @@ export function refusesWrites(table: ResourceReader): boolean {
 /** Builds the change that stores a pause, provided that `before` is still the current record. */
 export function putClusterPause(
   before: ClusterPauseRecord | undefined,
-  { pause, resumedMs, refusal }: ClusterPause,
+  { pause, resumedMs, refusal, isAfterRestore }: ClusterPause,
 ): ResourceChange {
-  const value = packr.pack([1, codec.encode(pause), resumedMs, ...(refusal ? [refusal] : [])])
+  const fields: StoredFields = [1, codec.encode(pause), resumedMs, refusal, isAfterRestore]
+  while (fields.at(-1) === undefined) fields.pop()
+  const value = packr.pack(fields)
   return { kind: 'clusterPause', key: recordKey, expected: before?.version ?? 'absent', value }
 }
 

@@ -31,6 +31,7 @@ export class Holds {
   private scopes: ReadonlySet<PausedScope> = new Set()
   private endsMs = Number.POSITIVE_INFINITY
   private clusterEndedMs = 0
+  private isOutage = false
 
   constructor(
     source: {
@@ -82,6 +83,15 @@ export class Holds {
     return this.clusterEndedMs
   }
 
+  /**
+   * True while the cluster is paused for a cutover or after a restore. For schedules that is part
+   * of the outage. If they went on, the oldest occurrence would wait as a task, and the later ones
+   * would be skipped for overlapping it, whatever the catch-up policy says.
+   */
+  get stopsSchedules(): boolean {
+    return this.getPausedScopes().has(clusterScope) && this.isOutage
+  }
+
   private getPausedScopes(): ReadonlySet<PausedScope> {
     const table = this.table()
     // Read the clock only if there is a timed pause. This runs for every due task, and a reading is
@@ -105,6 +115,7 @@ export class Holds {
     // An explicit resume takes effect whatever this node's clock shows.
     if (pause?.resumedMs === 0) add(clusterScope, endMs)
     this.clusterEndedMs = scopes.has(clusterScope) ? 0 : endMs
+    this.isOutage = pause?.refusal !== undefined || pause?.isAfterRestore === true
     this.scopes = scopes
     return scopes
   }

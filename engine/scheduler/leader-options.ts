@@ -41,7 +41,7 @@ export interface LeaderSchedulerOptions {
   readonly stealing: WorkStealingSource
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
   /** The pauses in force. */
-  readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld' | 'nextEndMs'>
+  readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld' | 'nextEndMs' | 'stopsSchedules'>
   /** Rate and concurrency limits. */
   readonly limits: ShardLimits
   /** The hosts' connection limits and circuit breakers. */

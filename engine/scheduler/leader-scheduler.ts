@@ -184,10 +184,10 @@ export class LeaderScheduler {
   }
 
   private planDue(nowMs: number, startedMs: number): WorkPlan | undefined {
-    const { replica, work, clusterLevel } = this.options
+    const { replica, work, clusterLevel, holds } = this.options
     const asOfMs = Math.max(nowMs, replica.machine.clockMs)
     const grants = this.grants.planLocal(asOfMs, startedMs)
-    const occurrences = this.planOccurrences(asOfMs, startedMs)
+    const occurrences = holds.stopsSchedules ? undefined : this.planOccurrences(asOfMs, startedMs)
     const elsewhere = this.grants.planRemote(asOfMs, startedMs)
     return mergePlans([
       grants,

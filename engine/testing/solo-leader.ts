@@ -17,6 +17,7 @@ type OwnParts = Partial<LeaderSchedulerOptions> &
   Pick<LeaderSchedulerOptions, 'handle' | 'replica' | 'proposer' | 'clock' | 'session' | 'slots'>
 
 export const noPauses: LeaderSchedulerOptions['holds'] = {
+  stopsSchedules: false,
   pausedScopeOf: () => undefined,
   isHeld: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,

@@ -35,3 +35,22 @@ test('writes are refused until a resume, and count as refused once every node ha
     await scene.createTasks('new', 20)
     await scene.awaitArrivals('', 40)
   }))
+
+test('schedules catch up as after an outage when writes are accepted again', () =>
+  playScene({ shards: 1, nodes: 1 }, async (scene) => {
+    const timesMs = [5, 10, 15].map((seconds) => Math.ceil(scene.nowMs / 1_000 + seconds) * 1_000)
+    for (const mode of ['ONCE', 'ALL', 'SKIP'] as const) {
+      const catchup = { mode: `CATCHUP_MODE_${mode}` } as const
+      const spec = { times: timesMs.map((ms) => ({ seconds: ms / 1_000 })) }
+      const schedule = { scheduleId: mode, spec, catchup, taskTemplate: webhookTo('app') }
+      await scene.call('CreateSchedule', { schedule })
+    }
+    await scene.call('PauseCluster', { refuseWrites: true })
+    await scene.pass(80)
+    await scene.call('ResumeCluster', {})
+    await scene.pass(10)
+    const runs = scene
+      .requests()
+      .map(({ taskId, scheduledMs }) => `${taskId.split('@')[0]} ${timesMs.indexOf(scheduledMs)}`)
+    assert.deepEqual(runs.sort(), ['ALL 0', 'ALL 1', 'ALL 2', 'ONCE 2'])
+  }))

@@ -49,7 +49,8 @@ export const pauseMethods: Methods<'ClusterService', PauseContext> = {
       if (refuseWrites) return { pause, resumedMs: 0, refusal: 'requested' }
       // Only operators pause the cluster, so two pauses without a reason count as the same one.
       const kept = readPause()?.reason === pause.reason ? pause : choosePause(readPause(), pause)
-      return { pause: kept, resumedMs: 0 }
+      const running = readPause() && readClusterPause(store.table)
+      return { pause: kept, resumedMs: 0, isAfterRestore: running?.isAfterRestore }
     })
     const warnings = warnIfPauseKept(readPause(), pause)
     const asked = readClusterPause(store.table)

@@ -36,6 +36,7 @@ const spec = encodeSpec({
   metadata: {},
 })
 const unheld = {
+  stopsSchedules: false,
   pausedScopeOf: () => undefined,
   isHeld: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,

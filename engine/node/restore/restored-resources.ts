@@ -41,7 +41,9 @@ export function adjustResourcesForRestore(
     const codec = apiCodec('PauseInfo')
     const reason = `restored from backup ${manifest.backupId}`
     const pause = codec.decode(codec.encode({ reason, pauseTime: toTimestamp(atMs) }))
-    change([putClusterPause(readClusterPause(table), { pause, resumedMs: 0 })])
+    change([
+      putClusterPause(readClusterPause(table), { pause, resumedMs: 0, isAfterRestore: true }),
+    ])
   }
   return table.toStored()
 }

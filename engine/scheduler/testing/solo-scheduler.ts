@@ -84,6 +84,7 @@ export async function startScheduler(
     slots: { reserve, release },
     currentSession: () => fixture.current,
     holds: {
+      stopsSchedules: false,
       pausedScopeOf: (_, queue) => (queue === fixture.heldQueue ? queue : undefined),
       isHeld: (place) => place === fixture.heldQueue,
       nextEndMs: Number.POSITIVE_INFINITY,
