@@ -3,7 +3,7 @@
 //   ARCHIVE-9. A restore does not undo changes that the archive shows after the restored point if
 //       undoing them would do harm. A revoked API key stays revoked. An AT_MOST_ONCE task that was
 //       started, or was moved to a time at which the old cluster still ran, is treated as possibly
-//       run.
+//       run. The tokens of a slow rate stay spent.
 
 import { unpack } from 'msgpackr'
 import type { RaftGroupId, LogIndex, Term } from '#base/brand'
@@ -21,12 +21,13 @@ import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
 import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
 import { flushBytesMax, flushRecordsMax } from '#engine/shard/flush-policy'
 import { ShardReplica } from '#engine/shard/replica'
-import type { Machine } from '#machine'
+import type { Command, Machine } from '#machine'
 import type { Entry, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { StateStore } from '#storage'
 import { EarlyStarts, type LostTimes } from './early-starts.ts'
 import type { LostTasks } from './lost-tasks.ts'
+import { SpentTokens } from './spent-tokens.ts'
 
 export interface OfflineRaftGroup {
   /** The state machine, if the Raft group is a shard. */
@@ -122,6 +123,7 @@ async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<Off
     if (isFull) await replica.flush()
   }
   const early = new EarlyStarts(machine)
+  const tokens = new SpentTokens()
   return {
     machine,
     appliedIndex: () => replica.appliedIndex,
@@ -130,15 +132,17 @@ async function openShard(store: StateStore, raftGroup: RaftGroupId): Promise<Off
     stateHashAt: (index) => replica.stateHashes.at(index),
     inspectLaterEntry(entry, lostTasks) {
       const batch = coder.decode(entry)
-      for (const command of batch.commands) early.inspect(command)
+      for (const command of batch.commands) {
+        early.inspect(command)
+        tokens.inspect(command)
+      }
       lostTasks?.inspect(machine, batch)
     },
     async keepIrreversible(lost) {
-      for (const command of early.commands(lost)) {
-        await apply(
-          buildNextEntry(position(), encodeBatch(lost.fromMs, [commandToFields(command)])),
-        )
-      }
+      const run = (command: Command): Promise<void> =>
+        apply(buildNextEntry(position(), encodeBatch(lost.fromMs, [commandToFields(command)])))
+      for (const command of early.commands(lost)) await run(command)
+      for (const command of tokens.commands()) await run(command)
     },
     close: () => Promise.race([failure.promise, replica.stop()]),
   }

@@ -17,7 +17,9 @@ import { pruneBackups } from '#engine/cluster/backup/retention'
 import { commandToFields, encodeBatch } from '#engine/shard/codec/command-codec'
 import { decodeMeta } from '#engine/shard/codec/record-codec'
 import { anyDefinition, temporaryDirectory, temporaryStore } from '#engine/testing/solo-shard'
-import { keys } from '#storage'
+import { buildBucketKey } from '#machine'
+import { keys, type StateStore } from '#storage'
+import { openOfflineRaftGroup } from './offline-raft-group.ts'
 import { replayArchive } from './replay-archive.ts'
 import { choosePoint } from './restore-point.ts'
 
@@ -35,7 +37,7 @@ function manifestAt(createdMs: number) {
 
 type Written = Omit<Run, 'group'> & { readonly prefix?: string }
 
-/** One segment for each run. Entry n creates a task at second n. */
+/** One segment for each run. Entry n creates a task at second n, and spends an hourly token. */
 async function archiveOf(t: TestContext, runs: readonly Written[]) {
   const source = new DirectoryStore(temporaryDirectory(t))
   const paths: string[] = []
@@ -43,7 +45,11 @@ async function archiveOf(t: TestContext, runs: readonly Written[]) {
     const entries = Array.from({ length: run.last - run.after }, (_, i) => {
       const index = logIndex(run.after + i + 1)
       const task = { key: `${prefix}${index}`, definition: anyDefinition, requestHash: 0 }
-      const payload = encodeBatch(index * 1_000, [commandToFields({ type: 'CreateTask', ...task })])
+      const buckets = [{ scope: 'n/q', fullAtMs: index * hourMs }]
+      const payload = encodeBatch(index * 1_000, [
+        commandToFields({ type: 'CreateTask', ...task }),
+        commandToFields({ type: 'StoreBuckets', buckets }),
+      ])
       return { index, term: 1 as Term, kind: 'command', payload } as const
     })
     const completeMs = run.last * 1_000
@@ -57,10 +63,10 @@ async function archiveOf(t: TestContext, runs: readonly Written[]) {
     await source.write(folder, name, encodeSegment(content, undefined))
     paths.push(join(source.location, folder, name))
   }
-  const restore = async (toMs?: number) => {
+  const restore = async (toMs?: number, into?: StateStore) => {
     const survey = await surveyArchive(source, manifestAt(0))
     assert.ok(survey)
-    const store = await temporaryStore(t)
+    const store = into ?? (await temporaryStore(t))
     const reader = new ArchiveReader(source, survey)
     await replayArchive({ store, reader, groups: [shard], toMs, completeMs: 0 })
     const { taskCount } = decodeMeta(store.get(keys.metaKey(shard)) ?? Buffer.of()).shard
@@ -76,6 +82,16 @@ test('overlaps and a gap that was filled later are replayed once, to the given t
   const whole = { taskCount: 9, last: 9, highest: 9, completeMs: 9_000, problems: '' }
   assert.deepEqual(await restore(), whole)
   assert.equal((await restore(7_000)).taskCount, 7)
+})
+
+test('tokens that were spent after the restored point stay spent (ARCHIVE-9)', async (t) => {
+  const { restore } = await archiveOf(t, [span(0, 3), span(6, 9), span(3, 5)])
+  const store = await temporaryStore(t)
+  assert.equal((await restore(2_000, store)).taskCount, 2)
+  const restored = await openOfflineRaftGroup(store, shard)
+  const bucket = restored.machine?.readReservation(buildBucketKey('n/q'))
+  await restored.close()
+  assert.equal(bucket?.untilMs, 9 * hourMs)
 })
 
 test('a damaged segment is a gap, and nothing after it is restored (ARCHIVE-6)', async (t) => {
