@@ -21,6 +21,7 @@ import {
 } from './own-node.ts'
 import { findPinnedNode, findPinnedCertificate, isOfOtherCluster } from './redeem.ts'
 import { Registry } from './registry.ts'
+import { restoreEnvironment } from './service-environment.ts'
 
 const { decodeJoinToken, keyFileNames } = setupTools
 
@@ -71,6 +72,7 @@ async function joinCluster(
   if (options.host === undefined) await registry.assertUniqueHost(place)
   const { id, joinToken, nodes } = await registry.invite(place)
   files.makeDataDirectory(dataDirectory)
+  restoreEnvironment(out, files)
   const { backup } = bundle
   const written = {
     node: { id, dataDirectory, joinToken },

@@ -6,6 +6,7 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
+import { parseEnv } from 'node:util'
 import { parseConfig } from '#engine'
 import { allSettings } from '#engine/kernel/config-settings'
 import type { Output } from '../output/output.ts'
@@ -20,6 +21,7 @@ import {
   writeRecoveryFile,
 } from './recovery-file.ts'
 import { chooseName } from './restore.ts'
+import { restoreEnvironment } from './service-environment.ts'
 
 const out = { note: () => {} } as unknown as Output
 const variables = {
@@ -77,6 +79,25 @@ test("the file has the shared settings, the keys and the service's S3 variables"
     secrets: { keyFile: '/e/secrets.key', oldKeyFiles: ['/e/secrets-old-1.key'] },
     backup: { location: 's3://bucket', s3: { ...s3, secretAccessKeyFile: '/e/s3.secret' } },
   })
+})
+
+test("a new machine gets the environment and its CAs, but not the old node's identity", (t) => {
+  const [old, { machine }] = [setUp(t), setUp(t)]
+  const lost = old.machine.pathOf('private.pem')
+  fs.writeFileSync(lost, 'a private CA')
+  const lines = ['SCHEDD_NODE_ID=2', `OTHER=${lost}`, `NODE_EXTRA_CA_CERTS="${lost}"`]
+  old.machine.write('environment', lines.join('\n'))
+  const { files } = old.build()
+  fs.rmSync(lost)
+  const notes: string[] = []
+  restoreEnvironment({ note: (text: string) => void notes.push(text) } as Output, machine, files)
+  const { NODE_EXTRA_CA_CERTS: path = '', ...others } = parseEnv(machine.read('environment'))
+  assert.deepEqual([fs.readFileSync(path, 'utf8'), others], ['a private CA', { OTHER: lost }])
+  assert.match(notes.join(), /warning: OTHER/)
+
+  machine.write('environment', 'OWN=1')
+  restoreEnvironment(out, machine, files)
+  assert.equal(machine.read('environment'), 'OWN=1')
 })
 
 test('--identity takes a recovery file as well as a file of age-keygen', (t) => {

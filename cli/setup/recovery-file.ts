@@ -1,6 +1,6 @@
 // The recovery file holds everything that `schedd restore` needs besides the backups: the cluster's
-// shared settings, the files that they name, and the private keys of encrypted backups. It says
-// nothing of machines, so the same file serves for any.
+// shared settings, the files that they name, the service's environment, and the private keys of
+// encrypted backups. It names no machines, so the same file serves for any.
 //   SETUP-3. Writing a recovery file loses no key. An earlier file at that path is kept under
 //       another name, unless the new one is of the same cluster and has all of its keys.
 
@@ -16,6 +16,7 @@ import { errorMessage, UsageError } from '../process/failure.ts'
 import { adoptS3Variables, isBucket } from './backup-location.ts'
 import { MachineFiles, readProtectedFile, writeWholeFile } from './machine-files.ts'
 import { detachFiles, isClusterKey, type Settings } from './named-files.ts'
+import { readEnvironment } from './service-environment.ts'
 
 const { keyFileNames } = setupTools
 
@@ -94,7 +95,7 @@ export function buildRecovery(
     writtenTime: new Date().toISOString(),
     settings,
     backupIdentities: [...new Set(identities)],
-    files,
+    files: { ...files, ...readEnvironment(machine) },
     end: true,
   })
 }

@@ -34,6 +34,7 @@ import {
 } from './recovery-file.ts'
 import { parseRestoreOptions } from './restore-options.ts'
 import { createRestoreReporter } from './restore-report.ts'
+import { restoreEnvironment } from './service-environment.ts'
 import { printJoinCommands } from './tokens.ts'
 
 const lostTasksName = 'lost-tasks.jsonl'
@@ -65,6 +66,7 @@ export async function restoreCluster(
   const site = { machine, dataDirectory, place }
   const { settings, identities } = await restoreData(out, { ...options, lostTasks }, recovery, site)
   machine.makeDataDirectory(dataDirectory)
+  restoreEnvironment(out, machine, recovery.files)
   const { backup: _, ...withoutBackups } = settings
   const written = options.backups === false ? withoutBackups : settings
   const config = parseSettings(written)

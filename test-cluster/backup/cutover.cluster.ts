@@ -2,28 +2,15 @@
 // the cutover loses or repeats work, or accepts a backup that lacks acknowledged writes.
 
 import assert from 'node:assert/strict'
-import { readFileSync, renameSync } from 'node:fs'
+import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { loadConfig } from '#engine'
+import { parseEnv } from 'node:util'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
-import { SchedulerClient, Worker } from '#sdk'
+import { Worker } from '#sdk'
 import { headerOf, startReceiver } from '../receiver/receiver.ts'
 import { eventually } from '../rig/cluster-fixture.ts'
-import { type Machine, machineFor } from '../rig/machine.ts'
-
-function connectTo({ etc }: Machine, attemptsMax = Infinity): SchedulerClient {
-  const read = (name: string): string => readFileSync(join(etc, name), 'utf8').trim()
-  const { nodes } = loadConfig(join(etc, 'schedd.yaml'), {}).cluster
-  const security = { apiKey: read('root.key'), tls: { authority: read('authority.pem') } }
-  const endpoints = nodes.map(({ client }) => client)
-  return new SchedulerClient({
-    endpoints,
-    deadlineMs: 600_000,
-    retry: { attemptsMax },
-    ...security,
-  })
-}
+import { connectTo, machineFor } from '../rig/machine.ts'
 
 test('a cutover to more shards keeps tasks, keys and leases, and the client goes on', async (t) => {
   const [machine, receiver] = [await machineFor(t, 'a'), await startReceiver()]
@@ -103,15 +90,27 @@ test('a cutover to more shards keeps tasks, keys and leases, and the client goes
   assert.match(await rehearse(`--cutover ${abandoned}`), /prod was resumed after/)
   assert.match(await rehearse('--shards 3'), /or a multiple/)
 
+  const ticking = {
+    spec: { cron: ['* * * * * *'] },
+    taskTemplate: { target: { worker: { handler: 'none' } } },
+  }
+  await client.call('CreateSchedule', { schedule: { scheduleId: 'tick', ...ticking } })
+  const readTicks = async (): Promise<string> =>
+    JSON.stringify((await client.call('GetSchedule', { scheduleId: 'tick' })).schedule?.stats)
   await machine.run('cluster pause --refuse-writes --force')
   const last = await backUp()
+  const ticks = await readTicks()
   mayEnd.resolve()
   const retried = client.createTask({ taskId: 'retried', webhook: receiver.url })
   await machine.run('cluster status')
   await machine.kill()
+  writeFileSync(join(machine.etc, 'private.pem'), 'a private CA')
+  writeFileSync(join(machine.etc, 'environment'), `NODE_EXTRA_CA_CERTS=${machine.etc}/private.pem`)
   for (const folder of [machine.etc, machine.data]) renameSync(folder, `${folder}.old`)
   const restore = `restore ${machine.etc}.old/recovery.yaml --cutover ${last} --shards 6 ${here}`
   assert.match(await machine.setUp(restore), /kept: +everything[^]*in doubt: +0 /)
+  const environment = parseEnv(readFileSync(join(machine.etc, 'environment'), 'utf8'))
+  assert.equal(readFileSync(environment['NODE_EXTRA_CA_CERTS'] ?? '', 'utf8'), 'a private CA')
   await machine.start().event('ready')
   await retried
   await client.call('CompleteTask', awaited)
@@ -122,7 +121,9 @@ test('a cutover to more shards keeps tasks, keys and leases, and the client goes
     const duplicate = client.call('CreateTask', { task: { target, dedupe } })
     await assert.rejects(duplicate, { code: 'DEDUPE_KEY_HELD' })
   }
+  assert.equal(await readTicks(), ticks, 'schedules wait for the resume')
   await machine.run('cluster resume')
+  await eventually('the schedule goes on', async () => (await readTicks()) !== ticks || ticks)
   await eventually('all tasks complete', async () => {
     const { count } = await client.countTasks({ states: ['COMPLETED'] })
     return count === 33 || `${count} have`

@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { NodeProcess } from '#cli/local-cluster'
-import { setupTools } from '#engine'
+import { loadConfig, setupTools } from '#engine'
+import { SchedulerClient } from '#sdk'
 import { compileCache } from '../../cli/testing/compile-cache.ts'
 import { eventually } from './cluster-fixture.ts'
 import { freePortRange } from './port-range.ts'
@@ -19,16 +20,16 @@ const portCount = 31
 
 /**
  * A folder that stands for a machine, with its own /etc/schedd, data and schedctl context.
- * `program` is the source folder of the version that is installed on it. Its commands and nodes
- * get the environment `variables`.
+ * `firstProgram` is the source folder of the version that is installed on it. Its commands and
+ * nodes get the environment `variables`.
  */
 export async function machineFor(
   t: { after(cleanUp: () => Promise<void>): void },
   name: string,
-  program = checkout,
+  firstProgram = checkout,
   variables: Readonly<Record<string, string>> = {},
 ) {
-  const main = join(program, 'cli', 'main.ts')
+  let program = firstProgram
   const root = fs.mkdtempSync(join(tmpdir(), `schedd-join-${name}-`))
   const [etc, data] = [join(root, 'etc'), join(root, 'data')]
   const [port = 0] = await freePortRange(portCount)
@@ -39,7 +40,7 @@ export async function machineFor(
   })
   const env = { PATH: process.env['PATH'], XDG_CONFIG_HOME: root, ...compileCache, ...variables }
   const run = async (line: string): Promise<string> => {
-    const args = line.split(' ')
+    const [main, args] = [join(program, 'cli', 'main.ts'), line.split(' ')]
     if (program !== checkout)
       return (await promisify(execFile)(process.execPath, [main, ...args], { env })).stdout
     const ran = await runSchedctl(t, args, env)
@@ -54,6 +55,8 @@ export async function machineFor(
     data,
     run,
     processes,
+    /** Later commands and starts use this version. */
+    install: (other = checkout): void => void (program = other),
     kill: () => Promise.all(processes.map((each) => each.kill())),
     setUp: (line: string) => run(`${line} ${own}`),
     token: async (more = '1h') =>
@@ -79,6 +82,20 @@ export async function machineFor(
 }
 
 export type Machine = Awaited<ReturnType<typeof machineFor>>
+
+/** Connects with the machine's root key. Calls wait long enough for a restart. */
+export function connectTo({ etc }: Machine, attemptsMax = Infinity): SchedulerClient {
+  const read = (name: string): string => fs.readFileSync(join(etc, name), 'utf8').trim()
+  const { nodes } = loadConfig(join(etc, 'schedd.yaml'), {}).cluster
+  const security = { apiKey: read('root.key'), tls: { authority: read('authority.pem') } }
+  const endpoints = nodes.map(({ client }) => client)
+  return new SchedulerClient({
+    endpoints,
+    deadlineMs: 600_000,
+    retry: { attemptsMax },
+    ...security,
+  })
+}
 
 /** Waits until the cluster is healthy, and its nodes' numbers of replicas match. */
 export async function untilPlaced(machine: Machine, replicaCounts: RegExp): Promise<void> {
