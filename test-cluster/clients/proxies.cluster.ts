@@ -4,12 +4,15 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
+import type { IncomingMessage } from 'node:http'
+import { request } from 'node:https'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { parseDocument } from 'yaml'
 import { makeCa, makeNodeCertificate } from '#engine/cluster/tls/make-certificates'
 import { freePorts } from '#engine/kernel/free-ports'
+import { apiLimits } from '#proto'
 import { SchedulerClient, Worker } from '#sdk'
 import { type DriverOptions, DriverProcess } from '../conformance/driver-process.ts'
 import { clusterFor } from '../rig/cluster-fixture.ts'
@@ -24,6 +27,10 @@ const authorityFile = join(keys, 'authority.pem')
 const apiKey = 'root'.repeat(10)
 /** One try takes a call's whole time, so a call fails if it goes to the node's own address. */
 const timeouts = { deadlineMs: 60_000, attemptTimeoutMs: 60_000 }
+const timeoutNames = {
+  nginx: ['grpc_read_timeout', 'proxy_read_timeout'],
+  haproxy: ['timeout client', 'timeout server'],
+}
 
 test('clients that can reach only a proxy', async (t) => {
   const node = await startHiddenNode(t)
@@ -42,13 +49,16 @@ test('clients that can reach only a proxy', async (t) => {
         .replace('*:7400', `127.0.0.1:${grpc}`)
         .replace('*:7402', `127.0.0.1:${admin}`)
         .replaceAll('/etc/ssl/schedd', keys)
-      const proxy = await serverFor(sub, () => startProxy(name, config, admin))
+      assertOutlastsWaits(config, timeoutNames[name])
+      await sub.test('the limits of the API', async (own) => {
+        if (await serverFor(own, () => startProxy(name, config, admin)))
+          await checkSizes(own, grpc, admin)
+      })
+      // Our clients must also work with nginx's default limit of 1 MiB.
+      const strict = config.replaceAll(/client_max_body_size.*/g, '')
+      const proxy = await serverFor(sub, () => startProxy(name, strict, admin))
       if (proxy === undefined) return
-      const tls = { authority: readFileSync(authorityFile, 'utf8') }
-      const options = { endpoints: [`127.0.0.1:${grpc}`], tls, apiKey, ...timeouts }
-      const client = new SchedulerClient(options)
-      sub.after(() => client.close())
-      await client.connect()
+      const client = await connect(sub, grpc)
       await sub.test('typescript', (own) => checkLargeJobs(own, client))
       for (const [language, driver] of Object.entries(drivers)) {
         if (driver === undefined) continue
@@ -60,6 +70,45 @@ test('clients that can reach only a proxy', async (t) => {
     })
   }
 })
+
+async function connect(t: TestContext, port: number): Promise<SchedulerClient> {
+  const tls = { authority: readFileSync(authorityFile, 'utf8') }
+  const client = new SchedulerClient({ endpoints: [`127.0.0.1:${port}`], tls, apiKey, ...timeouts })
+  t.after(() => client.close())
+  await client.connect()
+  return client
+}
+
+/** Reads the timeouts, because the longest wait would take too long for a test. */
+function assertOutlastsWaits(config: string, names: readonly string[]): void {
+  const waitMs = Math.max(apiLimits.waitMsMax, apiLimits.leaseTasksWaitMsMax)
+  for (const name of names) {
+    const minutes = Number(new RegExp(`${name} (\\d+)m\\b`).exec(config)?.[1])
+    assert.ok(minutes * 60_000 > waitMs, `${name} must exceed ${waitMs} ms`)
+  }
+}
+
+/** Sends the largest requests and a long URL, and provokes an error with many details. */
+async function checkSizes(t: TestContext, grpc: number, admin: number): Promise<void> {
+  const send = async (method: string, path: string, body = ''): Promise<number | undefined> => {
+    const headers = { authorization: `Bearer ${apiKey}`, 'content-type': 'application/json' }
+    const options = { method, headers, ca: readFileSync(authorityFile), agent: false }
+    const sent = request(`https://127.0.0.1:${admin}/v1/namespaces/default/${path}`, options)
+    const [response] = (await once(sent.end(body), 'response')) as [IncomingMessage]
+    return response.resume().statusCode
+  }
+  const task = { target: { worker: { handler: 'none' } } }
+  const largest = JSON.stringify({ task }).padEnd(apiLimits.requestBytesMax)
+  assert.equal(await send('POST', 'tasks', largest), 200)
+  assert.equal(await send('GET', 'tasks?pageSize=1'.padEnd(15_000, '&')), 200)
+
+  const client = await connect(t, grpc)
+  const payload = Buffer.alloc(apiLimits.requestBytesMax - 1_000)
+  await assert.rejects(client.call('CreateTask', { task: { ...task, payload } }), /payload/)
+  const names = Array.from({ length: apiLimits.labelCountMax }, (_, at) => `${at}`.padEnd(200, '!'))
+  const labels = Object.fromEntries(names.map((name) => [name, name]))
+  await assert.rejects(client.call('CreateTask', { task: { ...task, labels } }), /labels/)
+}
 
 /** Starts a node with TLS that advertises a silent address, and returns its real ports. */
 async function startHiddenNode(t: TestContext): Promise<{ grpc: number; admin: number }> {
