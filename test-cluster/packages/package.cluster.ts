@@ -113,6 +113,9 @@ async function assertNodeIsListed({ packages, tarball }: Machine): Promise<void>
   const bill = fs.readFileSync(join(packages, `schedd-${version}-linux-x64.cdx.json`), 'utf8')
   const { stdout } = await run(join(tarball, 'node/bin/node'), ['-p', 'process.versions.node'])
   assert.match(bill, new RegExp(`pkg:(conda/nodejs|generic/node)@${stdout.trim()}\\?`))
+  assert.ok(bill.includes(`"cpe:2.3:a:nodejs:node.js:${stdout.trim()}:`))
+  assert.match(bill, /"urn:uuid:[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}"/)
+  assert.match(bill, /pkg:generic\/leveldb@\d+\.\d+"/)
   assert.match(bill, /pkg:npm\/%40grpc\/grpc-js@/)
   assert.deepEqual(fs.globSync('node_modules/node-linux-*', { cwd: tarball }), [])
   for (const library of fs.globSync(join(tarball, 'node/lib/libcrypto*'))) {
