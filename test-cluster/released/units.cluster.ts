@@ -1,0 +1,68 @@
+// Runs the Debian package's postinst on the units that each release has enabled, in a scratch root.
+// A failure means that systemd treats an upgraded machine differently from a new one.
+
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { copyFileSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test, type TestContext } from 'node:test'
+import { temporaryDirectory } from '#engine/testing/solo-shard'
+import { installed } from '../servers/installed.ts'
+import { orSkip } from '../servers/missing-tool.ts'
+import { testedReleases, unpackReleased } from './released-program.ts'
+
+const checkout = join(import.meta.dirname, '../..')
+
+/** No systemd runs in this root, so only the verbs that work on links reach the real systemctl. */
+function createRoot(t: TestContext, systemctl: string) {
+  const root = temporaryDirectory(t)
+  const units = 'usr/lib/systemd/system'
+  for (const folder of [units, 'bin', 'run/systemd/system', 'var/lib/schedd'])
+    mkdirSync(join(root, folder), { recursive: true })
+  const offline = `case "$*" in *enable*) exec ${systemctl} --root ${root} "$@" ;; esac`
+  const programs = { systemctl: offline, getent: '', 'deb-systemd-invoke': '' }
+  for (const [name, text] of Object.entries(programs))
+    writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
+  return {
+    unpack(program: string): void {
+      for (const name of globSync('*.{service,target}', { cwd: join(program, 'deploy') }))
+        copyFileSync(join(program, 'deploy', name), join(root, units, name))
+      copyFileSync(join(root, units, 'schedd.service'), join(root, units, 'schedd@.service'))
+    },
+    change(verb: 'enable' | 'mask', names: readonly string[]): void {
+      for (const name of names) execFileSync(systemctl, ['--quiet', '--root', root, verb, name])
+    },
+    configure(fromVersion: string): void {
+      const script = readFileSync(join(checkout, 'deploy/debian/postinst'), 'utf8')
+      const input = script.replaceAll(/ (?=\/(run|var|etc|usr)\/)/g, ` ${root}`)
+      const env = { PATH: `${root}/bin:${process.env['PATH']}` }
+      execFileSync('sh', ['-s', 'configure', fromVersion], { input, env })
+    },
+    listLinks: (): string[] => globSync('etc/systemd/system/*/*', { cwd: root }).sort(),
+  }
+}
+
+for (const release of testedReleases) {
+  test(`the units of ${release.version} end up like those of a new machine`, async (t) => {
+    const found = await orSkip(t, Promise.all([installed('systemctl'), unpackReleased(release)]))
+    if (found === undefined) return
+    const [systemctl, program] = found
+    const upgrade = (enabled: readonly string[], masked: readonly string[] = []): string[] => {
+      const root = createRoot(t, systemctl)
+      root.unpack(program)
+      root.change('enable', enabled)
+      root.change('mask', masked)
+      root.unpack(checkout)
+      root.configure(release.version)
+      return root.listLinks()
+    }
+    for (const nodes of [['schedd', 'schedd@2'], ['schedd@3']]) {
+      const fresh = createRoot(t, systemctl)
+      fresh.unpack(checkout)
+      fresh.change('enable', [...nodes, 'schedd.target'])
+      assert.deepEqual(upgrade(nodes), fresh.listLinks())
+    }
+    assert.deepEqual(upgrade([]), [])
+    assert.match(upgrade(['schedd', 'schedd@2'], ['schedd']).join(), /schedd.target.wants.schedd@2/)
+  })
+}
