@@ -27,6 +27,8 @@ export interface AttemptBase {
    */
   readonly awaited?: string | undefined
   readonly timeoutMs: number
+  /** True if the task would be retried after an unknown outcome of this attempt (REUSE-1). */
+  readonly isRepeatable?: boolean
   /**
    * The deadline after which the lease may have expired, so that the attempt must no longer be
    * sent. `mayBeSent` checks it (LEADER-3). If it is absent, there is no deadline.

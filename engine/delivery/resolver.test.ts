@@ -102,7 +102,26 @@ test('an answer lasts for its lifetime, and longer only while DNS fails (NAME-3,
   assert.equal(await ask('b.test'), '192.0.2.1')
   pass(resolverLimits.staleMsMax)
   assert.equal(await ask('b.test'), 'EAI_AGAIN')
+
+  reply = { addresses: ['192.0.2.3'], ttl: 0 }
+  await ask('b.test')
+  reply = 'SERVFAIL'
+  pass(resolverLimits.ttlMsMin)
+  assert.equal(await ask('b.test'), 'EAI_AGAIN', 'a record without a lifetime is not kept')
   assert.equal(timers.size, 0)
+})
+
+test('a lost query is repeated after a second', async (t) => {
+  let reply: NameReply = 'SILENCE'
+  const { ask, pass, server } = await setUp(t, () => reply)
+  const asked = ask('a.test')
+  await until(() => server.queryCount === 2)
+  reply = { addresses: ['192.0.2.1'] }
+  pass(1_000)
+  await ask('b.test')
+  await ask('c.test')
+  assert.equal(server.queryCount, 8)
+  assert.equal(await asked, '192.0.2.1')
 })
 
 test('the hosts file comes before DNS, and may change', async (t) => {
@@ -146,7 +165,7 @@ test('IPv6 comes first where the system prefers it, and ignored AAAA queries do 
   assert.equal(await ask('six.test'), '2001:db8::1')
   assert.equal(await ask('both.test'), '192.0.2.1 2001:db8::1')
   const old = ask('old.test')
-  await until(() => timers.size === 2)
+  await until(() => timers.size === 3)
   pass(ipv6WaitMs)
   assert.equal(await old, '192.0.2.1')
   machine.ownAddresses = ['2001:db8::9']

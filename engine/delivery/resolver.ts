@@ -29,6 +29,8 @@ export const resolverLimits = {
 
 interface Answer {
   readonly untilMs: number
+  /** A lifetime of zero forbids serving the answer after it has expired. */
+  readonly mayBeStale: boolean
   readonly addresses: readonly LookupAddress[]
 }
 
@@ -64,7 +66,7 @@ export function createResolver(options: {
       lookups.delete(hostname)
       if (error === null) {
         const untilMs = clock.monotonicMs() + Math.min(Math.max(ttlMs, ttlMsMin), ttlMsMax)
-        setBounded(answers, hostname, { untilMs, addresses }, answersMax)
+        setBounded(answers, hostname, { untilMs, addresses, mayBeStale: ttlMs > 0 }, answersMax)
       } else if (error.code === 'ENOTFOUND') answers.delete(hostname)
       else if (expired !== undefined) return answer(null, expired.addresses)
       answer(error, addresses)
@@ -79,11 +81,16 @@ export function createResolver(options: {
     // The callback is always asynchronous, because the caller may not be ready for it yet.
     if (addresses !== undefined) process.nextTick(resolved, null, addresses)
     else if (lookup !== undefined) lookup.callers.push(resolved)
-    else startLookup(hostname, resolved, overdueMs < staleMsMax ? known : undefined)
+    else
+      startLookup(
+        hostname,
+        resolved,
+        known?.mayBeStale && overdueMs < staleMsMax ? known : undefined,
+      )
   }
 }
 
-/** Returns a resolver for this machine. Records expire in real time, whatever a test's clock says. */
+/** Returns a resolver for this machine. Records expire in real time, even in tests. */
 export function createMachineResolver(systemLookupsMax: number): Resolve {
   const { resolve } = new NameLookup({ clock: systemClock, systemLookupsMax })
   return createResolver({ clock: systemClock, resolve })

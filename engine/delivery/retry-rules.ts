@@ -52,6 +52,16 @@ export function evaluateRetryRules(policy: AttemptRules, report: AttemptReport):
   return rule.backoffMs === undefined ? judged : { ...judged, backoffMs: rule.backoffMs }
 }
 
+/** Returns whether a rule could end a task whose request got no response. */
+export function mayEndUnanswered({ rules }: AttemptRules): boolean {
+  return rules.some(
+    ({ kinds, action }) =>
+      action !== 'RETRY' &&
+      action !== 'THROTTLE' &&
+      (kinds.includes('CONNECT') || kinds.includes('TIMEOUT')),
+  )
+}
+
 /**
  * Returns the retry delay that the response asked for, within the policy's cap. The cap does not
  * apply to a worker, because it belongs to the task's owner.

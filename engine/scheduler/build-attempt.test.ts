@@ -1,8 +1,9 @@
-// Tests how a stored task becomes a broker message. A failure means that messages lose their order
-// in the broker, or go to the wrong destination.
+// Tests how a stored task becomes an attempt. A failure means that messages lose their order in the
+// broker or go to the wrong destination, or that a webhook's only attempt is put at risk.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import type { RetryRule } from '#engine/delivery/retry-rules'
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import { encodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
@@ -11,14 +12,12 @@ import { buildAttempt } from './build-attempt.ts'
 
 type Destination = Omit<SpecMessage, 'connection' | 'headers'>
 
-function attemptWith(
-  message: Destination,
-  orderingKey: string,
-  stampedFrom?: number,
-  origin?: TaskRecord['origin'],
-) {
+function buildTask(
+  target: NonNullable<Parameters<typeof encodeSpec>[0]['target']>,
+  orderingKey = '',
+): TaskRecord {
   const spec = encodeSpec({
-    target: { queue: { connection: 'mq', headers: { a: 'b' }, ...message } },
+    target,
     payload: Buffer.from('hello'),
     contentType: 'text/plain',
     labels: {},
@@ -32,7 +31,7 @@ function attemptWith(
     grantedAtMs: 5,
     deadlineMs: 60_000,
   }
-  const task: TaskRecord = {
+  return {
     key: 'n/t1',
     number: 1,
     state: 'RUNNING',
@@ -58,9 +57,19 @@ function attemptWith(
     endedAtMs: 0,
     endReason: 'NONE',
     requests: [],
-    origin,
+    origin: undefined,
   }
-  const attempt = buildAttempt(task, splitSpec(spec), { shard: 1, stampedFrom })
+}
+
+function attemptWith(
+  message: Destination,
+  orderingKey: string,
+  stampedFrom?: number,
+  origin?: TaskRecord['origin'],
+) {
+  const queue = { connection: 'mq', headers: { a: 'b' }, ...message }
+  const task = { ...buildTask({ queue }, orderingKey), origin }
+  const attempt = buildAttempt(task, splitSpec(task.definition.spec), { shard: 1, stampedFrom })
   assert.ok(typeof attempt === 'object' && attempt.message !== undefined)
   return attempt
 }
@@ -111,4 +120,28 @@ test('what is in order stays in order: by the ordering key, unless the task name
   const sqs = { queueUrl: 'https://sqs/1/q.fifo', messageGroupId: '' }
   const grouped = taskWith({ sqs }, 'customer 7')?.destination
   assert.deepEqual(grouped, { type: 'SQS', ...sqs, messageGroupId: 'customer 7' })
+})
+
+test('a webhook is repeatable only if an unknown outcome would be retried (REUSE-1)', () => {
+  const task = buildTask({
+    webhook: { url: 'https://receiver.example/', method: 0, headers: {} },
+  })
+  const check = (change: Partial<TaskRecord['definition']>, ...list: RetryRule[]): unknown => {
+    const definition = { ...task.definition, ...change }
+    const rules = { rules: list, honoursRetryAfter: true, retryAfterMaxMs: 0, snoozeMaxMs: 0 }
+    const built = buildAttempt({ ...task, definition }, splitSpec(definition.spec), {
+      shard: 1,
+      rules,
+    })
+    return typeof built === 'string' ? built : built.isRepeatable
+  }
+  const byLimit = [0, 3, 2].map((maxAttempts) =>
+    check({ retry: { ...defaultRetryPolicy, maxAttempts } }),
+  )
+  assert.deepEqual(byLimit, [true, true, false])
+  assert.equal(check({ guarantee: 'AT_MOST_ONCE' }), false)
+  const rule = { statuses: [], errorTypes: [], backoffMs: undefined }
+  assert.equal(check({}, { ...rule, kinds: ['TIMEOUT'], action: 'FAIL' }), false)
+  assert.equal(check({}, { ...rule, kinds: ['CONNECT'], action: 'SUCCEED' }), false)
+  assert.equal(check({}, { ...rule, kinds: ['DNS'], action: 'FAIL' }), true)
 })

@@ -4,6 +4,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { Attempt, MessageDestination } from '#engine/delivery/attempt'
 import type { LeaseDeadline } from '#engine/delivery/lease-deadline'
+import { type AttemptRules, mayEndUnanswered } from '#engine/delivery/retry-rules'
 import { buildStoredRequest } from '#engine/delivery/webhook/stored-request'
 import { decodeSpec, type SpecMessage } from '#engine/shard/codec/task-spec'
 import { readWebhookTarget, type SpecParts } from '#engine/shard/codec/spec-parts'
@@ -21,6 +22,7 @@ import {
 interface AttemptContext {
   readonly shard: number
   readonly stampedFrom?: ShardMeta['stampedFrom']
+  readonly rules?: AttemptRules
   readonly trust?: LeaseDeadline
   /** Trace headers to send instead of the trace context that is stored with the task. */
   readonly trace?: TraceHeaders | undefined
@@ -59,6 +61,10 @@ export function buildAttempt(
     if (body === undefined) return 'the payload is not UTF-8, so that nothing can be filled in'
     const trace = selectTraceHeaders(target.headers, ownTrace)
     return Object.assign(base, {
+      isRepeatable:
+        definition.guarantee === 'AT_LEAST_ONCE' &&
+        (maxAttempts === 0 || base.attempt < base.maxAttempts) &&
+        !(context.rules && mayEndUnanswered(context.rules)),
       webhook: buildStoredRequest(target, { body, contentType, trace }),
     })
   }

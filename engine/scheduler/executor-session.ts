@@ -212,12 +212,10 @@ export class ExecutorSession {
       const parts = splitSpec(spec)
       const trace = this.options.tracer?.headersOf(task)
       const trust = this.trust.lease()
-      const attempt = buildAttempt(task, parts, { shard: this.group, trust, trace, stampedFrom })
-      if (typeof attempt === 'string') return attempt
-      return {
-        attempt,
-        rules: parts.hasRetryPolicy ? buildAttemptRules(decodeSpec(spec)) : defaultRules,
-      }
+      const rules = parts.hasRetryPolicy ? buildAttemptRules(decodeSpec(spec)) : defaultRules
+      const context = { shard: this.group, rules, trust, trace, stampedFrom }
+      const attempt = buildAttempt(task, parts, context)
+      return typeof attempt === 'string' ? attempt : { attempt, rules }
     } catch (error) {
       return `its definition can not be read: ${String(error)}`
     }

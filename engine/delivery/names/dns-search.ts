@@ -1,7 +1,7 @@
 // Asks DNS for a name's addresses, in the search domains too. The queries run on the event loop, so
 // a name server that never answers costs a socket and no thread.
 
-import type { LookupAddress } from 'node:dns'
+import type { LookupAddress, RecordWithTtl } from 'node:dns'
 import { Resolver } from 'node:dns/promises'
 import type { Clock } from '#base/clock'
 import type { NameSettings } from './name-settings.ts'
@@ -26,6 +26,7 @@ export interface DnsOptions {
 
 /** A query ends before its connection times out, so that the failure is blamed on DNS. */
 export const queryTimeoutMs = 8_000
+const repeatAfterMs = 1_000
 /** Some name servers ignore AAAA queries. This wait leaves time to repeat a lost one. */
 export const ipv6WaitMs = 2_500
 
@@ -54,29 +55,44 @@ async function queryAddresses(
   { asksForIpv6 }: NameSettings,
   { clock, servers }: DnsOptions,
 ): Promise<Found | Miss> {
-  // Each name gets its own client. A shared one would fit its timeouts to the fast names, blame the
-  // server for the dead ones, and keep one source port, which makes answers easier to forge.
-  const client = new Resolver({ timeout: 1_000, tries: 5 })
-  if (servers !== undefined) client.setServers(servers)
+  // Each name gets its own clients. A shared one would fit its timeouts to the fast names, blame
+  // the server for the dead ones, and keep one source port, which makes answers easier to forge.
+  const clients: Resolver[] = []
+  const addClient = (timeout: number): Resolver => {
+    const client = new Resolver({ timeout, tries: 5 })
+    if (servers !== undefined) client.setServers(servers)
+    clients.push(client)
+    return client
+  }
+  const cancel = (): void => clients.forEach((client) => client.cancel())
   // A stalled thread runs its timers first, so the answers that have arrived are read before this.
-  const giveUp = (): void => clock.soon(() => client.cancel())
+  const giveUp = (): void => clock.soon(cancel)
   const timers = [clock.after(queryTimeoutMs, giveUp)]
+  // A client ignores a late answer once it has repeated its query. So the first waits for a slow
+  // server, while a second makes up for lost packets and moves on to the other servers.
+  const patient = addClient(queryTimeoutMs)
+  const hasty = new Promise<void>((proceed) =>
+    timers.push(clock.after(repeatAfterMs, proceed)),
+  ).then(() => addClient(repeatAfterMs))
   let miss: Miss = 'NONE'
   const noteFailure = ({ code }: NodeJS.ErrnoException): [] => {
     if (code === 'ETIMEOUT' || code === 'ECANCELLED') miss = 'TIMEOUT'
     else if (code === 'ESERVFAIL') miss = 'SERVFAIL'
     return []
   }
-  const pending4 = client.resolve4(name, { ttl: true }).catch(noteFailure)
-  const pending6 = asksForIpv6 ? client.resolve6(name, { ttl: true }).catch(noteFailure) : []
+  const ask = (query: (client: Resolver) => Promise<RecordWithTtl[]>): Promise<RecordWithTtl[]> =>
+    Promise.race([query(patient), hasty.then(query)]).catch(noteFailure)
+  const pending4 = ask((client) => client.resolve4(name, { ttl: true }))
+  const pending6 = asksForIpv6 ? ask((client) => client.resolve6(name, { ttl: true })) : []
   const ipv4 = await pending4
   if (ipv4.length > 0) timers.push(clock.after(ipv6WaitMs, giveUp))
   const records = [...ipv4, ...(await pending6)]
   for (const timer of timers) timer.cancel()
+  cancel()
   if (records.length === 0) return miss
   return {
     addresses: records.map(({ address }, at) => ({ address, family: at < ipv4.length ? 4 : 6 })),
     // Half an answer may lack the only family that this machine can reach, so it expires soon.
-    ttlMs: miss === 'NONE' ? 1_000 * Math.min(...records.map(({ ttl }) => ttl)) : 0,
+    ttlMs: miss === 'NONE' ? 1_000 * Math.min(...records.map(({ ttl }) => ttl)) : 1_000,
   }
 }

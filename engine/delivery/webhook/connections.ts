@@ -1,32 +1,38 @@
-// The HTTP connection pool for webhooks. A connection carries one attempt at a time, and each
-// origin has a queue of waiting attempts.
+// The HTTP connection pool for webhooks. An attempt joins its origin's queue, and leaves it on the
+// first connection that becomes free or is opened. reuse-policy.ts says which idle connections are
+// safe and when another is worth its handshake, and handshake-queue.ts paces the handshakes.
 //
-// undici's Pool costs the same (measured at 17 to 19 µs of CPU per attempt), but it can neither
-// dequeue an attempt at its deadline nor limit the idle connections over all origins.
+// undici's Pool can neither dequeue an attempt at its deadline nor limit the idle connections over
+// all origins.
 //   DELIVERY-3. No connection is opened to an origin that is at its limit. Connections that are
 //       being opened or aborted count too. The limit is the one given with the origin's newest
 //       attempt, or else `perOriginMax`.
 //   DELIVERY-4. At most `idleMax` connections are idle in total; the longest idle is closed first.
 //   DELIVERY-5. A connection that failed in any way carries no further attempt.
+//   REUSE-3. An attempt's timeout starts with its own handshake or request. If it waits too long
+//       for that, it is given back, and does not count.
+//   REUSE-4. A connection is retired once its address is no longer among those of its host. An aged
+//       connection is not used before that has been checked.
 
-import { Client } from 'undici'
-import { assert } from '#base/assert'
 import type { Clock } from '#base/clock'
+import type { Resolve } from '../resolver.ts'
+import { Connection } from './connection.ts'
 import type { Connector } from './connector.ts'
-import type { Carrier, Delivery } from './delivery.ts'
-import type { Destination } from './destination.ts'
+import type { Delivery } from './delivery.ts'
+import { HandshakeQueue } from './handshake-queue.ts'
+import { Origin } from './origin.ts'
+import { reuseLimits, type ReusePolicy } from './reuse-policy.ts'
 
-/** Idle timeout of a connection, unless the receiver announces its own. */
-const keepAliveMs = 4_000
-const keepAliveMsMax = 60_000
-/**
- * The limit is generous because exceeding it hides the response's status, so that finished work
- * would be repeated.
- */
-const responseHeaderBytesMax = 64 * 1_024
+/** An origin whose attempts wait for time to pass is served again at this interval. */
+const revisitMs = 50
+/** A receiver that closes every connection without saying so has done it after this time. */
+const closingMs = 100
 
 interface Options {
   readonly connector: Connector
+  /** Without a resolver, the addresses of open connections are not checked. */
+  readonly resolve: Resolve | undefined
+  readonly policy: ReusePolicy
   readonly clock: Clock
   readonly perOriginMax: number
   readonly idleMax: number
@@ -36,7 +42,9 @@ export class Connections {
   private readonly options: Options
   private readonly origins = new Map<string, Origin>()
   /** The idle connections, in the order in which they became idle. */
-  private readonly idle = new Set<Connection>()
+  private readonly idle = new Map<Connection, Origin>()
+  private readonly handshakes = new HandshakeQueue()
+  private readonly toRevisit = new Set<Origin>()
   private openCount = 0
   perOriginMax: number
 
@@ -59,32 +67,39 @@ export class Connections {
 
   /** Sends at once if a connection is free or may be opened; otherwise queues the attempt. */
   submit(delivery: Delivery): void {
+    const { clock, policy } = this.options
+    const nowMs = clock.monotonicMs()
     const name = computePoolName(delivery)
     let origin = this.origins.get(name)
     if (origin === undefined) {
-      origin = new Origin(name, delivery.destination)
+      origin = new Origin(name, delivery.destination, nowMs)
       this.origins.set(name, origin)
     }
+    if (origin.isSecure && origin.isCold(nowMs)) policy.recordColdOrigin(name, nowMs)
+    origin.enqueue(delivery, nowMs)
+    if (origin.queueLength > origin.idle.length) origin.waitCount += 1
     this.resize(origin, delivery.attempt.connectionsMax)
-    const connection = origin.idle.pop()
-    if (connection !== undefined) {
-      this.idle.delete(connection)
-      connection.send(delivery, this.options.clock.monotonicMs())
-    } else if (origin.connectionCount < this.limitOf(origin)) {
-      this.connect(origin).send(delivery, this.options.clock.monotonicMs())
-    } else origin.enqueue(delivery)
+    this.serve(origin, nowMs)
   }
 
-  /** Removes an attempt from its wait queue, if it is queued. */
+  /**
+   * Removes an attempt from its wait queue, if it is queued. Its origin keeps its place among the
+   * handshakes, or a task with a short timeout would start at the back again and again.
+   */
   withdraw(delivery: Delivery): void {
     this.origins.get(computePoolName(delivery))?.remove(delivery)
   }
 
+  /** Returns whether the attempt's origin has as many connections as it may have. */
+  isAtLimit(delivery: Delivery): boolean {
+    const origin = this.origins.get(computePoolName(delivery))
+    return origin !== undefined && origin.connections.size >= this.limitOf(origin)
+  }
+
   /** Stops reusing all current connections. Attempts that are in flight continue. */
   retire(): void {
-    for (const connection of this.idle) this.close(connection)
     for (const origin of this.origins.values()) {
-      for (const connection of origin.connections) connection.isRetired = true
+      for (const connection of origin.connections) this.retireOne(origin, connection)
     }
   }
 
@@ -92,7 +107,7 @@ export class Connections {
   stop(): void {
     this.options.connector.stop()
     for (const origin of this.origins.values()) {
-      for (const connection of origin.connections) this.close(connection)
+      for (const connection of origin.connections) this.close(origin, connection)
     }
   }
 
@@ -107,90 +122,212 @@ export class Connections {
   private resize(origin: Origin, ownLimit: number | undefined): void {
     if (ownLimit === origin.ownLimit) return
     origin.ownLimit = ownLimit
-    const excess = Math.max(0, origin.connectionCount - this.limitOf(origin))
-    for (const connection of origin.idle.slice(0, excess)) this.close(connection)
-    this.refill(origin)
+    const excess = Math.max(0, origin.connections.size - this.limitOf(origin))
+    for (const connection of origin.idle.slice(0, excess)) this.close(origin, connection)
   }
 
-  private connect(origin: Origin): Connection {
-    const { connector } = this.options
-    const { certificate } = origin.destination
-    const client = new Client(origin.destination.origin, {
-      connect: certificate === undefined ? connector.connect : connector.connectAs(certificate),
-      pipelining: 1,
-      allowH2: false,
-      keepAliveTimeout: keepAliveMs,
-      keepAliveMaxTimeout: keepAliveMsMax,
-      maxHeaderSize: responseHeaderBytesMax,
-      // The deadline of the whole attempt is watched by webhook.ts, for all of them at once.
-      headersTimeout: 0,
-      bodyTimeout: 0,
-    })
-    const connection = new Connection(client, origin, this)
-    client.on('disconnect', () => {
-      if (this.idle.delete(connection)) this.close(connection)
-    })
-    origin.connections.add(connection)
-    this.openCount += 1
-    return connection
+  // ------------------------------------------------------------------------------ waiting attempts
+
+  /** Gives the origin's waiting attempts its idle connections, and then new ones. */
+  private serve(origin: Origin, nowMs = this.options.clock.monotonicMs()): void {
+    if (origin.first === undefined) return this.forgetIfUnused(origin)
+    this.checkAddresses(origin, nowMs)
+    for (let next: Delivery | undefined = origin.first; next; next = origin.first) {
+      const connection = origin.idle.at(-1)
+      if (connection === undefined) break
+      if (connection.isAged(nowMs)) {
+        if (
+          !connection.mayAge ||
+          !this.options.policy.allowsAged(origin.name, next.attempt, nowMs)
+        ) {
+          this.close(origin, connection)
+          continue
+        }
+        if (origin.isCheckingAddresses) return
+      } else if (this.mayBeClosing(origin, connection, next, nowMs)) {
+        this.revisit(origin)
+        break
+      }
+      origin.idle.pop()
+      this.idle.delete(connection)
+      this.reuse(origin, connection, next, nowMs)
+    }
+    this.grow(origin, nowMs)
   }
 
   /**
-   * Called by a connection when its attempt is over. `clean` says whether the connection can be
-   * reused.
+   * Some receivers close every connection right after its response, without `Connection: close`. An
+   * attempt that waited although its host has room must not be the one to find that out.
    */
-  settled(connection: Connection, clean: boolean): void {
-    const { origin } = connection
-    const isExcess = origin.connectionCount > this.limitOf(origin)
+  private mayBeClosing(origin: Origin, idle: Connection, next: Delivery, nowMs: number): boolean {
+    return (
+      idle.responseCount === 1 &&
+      next.queuedMs < idle.idleSinceMs &&
+      nowMs - idle.idleSinceMs < closingMs &&
+      origin.connections.size < this.limitOf(origin)
+    )
+  }
+
+  private reuse(origin: Origin, connection: Connection, next: Delivery, nowMs: number): void {
+    origin.remove(next)
+    const spare = origin.handshakes.length > origin.queueLength && origin.handshakes.pop()
+    if (spare) this.handshakes.cancel(spare)
+    const idleMs = connection.computeRiskyIdleMs(nowMs)
+    const needsTest = origin.isSecure && this.options.policy.needsTest(next.attempt, idleMs, nowMs)
+    if (needsTest) origin.usableFromMs = nowMs + connection.testMs
+    connection.send(next, nowMs, needsTest)
+  }
+
+  /** Opens connections for the waiting attempts, or queues their handshakes. */
+  private grow(origin: Origin, nowMs: number): void {
+    while (
+      origin.queueLength > origin.handshakes.length &&
+      origin.plannedCount < this.limitOf(origin)
+    ) {
+      if (this.prefersWaiting(origin, nowMs)) return this.revisit(origin)
+      if (!origin.isSecure || this.handshakes.tryStart()) this.open(origin)
+      else this.queueHandshake(origin)
+    }
+  }
+
+  /** Returns whether the origin's attempts had better share the connections that it has. */
+  private prefersWaiting(origin: Origin, nowMs: number): boolean {
+    const { first } = origin
+    if (!origin.isSecure || origin.plannedCount === 0 || first === undefined) return false
+    if (!this.options.policy.maySaveHandshake(first.attempt, nowMs)) return false
+    // The wait for the first handshake's turn says nothing about the host.
+    const waitedMs =
+      origin.connections.size === 0 ? 0 : nowMs - Math.max(first.queuedMs, origin.usableFromMs)
+    origin.needsParallelism ||=
+      waitedMs >= reuseLimits.patienceMs || origin.waitCount > reuseLimits.waitsMax
+    return !origin.needsParallelism
+  }
+
+  private revisit(origin: Origin): void {
+    if (this.toRevisit.size === 0) setTimeout(this.serveAgain, revisitMs).unref()
+    this.toRevisit.add(origin)
+  }
+
+  private readonly serveAgain = (): void => {
+    const origins = [...this.toRevisit]
+    this.toRevisit.clear()
+    for (const origin of origins) this.serve(origin)
+  }
+
+  // ---------------------------------------------------------------------- the life of a connection
+
+  private queueHandshake(origin: Origin): void {
+    const handshake = (): boolean => {
+      origin.handshakes.shift()
+      const hasOpened = this.open(origin)
+      this.forgetIfUnused(origin)
+      return hasOpened
+    }
+    origin.handshakes.push(handshake)
+    this.handshakes.add(handshake)
+  }
+
+  /** Opens a connection for the first waiting attempt, and returns whether it did. */
+  private open(origin: Origin): boolean {
+    const { connector, clock, policy } = this.options
+    const { first, destination } = origin
+    if (first === undefined || origin.connections.size >= this.limitOf(origin)) return false
+    const nowMs = clock.monotonicMs()
+    const connection: Connection = new Connection({
+      clock,
+      connector,
+      destination,
+      mayAge: origin.isSecure && policy.allowsAged(origin.name, first.attempt, nowMs),
+      onSettled: (delivery, clean) => this.settle(origin, connection, delivery, clean),
+      onUnsent: (delivery) => {
+        if (!delivery.isReported) origin.enqueue(delivery, clock.monotonicMs())
+        this.close(origin, connection)
+        this.serve(origin)
+      },
+      onDisconnect: () => {
+        if (this.idle.has(connection)) this.replace(origin, connection)
+      },
+    })
+    origin.connections.add(connection)
+    origin.usableFromMs = nowMs
+    this.openCount += 1
+    origin.remove(first)
+    connection.send(first, nowMs)
+    return true
+  }
+
+  private settle(origin: Origin, connection: Connection, ended: Delivery, clean: boolean): void {
+    const { clock, policy, idleMax } = this.options
+    const nowMs = clock.monotonicMs()
+    if (connection.wasAged && ended.wasLost) policy.recordAgedLoss(origin.name, nowMs)
+    else if (connection.wasAged && clean) policy.recordAgedAnswer()
+    const isExcess = origin.connections.size > this.limitOf(origin)
     if (!clean || connection.isClosed || connection.isRetired || isExcess) {
       // Defer this, so that the client is not destroyed from inside its own callback and repeated
       // failures do not recurse.
-      queueMicrotask(() => {
-        this.close(connection)
-        this.refill(origin)
-      })
-      return
-    }
-    const next = origin.dequeue()
-    if (next !== undefined) {
-      connection.send(next, this.options.clock.monotonicMs())
-      return
-    }
-    origin.idle.push(connection)
-    this.idle.add(connection)
-    if (this.idle.size > this.options.idleMax) this.closeOldest()
-  }
-
-  private refill(origin: Origin): void {
-    while (origin.connectionCount < this.limitOf(origin)) {
-      const next = origin.dequeue()
-      if (next === undefined) return
-      // Register the origin again, in case it was removed when its last connection closed.
-      this.origins.set(origin.name, origin)
-      this.connect(origin).send(next, this.options.clock.monotonicMs())
+      queueMicrotask(() => this.replace(origin, connection))
+    } else if (origin.first !== undefined && connection.responseCount > 1) {
+      this.reuse(origin, connection, origin.first, nowMs)
+    } else {
+      connection.becomeIdle(ended, nowMs)
+      origin.idle.push(connection)
+      this.idle.set(connection, origin)
+      this.serve(origin, nowMs)
+      if (this.idle.size > idleMax) queueMicrotask(this.closeSurplus)
     }
   }
 
-  private closeOldest(): void {
-    const oldest = this.idle.values().next().value
-    if (oldest === undefined) return
-    // Defer this, because the caller may be a callback of the very client that is being closed.
-    queueMicrotask(() => {
-      if (this.idle.delete(oldest)) this.close(oldest)
+  /** Closes a connection that has ended. The attempts that waited for it get their own. */
+  private replace(origin: Origin, connection: Connection): void {
+    if (origin.first !== undefined) origin.needsParallelism = true
+    this.close(origin, connection)
+    this.serve(origin)
+  }
+
+  private readonly closeSurplus = (): void => {
+    for (const [connection, origin] of this.idle) {
+      if (this.idle.size <= this.options.idleMax) return
+      this.close(origin, connection)
+    }
+  }
+
+  /** A busy connection never closes by itself, so it would ignore a changed record (REUSE-4). */
+  private checkAddresses(origin: Origin, nowMs: number): void {
+    const { resolve } = this.options
+    if (nowMs - origin.addressesCheckedMs < reuseLimits.trustedIdleMs) return
+    if (resolve === undefined || !origin.hasHostName || origin.isCheckingAddresses) return
+    origin.addressesCheckedMs = nowMs
+    origin.isCheckingAddresses = true
+    resolve(origin.destination.host, (error, addresses) => {
+      origin.isCheckingAddresses = false
+      // A failure of DNS must not end a working connection.
+      for (const connection of error === null ? origin.connections : []) {
+        const { remoteAddress } = connection
+        if (remoteAddress && !addresses.some(({ address }) => address === remoteAddress))
+          this.retireOne(origin, connection)
+      }
+      this.serve(origin)
     })
   }
 
-  private close(connection: Connection): void {
+  private retireOne(origin: Origin, connection: Connection): void {
+    connection.isRetired = true
+    if (this.idle.has(connection)) this.close(origin, connection)
+  }
+
+  private close(origin: Origin, connection: Connection): void {
     if (connection.isClosed) return
-    connection.isClosed = true
-    const { origin, client } = connection
-    this.idle.delete(connection)
-    const position = origin.idle.indexOf(connection)
-    if (position !== -1) origin.idle.splice(position, 1)
+    if (this.idle.delete(connection)) origin.idle.splice(origin.idle.indexOf(connection), 1)
     origin.connections.delete(connection)
     this.openCount -= 1
-    if (origin.connectionCount === 0 && origin.isQueueEmpty) this.origins.delete(origin.name)
-    client.destroy(null, () => {})
+    connection.close()
+    this.forgetIfUnused(origin)
+  }
+
+  private forgetIfUnused(origin: Origin): void {
+    if (origin.plannedCount > 0 || origin.first !== undefined) return
+    // A late callback may hold an origin whose name belongs to a newer one by now.
+    if (this.origins.get(origin.name) === origin) this.origins.delete(origin.name)
   }
 }
 
@@ -201,86 +338,4 @@ export class Connections {
 function computePoolName({ destination: { origin, certificate }, attempt }: Delivery): string {
   const name = certificate === undefined ? origin : `${origin} ${certificate.id}`
   return attempt.connectionsMax === undefined ? name : `${name} of ${attempt.namespace}`
-}
-
-class Connection implements Carrier {
-  readonly origin: Origin
-  readonly client: Client
-  private readonly owner: Connections
-  private isBusy = false
-  isRetired = false
-  isClosed = false
-
-  constructor(client: Client, origin: Origin, owner: Connections) {
-    this.client = client
-    this.origin = origin
-    this.owner = owner
-  }
-
-  send(delivery: Delivery, monotonicMs: number): void {
-    assert(!this.isBusy, 'a connection has one attempt at a time')
-    assert(!this.isClosed, 'a closed connection carries nothing (DELIVERY-5)')
-    this.isBusy = true
-    delivery.connecting(this, monotonicMs)
-    this.client.dispatch(delivery.request, delivery)
-  }
-
-  settled(clean: boolean): void {
-    assert(this.isBusy, 'an attempt is settled once')
-    this.isBusy = false
-    this.owner.settled(this, clean)
-  }
-}
-
-/** The connections and the wait queue of one scheme, host and port. */
-class Origin {
-  readonly name: string
-  readonly destination: Destination
-  readonly connections = new Set<Connection>()
-  /**
-   * The idle connections. They are reused last in, first out, so that surplus ones time out in a
-   * quiet period.
-   */
-  readonly idle: Connection[] = []
-  ownLimit: number | undefined
-  private first: Delivery | undefined
-  private last: Delivery | undefined
-
-  constructor(name: string, destination: Destination) {
-    this.name = name
-    this.destination = destination
-  }
-
-  get connectionCount(): number {
-    return this.connections.size
-  }
-
-  get isQueueEmpty(): boolean {
-    return this.first === undefined
-  }
-
-  enqueue(delivery: Delivery): void {
-    delivery.previous = this.last
-    if (this.last === undefined) this.first = delivery
-    else this.last.next = delivery
-    this.last = delivery
-  }
-
-  dequeue(): Delivery | undefined {
-    const { first } = this
-    if (first !== undefined) this.remove(first)
-    return first
-  }
-
-  /** Does nothing if the attempt is not queued. */
-  remove(delivery: Delivery): void {
-    const { previous, next } = delivery
-    if (previous === undefined && this.first !== delivery) return
-    if (previous === undefined) this.first = next
-    else previous.next = next
-    if (next === undefined) this.last = previous
-    else next.previous = previous
-    delivery.previous = undefined
-    delivery.next = undefined
-  }
 }

@@ -15,6 +15,8 @@ import { makeParserLenient } from './lenient-parser.ts'
 
 /** Timeout for connecting, DNS and TLS included, whatever the attempt's own timeout. */
 export const connectTimeoutMs = 10_000
+/** TCP probes a connection that has been silent for this long. */
+export const probeAfterMs = 60_000
 
 export interface Connector {
   readonly connect: buildConnector.connector
@@ -106,7 +108,7 @@ function open(
     autoSelectFamily: true,
     noDelay: true,
     keepAlive: true,
-    keepAliveInitialDelay: 60_000,
+    keepAliveInitialDelay: probeAfterMs,
   })
   let isOpened = false
   const once = (error: Error | undefined): void => {

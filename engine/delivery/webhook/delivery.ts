@@ -33,6 +33,8 @@ export const responseBytesMax = 1024 * 1024
 
 export interface DeliveryOwner {
   readonly clock: Clock
+  /** Returns whether the delivery's host may have no more connections. */
+  isAtLimit(delivery: Delivery): boolean
   /** Called once, when the report is ready. */
   reported(delivery: Delivery): void
 }
@@ -67,9 +69,12 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   readonly request: Dispatcher.DispatchOptions
   /** The index in the list of attempts in flight, which in-flight.ts maintains. */
   position = -1
-  /** Links of the origin's wait queue, maintained by connections.ts. */
+  /** Links of the origin's wait queue, maintained by origin.ts. */
   previous: Delivery | undefined
   next: Delivery | undefined
+  queuedMs = 0
+  /** Whether the request was sent, and then timed out or lost its connection without a response. */
+  wasLost = false
   /**
    * The current deadline on the monotonic clock. It first limits the wait for a connection, and
    * then the request.
@@ -149,12 +154,19 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     return this.stage === 'REPORTED'
   }
 
+  /** Whether the response has a header that undici takes the connection's idle timeout from. */
+  get announcesIdleTimeout(): boolean {
+    return /timeout=\d/.test(String(this.headers['keep-alive']))
+  }
+
   expire(): void {
     const { place } = this.destination
     const { timeoutMs } = this.attempt
     if (this.stage === 'WAITING' && this.tokenHost !== '') {
       const why = `never sent: no token from ${this.tokenHost} within ${this.waitMs} ms`
       this.fail('FAILED_RETRYABLE', why, 'CONFIGURATION')
+    } else if (this.stage === 'WAITING' && !this.owner.isAtLimit(this)) {
+      this.release(`this node was busy with other TLS handshakes for ${this.waitMs} ms`)
     } else if (this.stage === 'WAITING') {
       const why = `all connections to ${place} were busy for ${this.waitMs} ms`
       const isDefault = this.attempt.connectionsMax === undefined
@@ -165,6 +177,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
       this.fail('FAILED_RETRYABLE', why, 'CONNECT')
     } else if (this.stage === 'SENT') {
       const why = `outcome unknown: no answer from ${place} within ${timeoutMs} ms`
+      this.wasLost = true
       this.fail('TIMED_OUT', why, 'TIMEOUT')
     } else if (this.stage === 'ANSWERING') this.abortResponse()
   }
@@ -246,6 +259,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     if (this.stage === 'ANSWERING') this.abortResponse()
     else if (this.stage !== 'REPORTED') {
       const wasSent = this.stage === 'SENT'
+      this.wasLost = wasSent
       const failure = classifyNetworkError(error, { place: this.destination.place, wasSent })
       this.finish(failure.outcome, { ...failure, waitMs: 0 })
     }

@@ -20,6 +20,7 @@ import type { LeaseDeadline } from '../lease-deadline.ts'
 import { buildStoredRequest } from './stored-request.ts'
 
 export interface ThreadOptions extends WebhookLimits {
+  readonly idleConnectionsMax: number | undefined
   /**
    * The key for the tokens with which receivers report a result later. If it is undefined, they
    * cannot.
@@ -94,6 +95,7 @@ export type StartFields = [
   awaited: string | null,
   connectionsMax: number | null,
   renewedKey: string | null,
+  isRepeatable: boolean,
 ]
 
 export type Order = CutFields | StartFields
@@ -150,6 +152,7 @@ export function toStartFields(
     attempt.awaited ?? null,
     attempt.connectionsMax ?? null,
     attempt.renewedKey ?? null,
+    attempt.isRepeatable === true,
   ]
 }
 
@@ -166,6 +169,7 @@ export function fromStartFields(f: StartFields, trust: LeaseDeadline | undefined
     scheduleId: f[9],
     awaited: f[15] ?? undefined,
     timeoutMs: f[10],
+    isRepeatable: f[18],
     trust,
     connectionsMax: f[16] ?? undefined,
     webhook: buildStoredRequest(readWebhookTarget(f[11]), {

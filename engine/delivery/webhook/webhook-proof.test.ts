@@ -168,7 +168,10 @@ test('a client certificate is shown on connections of its own', async (t) => {
   })
   const { port, accepted } = await listen(t, server, { scheme: 'https' })
   const tls = { type: 'tls', certificatePem: secure.cert, privateKeyPem: secure.key } as const
-  const secrets = secretsOf({ mine: open({ ...tls, caPem: secure.cert }) })
+  const secrets = secretsOf({
+    mine: open({ ...tls, caPem: secure.cert }),
+    broken: open({ ...tls, privateKeyPem: 'no key', caPem: '' }),
+  })
   const executor = testExecutor(t, { secrets, certificateAuthority: secure.cert, resolve })
   const url = `https://receiver.example:${port}/`
   for (const credential of ['mine', '', 'mine']) {
@@ -177,6 +180,8 @@ test('a client certificate is shown on connections of its own', async (t) => {
   assert.equal(typeof shown[0], 'string')
   assert.deepEqual(shown, [shown[0], undefined, shown[0]])
   assert.equal(accepted(), 2)
+  const broken = await report(executor, buildAttempt(url, { webhook: { credential: 'broken' } }))
+  assert.match(broken.error, /^never sent: .*ERR_OSSL/)
 })
 
 /** Starts a server that issues the tokens t1, t2 and so on, and records the requests. */

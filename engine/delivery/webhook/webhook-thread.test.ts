@@ -244,9 +244,13 @@ test('a thread that stops reports everything, and takes nothing more', async (t)
 
 test("the message to the thread has the host's limit of connections (DELIVERY-3)", () => {
   for (const connectionsMax of [5, undefined]) {
-    const attempt = attemptOn('http://receiver/', { connectionsMax })
+    const attempt = attemptOn('http://receiver/', {
+      connectionsMax,
+      isRepeatable: connectionsMax === 5,
+    })
     const fields = toStartFields(attempt, { run: 1, trust: 0 })
     assert.equal(fromStartFields(fields, undefined).connectionsMax, connectionsMax)
+    assert.equal(fromStartFields(fields, undefined).isRepeatable, attempt.isRepeatable)
   }
 })
 

@@ -33,6 +33,7 @@ import {
 import { SecretSender } from './thread-secrets.ts'
 
 export interface WebhookThreadOptions extends WebhookLimits {
+  readonly idleConnectionsMax?: number
   readonly clock: Clock
   readonly secrets: SecretSource
   readonly reportTokens: Pick<ReportTokens, 'currentKey'>
@@ -76,6 +77,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     const nowMs = kernelMs()
     const workerData: ThreadOptions = {
       ...this.limits,
+      idleConnectionsMax: this.options.idleConnectionsMax,
       reportKey: this.options.reportTokens.currentKey,
       monotonicZeroMs: nowMs - this.clock.monotonicMs(),
     }

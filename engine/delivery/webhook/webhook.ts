@@ -21,12 +21,15 @@ import {
   type PreparedRequest,
   type PreparerOptions,
 } from './request.ts'
+import { ReusePolicy } from './reuse-policy.ts'
 
 type Done = (report: AttemptReport) => void
 
 export interface WebhookExecutorOptions extends WebhookLimits, PreparerOptions {
   /** The maximum number of idle connections over all origins. */
-  readonly idleConnectionsMax?: number
+  readonly idleConnectionsMax?: number | undefined
+  /** Replaces `reuseLimits.crowdHostsMin`. */
+  readonly crowdHostsMin?: number
   readonly resolve?: Resolve
   /** CA certificates in PEM that replace the system's. */
   readonly certificateAuthority?: string
@@ -69,7 +72,12 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
       route: options.route,
     })
     this.tokens = new OauthTokens({ clock, connect: connector.connect })
+    // A test cluster must not look up the hosts that it redirects, and its clock may stand still,
+    // so that a wait for a busy or aged connection would never end.
+    const isRouted = options.route !== undefined
     this.connections = new Connections({
+      resolve: isRouted ? undefined : resolve,
+      policy: new ReusePolicy(isRouted ? Infinity : options.crowdHostsMin),
       clock,
       perOriginMax: options.connectionsPerOrigin,
       idleMax: options.idleConnectionsMax ?? idleConnectionsDefault,
@@ -154,6 +162,10 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
       delivery.authorize(answer.token)
       this.connections.submit(delivery)
     })
+  }
+
+  isAtLimit(delivery: Delivery): boolean {
+    return this.connections.isAtLimit(delivery)
   }
 
   reported(delivery: Delivery): void {

@@ -19,6 +19,7 @@ import type { ConnectionRegistry } from '#engine/delivery/brokers/connection-reg
 import { MessageExecutor } from '#engine/delivery/brokers/message-executor'
 import type { Warn } from '#engine/delivery/thread-crash'
 import type { Route } from '#engine/delivery/webhook/connector'
+import { computeIdleBudget } from '#engine/delivery/webhook/idle-budget'
 import { WebhookThread } from '#engine/delivery/webhook/webhook-thread'
 import type { NodeConfig } from '#engine/kernel/config'
 import { readHeapBytes } from '#engine/kernel/heap-size'
@@ -145,6 +146,7 @@ export const realEnvironment: NodeEnvironment = {
     new AttemptRouter({
       webhooks: new WebhookThread({
         ...config.webhook,
+        idleConnectionsMax: computeIdleBudget(readMemoryBytes()),
         clock,
         secrets,
         reportTokens: secrets.reportTokens,

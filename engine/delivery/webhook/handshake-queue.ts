@@ -1,0 +1,45 @@
+// Paces new TLS connections. A handshake takes about 3 ms of CPU, so 2,000 that start together
+// would all end six seconds later, and use up the timeouts of their attempts.
+//
+// A timer starts a few at a time. It cannot fire before the thread has handled its sockets, so the
+// pace follows the CPU. A limit on unfinished handshakes would let silent hosts block the others.
+
+export const handshakeLimits = { burst: 64, perTick: 16, tickMs: 10 } as const
+
+/** Opens a connection, or returns false if none is needed any more. */
+export type Handshake = () => boolean
+
+export class HandshakeQueue {
+  readonly #waiting = new Set<Handshake>()
+  /** The timer runs whenever tokens are missing. */
+  #tokens: number = handshakeLimits.burst
+
+  /** Returns whether a handshake may start now, and counts it if so. */
+  tryStart(): boolean {
+    if (this.#tokens === 0 || this.#waiting.size > 0) return false
+    const { burst, tickMs } = handshakeLimits
+    if (this.#tokens === burst) setTimeout(this.#tick, tickMs).unref()
+    this.#tokens -= 1
+    return true
+  }
+
+  /** Queues a handshake that `tryStart` has refused. */
+  add(handshake: Handshake): void {
+    this.#waiting.add(handshake)
+  }
+
+  cancel(handshake: Handshake): void {
+    this.#waiting.delete(handshake)
+  }
+
+  readonly #tick = (): void => {
+    const { burst, perTick, tickMs } = handshakeLimits
+    this.#tokens = Math.min(this.#tokens + perTick, burst)
+    for (const handshake of this.#waiting) {
+      if (this.#tokens === 0) break
+      this.#waiting.delete(handshake)
+      if (handshake()) this.#tokens -= 1
+    }
+    if (this.#tokens < burst) setTimeout(this.#tick, tickMs).unref()
+  }
+}
