@@ -8,7 +8,7 @@ import test from 'node:test'
 import { createAddressGuard } from '#engine/delivery/address-guard'
 import { createEndpoints } from '#engine/delivery/brokers/endpoints'
 import { OpenError } from '#engine/delivery/brokers/publisher'
-import type { Resolve } from '#engine/delivery/resolver'
+import type { Resolve } from '#engine/delivery/names/resolver'
 import { type BrokerKind, brokerKinds, parseAddress } from './broker-kinds.ts'
 
 test('addresses are host and port, with the ports of their kind', () => {

@@ -24,7 +24,7 @@ import {
 } from '#engine/delivery/notifications/notification'
 import { type JsonPost, postJson } from '#engine/delivery/notifications/post-json'
 import { sendMail } from '#engine/delivery/notifications/send-mail'
-import { resolveName } from '#engine/delivery/resolver'
+import { resolveName } from '#engine/delivery/names/resolver'
 import {
   credentialHeader,
   defaultSecret,

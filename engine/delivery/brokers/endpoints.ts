@@ -5,7 +5,7 @@
 import { isIP } from 'node:net'
 import type { BrokerAddress } from '#engine/catalog/broker-kinds'
 import { type AddressGuard, AddressRefused } from '../address-guard.ts'
-import type { Resolve } from '../resolver.ts'
+import type { Resolve } from '../names/resolver.ts'
 import { type Endpoint, OpenError } from './publisher.ts'
 
 export interface EndpointSource {

@@ -7,7 +7,7 @@
 import { isIP } from 'node:net'
 import type { API, Callback, Connection } from '@platformatic/kafka'
 import { systemClock } from '#base/clock'
-import { resolveName, toSocketLookup } from '../resolver.ts'
+import { resolveName, toSocketLookup } from '../names/resolver.ts'
 import { libraryTimeoutMarginMs } from './answer-timeout.ts'
 import { buildTlsOptions, ignore, limitOpening, toAccessDeniedError } from './driver-support.ts'
 import { toOpenError } from './kafka-errors.ts'

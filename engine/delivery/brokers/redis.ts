@@ -4,7 +4,7 @@
 // consumers must do that by `idempotency-key`.
 
 import { isIP } from 'node:net'
-import { resolveName } from '../resolver.ts'
+import { resolveName } from '../names/resolver.ts'
 import { asBuffer, ignore, toNotReadyError } from './driver-support.ts'
 import { lookUp } from './endpoints.ts'
 import {

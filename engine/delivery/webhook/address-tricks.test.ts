@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { createServer } from 'node:http'
 import test, { type TestContext } from 'node:test'
 import { createAddressGuard } from '../address-guard.ts'
-import type { Resolve } from '../resolver.ts'
+import type { Resolve } from '../names/resolver.ts'
 import {
   buildAttempt,
   listen,

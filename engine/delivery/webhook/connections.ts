@@ -15,7 +15,7 @@
 //       connection is not used before that has been checked.
 
 import type { Clock } from '#base/clock'
-import type { Resolve } from '../resolver.ts'
+import type { Resolve } from '../names/resolver.ts'
 import { Connection } from './connection.ts'
 import type { Connector } from './connector.ts'
 import type { Delivery } from './delivery.ts'

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import test from 'node:test'
 import { type AddressGuard, createAddressGuard } from '../address-guard.ts'
-import type { Resolve } from '../resolver.ts'
+import type { Resolve } from '../names/resolver.ts'
 import { buildAttempt, httpServer, listen, report, testExecutor } from '../testing/test-servers.ts'
 import { createConnector } from './connector.ts'
 

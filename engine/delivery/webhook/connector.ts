@@ -9,7 +9,7 @@ import { buildConnector } from 'undici'
 import { memoized } from '#engine/kernel/caches'
 import { type AddressGuard, AddressRefused } from '../address-guard.ts'
 import { countNetworkEvent } from '../network-counters.ts'
-import { type Resolve, toSocketLookup } from '../resolver.ts'
+import { type Resolve, toSocketLookup } from '../names/resolver.ts'
 import type { ClientCertificate } from './destination.ts'
 import { makeParserLenient } from './lenient-parser.ts'
 

@@ -16,7 +16,7 @@ import type {
 } from '#engine/catalog/secrets/secret-source'
 import { parseSigningKey } from '#engine/catalog/secrets/signing-key'
 import type { WebhookRequest } from '../attempt.ts'
-import type { Resolve } from '../resolver.ts'
+import type { Resolve } from '../names/resolver.ts'
 import { buildAttempt, httpServer, listen, report, testExecutor } from '../testing/test-servers.ts'
 
 const key = Buffer.alloc(32, 7)

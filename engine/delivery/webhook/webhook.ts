@@ -10,7 +10,7 @@ import type {
   WebhookLimits,
 } from '../attempt.ts'
 import { InFlightAttempts } from '../in-flight.ts'
-import { createMachineResolver, createResolver, type Resolve } from '../resolver.ts'
+import { createMachineResolver, createResolver, type Resolve } from '../names/resolver.ts'
 import { Connections } from './connections.ts'
 import { createConnector, type Route } from './connector.ts'
 import { connectionWaitMsMax, Delivery, type DeliveryOwner } from './delivery.ts'

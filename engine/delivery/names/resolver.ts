@@ -1,5 +1,5 @@
 // Resolves the names of receivers, brokers, token servers and alert channels. This file caches the
-// answers, and names/name-lookup.ts finds them.
+// answers, and name-lookup.ts finds them.
 //   NAME-3. A name has at most one lookup in flight.
 //   NAME-4. An expired answer is served only if its refresh is slow or has failed (RFC 8767), and
 //       never after a name server has said that the name no longer exists.
@@ -8,7 +8,7 @@ import type { LookupAddress } from 'node:dns'
 import type { LookupFunction } from 'node:net'
 import { type Clock, systemClock } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
-import { NameLookup, type Resolve, type Resolved } from './names/name-lookup.ts'
+import { NameLookup, type Resolve, type Resolved } from './name-lookup.ts'
 
 export type { Resolve, Resolved }
 

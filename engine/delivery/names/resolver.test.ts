@@ -7,12 +7,12 @@ import { test, type TestContext } from 'node:test'
 import { type Clock, systemClock } from '#base/clock'
 import * as fc from '#fast-check'
 import { type NameReply, NameServer, type Zone } from '#test-tools'
-import { ipv6WaitMs, queryTimeoutMs } from './names/dns-search.ts'
-import { NameLookup, type NameLookupOptions } from './names/name-lookup.ts'
-import { type NameSources, parseNameSettings } from './names/name-settings.ts'
-import { readNetworkCount } from './network-counters.ts'
+import { ipv6WaitMs, queryTimeoutMs } from './dns-search.ts'
+import { NameLookup, type NameLookupOptions } from './name-lookup.ts'
+import { type NameSources, parseNameSettings } from './name-settings.ts'
+import { readNetworkCount } from '../network-counters.ts'
 import { createResolver, resolverLimits } from './resolver.ts'
-import { until } from './testing/test-servers.ts'
+import { until } from '../testing/test-servers.ts'
 
 const plainMachine: NameSources = {
   hosts: '',
