@@ -198,6 +198,8 @@ export const shardsSince = {
   lineages: 14,
   /** A calendar moves runs to the working day before (CALENDAR-2). */
   previousDays: 14,
+  /** A bulk delete removes a task before those that it waited for, whose records it holds. */
+  orderedDeletes: 14,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -20,6 +20,7 @@ export {
   isBufferedRun,
   previewBufferedRun,
   readTaskOrBufferedRun,
+  wasPassedOver,
 } from './schedules/buffered-runs.ts'
 export * from './records/family-records.ts'
 export { cutText, logBytes, keepNewestLines } from './attempts/attempt-output.ts'

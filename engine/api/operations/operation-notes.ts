@@ -18,6 +18,8 @@ const texts = {
   REDRIVEN: 'redriven within a group or chain instead of copied, under the same idempotency key',
   RUN_COPIED: "copied from a schedule's runs; copies ignore its overlap policy and its pause",
   STARTED_AGAIN: 'more would run, because the copy of a parent starts its children again',
+  STILL_NEEDED: 'cannot be deleted, because a group or chain still needs them',
+  HAS_CHILDREN: 'with children, which are cancelled too if unfinished, whatever the filter says',
   REFUSED: 'cannot run again',
   NOT_SETTLED: 'kept, because no rerun has done the work',
   FAILED_COPY: 'deleted although a rerun has failed too; --settled (only_settled) keeps such work',

@@ -11,16 +11,21 @@ import {
   type ScheduleTimes,
   type TimeSources,
 } from '#engine/scheduler/schedules/schedule-times'
-import { type Command, lifeOf, occurrenceKey, type Outcome } from '#machine'
+import { type Command, lifeOf, occurrenceKey, type Outcome, wasPassedOver } from '#machine'
 import { apiLimits } from '#proto'
 import { buildFailure } from '../operations/bulk-step.ts'
-import type { OperationStep, PageResult } from '../operations/operation-runner.ts'
+import {
+  operationLimits,
+  type OperationStep,
+  type PageOptions,
+  type PageResult,
+} from '../operations/operation-runner.ts'
 import { startOperation } from '../operations/operation-service.ts'
 import type { ShardContext } from '../request/context.ts'
 import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { operationTable } from '../request/operation-table.ts'
-import { locate } from '../request/shard-calls.ts'
+import { deadlineOf, locate, type Located } from '../request/shard-calls.ts'
 import { createCallContext } from '../request/status.ts'
 import { checkRequestId } from '../request/validate.ts'
 import {
@@ -131,7 +136,9 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
     const times = listPageTimes(cache.timesOf(schedule), details, cursor, limit)
     const next = times.length < limit ? undefined : times.at(-1)?.toString()
     if (options.onlyCounts || times.length === 0) {
-      return { succeeded: times.length, unchanged: 0, failures: [], cursor: next }
+      const open = await findTimesWithoutRun(context, name, times, options)
+      for (const { nominalMs } of lifeOf(schedule).buffer) open.delete(nominalMs)
+      return { succeeded: open.size, unchanged: 0, failures: [], cursor: next }
     }
     const definition = withStoredOverrides(schedule.template, request)
     // After a restore, the old cluster may already have made these runs. Dating an at-most-once run
@@ -152,6 +159,29 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
     const { outcome } = await writeSchedule(context, name, command, call)
     return { ...tallyOutcome(key, outcome), cursor: next }
   }
+}
+
+/** Leaves out the times that have a task which a backfill does not replace. */
+async function findTimesWithoutRun(
+  context: ShardContext,
+  { shard, namespace, id }: Located,
+  times: readonly number[],
+  options: PageOptions,
+): Promise<Set<number>> {
+  const open = new Set(times)
+  const firstMs = Math.min(...times)
+  const limit = operationLimits.pageMax
+  const query = { kind: 'occurrence', namespace, filter: { scheduleId: id }, stale: false } as const
+  // A shard lists the newest occurrences first, and its cursor is a nominal time.
+  for (let beforeMs = Math.max(...times) + 1; beforeMs > firstMs; ) {
+    const list = { ...query, afterId: String(beforeMs), scanMax: limit, limit }
+    const page = await context.router.call(shard, 'list', list, deadlineOf(context, options))
+    for (const task of page.tasks) {
+      if (task.origin?.run && !wasPassedOver(task)) open.delete(task.origin.nominalMs)
+    }
+    beforeMs = Number(page.nextAfterId ?? firstMs)
+  }
+  return open
 }
 
 /** Lists up to `limit` occurrence times after the cursor, in the requested order. */

@@ -1,7 +1,8 @@
 // Defines the order in which bulk operations change the tasks of a family, which is a root task and
 // all its descendants.
 //   GROUP-10. A task is cancelled before the tasks that it waits for, or their end would start or
-//       fail it. It is redriven after them, or it would run without them.
+//       fail it. It is redriven after them, or it would run without them. It is deleted before
+//       them, because a dead letter holds their records.
 //
 // A task's rank is its position in that dependency order. No index is sorted by rank, so an
 // operation scans a shard in several passes, one for each rank that has work. Tasks outside of

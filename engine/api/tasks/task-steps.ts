@@ -32,6 +32,7 @@ import { checkLabels } from '../request/label-input.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { assertFeatureEnabled } from '../request/shard-calls.ts'
 import { type BulkEdit, labelEdit, policyEdit } from './bulk-edits.ts'
+import { type Preview, previewCancels, previewDeletions } from './bulk-previews.ts'
 import {
   type FamilyOrder,
   hasDeferredTasks,
@@ -178,12 +179,13 @@ function parseBulkFilter(v: Violations, wire: MessageOutputs['TaskFilter'] | nul
 }
 
 export function taskSteps(context: ShardContext) {
+  const deletion = { isDone: isDeleted, order: waitersFirst, preview: previewDeletions }
   return {
     OPERATION_KIND_CANCEL_TASKS: cancelStep(context),
     OPERATION_KIND_PURGE_QUEUE: cancelStep(context),
-    OPERATION_KIND_DELETE_TASKS: createTaskStep(context, deleteCommand, { isDone: isDeleted }),
+    OPERATION_KIND_DELETE_TASKS: createTaskStep(context, deleteCommand, deletion),
     OPERATION_KIND_PURGE_DEAD_LETTERS: createTaskStep(context, deleteCommand, {
-      isDone: isDeleted,
+      ...deletion,
       screen: screenPurge,
     }),
     OPERATION_KIND_RUN_TASKS: createTaskStep(context, runCommand),
@@ -200,6 +202,7 @@ export function cancelStep(context: ShardContext): OperationStep {
   return createTaskStep(context, cancelCommand, {
     isDone: (task) => task?.state === 'CANCELLED',
     order: waitersFirst,
+    preview: previewCancels,
   })
 }
 
@@ -258,27 +261,33 @@ interface StepOptions {
   readonly isDone?: BulkKind<TaskRecord>['isDone']
   readonly order?: FamilyOrder
   readonly screen?: Screen
+  readonly preview?: Preview
 }
 
 function createTaskStep(
   context: ShardContext,
   commandFor: CommandFor<TaskRecord>,
-  { isDone, order, screen }: StepOptions = {},
+  { isDone, order, screen, preview }: StepOptions = {},
 ): OperationStep {
   const kind: BulkKind<TaskRecord> = {
     commandFor,
     isDone,
-    list(page) {
+    async list(page) {
       const list = async (afterId: string, idPrefix = ''): Promise<Listed<TaskRecord>> => {
         const listed = await listTasks(context, { ...page, afterId }, idPrefix)
         return screen === undefined ? listed : await applyScreen(context, page, listed, screen)
+      }
+      if (page.onlyCounts && preview) {
+        const listed = await list(page.afterId)
+        return { ...listed, records: await preview(context, page, listed.records, screen) }
       }
       if (order === undefined || page.onlyCounts) return list(page.afterId)
       const needsChange = (task: TaskRecord): boolean =>
         commandFor(task, page.request, context.clock.wallMs()) !== undefined
       // Process tasks in dependency order only once all nodes support it, or if that has already
       // begun. An older node could not resume the operation from such a cursor.
-      const isOrdered = context.router.allows('familyOrder') || hasDeferredTasks(page.afterId)
+      const feature = commandFor === deleteCommand ? 'orderedDeletes' : 'familyOrder'
+      const isOrdered = context.router.allows(feature) || hasDeferredTasks(page.afterId)
       return isOrdered
         ? listInOrder({ list, needsChange, order }, page.afterId)
         : list(page.afterId)

@@ -21,6 +21,7 @@ import type { ServiceContext } from '../request/context.ts'
 import { toGroupError } from '../request/group-refusals.ts'
 import { buildWriteRequest, deadlineOf } from '../request/shard-calls.ts'
 import { pollIntervalMs, progress } from '../service/admin-operation.ts'
+import { previewUncancels } from './bulk-previews.ts'
 import { familyPrefix } from './child-id.ts'
 import { type PlannedCommand, UncancelPlanner } from './uncancel-plan.ts'
 
@@ -59,6 +60,8 @@ class ShardUncancel {
   private readonly namespace: string
   private readonly details: UncancelDetails
   private readonly pages: Generator<Page, undefined>
+  /** The keys of the tasks that a count expects to come back. */
+  private readonly returning = new Set<string>()
   private page: Page | undefined
 
   constructor(context: ServiceContext, request: OperationRequest, shard: RaftGroupId) {
@@ -161,7 +164,9 @@ class ShardUncancel {
       const count = countThatFits(next, options.limit, ({ bytes }) => bytes)
       const planned = next.slice(0, count)
       const deadlineMs = deadlineOf(this.context, options)
-      const results = options.onlyCounts ? planned : await this.write(planned, deadlineMs)
+      const results = options.onlyCounts
+        ? await this.preview(planned, deadlineMs)
+        : await this.write(planned, deadlineMs)
       doneCount += count
       const tasks = results.filter(({ type }) => type === 'UncancelTask')
       const failures = tasks.flatMap(({ key, obstacle }) =>
@@ -170,6 +175,13 @@ class ShardUncancel {
       return { succeeded: tasks.length - failures.length, unchanged: 0, failures }
     }
     while (doneCount < plan.length) yield page
+  }
+
+  /** Returns the commands that the shard would accept. */
+  private async preview(planned: PlannedCommand[], deadlineMs: number): Promise<PlannedCommand[]> {
+    const keys = planned.filter(({ obstacle }) => obstacle === undefined).map(({ key }) => key)
+    await previewUncancels(this.context, { shard: this.shard, deadlineMs }, keys, this.returning)
+    return planned.filter(({ key }) => this.returning.has(key))
   }
 
   /** Sends the commands, and returns them with the shard's refusals as further obstacles. */
