@@ -24,6 +24,7 @@ import { pairMutants } from './pair-mutants.ts'
 import { peakMutants } from './peak-mutants.ts'
 import { raftCoreMutants } from './raft-core-mutants.ts'
 import { raftHostMutants } from './raft-host-mutants.ts'
+import { repairMutants } from './repair-mutants.ts'
 import { scheduleMutants } from './schedule-mutants.ts'
 import { scheduleRunMutants } from './schedule-run-mutants.ts'
 import { schedulerMutants } from './scheduler-mutants.ts'
@@ -42,6 +43,7 @@ export const mutants: readonly Mutant[] = [
   ...codecMutants,
   ...connectionLimitMutants,
   ...contentMutants,
+  ...repairMutants,
   ...countingMutants,
   ...creationIndexMutants,
   ...deliveryMutants,

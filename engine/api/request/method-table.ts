@@ -272,6 +272,12 @@ const methodTable = {
   'ServerReflection/ServerReflectionInfo': ['stream', anybody],
 } as const satisfies Record<MethodPath | 'ServerReflection/ServerReflectionInfo', Row>
 
+type TraitsOf<Path extends MethodPath> = (typeof traitsByEffect)[(typeof methodTable)[Path][0]]
+
+export type WritingMethod = {
+  [P in MethodPath]: TraitsOf<P>['writes'] extends true ? P : never
+}[MethodPath]
+
 interface MethodProperties extends MethodTraits {
   readonly effect: Effect
   readonly rule: MethodRule
