@@ -27,6 +27,7 @@ async function setUp(t: TestContext, options: Partial<WebhookExecutorOptions> = 
   const scene = {
     nowMs: 0,
     address: '127.0.0.1',
+    isDnsSlow: false,
     /** The socket of each request that has arrived. */
     requests: [] as Socket[],
     answer: (socket: Socket): unknown => socket.write(ok()),
@@ -58,8 +59,12 @@ async function setUp(t: TestContext, options: Partial<WebhookExecutorOptions> = 
     certificateAuthority: keys.cert,
     allowNetworks: ['127.0.0.1/32'],
     clock: { ...systemClock, monotonicMs: () => scene.nowMs },
-    resolve: (_, resolved) =>
-      process.nextTick(resolved, null, [{ address: scene.address, family: 4 }]),
+    resolve: (_, resolved) => {
+      const answer = (): void => resolved(null, [{ address: scene.address, family: 4 }])
+      // A slow lookup outlasts the test of an aged connection.
+      if (scene.isDnsSlow) setTimeout(answer, 250)
+      else process.nextTick(answer)
+    },
     ...options,
   })
   /** Sends attempts at once, and returns their different errors, or "ok". */
@@ -188,6 +193,7 @@ test('a changed record reaches aged and busy connections, and passes the guard (
     const { scene, send } = await setUp(t)
     let result = await send()
     scene.address = '127.0.0.2'
+    scene.isDnsSlow = stepMs > reuseLimits.trustedIdleMs
     while (result === 'ok' && scene.requests.length <= oldMax) {
       scene.nowMs += stepMs
       result = await send()
