@@ -32,6 +32,16 @@ async function startBilling(t: TestContext) {
         all(customers.map((name) => charge.with(name, { name, in: name === 'late' ? '1d' : 0 }))),
       ),
   })
+  const outbox: string[] = []
+  const sweep = job('sweep', {
+    run(_: null, { start }) {
+      if (declined.has('outbox')) throw new NonRetryableError('the outbox is down')
+      const charges = outbox
+        .splice(0)
+        .map((name) => charge.with(name, { in: name === 'late' ? '1d' : 0 }))
+      return start(all(charges, { tolerate: 9 }))
+    },
+  })
   const dun = job('dun', {
     run: pay,
     onFailure(customer) {
@@ -44,7 +54,7 @@ async function startBilling(t: TestContext) {
     run: (_, { task }) =>
       pay(`${task.nominalTime?.toISOString().slice(0, 10)}/${task.missedCount}`),
   })
-  const app = application({ name: 'shop', jobs: [charge, bill, dun, close] })
+  const app = application({ name: 'shop', jobs: [charge, bill, sweep, dun, close] })
   await schedd.work(app, { log() {}, onHandlerError() {} })
   const settle = () => clock.advance('5s')
   /** Returns an operation's count, followed by its notes and its errors. */
@@ -63,6 +73,9 @@ async function startBilling(t: TestContext) {
     clock,
     declined,
     suspended,
+    paid,
+    outbox,
+    sweep,
     charge,
     bill,
     dun,
@@ -169,7 +182,16 @@ test('RERUN-3: operations that run at once, and an undo, do not double the work'
   assert.equal(await rerun({ states: ['CANCELLED'] }), '1')
   const undo = client.call('UncancelTasks', { cancelledBy: operation?.operationId ?? '' })
   const undone = await finish(undo.then((one) => one.operation ?? assert.fail()))
-  assert.match(undone, /^0, .*run again as a copy/)
+  assert.match(undone, /^0, .*run again since/)
+
+  // A copy that was cancelled before it ran stands in nobody's way.
+  await charge.enqueue('d', { id: 'd', in: '1m' })
+  const second = await client.call('BulkCancelTasks', { filter: {} })
+  await settle()
+  await client.queues.pause('default')
+  await client.cancelTask((await client.rerunTask('d')).taskId)
+  const again = client.call('UncancelTasks', { cancelledBy: second.operation?.operationId ?? '' })
+  assert.equal(await finish(again.then((one) => one.operation ?? assert.fail())), '1')
 })
 
 test('a cancelled copy gives the work back, and a reused id inherits nothing', async (t) => {
@@ -219,9 +241,14 @@ test("a parent's copy counts its children, and repeats them only if that is aske
   await settle()
   for await (const { taskId } of month.children({ states: ['PENDING'] }))
     await client.cancelTask(taskId)
-  await assert.rejects(month.runAgain(), /select that state to get copies/)
+  await assert.rejects(client.rerunTask('month'), /select that state to get copies/)
   await rerun({ parentId: 'month', includeDescendants: true, states: ['CANCELLED'] })
   assert.equal(takePaid(), 'e late')
+  const warn = t.mock.method(process, 'emitWarning', () => {})
+  await month.runAgain()
+  await settle()
+  assert.equal(takePaid(), '')
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /month stays FAILED/)
 })
 
 test("a run's copy has its scheduled time, and its schedule does not count it", async (t) => {
@@ -243,6 +270,13 @@ test("a run's copy has its scheduled time, and its schedule does not count it", 
   await settle()
   const [skipped] = await collect(client.tasks({ scheduleId, states: ['SKIPPED'] }))
   await (await close.handle(skipped?.taskId ?? '').runAgain()).result()
+  const nominalMs = Number(skipped?.nominalTime)
+  const [startTime, endTime] = [
+    { seconds: nominalMs / 1_000 - 1 },
+    { seconds: nominalMs / 1_000 + 1 },
+  ]
+  await client.call('BackfillSchedule', { scheduleId, startTime, endTime })
+  await settle()
   assert.equal(takePaid(), '2030-01-02/0')
 })
 
@@ -274,4 +308,70 @@ test('the remedies for a draining and a deleted queue work', async (t) => {
   await assert.rejects(client.rerunTask('a'), /schedctl queue create old/)
   await client.call('CreateQueue', { queue: { queueId } })
   assert.equal((await client.rerunTask('a')).queue, queueId)
+})
+
+test("a parent's copy settles only the children whose work it has done", async (t) => {
+  const { client, declined, outbox, sweep, settle, rerun, takePaid } = await startBilling(t)
+  declined.add('a').add('b')
+  outbox.push('a', 'b')
+  const first = await sweep.enqueue(null)
+  await settle()
+  declined.clear()
+  outbox.push('b', 'c')
+  const { taskId } = await client.rerunTask(first.id)
+  await settle()
+  assert.equal(await rerun(failed), '1, 1 REDRIVEN, 1 SETTLED')
+  await client.deleteTask(taskId)
+  assert.deepEqual([await rerun(failed), takePaid()], ['0, 1 COPY_PARTLY_DONE', 'a b c'])
+})
+
+test('an original does not repeat the children of a cancelled or deleted copy', async (t) => {
+  const { client, declined, outbox, sweep, settle, rerun } = await startBilling(t)
+  declined.add('outbox')
+  const first = await sweep.enqueue(null)
+  await settle()
+  declined.clear()
+  outbox.push('a', 'late')
+  const copy = await first.runAgain()
+  await settle()
+  await copy.cancel()
+  await settle()
+  await copy.delete()
+  assert.equal(await rerun(failed), '0, 1 COPY_PARTLY_DONE')
+  const { warnings } = await client.call('RerunTask', { taskId: first.id, validateOnly: true })
+  assert.match(warnings[0]?.message ?? '', /has started children/)
+})
+
+test('a second rerun keeps the order of the originals', async (t) => {
+  const { declined, paid, charge, settle, rerun } = await startBilling(t)
+  for (const name of 'abc') declined.add(name)
+  const first = await charge.enqueue('a', { orderingKey: 'k' })
+  for (const name of 'bc') await charge.enqueue(name, { orderingKey: 'k' })
+  await settle()
+  await first.runAgain()
+  await settle()
+  declined.clear()
+  assert.deepEqual([await rerun(failed), paid], ['3, 1 NEWER_COPY', ['a', 'b', 'c']])
+})
+
+test('an undeleted copy settles its original, until that gets new content', async (t) => {
+  const { client, declined, charge, settle, rerun } = await startBilling(t)
+  declined.add('a')
+  const first = await charge.enqueue('a', { id: 'a', retention: '1h' })
+  await settle()
+  await client.queues.pause('default')
+  const copy = await first.runAgain()
+  const { task } = await client.call('GetTask', { taskId: copy.id })
+  assert.equal(task?.retention?.seconds, '604800')
+  await copy.delete()
+  await client.call('CreateTask', { task })
+  declined.clear()
+  await client.queues.resume('default')
+  await settle()
+  assert.equal(await rerun(failed), '0, 1 SETTLED')
+  declined.add('b')
+  const overrides = { overridePayload: true, payload: Buffer.from('"b"') }
+  await client.call('RedriveDeadLetter', { taskId: 'a', overrides })
+  await settle()
+  assert.equal(await rerun(failed), '1')
 })

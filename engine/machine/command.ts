@@ -105,6 +105,8 @@ export interface CreateTask {
   readonly isJob?: boolean | undefined
   /** If set, the task is a copy that runs this finished task again. */
   readonly source?: CopySource | undefined
+  /** If set, the task is a deleted copy that comes back, and this is its original's key. */
+  readonly rejoins?: string | undefined
 }
 
 export interface CopySource {

@@ -10,11 +10,10 @@ export {
 export {
   compareAge,
   findSuperseder,
-  listLineage,
   listStarters,
   type Superseder,
-  wasRunAgain,
 } from './tasks/copies.ts'
+export { listLineage } from './tasks/lineage.ts'
 export { hasFailedWaiting } from './groups/barriers.ts'
 export {
   isBufferedRun,

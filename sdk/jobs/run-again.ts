@@ -26,29 +26,60 @@ const copiedFields = [
   'orderingKey',
   'fairness',
 ] as const
-/** Members are redriven faster than in an operator's rerun, because the caller waits for that. */
-const membersPerSecond = 1_000
 
 /** Runs a finished task again, and returns the id of the task that will have the new result. */
 export async function runAgain(client: SchedulerClient, task: Task): Promise<string> {
   if (task.state !== 'FAILED') assertHasNotWaited(task)
   try {
-    return (await client.rerunTask(task.taskId)).taskId
+    return await rerun(client, task)
   } catch (error) {
     const { code } = error as SchedulerError
     if (oldServerCodes.includes(code)) return await copyInClient(client, task)
-    const isDependent = code === 'TASK_NOT_REPEATABLE' && task.endReason === 'DEPENDENCY_FAILED'
-    if (isDependent && (await rerunFailedMembers(client, task))) return task.taskId
-    if (isDependent) assertHasNotWaited(task)
-    throw error
+    if (code !== 'TASK_NOT_REPEATABLE' || task.endReason !== 'DEPENDENCY_FAILED') throw error
+    await rerunUnsuccessfulMembers(client, task)
+    return task.taskId
   }
 }
 
-/** Redrives the failed descendants of a task, which then resumes. Returns whether it had any. */
-async function rerunFailedMembers({ operations }: SchedulerClient, task: Task): Promise<boolean> {
-  const filter = { parentId: task.taskId, includeDescendants: true, states: ['FAILED'] } as const
-  const { operationId } = await operations.rerunTasks(filter, { perSecond: membersPerSecond })
-  return (await operations.wait(operationId)).succeededCount > 0
+async function rerun(client: SchedulerClient, { namespace, taskId }: Task): Promise<string> {
+  const { task } = await client.call('RerunTask', { namespace, taskId, defaultRetention: true })
+  return answered(task, 'RerunTask').taskId
+}
+
+/**
+ * Runs the descendants again because of which a task has failed. It does so one by one, since a
+ * bulk operation may have to wait behind others for hours.
+ */
+async function rerunUnsuccessfulMembers(client: SchedulerClient, parent: Task): Promise<void> {
+  const states = ['FAILED', 'CANCELLED', 'EXPIRED'] as const
+  const members: Task[] = []
+  for await (const member of client.tasks({
+    parentId: parent.taskId,
+    includeDescendants: true,
+    states,
+  })) {
+    if (member.endReason !== 'DEPENDENCY_FAILED') members.push(member)
+  }
+  const failed = members.filter(({ state }) => state === 'FAILED')
+  if (failed.length === 0) assertHasNotWaited(parent)
+  // A member ended after those that it waited for, and would run without them if it went first.
+  failed.sort((a, b) => Number(a.endTime) - Number(b.endTime))
+  for (const member of failed) {
+    if (await isUndone(client, member)) await client.retryTask(member.taskId)
+  }
+  if ((await client.getTask(parent.taskId)).redriveCount > parent.redriveCount) return
+  for (const member of members) {
+    const isPlain = member.state !== 'FAILED' && !member.awaited && !member.started
+    if (isPlain && (await isUndone(client, member))) await rerun(client, member)
+  }
+  const why = 'members that were cancelled or have expired run only as copies, outside its group'
+  const message = `the job ${parent.taskId} stays FAILED, because ${why}`
+  process.emitWarning(message, { type: 'SchedulerWarning', code: 'GROUP_STAYS_FAILED' })
+}
+
+async function isUndone(client: SchedulerClient, { namespace, taskId }: Task): Promise<boolean> {
+  const { explanations } = await client.call('ExplainTask', { namespace, taskId })
+  return !explanations.some(({ code }) => code === 'SUPERSEDED' || code === 'LATE_SUCCESS')
 }
 
 async function copyInClient(client: SchedulerClient, task: Task): Promise<string> {

@@ -9,6 +9,7 @@ export type OperationNotes = OperationMessage['notes']
 const texts = {
   SETTLED: 'left out, because a rerun has done the work',
   COPY_UNFINISHED: 'left out, because a rerun is still doing the work',
+  COPY_PARTLY_DONE: "left out, because a copy's children may have done the work; check them",
   NEWER_COPY: 'left out, because only the newest copy of a task runs again',
   SUCCEEDED_LATE: 'left out, because an attempt did succeed, although too late to count',
   DEPENDENCY_FAILED: 'left out, because a task that failed for others resumes when those run again',
@@ -16,7 +17,7 @@ const texts = {
   STARTER_COPIED: 'left out, because the copy of a parent starts its own children',
   PARTLY_DONE: 'left out, because a copy would repeat children that have completed',
   REDRIVEN: 'redriven within a group or chain instead of copied, under the same idempotency key',
-  RUN_COPIED: "copied from a schedule's runs; copies ignore its overlap policy and its pause",
+  RUN_COPIED: "copied from a schedule's runs; copies ignore its overlap policy, pause and deletion",
   STARTED_AGAIN: 'more would run, because the copy of a parent starts its children again',
   STILL_NEEDED: 'cannot be deleted, because a group or chain still needs them',
   HAS_CHILDREN: 'with children, which are cancelled too if unfinished, whatever the filter says',

@@ -13,6 +13,7 @@ import type { Warning } from '../request/warnings.ts'
 import { connectionsOf } from './message-input.ts'
 import { readJobForm } from './record-forms.ts'
 import type { TaskContext } from './task-calls.ts'
+import { originalLabel } from './rerun-copy.ts'
 import {
   checkReferences,
   inherit,
@@ -52,7 +53,7 @@ export function buildNewTask(
   origin: Origin,
   v: Violations,
 ): NewTask {
-  const formerId = given.taskId && keyedIdPattern.test(given.taskId) ? given.taskId : undefined
+  const formerId = given.taskId && formerIdPattern.test(given.taskId) ? given.taskId : undefined
   const task = formerId === undefined ? given : { ...given, taskId: '' }
   const { path, requestId, references, nowMs, latestMs } = origin
   const namespace = checkNamespace(v, `${path}namespace`, references.namespace)
@@ -88,6 +89,8 @@ export function buildNewTask(
     command = { ...plain, reservation, ...chooseRequestMemory(reservation.onConflict, requestId) }
   } else if (ifExists === 'IF_EXISTS_REPLACE') {
     command = { ...plain, replaces: true, ...chooseRequestMemory('REPLACE', requestId) }
+  } else if (formerId !== undefined && task.labels?.[originalLabel] !== undefined) {
+    command = { ...plain, rejoins: locate(context, namespace, task.labels[originalLabel]).key }
   }
   const isJob = task.asGiven !== undefined
   // Only a dedupe key or a replacement can change an existing task, which may be another job's.
@@ -98,8 +101,8 @@ export function buildNewTask(
 
 const noBytes = new Uint8Array(0)
 
-/** Matches the ids that `newTaskId` gives to tasks with an ordering or dedupe key. */
-const keyedIdPattern = /^[od]-[0-9a-f]{26}@[0-9a-f]{32}$/
+/** Matches the ids that we give to tasks with an ordering or dedupe key, and to copies. */
+const formerIdPattern = /^(?:[od]-[0-9a-f]{26}@[0-9a-f]{32}|[\w.:~-]{1,200}@rerun-[0-9a-f]{16})$/
 
 /**
  * Checks the id of a deleted task that is being created again. The task keeps that id, because

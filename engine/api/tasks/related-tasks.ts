@@ -6,6 +6,7 @@ import { memoized } from '#engine/kernel/caches'
 import {
   compareAge,
   findSuperseder,
+  hasEnded,
   idOf,
   listLineage,
   listStarters,
@@ -17,17 +18,20 @@ import type { NoteCode } from '../operations/operation-notes.ts'
 import { operationLimits } from '../operations/operation-runner.ts'
 import type { CallContext, ServiceContext, ShardContext } from '../request/context.ts'
 import { deadlineOf } from '../request/shard-calls.ts'
+import { hashContent, readStartedWork, type StartedWork } from './started-tasks.ts'
 import { deriveUnlinkedKey, findUnlinkedSource, listUnlinkedReruns } from './unlinked-copies.ts'
 
 export const supersededNotes: Readonly<Record<Superseder['outcome'], NoteCode>> = {
   SUCCEEDED: 'SETTLED',
   UNFINISHED: 'COPY_UNFINISHED',
+  PARTLY_DONE: 'COPY_PARTLY_DONE',
   UNSUCCESSFUL: 'NEWER_COPY',
 }
 
 const outcomeTexts: Readonly<Record<Superseder['outcome'], string>> = {
   SUCCEEDED: 'has done its work',
   UNFINISHED: 'is doing its work',
+  PARTLY_DONE: 'has started children that may have done its work',
   UNSUCCESSFUL: 'is a newer try of its work, and has failed too',
 }
 
@@ -55,6 +59,8 @@ export class RelatedTasks {
   readonly #scope: Scope
   /** The records that have been read. A key without a record maps to undefined. */
   readonly #records = new Map<string, TaskRecord | undefined>()
+  /** What the finished copies of starters have started, by the key of the copy. */
+  readonly #startedWork = new Map<string, StartedWork>()
 
   constructor(context: ShardContext, scope: Scope) {
     this.#context = context
@@ -97,6 +103,7 @@ export class RelatedTasks {
       const found = await this.#context.router.call(shard, 'read', read, deadlineMs)
       for (const [at, key] of keys.entries()) add(key, found.tasks[at])
     }
+    await this.#loadStartedWork(tasks)
     return this
   }
 
@@ -124,17 +131,49 @@ export class RelatedTasks {
   /** Finds the task that has taken over the work of this one, or of its starter (RERUN-3). */
   findSuperseder(task: TaskRecord, selectedStates?: readonly string[]): Superseder | undefined {
     const own = findSuperseder(task, this.listOthers(task), selectedStates)
-    const inherited = this.listStarters(task).flatMap((starter) => {
+    if (own !== undefined) return own
+    const inherited = this.#listStarterCopies(task, selectedStates)
+    return inherited.flatMap((copy) => this.#findCounterpart(task, copy) ?? [])[0]
+  }
+
+  #listStarterCopies(task: TaskRecord, selectedStates?: readonly string[]): Superseder[] {
+    return this.listStarters(task).flatMap((starter) => {
       const others = this.listOthers(starter)
       // A copy that somebody made after the last copy of the starter is work of its own.
-      if (
-        task.extra?.family?.link === undefined &&
-        others.every((one) => compareAge(one, task) < 0)
-      )
-        return []
+      const isLater = others.every((one) => compareAge(one, task) < 0)
+      if (isLater && task.extra?.family?.link === undefined) return []
       return findSuperseder(starter, others, selectedStates) ?? []
     })
-    return own ?? inherited[0]
+  }
+
+  /**
+   * Finds the task that does this one's work under the copy of its starter. There may be none: a
+   * handler that empties an outbox starts other children each time.
+   */
+  #findCounterpart(task: TaskRecord, copy: Superseder): Superseder | undefined {
+    if (!needsCounterpart(task, copy)) return copy
+    const { byContent, isComplete = false } = this.#startedWork.get(copy.key) ?? {}
+    const found = byContent?.get(hashContent(task))
+    if (found === undefined)
+      return isComplete ? undefined : { key: copy.key, outcome: 'PARTLY_DONE' }
+    if (found.state === 'COMPLETED') return { key: found.key, outcome: 'SUCCEEDED' }
+    return { key: found.key, outcome: hasEnded(found) ? 'UNSUCCESSFUL' : 'UNFINISHED' }
+  }
+
+  async #loadStartedWork(tasks: readonly TaskRecord[]): Promise<void> {
+    const { shard, deadlineMs: untilMs } = this.#scope
+    const call = { untilMs, timeoutMs: operationLimits.pageTimeoutMs }
+    const copies = tasks.flatMap((task) =>
+      this.#listStarterCopies(task).filter((copy) => needsCounterpart(task, copy)),
+    )
+    for (const { key } of copies) {
+      const copy = this.read(key)
+      if (copy === undefined || this.#startedWork.has(key)) continue
+      this.#startedWork.set(
+        key,
+        await readStartedWork({ context: this.#context, shard, call }, copy),
+      )
+    }
   }
 
   #listRelatedKeys(task: TaskRecord): string[] {
@@ -165,4 +204,9 @@ export class RelatedTasks {
     const source = [findUnlinkedSource(task, shardCount) ?? []].flat()
     return { source, siblings: source.flatMap(deriveCopies), copies: deriveCopies(task.key) }
   })
+}
+
+/** Returns whether the task's work is undone, and the starter's copy has started its children. */
+function needsCounterpart({ state }: TaskRecord, { outcome }: Superseder): boolean {
+  return state !== 'COMPLETED' && (outcome === 'SUCCEEDED' || outcome === 'PARTLY_DONE')
 }

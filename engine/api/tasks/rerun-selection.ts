@@ -6,21 +6,14 @@ import type { OperationRequest } from '#engine/catalog/operation-record'
 import { memoized } from '#engine/kernel/caches'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { createTaskMatcher, type TaskFilter } from '#engine/shard/query/task-filter'
-import {
-  groupBarrierOf,
-  isKnownDone,
-  type Stage,
-  sumTally,
-  type TaskRecord,
-  wasRunAgain,
-} from '#machine'
+import { compareAge, isKnownDone, type TaskRecord } from '#machine'
 import type { BulkPage } from '../operations/bulk-step.ts'
 import type { NoteCode } from '../operations/operation-notes.ts'
 import { operationLimits } from '../operations/operation-runner.ts'
-import { readAwaited } from './awaited-tasks.ts'
 import { supersededNotes } from './related-tasks.ts'
 import { buildRerunCommand, chooseCopyKey, type Rerun, type RerunCommand } from './rerun-command.ts'
 import { operationLabel } from './rerun-copy.ts'
+import { countChildren, walkDescendants } from './started-tasks.ts'
 
 export type Decision =
   | { readonly type: 'run'; readonly command: RerunCommand }
@@ -54,6 +47,16 @@ export class RerunSelection {
     return this.#matches(task, { state: task.state, nowMs: this.#rerun.context.clock.wallMs() })
   }
 
+  /**
+   * Lists the tasks whose turn comes with this one. Under an ordering key, all selected tasks of a
+   * lineage take the turn of the oldest, or a copy that runs again would follow later work.
+   */
+  listAtTurnOf(task: TaskRecord): TaskRecord[] {
+    if (task.definition.extra?.orderingKey === undefined) return [task]
+    const others = this.#rerun.related.listOthers(task).filter((other) => this.matches(other))
+    return others.some((other) => compareAge(other, task) < 0) ? [] : [task, ...others]
+  }
+
   /** Decides about a task that matches the filter. Its related tasks must have been loaded. */
   readonly decide = memoized(async (task: TaskRecord): Promise<Decision> => {
     const note = (await this.#hasCopiedStarter(task))
@@ -75,17 +78,18 @@ export class RerunSelection {
     const known = largeFamilies.get(task.key)
     if (known !== undefined) return known
     const started = { count: 0, isPartlyDone: false }
-    for await (const descendant of this.#walkDescendants(task, 'started')) {
+    const { shard, timeoutMs } = this.#page
+    const source = { context: this.#rerun.context, shard, call: { timeoutMs } }
+    for await (const descendant of walkDescendants(source, task, 'started')) {
       started.count += 1
       started.isPartlyDone ||=
-        descendant.state === 'COMPLETED' || isKnownDone(descendant) || wasRunAgain(descendant)
+        descendant.state === 'COMPLETED' ||
+        isKnownDone(descendant) ||
+        descendant.extra?.lineage !== undefined
     }
     // The records of the children may be gone, but their parent still has their counts.
-    const tally = task.extra?.family?.started
-    if (tally !== undefined) {
-      started.count = Math.max(started.count, sumTally(tally))
-      started.isPartlyDone ||= tally.completed > 0
-    }
+    started.count = Math.max(started.count, countChildren(task, 'started'))
+    started.isPartlyDone ||= (task.extra?.family?.started?.completed ?? 0) > 0
     if (started.count > operationLimits.pageMax) largeFamilies.set(task.key, started)
     return started
   }
@@ -118,21 +122,5 @@ export class RerunSelection {
         decodeSpec(definition.spec).labels[operationLabel] === rerun.operationId ||
         extra?.lineage?.keys.some((source) => chooseCopyKey(rerun, source) === key),
     )
-  }
-
-  async *#walkDescendants(task: TaskRecord, stage: Stage): AsyncGenerator<TaskRecord> {
-    const family = task.extra?.family
-    if (!family || !(stage === 'started' ? family.started : groupBarrierOf(family))) return
-    const { shard, timeoutMs } = this.#page
-    const query = { task, shard, stage, states: [], limit: operationLimits.pageMax }
-    for (let after: string | undefined = ''; after !== undefined; ) {
-      const page = await readAwaited(this.#rerun.context, { ...query, after }, { timeoutMs })
-      for (const child of page.tasks) {
-        yield child
-        yield* this.#walkDescendants(child, 'before')
-        yield* this.#walkDescendants(child, 'started')
-      }
-      after = page.next
-    }
   }
 }

@@ -3,9 +3,12 @@
 
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
+import { durationMs } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
+import { specToWire } from '#engine/shard/codec/task-spec'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import { buildInitialTask, hasEnded, isKnownDone, type TaskRecord } from '#machine'
+import { buildInitialTask, hasEnded, isKnownDone, namespaceOf, type TaskRecord } from '#machine'
+import { apiLimits } from '#proto'
 import { startOperation } from '../operations/operation-service.ts'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
@@ -31,6 +34,7 @@ import {
   type TaskContext,
   writeTask,
 } from './task-calls.ts'
+import { inherit } from './task-defaults.ts'
 import { resolveBulkSelection } from './task-steps.ts'
 import { listUnlinkedReruns } from './unlinked-copies.ts'
 
@@ -94,7 +98,8 @@ export const rerunMethods: Methods<'TaskService', TaskContext> = {
     }
     // A redriven task may have completed since, and a repeated request must not copy it then.
     if (wasRedrivenBy(rerun, task)) return reply(task)
-    const command = await buildCommandOrThrow(rerun, { task, shard }, call)
+    const built = await buildCommandOrThrow(rerun, { task, shard }, call)
+    const command = request.defaultRetention ? withDefaultRetention(context, built) : built
     const warnings = listRepeatWarnings(related, task, command)
     if (request.validateOnly) return reply(previewResult(task, command), warnings)
     if (command.type === 'RetryTask') context.quotas.admitChanges(name.namespace)
@@ -128,6 +133,15 @@ async function buildCommandOrThrow(
   const command = buildRerunCommand(rerun, { ...task, definition })
   if (typeof command === 'string') throw refuse('TASK_NOT_REPEATABLE', command)
   return command
+}
+
+function withDefaultRetention(context: TaskContext, command: RerunCommand): RerunCommand {
+  if (command.type === 'RetryTask') return command
+  const { key, definition } = command
+  const fresh = { queue: definition.queue, target: specToWire(definition.spec).target }
+  const { retention } = inherit(context, namespaceOf(key), fresh)
+  const retentionMs = durationMs(retention) ?? apiLimits.retentionMsDefault
+  return { ...command, definition: { ...definition, retentionMs } }
 }
 
 function previewResult(task: TaskRecord, command: RerunCommand): TaskRecord {

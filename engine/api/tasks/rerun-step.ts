@@ -179,7 +179,8 @@ class RerunPage {
     // A later pass lists the same tasks again, and must not count them twice.
     const isCounted = isFirstPass(this.#page.afterId)
     let skipped = 0
-    for (const task of records.filter((one) => !this.#selection.isOwnWork(one))) {
+    const inTurn = records.flatMap((task) => this.#selection.listAtTurnOf(task))
+    for (const task of inTurn.filter((one) => !this.#selection.isOwnWork(one))) {
       const decision = await this.#selection.decide(task)
       if (decision.type === 'run') this.#commands.set(task, decision.command)
       if (decision.type === 'skip') skipped += 1

@@ -6,14 +6,7 @@
 
 import { recordBytes } from '#engine/shard/query/record-bytes'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import {
-  exclusiveKeyOf,
-  hasBarrier,
-  isKnownDone,
-  type TaskRecord,
-  taskStates,
-  wasRunAgain,
-} from '#machine'
+import { exclusiveKeyOf, hasBarrier, isKnownDone, type TaskRecord, taskStates } from '#machine'
 import { ChildCensus } from './child-census.ts'
 import { familyPrefix } from './child-id.ts'
 
@@ -49,7 +42,7 @@ export class UncancelPlanner {
     return this.marked.some(({ isMember }) => isMember)
   }
 
-  addMarked(task: TaskRecord): void {
+  addMarked(task: TaskRecord, isSuperseded: boolean = false): void {
     this.census.add(task)
     const { key, number, endedAtMs, definition, origin, extra } = task
     const dedupeKey = exclusiveKeyOf(task)?.key
@@ -66,7 +59,7 @@ export class UncancelPlanner {
       isMember: hasBarrier(task) || extra?.family?.link !== undefined,
       wasRunning: taskStates[extra?.cancelMark?.state ?? 'PENDING'].isLeased,
       isDone: isKnownDone(task),
-      isCopied: wasRunAgain(task),
+      isCopied: isSuperseded,
       dedupeKey,
     })
   }
@@ -126,7 +119,7 @@ export class UncancelPlanner {
     endedAtMs,
   }: MarkedTask): string | undefined {
     if (isDone) return 'one of its attempts has reported a success since'
-    if (isCopied) return 'it has been run again as a copy'
+    if (isCopied) return 'its work has been run again since'
     if (wasRunning) return 'it was running, and may have done its work'
     const isSuperseded = (this.lastUseMs.get(dedupeKey) ?? 0) >= endedAtMs
     return isSuperseded ? 'another task with its dedupe key has run since' : undefined

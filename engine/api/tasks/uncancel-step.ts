@@ -23,6 +23,7 @@ import { buildWriteRequest, deadlineOf } from '../request/shard-calls.ts'
 import { pollIntervalMs, progress } from '../service/admin-operation.ts'
 import { previewUncancels } from './bulk-previews.ts'
 import { familyPrefix } from './child-id.ts'
+import { RelatedTasks } from './related-tasks.ts'
 import { type PlannedCommand, UncancelPlanner } from './uncancel-plan.ts'
 
 /** The parameters of the operation. The property names are a stored format. */
@@ -53,6 +54,8 @@ export function uncancelStep(context: ServiceContext): OperationStep {
 
 /** Does one page of a phase. A page that throws is repeated. */
 type Page = (options: PageOptions) => Promise<Omit<PageResult, 'cursor'>>
+
+type Visit = (task: TaskRecord, related: RelatedTasks) => void
 
 class ShardUncancel {
   readonly shard: RaftGroupId
@@ -112,9 +115,9 @@ class ShardUncancel {
     for (;;) {
       const planner = new UncancelPlanner()
       let isSpreading = false
-      yield* this.scanMarked((task) => {
+      yield* this.scanMarked((task, related) => {
         isSpreading ||= task.extra?.family?.sweep !== undefined
-        planner.addMarked(task)
+        planner.addMarked(task, related.findSuperseder(task) !== undefined)
       })
       if (!isSpreading) return planner
       // The cancel was still spreading through a large group, so the scan has missed some members.
@@ -125,14 +128,14 @@ class ShardUncancel {
     }
   }
 
-  private scanMarked(visit: (task: TaskRecord) => void): Generator<Page> {
+  private scanMarked(visit: Visit): Generator<Page> {
     const groups = new Set(this.details.groupIds.map(familyPrefix))
-    return this.scan({ markedBy: this.details.operation }, (task) => {
-      if (groups.size === 0 || groups.has(familyPrefix(idOf(task.key)))) visit(task)
+    return this.scan({ markedBy: this.details.operation }, (task, related) => {
+      if (groups.size === 0 || groups.has(familyPrefix(idOf(task.key)))) visit(task, related)
     })
   }
 
-  private *scan(filter: TaskFilter, visit: (task: TaskRecord) => void): Generator<Page> {
+  private *scan(filter: TaskFilter, visit: Visit): Generator<Page> {
     const { context, namespace, shard } = this
     const limit = operationLimits.pageMax
     const cursor = { afterId: '', isAtEnd: false }
@@ -149,7 +152,9 @@ class ShardUncancel {
       } as const
       yield async (options) => {
         const found = await context.router.call(shard, 'list', list, deadlineOf(context, options))
-        for (const task of found.tasks) visit(task)
+        const related = RelatedTasks.forCall(context, { namespace, shard }, options)
+        await related.load(found.tasks)
+        for (const task of found.tasks) visit(task, related)
         cursor.afterId = found.nextAfterId ?? ''
         cursor.isAtEnd = found.nextAfterId === undefined
         return progress(undefined)

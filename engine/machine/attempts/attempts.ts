@@ -19,7 +19,7 @@ import type {
   TouchLeases,
 } from '../command.ts'
 import { isInterruption, isLossExcused } from './interruptions.ts'
-import { isCompletedBy, maySucceedLate } from './late-success.ts'
+import { isCompletedBy, isKnownDone, maySucceedLate } from './late-success.ts'
 import { noSession } from './leases.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
@@ -37,6 +37,7 @@ import {
   recordLateSuccess,
   type State,
 } from '../state.ts'
+import { markOthers } from '../tasks/lineage.ts'
 import type { AttemptOutcome } from '../records/states.ts'
 import { countedAttempts, dueAtMs, hasEnded } from '../tasks/task-rules.ts'
 
@@ -188,6 +189,7 @@ function completeLate(state: State, result: AttemptResult): void {
   const counts = isCompletedBy(state, task, attempt)
   if (!counts || (lease === undefined && cancelIfAncestorCancelled(state, task))) {
     recordLateSuccess(state, task, attempt)
+    if (isKnownDone(task)) markOthers(state, task, 'settledBy')
     return
   }
   const { details: before, ...kept } = attempt

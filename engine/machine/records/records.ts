@@ -407,6 +407,8 @@ export interface Lineage {
   readonly keys: readonly string[]
   /** The key of another task of the lineage that has completed since this one was created. */
   readonly settledBy?: string | undefined
+  /** The key of another one that has started children, and has then ended without success. */
+  readonly partlyDoneBy?: string | undefined
 }
 
 /**

@@ -20,6 +20,8 @@ interface Records {
  */
 export function wasPassedOver({ state, endReason, attemptCount, extra }: TaskRecord): boolean {
   if (state !== 'SKIPPED' && state !== 'EXPIRED' && endReason !== 'REPLACED') return false
+  // A rerun has made a copy of it, which does the work.
+  if (extra?.lineage !== undefined) return false
   // An attempt that was snoozed or given back is not counted, but it may have done some work.
   return attemptCount === 0 && !extra?.snoozeCount && !extra?.family?.lastChild
 }

@@ -1,9 +1,7 @@
-// Ties a finished task to the copies that run it again. An original and its copies form a lineage:
-// they all stand for one piece of work, live on one shard, and list each other.
+// Creates the copies that run finished tasks again, and decides which task of a lineage (an
+// original and its copies) stands for their common work.
 //   RERUN-3. A bulk rerun or redrive runs only one task of a lineage, and none while one is
 //       unfinished. A task that must stand back for another is superseded by it.
-//   RERUN-4. A success settles the other tasks of its lineage. They remember that, because the
-//       record of a success is often removed long before a dead letter.
 
 import { isKnownDone } from '../attempts/late-success.ts'
 import type { CopySource, CreateTask, Outcome } from '../command.ts'
@@ -12,14 +10,18 @@ import { limits } from '../limits.ts'
 import type { TaskOrigin, TaskRecord } from '../records/records.ts'
 import { amendLineage, insertTask, ok, type State } from '../state.ts'
 import { findRememberedRequest, rememberRequest } from './idempotency.ts'
+import { listLineage } from './lineage.ts'
 import { hasEnded, plainTask } from './task-rules.ts'
 import { notFound } from './write-preconditions.ts'
 
 /** Names the task that has taken over the work of another one. */
 export interface Superseder {
   readonly key: string
-  /** It has done the work, is still doing it, or is a later try that has ended without success. */
-  readonly outcome: 'SUCCEEDED' | 'UNFINISHED' | 'UNSUCCESSFUL'
+  /**
+   * It has done the work, is still doing it, may have done some of it through its children, or is a
+   * later try that has ended without success.
+   */
+  readonly outcome: 'SUCCEEDED' | 'UNFINISHED' | 'PARTLY_DONE' | 'UNSUCCESSFUL'
 }
 
 /** Applies a CreateTask that has a `source`. */
@@ -58,24 +60,10 @@ function buildCopyOrigin({ origin, state }: TaskRecord): TaskOrigin | undefined 
   return { ...times, missed: { missedCount: run.missedCount, firstMissedMs: run.firstMissedMs } }
 }
 
-/** Records in the other tasks of its lineage that this task has completed (RERUN-4). */
-export function settleLineage(state: State, completed: TaskRecord): void {
-  // The command that has completed the task may also have removed its record.
-  const own = state.tasks.read(completed.key)
-  for (const task of [own, ...listLineage(state.tasks, completed)]) {
-    if (task?.extra?.lineage === undefined) continue
-    const { id, keys } = task.extra.lineage
-    const lineage = task === own ? { id, keys } : { id, keys, settledBy: completed.key }
-    amendLineage(state, task, lineage)
-  }
-}
-
-/** Lists the other tasks of a task's lineage that still exist, oldest first. */
-export function listLineage(tasks: Relatives, { key, extra }: TaskRecord): TaskRecord[] {
-  const { id, keys = [] } = extra?.lineage ?? {}
-  const others = keys.flatMap((one) => (one === key ? [] : (tasks.read(one) ?? [])))
-  // The original may have been deleted, and its id given to an unrelated task.
-  return others.filter((other) => other.extra?.lineage?.id === id)
+/** Links an undeleted copy again, if its original still lists it. */
+export function rejoinLineage(state: State, copy: TaskRecord, originalKey: string): void {
+  const { id = '', keys = [] } = state.tasks.read(originalKey)?.extra?.lineage ?? {}
+  if (keys.includes(copy.key)) amendLineage(state, copy, { id, keys })
 }
 
 /** Lists the ancestors whose handlers started the task. A copy of one would start it again. */
@@ -100,10 +88,13 @@ export function findSuperseder(
   if (settledBy !== undefined) return { key: settledBy, outcome: 'SUCCEEDED' }
   const unfinished = others.findLast((other) => !hasEnded(other))
   if (unfinished !== undefined) return { key: unfinished.key, outcome: 'UNFINISHED' }
+  const partlyDoneBy = task.extra?.lineage?.partlyDoneBy
+  if (partlyDoneBy !== undefined) return { key: partlyDoneBy, outcome: 'PARTLY_DONE' }
   const newer = others.findLast(
     (other) =>
       compareAge(other, task) > 0 &&
       (other.state === 'FAILED' || selectedStates.includes(other.state)) &&
+      other.extra?.lineage?.partlyDoneBy === undefined &&
       findSettler(other, [task, ...others]) === undefined,
   )
   return newer && { key: newer.key, outcome: 'UNSUCCESSFUL' }
@@ -114,14 +105,15 @@ function findSettler(task: TaskRecord, others: readonly TaskRecord[]): string | 
   const marked = task.extra?.lineage?.settledBy
   if (marked !== undefined) return marked
   for (const other of others) {
-    // A late success leaves no mark, and neither does a copy from before feature level 14. An
-    // earlier success settles nothing, because somebody has asked to repeat it.
+    // A copy from before feature level 14 leaves no mark. An earlier success settles nothing,
+    // because somebody has asked to repeat it.
     const isLater = (other.endedAtMs - task.endedAtMs || compareAge(other, task)) > 0
     const settledBy = other.extra?.lineage?.settledBy
     if (settledBy === task.key) continue
     if (isLater && (other.state === 'COMPLETED' || isKnownDone(other))) return other.key
     // A task that has dropped out of a long lineage gets no mark, but the newer ones do.
-    if (settledBy !== undefined && compareAge(other, task) > 0) return settledBy
+    const hasDroppedOut = other.extra?.lineage?.keys.includes(task.key) === false
+    if (settledBy !== undefined && hasDroppedOut && compareAge(other, task) > 0) return settledBy
   }
   return undefined
 }
@@ -131,18 +123,14 @@ function findSettler(task: TaskRecord, others: readonly TaskRecord[]): string | 
  * operations may have selected the same task at once.
  */
 export function isSuperseded({ tasks }: State, task: TaskRecord): boolean {
-  return [task, ...listStarters(tasks, task)].some(
-    (one) => findSuperseder(one, listLineage(tasks, one)) !== undefined,
-  )
+  const find = (one: TaskRecord): Superseder | undefined =>
+    findSuperseder(one, listLineage(tasks, one))
+  // Only the proposer can tell whether a starter's finished copy has repeated this very task.
+  const isBeingRepeated = (starter: TaskRecord): boolean => find(starter)?.outcome === 'UNFINISHED'
+  return find(task) !== undefined || listStarters(tasks, task).some(isBeingRepeated)
 }
 
-/** Returns whether the task's own record shows that another one has run, or runs, in its place. */
-export function wasRunAgain({ key, extra }: TaskRecord): boolean {
-  const lineage = extra?.lineage
-  return lineage !== undefined && (lineage.settledBy !== undefined || lineage.keys.at(-1) !== key)
-}
-
-/** Orders tasks by their creation. The time comes first, since an undelete gives a new number. */
+/** Orders tasks by their creation. */
 export function compareAge(a: TaskRecord, b: TaskRecord): number {
-  return a.createdAtMs - b.createdAtMs || a.number - b.number
+  return a.number - b.number
 }

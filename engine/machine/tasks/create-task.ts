@@ -25,7 +25,7 @@ import { addExtra, changeTask, insertTask, ok, removeTask, type State } from '..
 import { buildReplacingRevision, isKeyUnsafe, isRefusal } from './revisions.ts'
 import { hasEnded, isWaiting, plainTask } from './task-rules.ts'
 import { cancelNow } from './cancel-task.ts'
-import { createCopy } from './copies.ts'
+import { createCopy, rejoinLineage } from './copies.ts'
 import { redefine } from './edit-task.ts'
 import { refuseIfStillNeeded } from './write-preconditions.ts'
 
@@ -71,12 +71,13 @@ export function refuseExisting(task: TaskRecord, wanted: TaskDefinition): Outcom
 /** Inserts the task, which takes over its dedupe key from any previous holder. */
 function insertNew(
   state: State,
-  { key, definition, requestHash, reservation }: CreateTask,
+  { key, definition, requestHash, reservation, rejoins }: CreateTask,
 ): Outcome {
   const requests = withRequest([], { hash: requestHash, version: 1, attempt: 0 })
   const extra = reservation === undefined ? undefined : { ...plainTask, reservation }
   const task = insertTask(state, { key, definition, requests, origin: undefined, extra })
   if (reservation !== undefined) reserve(state, reservation, key)
+  if (rejoins !== undefined) rejoinLineage(state, task, rejoins)
   return ok(task.version)
 }
 

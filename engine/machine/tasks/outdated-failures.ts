@@ -11,7 +11,8 @@ import { isKnownDone } from '../attempts/late-success.ts'
 import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { addExtra, changeTask, markEnded, type State } from '../state.ts'
-import { findSuperseder, listLineage } from './copies.ts'
+import { findSuperseder } from './copies.ts'
+import { listLineage } from './lineage.ts'
 import { hasEnded } from './task-rules.ts'
 
 /** Cancels the callback to a failure handler if its failure is over. Returns whether it did. */

@@ -35,6 +35,9 @@ export function reviseTask(
     hasLostAttempts: hasLostAttempts && !renewsKey,
   }
   addExtra(task, { revision })
+  // What a copy has done was the old work, so it no longer settles this task (RERUN-4).
+  const lineage = task.extra?.lineage
+  if (lineage !== undefined) addExtra(task, { lineage: { id: lineage.id, keys: lineage.keys } })
 }
 
 /**

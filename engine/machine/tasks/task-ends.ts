@@ -6,7 +6,7 @@
 
 import { countEnd } from '../groups/barriers.ts'
 import { notifyEnd } from './callbacks.ts'
-import { settleLineage } from './copies.ts'
+import { reportEndToLineage } from './lineage.ts'
 import { releaseReservation } from './idempotency.ts'
 import { handleHandlerStopped, handleRunEnded } from '../schedules/schedule-runs.ts'
 import type { State } from '../state.ts'
@@ -24,7 +24,7 @@ export function processEndedTasks(state: State): void {
   for (const task of ended) {
     if (task.extra !== undefined) releaseReservation(state, task)
     notifyEnd(state, task)
-    if (task.extra?.lineage !== undefined && task.state === 'COMPLETED') settleLineage(state, task)
+    if (task.extra?.lineage !== undefined) reportEndToLineage(state, task)
     if (task.extra?.family !== undefined) {
       if (task.state === 'CANCELLED') sweepChildren(state, task)
       countEnd(state, task)

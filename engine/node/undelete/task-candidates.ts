@@ -13,7 +13,9 @@ import {
   sumTally,
   type TaskRecord,
   taskStates,
-  wasRunAgain,
+  findSuperseder,
+  listLineage,
+  occurrenceKey,
 } from '#machine'
 import type { TaskCandidate } from './candidates.ts'
 import { chooseDueMs, findGroupBarrier } from './past-tasks.ts'
@@ -142,6 +144,10 @@ function describeIntent(evidence: Evidence, last: TaskRecord): string | undefine
 
 function findObstacle(task: TaskRecord, root: TaskRecord | undefined): string | undefined {
   const { origin, extra, state } = task
+  if (origin !== undefined && origin.run === undefined && extra?.lineage !== undefined) {
+    const runId = idOf(occurrenceKey(origin.scheduleKey, origin.nominalMs))
+    return `it is the copy of a schedule's run; use "schedctl task rerun ${runId}"`
+  }
   if (origin !== undefined) {
     return `it is a run of schedule ${idOf(origin.scheduleKey)}; use "schedctl schedule backfill"`
   }
@@ -155,7 +161,6 @@ function findObstacle(task: TaskRecord, root: TaskRecord | undefined): string | 
 function describeProgress(task: TaskRecord): string | undefined {
   const { state, extra } = task
   if (state === 'COMPLETED' || isKnownDone(task)) return 'it has run since'
-  if (wasRunAgain(task)) return 'it has been run again as a copy'
   if (taskStates[state].isLeased) return 'it was running'
   // A new task's key is its id, which the receiver may know from this task's earlier content.
   if (extra?.revision?.keyIndex) {
@@ -166,7 +171,9 @@ function describeProgress(task: TaskRecord): string | undefined {
   return extra?.family?.before?.state === 'FORCED' ? 'it had been told to run now' : undefined
 }
 
-function describeDoubt({ log, isComplete }: ReplayedShard, task: TaskRecord): string | undefined {
+function describeDoubt(shard: ReplayedShard, task: TaskRecord): string | undefined {
+  const { log, isComplete } = shard
+  if (findSuperseder(task, listLineage(shard, task))) return 'its work has been run again since'
   if (log.isSuperseded(task)) return 'another task with its dedupe key has run since'
   return isComplete ? undefined : 'the archive is incomplete, so it may have run since'
 }

@@ -58,7 +58,7 @@ test('fields that a newer build added at the end are ignored', () => {
       const whole = [...commandToFields(drawn)]
       // A field that was added in a later version is stored as the placeholder 0 when it is absent.
       const least: Partial<Record<Command['type'], number>> = {
-        CreateTask: 9,
+        CreateTask: 10,
         CancelTask: 6,
         GrantLeases: 7,
         UpdateTask: 6,

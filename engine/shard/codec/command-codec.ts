@@ -103,6 +103,7 @@ const declared: Declarations = {
       layout({ key: text, number, version: number, isBulk: flag, unlinkedKeys: listOf(text) }),
       { since: 14, none: 0 },
     ),
+    rejoins: optional(text, { since: 14, isDroppable: true, none: 0 }),
   },
   UpdateTask: { code: 3, since: 0, ...target, definition, requestHash: number, renewsKey },
   CancelTask: {

@@ -123,10 +123,11 @@ const snoozed = recordLayout<SnoozedAttempt>(3, {
   output: attemptOutput,
 })
 
-const lineage = recordLayout<Lineage>(3, {
+const lineage = recordLayout<Lineage>(4, {
   id: text,
   keys: listOf(text),
   settledBy: optional(text, { since: 14 }),
+  partlyDoneBy: optional(text, { since: 14 }),
 })
 
 const extra = recordLayout<TaskExtra>(18, {

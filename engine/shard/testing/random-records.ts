@@ -165,6 +165,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
   }),
   CreateTask: complete({
     type: typed('CreateTask'),
+    rejoins: maybe(text),
     source: maybe(
       complete({
         key: text,
@@ -397,7 +398,9 @@ const taskExtra = complete<TaskExtra>({
     }),
   ),
   firstStartMs: maybe(natural),
-  lineage: maybe(complete({ id: text, keys: list(text), settledBy: maybe(text) })),
+  lineage: maybe(
+    complete({ id: text, keys: list(text), settledBy: maybe(text), partlyDoneBy: maybe(text) }),
+  ),
 })
 
 export const task: fc.Arbitrary<TaskRecord> = complete({ ...taskFields, extra: maybe(taskExtra) })
