@@ -2,13 +2,31 @@
 // that it does not know. Without its condition on the payload, a bulk cancel of one customer's
 // tasks would cancel everybody's.
 
-import type { TaskFilter, TaskOverrides } from '../../proto/index.ts'
+import type { ScheduleSpec, TaskFilter, TaskOverrides } from '../../proto/index.ts'
 import { SchedulerError } from '../base/errors.ts'
 
 /** A cluster reaches a version's feature level only once all its nodes know its fields. */
 const levelOfVersion = { '0.9.0': 13, '0.10.0': 14 } as const
 
-interface Request {
+const previousDay = 'CALENDAR_MODE_PREVIOUS_DAY'
+
+/** A request, or a part of one, that can contain a schedule's times. */
+interface SpecHolder {
+  readonly spec?: ScheduleSpec | null
+  readonly schedule?: SpecHolder | null
+  readonly schedules?: readonly SpecHolder[]
+  readonly resources?: readonly SpecHolder[]
+}
+
+/** An older node accepts a mode that it does not know, and then does not move the runs. */
+function hasPreviousDay({ spec, schedule, schedules, resources }: SpecHolder): boolean {
+  if (spec?.calendars?.some(({ mode }) => mode === previousDay)) return true
+  return schedule
+    ? hasPreviousDay(schedule)
+    : (schedules ?? resources)?.some(hasPreviousDay) === true
+}
+
+interface Request extends SpecHolder {
   readonly filter?: TaskFilter | null
   readonly overrides?: TaskOverrides | null
   readonly newIdempotencyKey?: boolean
@@ -16,12 +34,9 @@ interface Request {
 }
 
 /** Returns the name of a field in the request that an older node must not get, if there is one. */
-export function findNewField({
-  filter,
-  overrides,
-  newIdempotencyKey,
-  onlySettled,
-}: Request): string | undefined {
+export function findNewField(request: Request): string | undefined {
+  const { filter, overrides, newIdempotencyKey, onlySettled } = request
+  if (hasPreviousDay(request)) return previousDay
   if (onlySettled) return 'only_settled'
   if (filter?.payload) return 'filter.payload'
   if (newIdempotencyKey || overrides?.newIdempotencyKey) return 'new_idempotency_key'
@@ -30,7 +45,7 @@ export function findNewField({
 }
 
 export function assertFieldIsKnown(field: string, featureLevel: number): void {
-  const version = field === 'only_settled' ? '0.10.0' : '0.9.0'
+  const version = ['only_settled', previousDay].includes(field) ? '0.10.0' : '0.9.0'
   if (featureLevel >= levelOfVersion[version]) return
   const remedy = 'upgrade all nodes, then run "schedctl cluster finalize"'
   const message = `${field} needs schedd ${version}: ${remedy}`

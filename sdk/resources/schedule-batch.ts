@@ -19,6 +19,7 @@ import {
   withRequestId,
 } from '../base/errors.ts'
 import { methodOf } from '../calls/methods.ts'
+import { assertFieldIsKnown, findNewField } from '../calls/new-fields.ts'
 import { type Budget, leftMs } from '../calls/call-retry-state.ts'
 
 export interface NewSchedule {
@@ -151,6 +152,12 @@ export class ScheduleBatches {
       requestIds: batch.map((one) => one.budget.requestId),
       returnSchedules: position === undefined,
       allowExisting,
+    }
+    const newField = findNewField(request)
+    if (newField !== undefined) {
+      const { signal } = budget
+      const read = { deadlineMs: Math.max(1, Math.ceil(leftMs(budget))), ...(signal && { signal }) }
+      assertFieldIsKnown(newField, (await this.calls.call('GetShardMap', {}, read)).featureLevel)
     }
     const timeoutMs = Math.min(leftMs(budget), this.calls.defaults.attemptTimeoutMs)
     const options = { timeoutMs, signal: budget.signal, requestId: budget.requestId }

@@ -106,6 +106,9 @@ func toOptions[Options any](models ...any) (options Options) {
 
 func toOptionValue(field string, value any) any {
 	switch field {
+	case "Calendars":
+		uses := value.([]schedd.CalendarUse)
+		return &uses
 	case "DeliveryGuarantee":
 		return value == schedd.DeliverAtMostOnce
 	case "Intervals":
