@@ -378,6 +378,6 @@ function findDeadlineMaxMs(path: string): number {
 }
 
 function findHandler({ unary: known }: Api, path: string): Handler {
-  const message = `sched.v1.${path} is not part of this version yet; README.md lists what is`
+  const message = `sched.v1.${path} is not part of this version yet; see docs/reference/methods.md`
   return known[path] ?? (() => Promise.reject(new SchedulerError('UNIMPLEMENTED', message)))
 }
