@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type Release, recordedVersions } from '../test-cluster/released/released-program.ts'
 import { scenes } from './everyday/scenes.ts'
+import { countHealthy, type Customers } from './realistic/customers.ts'
 import type { ScenarioOptions } from './scenario.ts'
 import { syncDelayMs } from './slow-fsync.ts'
 
@@ -24,6 +25,8 @@ export interface BenchArguments extends Pick<ScenarioOptions, 'stored' | 'disk' 
   readonly pending: number | undefined
   readonly minutes: number | undefined
   readonly producers: number | undefined
+  /** This is set for the realistic load. */
+  readonly customers: Customers | undefined
   readonly slowFsync: boolean
   readonly repeat: number
   readonly batch: boolean
@@ -76,6 +79,7 @@ const comparableWithVersions = [
   'pollers-200',
   'pollers-1000',
   'limits',
+  'steady',
   'sustained',
   'aged-midnight',
   'aged-removals',
@@ -100,9 +104,16 @@ is also a name: ${sceneNames.join(', ')}
 
   --nodes 3|1        nodes of the cluster (default 3)
   --tasks N          instead of what the scenario says
+  --realistic        midnight, steady, sustained: a secured cluster calls customers' HTTPS hosts
+    --hosts N              their number (default 3,000), of which 2 % are slow, failing or dead
+    --dead N               how many of their names get no answer
+    --hosts-only           plain tasks go evenly to hosts that answer at once, unless --dead
+    --client-certificates  the hosts require one
+    --close-connections    the hosts close each connection after one request
   --rate N           precision: tasks a second (default 1,000); sustained: the same (default 3,333)
+                     steady: the first rate to try (default 500)
   --pending N        sustained: tasks that stay pending (default 1,000,000)
-  --minutes N        sustained: how long the load lasts (default 10)
+  --minutes N        sustained: how long the load lasts (default 10); steady: each rate (default 2)
   --producers N      sustained: N producers, each of which waits for its batch
   --slow-fsync       every sync of every server takes ${syncDelayMs} ms longer; needs a C compiler
   --repeat N         repetitions, each on a fresh cluster (default 1; with peers 2: forth and back)
@@ -171,8 +182,9 @@ export function parseArguments(args: readonly string[]): BenchArguments {
       )
     }
   }
-  if (values.against !== undefined && !values['in-turn'] && (isAged || names.some(isScene))) {
-    throw new UsageError('--against: an everyday scene or an aged store also needs --in-turn')
+  const runsAlone = isAged || values.realistic || names.includes('steady') || names.some(isScene)
+  if (values.against !== undefined && !values['in-turn'] && runsAlone) {
+    throw new UsageError('--against: this load needs the machine to itself, so add --in-turn')
   }
   const parseCount = (
     name: 'tasks' | 'rate' | 'pending' | 'minutes' | 'producers' | 'stored',
@@ -182,6 +194,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   }
   return {
     peers,
+    customers: parseCustomers(values, names),
     inTurn: values['in-turn'],
     reverse: values.reverse,
     cold: values.cold,
@@ -210,6 +223,37 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   }
 }
 
+function parseCustomers(
+  values: ReturnType<typeof parseOptions>['values'],
+  names: readonly string[],
+): Customers | undefined {
+  if (values.realistic !== true) {
+    const own = ['hosts', 'dead', 'hosts-only', 'client-certificates', 'close-connections']
+    const given = own.find((option) => option in values)
+    if (given !== undefined) throw new UsageError(`--${given}: goes with --realistic`)
+    return undefined
+  }
+  if (names.length === 0 || names.some((name) => !/^(midnight|steady|sustained)$/.test(name))) {
+    throw new UsageError('--realistic: name midnight, steady or sustained')
+  }
+  if (values.peers || values.peer.some((id) => !/^(bullmq|schedd)-/.test(id))) {
+    throw new UsageError('--realistic: of the peers, only BullMQ runs it; try --peer bullmq-always')
+  }
+  const hostCount = parsePositiveInteger('--hosts', values.hosts ?? '3000')
+  const hostsOnly = values['hosts-only'] === true
+  const each = hostsOnly ? 0 : Math.round((0.02 * hostCount) / 3)
+  const dead = values.dead === undefined ? each : parsePositiveInteger('--dead', values.dead)
+  const customers = {
+    hostCount,
+    sickCounts: { slow: each, failing: each, dead },
+    hostsOnly,
+    clientCertificates: values['client-certificates'] === true,
+    closeConnections: values['close-connections'] === true,
+  }
+  if (2 * countHealthy(customers) >= hostCount) return customers
+  throw new UsageError('--dead: at least half of the hosts must be healthy')
+}
+
 function parseOptions(args: readonly string[]) {
   try {
     return parseArgs({
@@ -219,6 +263,12 @@ function parseOptions(args: readonly string[]) {
       options: {
         nodes: { type: 'string', default: '3' },
         tasks: { type: 'string' },
+        realistic: { type: 'boolean' },
+        hosts: { type: 'string' },
+        dead: { type: 'string' },
+        'hosts-only': { type: 'boolean' },
+        'client-certificates': { type: 'boolean' },
+        'close-connections': { type: 'boolean' },
         rate: { type: 'string' },
         pending: { type: 'string' },
         minutes: { type: 'string' },

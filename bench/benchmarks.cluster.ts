@@ -10,6 +10,8 @@ import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { temporaryDirectory } from '#engine/testing/solo-shard'
 import { thriftyFlags } from '../scripts/test-runner/test-process.ts'
+import { ipProgram, offlineNamespaces } from '../test-cluster/chaos/programs.ts'
+import { debianProgram } from '../test-cluster/servers/debian-packages.ts'
 import { orSkip } from '../test-cluster/servers/missing-tool.ts'
 import { agedMidnight } from './aged/midnight.ts'
 import { agedBacklog } from './aged/restarts.ts'
@@ -54,6 +56,19 @@ describe('the benchmarks', { concurrency: true }, () => {
         assert.ok(result.figures.some(({ value }) => value > 0))
       })
     }
+  })
+
+  test('the realistic midnight reaches every healthy host', async (t) => {
+    const tools = Promise.all([offlineNamespaces(), ipProgram(), debianProgram('nginx')])
+    if ((await orSkip(t, tools)) === undefined) return
+    const args = 'main.ts midnight --realistic --smoke --nodes=1 --tasks=80 --hosts=75'.split(' ')
+    const options = { cwd: import.meta.dirname, signal: t.signal }
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      [...thriftyFlags, ...args],
+      options,
+    )
+    assert.ok(Number(/connections for each host +(\S+)/.exec(stdout)?.[1]) > 0.3, stdout)
   })
 
   test('the command reports on the other benchmarks', async (t) => {

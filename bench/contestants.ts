@@ -2,6 +2,7 @@
 // compared.
 
 import { unpackReleased } from '../test-cluster/released/released-program.ts'
+import { redisProgram } from '../test-cluster/servers/redis.ts'
 import type { BenchArguments } from './arguments.ts'
 import type { Contestant } from './comparison.ts'
 import { Lab } from './lab.ts'
@@ -9,21 +10,15 @@ import { PeerLab } from './peers/peer-lab.ts'
 import { installPeerPackages } from './peers/peer-packages.ts'
 import { peers } from './peers/peers.ts'
 
-export function contestants(directory: string): [Contestant, ...Contestant[]] {
-  const schedd = (nodes: 1 | 3): Contestant => ({
-    id: nodes === 1 ? 'schedd-1' : 'schedd',
-    name: nodes === 1 ? 'schedd, 1 node' : 'schedd, 3 nodes',
-    durability: nodes === 1 ? 'D2' : 'D3',
-    open: (batch) => Lab.open({ nodes, directory, batch }),
-  })
+export function contestants(options: BenchArguments): [Contestant, ...Contestant[]] {
   return [
-    schedd(3),
-    schedd(1),
+    describeSchedd(options),
+    { ...describeSchedd({ ...options, nodes: 1 }), id: 'schedd-1' },
     ...peers.map((peer) => ({
       ...peer,
       open: async () => {
         await installPeerPackages()
-        return await PeerLab.open(peer)
+        return await PeerLab.open(peer, options.customers)
       },
     })),
   ]
@@ -35,12 +30,22 @@ export async function findProgram(
   return 'folder' in version ? version.folder : await unpackReleased(version)
 }
 
-/** Returns three nodes of an earlier version, whose code is in the folder `program`. */
-export function describeEarlier(version: string, program: string, directory: string): Contestant {
+/** Describes a cluster of this version, or of an earlier one whose code is in `program`. */
+export function describeSchedd(
+  { nodes, directory, customers, smoke }: BenchArguments,
+  earlier?: { readonly version: string; readonly program: string },
+): Contestant {
+  const size = nodes === 1 ? '1 node' : `${nodes} nodes`
   return {
-    id: version,
-    name: `schedd ${version}, 3 nodes`,
-    durability: 'D3',
-    open: (batch) => Lab.open({ nodes: 3, directory, batch, program }),
+    id: earlier?.version ?? 'schedd',
+    name: earlier ? `schedd ${earlier.version}, ${size}` : `schedd, ${size}`,
+    durability: nodes === 1 ? 'D2' : 'D3',
+    open: (batch) => Lab.open({ ...earlier, nodes, directory, batch, customers, smoke }),
   }
+}
+
+/** Downloads what the other sides of a realistic run need, since that run has no network. */
+export async function fetchContestants(options: BenchArguments): Promise<void> {
+  if (options.against !== undefined) await findProgram(options.against)
+  if (options.peers.length > 0) await Promise.all([installPeerPackages(), redisProgram()])
 }

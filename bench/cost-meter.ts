@@ -20,8 +20,8 @@ export interface MeteredProcesses {
   readonly nodes: readonly number[]
   readonly generator: number
   readonly sink: number
-  /** The addresses at which schedd's nodes serve metrics. It is empty for other schedulers. */
-  readonly adminAddresses: readonly string[]
+  /** The URLs at which schedd's nodes serve metrics. It is empty for other schedulers. */
+  readonly adminUrls: readonly string[]
 }
 
 export interface Costs {
@@ -128,7 +128,7 @@ export class CostMeter {
   }
 
   private async sample(): Promise<void> {
-    const metrics = await Promise.all(this.processes.adminAddresses.map(readMetrics))
+    const metrics = await Promise.all(this.processes.adminUrls.map(readMetrics))
     this.tickDelayMs = Math.max(this.tickDelayMs, findMaxTickDelay(metrics))
   }
 }
@@ -138,13 +138,13 @@ function findMaxTickDelay(metrics: readonly NodeMetrics[]): number {
 }
 
 async function takeReading(processes: MeteredProcesses): Promise<Reading> {
-  const metrics = await Promise.all(processes.adminAddresses.map(readMetrics))
+  const metrics = await Promise.all(processes.adminUrls.map(readMetrics))
   return {
     metrics,
     atUs: Number(process.hrtime.bigint() / 1_000n),
     nodes: processes.nodes.map(readTreeUsage),
     generator: readUsage(processes.generator),
-    sink: readUsage(processes.sink),
+    sink: readTreeUsage(processes.sink),
     machine: machineTimes(),
   }
 }

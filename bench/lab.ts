@@ -14,6 +14,13 @@ import { CostMeter } from './cost-meter.ts'
 import type { Exactness } from './id-bitmap.ts'
 import { hasAppliedCommits, type NodeMetrics, readMetrics, sumMetric } from './node-metrics.ts'
 import { ownBytes, peakBytes, pssBytes, totalMs, readUsage } from './process-usage.ts'
+import { type Customers, scatterId } from './realistic/customers.ts'
+import {
+  buildTemplate,
+  createResources,
+  initCluster,
+  type Login,
+} from './realistic/installation.ts'
 import { payload, register } from './registration.ts'
 import { Sink } from './sink.ts'
 import { storedExactness } from './stored-tasks.ts'
@@ -35,6 +42,8 @@ export interface LabOptions {
   readonly program?: string
   /** A smoke run waits neither for balanced leaders nor for flushes. */
   readonly smoke?: boolean
+  /** This is set for the realistic load. */
+  readonly customers?: Customers | undefined
 }
 
 /** The deadline is long, so that a slow call under overload is measured instead of failing. */
@@ -50,13 +59,14 @@ export class Lab implements Subject {
   readonly cluster: ProcessCluster
   readonly sink: Sink
   readonly client: SchedulerClient
+  /** This is set if the cluster requires TLS and a key. */
+  readonly login: Login | undefined
   /** How long the nodes took to become ready when they first started. */
   startMs = 0
   private isProfiled = false
   /** Whether V8's CPU profiler samples the nodes. */
   isSampled = false
   private isSmokeRun = false
-  private readonly directory: string
   /** Maps the scenario's name for each task from `add` to the id that the client generated. */
   private readonly ownIds = new Map<string, string>()
   private readonly clients: SchedulerClient[] = []
@@ -66,11 +76,11 @@ export class Lab implements Subject {
   private constructor(
     cluster: ProcessCluster,
     sink: Sink,
-    { directory, autoBatch }: { readonly directory: string; readonly autoBatch: boolean },
+    { login, autoBatch }: { readonly login: Login | undefined; readonly autoBatch: boolean },
   ) {
     this.cluster = cluster
     this.sink = sink
-    this.directory = directory
+    this.login = login
     this.client = this.newClient({ autoBatch })
   }
 
@@ -90,7 +100,7 @@ export class Lab implements Subject {
 
   private static async openOnce(options: LabOptions): Promise<Lab> {
     const directory = mkdtempSync(join(options.directory, 'schedd-bench-'))
-    const { profileDirectory, nodeArguments = [], program } = options
+    const { profileDirectory, nodeArguments = [], program, customers } = options
     const profiling =
       profileDirectory === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileDirectory}`]
     const cluster = await ProcessCluster.create({
@@ -102,7 +112,8 @@ export class Lab implements Subject {
       of: () => (program === undefined ? {} : { program: () => program }),
     })
     const { batch: autoBatch = true } = options
-    const lab = new Lab(cluster, await Sink.start(), { directory, autoBatch })
+    const login = customers && (await initCluster(cluster, program))
+    const lab = new Lab(cluster, await Sink.start(customers), { login, autoBatch })
     try {
       if (options.archive) lab.s3 = await archiveToS3(cluster)
       lab.isSampled = profiling.length > 0
@@ -112,10 +123,11 @@ export class Lab implements Subject {
       await cluster.start()
       lab.startMs = performance.now() - beganMs
       // Wait for the first backup, so that it and its encryption threads are not measured.
-      if (options.archive)
+      if (options.archive || (customers && !lab.isSmokeRun))
         await Promise.any(cluster.processes.map((one) => one.event('backupCompleted')))
       if (!lab.isSmokeRun) await pause(settleMs)
       await lab.client.connect()
+      if (customers) await createResources(lab.client, customers)
     } catch (error) {
       await lab.close()
       throw error
@@ -125,9 +137,19 @@ export class Lab implements Subject {
 
   newClient(options: Partial<SchedulerClientOptions> = {}): SchedulerClient {
     const { endpoints } = this.cluster
-    const client = new SchedulerClient({ endpoints, deadlineMs, attemptTimeoutMs, ...options })
+    const client = new SchedulerClient({
+      endpoints,
+      deadlineMs,
+      attemptTimeoutMs,
+      ...this.login,
+      ...options,
+    })
     this.clients.push(client)
     return client
+  }
+
+  get scheme(): string {
+    return this.login === undefined ? 'http' : 'https'
   }
 
   get hookUrl(): string {
@@ -179,10 +201,10 @@ export class Lab implements Subject {
   }
 
   async addDaily(schedules: readonly DueTask[]): Promise<void> {
-    const inputs = schedules.map(({ taskId, at, url = this.hookUrl }) => ({
-      scheduleId: taskId,
-      cron: dailyAt(at),
-      task: { webhook: url, payload },
+    const inputs = schedules.map((schedule) => ({
+      scheduleId: schedule.taskId,
+      cron: dailyAt(schedule.at),
+      task: this.buildWebhook(schedule),
     }))
     for (const { error } of await this.client.schedules.batchCreate(inputs)) {
       if (error !== undefined) throw error
@@ -200,12 +222,17 @@ export class Lab implements Subject {
     return await storedExactness(this.client, { prefix, count, names })
   }
 
-  private buildTaskInput(
-    { taskId, at, url = this.hookUrl }: DueTask,
-    more: Partial<TaskInput> = {},
-  ): TaskInput {
-    const target = (more.worker ?? more.message) === undefined ? { webhook: url } : {}
-    return { taskId, at, payload, ...target, ...more }
+  private buildTaskInput(task: DueTask, more: Partial<TaskInput> = {}): TaskInput {
+    const taskId = task.customer === undefined ? task.taskId : scatterId(task.taskId)
+    const isWebhook = (more.worker ?? more.message) === undefined
+    return { taskId, at: task.at, ...(isWebhook ? this.buildWebhook(task) : { payload }), ...more }
+  }
+
+  private buildWebhook(task: DueTask) {
+    const { customers } = this.sink
+    return customers
+      ? buildTemplate(task, customers)
+      : { webhook: task.url ?? this.hookUrl, payload }
   }
 
   async startMeter(): Promise<CostMeter> {
@@ -213,7 +240,7 @@ export class Lab implements Subject {
       nodes: this.pids,
       generator: process.pid,
       sink: this.sink.pid,
-      adminAddresses: this.cluster.nodes.map((node) => node.admin),
+      adminUrls: this.cluster.nodes.map((node) => `${this.scheme}://${node.admin}`),
     })
     this.meters.push(meter)
     return meter
@@ -224,7 +251,9 @@ export class Lab implements Subject {
   }
 
   metrics(): Promise<NodeMetrics[]> {
-    return Promise.all(this.runningNodes.map((node) => readMetrics(node.admin)))
+    return Promise.all(
+      this.runningNodes.map((node) => readMetrics(`${this.scheme}://${node.admin}`)),
+    )
   }
 
   /** A metric, summed over the nodes. */
@@ -295,7 +324,7 @@ export class Lab implements Subject {
     await this.cluster.close(20_000)
     await this.s3?.stop()
     await this.sink.stop()
-    rmSync(this.directory, { recursive: true, force: true })
+    rmSync(this.cluster.directory, { recursive: true, force: true })
   }
 }
 

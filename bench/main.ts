@@ -12,13 +12,14 @@ import { printTimeline } from './call-timeline.ts'
 import { compared, microBenches, scenarios } from './catalog.ts'
 import { describeCommit } from './commit.ts'
 import { compare, orderSides, printComparison } from './comparison.ts'
-import { contestants, describeEarlier, findProgram } from './contestants.ts'
+import { contestants, describeSchedd, fetchContestants, findProgram } from './contestants.ts'
 import { costFigures, isPerCluster } from './cost-figures.ts'
 import type { Figure } from './distribution.ts'
 import { compareEveryday } from './everyday/table.ts'
 import { Lab, type LabOptions } from './lab.ts'
 import { machineFacts } from './machine-load.ts'
 import { type ProfileSummary, summariseProfiles } from './profile.ts'
+import { enterNamespaces } from './realistic/namespaces.ts'
 import { type FigureRow, printMachine, printProfile, printRows, buildRows } from './report.ts'
 import type { Scenario, ScenarioResult } from './scenario.ts'
 import { dividePairs, printPairs } from './side-by-side.ts'
@@ -48,13 +49,16 @@ async function main(): Promise<number> {
   if (unknown.length > 0) {
     throw new UsageError(`there is no ${unknown.join(', ')}; there are ${known.join(', ')}`)
   }
-  const usual = isComparison ? compared : scenarios.filter(({ isLong }) => isLong !== true)
+  const exitCode = options.customers && (await enterNamespaces(() => fetchContestants(options)))
+  if (exitCode !== undefined) return exitCode
+  const usual = (isComparison ? compared : scenarios).filter(({ isLong }) => isLong !== true)
   const wanted = options.names.length > 0 ? options.names : usual.map(({ name }) => name)
   const machine = machineFacts(options.directory)
   const startedAt = new Date().toISOString()
   const commit = describeCommit()
   console.log(`${startedAt}, commit ${commit}`)
   printMachine(machine)
+  if (options.customers) console.log(`the realistic load: ${JSON.stringify(options.customers)}`)
   if (options.slowFsync) {
     delaySyncs()
     console.log(`every sync of a server takes ${syncDelayMs} ms longer than that`)
@@ -112,11 +116,12 @@ function writeJson(options: BenchArguments, result: object): void {
  * while a peer's fault is only marked in its row.
  */
 async function comparePeers(names: readonly string[], options: BenchArguments) {
-  const { directory, peers, against } = options
-  const [schedd, ...others] = contestants(directory)
+  const { peers, against } = options
+  const [schedd, ...others] = contestants(options)
   const all = [schedd, ...others.filter(({ id }) => peers.includes(id))]
   if (against !== undefined) {
-    all.splice(1, 0, describeEarlier(against.version, await findProgram(against), directory))
+    const program = await findProgram(against)
+    all.splice(1, 0, describeSchedd(options, { version: against.version, program }))
   }
   const measured: object[] = []
   let isInvalid = false
@@ -208,7 +213,7 @@ async function runTogether(
 ): Promise<Outcome[]> {
   const opening = sides.map((side) => {
     const nodeArguments = [...(scenario.nodeArguments ?? []), ...(side.nodeArguments ?? [])]
-    return Lab.open({ ...side, nodeArguments, smoke: options.smoke })
+    return Lab.open({ ...side, nodeArguments, smoke: options.smoke, customers: options.customers })
   })
   try {
     const labs = await Promise.all(opening)

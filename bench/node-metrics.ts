@@ -6,9 +6,9 @@ const answerMsMax = 60_000
 export type NodeMetrics = ReadonlyMap<string, number>
 
 /** Fetches a node's Prometheus samples, keyed by name and labels without the prefix `schedd_`. */
-export async function readMetrics(adminAddress: string): Promise<NodeMetrics> {
+export async function readMetrics(adminUrl: string): Promise<NodeMetrics> {
   const signal = AbortSignal.timeout(answerMsMax)
-  const answer = await fetch(`http://${adminAddress}/metrics`, { signal })
+  const answer = await fetch(`${adminUrl}/metrics`, { signal })
   const metrics = new Map<string, number>()
   for (const line of (await answer.text()).split('\n')) {
     const sample = /^schedd_(\S+) (\S+)$/.exec(line)

@@ -90,12 +90,15 @@ export function listLatencies(calls: readonly TimedCall[]): number[] {
  * to `retryForMs`, a call that finds a node unavailable is repeated with the same request id.
  */
 export function restCaller(lab: Lab, retryForMs = 0): Caller {
-  const { hookUrl } = lab
+  const { hookUrl, login } = lab
+  const headers = {
+    'content-type': 'application/json',
+    authorization: login && `Bearer ${login.apiKey}`,
+  }
   let turn = 0
   const send = async (path: string, body: string): Promise<{ status: number; text: string }> => {
     const nodes = lab.cluster.nodes.length === 1 ? lab.cluster.nodes : lab.runningNodes
-    const url = `http://${nodes[turn++ % nodes.length]?.admin}/v1/namespaces/default/${path}`
-    const headers = { 'content-type': 'application/json' }
+    const url = `${lab.scheme}://${nodes[turn++ % nodes.length]?.admin}/v1/namespaces/default/${path}`
     try {
       const answer = await request(url, { method: 'POST', headers, body })
       return { status: answer.statusCode, text: await answer.body.text() }

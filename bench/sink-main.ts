@@ -10,7 +10,12 @@
 // - /exactness?prefix=P&count=N&named=5&suffix=S counts lost and duplicated ids.
 // - /slow?ms=100&port=0 opens another port and returns its URL. All later responses take that long.
 // - /shift?ms=N makes the sink's clock run that far ahead.
+// - /retried counts the tasks that needed more than one attempt.
+// - /stall?ms=N responds after that time.
+//
+// If its argument describes customers, it also starts their hosts, which pass their requests to it.
 
+import { once } from 'node:events'
 import {
   type Answer,
   type ReceivedRequest,
@@ -19,7 +24,10 @@ import {
 import { shiftClock } from './aged/shifted-clock.ts'
 import { computePercentiles } from './distribution.ts'
 import { IdBitmap } from './id-bitmap.ts'
+import type { Customers } from './realistic/customers.ts'
+import { startHosts } from './realistic/hosts.ts'
 
+const customers = JSON.parse(process.argv[2] ?? 'null') as Customers | null
 let slowAnswer: Answer | undefined
 
 function control(request: ReceivedRequest, put: (answer: Answer) => void): boolean {
@@ -32,7 +40,18 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
       json(receiver.stats())
       return true
     case '/wait':
-      void receiver.waitForCount(count).then(() => json(receiver.stats()))
+      // A broken connection to a customer's host may repeat a task, which must not end the wait.
+      void receiver
+        .wait(() => (customers ? receiver.arrivals.distinctKeys : receiver.count) >= count)
+        .then(() => json(receiver.stats()))
+      return true
+    case '/retried': {
+      const retries = [...receiver.arrivals].filter(({ attempt }) => attempt > 1)
+      json({ count: new Set(retries.map(({ taskId }) => taskId)).size })
+      return true
+    }
+    case '/stall':
+      put({ delayMs: Number(parameters.get('ms')) })
       return true
     case '/clear':
       receiver.clear()
@@ -43,7 +62,7 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
       json({})
       return true
     case '/slow':
-      slowAnswer = { delayMs: Number(parameters.get('ms')) }
+      if (customers?.hostsOnly !== true) slowAnswer = { delayMs: Number(parameters.get('ms')) }
       void receiver.listenOnExtraPort(Number(parameters.get('port'))).then((url) => json({ url }))
       return true
     case '/latest': {
@@ -61,7 +80,7 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
     case '/exactness': {
       const suffixes = parameters.getAll('suffix')
       const bitmap = new IdBitmap(parameters.get('prefix') ?? '', count, suffixes)
-      // The ids of an aged store begin with a random part.
+      // The ids of an aged store and of customers' tasks begin with a random part.
       for (const { taskId } of receiver.arrivals) bitmap.mark(taskId.replace(/^[\da-f]{16}_/, ''))
       json(bitmap.exactness(Number(parameters.get('named'))))
       return true
@@ -83,7 +102,10 @@ function summarisePeriod(fromMs: number, untilMs: number): object {
 }
 
 const receiver = await startReceiver({ control, respond: () => slowAnswer })
+const hosts = customers ? await startHosts(customers, receiver.port) : []
 console.log(JSON.stringify({ url: receiver.url }))
 process.once('SIGTERM', () => void receiver.close())
 // Exit when the benchmark does. The pipe closes even if the benchmark was killed.
-process.stdin.on('end', () => process.exit(0)).resume()
+await once(process.stdin.resume(), 'end')
+for (const server of hosts) await server.stop()
+process.exit(0)

@@ -6,6 +6,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { ReceiverStats } from '../test-cluster/receiver/receiver.ts'
 import type { Exactness } from './id-bitmap.ts'
+import { assignCustomers, type Customers } from './realistic/customers.ts'
+import type { DueTask } from './subject.ts'
 
 /**
  * Long waits are split into several requests, because `fetch` times out after five minutes of
@@ -16,17 +18,22 @@ const waitMsMax = 60_000
 export class Sink {
   readonly url: string
   readonly pid: number
+  /** This is set if the sink stands behind the hosts of the realistic load. */
+  readonly customers: Customers | undefined
+  private spreadCount = 0
   private readonly child: ChildProcess
 
-  private constructor(child: ChildProcess, url: string) {
+  private constructor(child: ChildProcess, url: string, customers: Customers | undefined) {
+    this.customers = customers
     this.child = child
     this.pid = child.pid ?? 0
     this.url = url
   }
 
-  static async start(): Promise<Sink> {
+  static async start(customers?: Customers): Promise<Sink> {
     const main = join(import.meta.dirname, 'sink-main.ts')
-    const child = spawn(process.execPath, [main], { stdio: ['pipe', 'pipe', 'inherit'] })
+    const args = customers === undefined ? [main] : [main, JSON.stringify(customers)]
+    const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
     const lines = createInterface({ input: child.stdout })
     const line = await new Promise<string>((resolve, reject) => {
       lines.once('line', resolve)
@@ -34,7 +41,25 @@ export class Sink {
       child.once('exit', (code) => reject(new Error(`the receiver ended with ${code}`)))
     })
     const { url } = JSON.parse(line) as { url: string }
-    return new Sink(child, url)
+    return new Sink(child, url, customers)
+  }
+
+  /** Sends the tasks to the customers if there are any, and otherwise to `urls` in turn. */
+  spread(tasks: readonly DueTask[], urls: readonly string[]): DueTask[] {
+    const from = this.spreadCount
+    this.spreadCount += tasks.length
+    if (this.customers !== undefined) return assignCustomers(this.customers, tasks, from)
+    return tasks.map((task, at) => ({ ...task, url: urls[(from + at) % urls.length] }))
+  }
+
+  /** Returns how long to wait for a backlog. A sender may need a handshake for each request. */
+  allowDrainMs(count: number): number {
+    return 120_000 + count * (this.customers === undefined ? 1 : 15)
+  }
+
+  /** Counts the tasks that have arrived with a later attempt than their first. */
+  async countRetried(): Promise<number> {
+    return ((await this.ask('retried')) as { count: number }).count
   }
 
   /** Resolves with the number of arrivals when there are `count`, or after `timeoutMs`. */
@@ -108,7 +133,7 @@ export class Sink {
   async stop(): Promise<void> {
     if (this.child.exitCode !== null) return
     const ended = new Promise<void>((resolve) => this.child.once('exit', () => resolve()))
-    this.child.kill('SIGKILL')
+    this.child.stdin?.end()
     await ended
   }
 

@@ -5,13 +5,15 @@ import type { CostMeter } from './cost-meter.ts'
 import type { Exactness } from './id-bitmap.ts'
 import type { Sink } from './sink.ts'
 
-/** A task that calls the webhook receiver when it is due. All tasks have the same payload. */
+/** A task that calls the webhook receiver when it is due. */
 export interface DueTask {
   readonly taskId: string
   /** The due time, in milliseconds since 1970. */
   readonly at: number
   /** The webhook's URL. Defaults to the receiver's first port. */
   readonly url?: string | undefined
+  /** A customer's task is signed, limited, and has an order as its payload (realistic/). */
+  readonly customer?: string | undefined
 }
 
 /** Returns a UTC cron expression, with seconds, that fires every day at the time of `atMs`. */
@@ -33,8 +35,11 @@ export interface Refusal {
 
 export interface Subject {
   readonly sink: Sink
-  /** Creates the tasks in one call, and resolves to those that were refused. */
-  addMany(tasks: readonly DueTask[]): Promise<readonly Refusal[]>
+  /** Creates the tasks in one call, and resolves to those that were refused. Peers retain none. */
+  addMany(
+    tasks: readonly DueTask[],
+    moreOf?: () => { retentionMs: number },
+  ): Promise<readonly Refusal[]>
   /** Creates a parent task that runs after its children have finished. */
   addGroup(parent: DueTask, children: readonly DueTask[]): Promise<void>
   add(task: DueTask): Promise<void>

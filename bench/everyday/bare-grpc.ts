@@ -58,7 +58,7 @@ async function measureCalls(
   call: () => Promise<unknown>,
 ): Promise<Figure[]> {
   for (let i = 0; i < count; i += 1) await call()
-  const metered = { nodes: [pid], generator: process.pid, sink: 0, adminAddresses: [] }
+  const metered = { nodes: [pid], generator: process.pid, sink: 0, adminUrls: [] }
   const meter = await CostMeter.start(metered)
   const [syncsBefore, fromMs] = [countDelayedSyncs(), performance.now()]
   for (let i = 0; i < count; i += 1) await call()

@@ -60,7 +60,7 @@ function wrapServers(
   openQueue: JobSystem['openQueue'],
 ): JobSystem {
   const nodes = servers.map(({ pid }) => pid ?? 0)
-  const metered = { nodes, generator: process.pid, sink: 0, adminAddresses: [] }
+  const metered = { nodes, generator: process.pid, sink: 0, adminUrls: [] }
   return {
     openQueue,
     startMeter: () => CostMeter.start(metered),

@@ -3,6 +3,7 @@
 
 import { startRedis } from '../../test-cluster/servers/redis.ts'
 import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
+import { buildOrder } from '../realistic/customers.ts'
 import { payload } from '../registration.ts'
 import { dailyAt, type DueTask, runSuffix } from '../subject.ts'
 import { peerPackage } from './peer-packages.ts'
@@ -34,7 +35,7 @@ interface BullMq {
   readonly Queue: new (name: string, options: object) => Queue
   readonly Worker: new (
     name: string,
-    process: (job: { readonly data: JobData }) => Promise<void>,
+    process: (job: { readonly data: JobData; readonly attemptsMade: number }) => Promise<void>,
     options: object,
   ) => { waitUntilReady(): Promise<unknown> }
 }
@@ -94,7 +95,11 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
     addDaily: (schedule) => {
       const { taskId, at } = schedule
       const { data } = toJob({ ...schedule, taskId: taskId + runSuffix(at) })
-      const template = { name: 'call', data, opts: { removeOnComplete: true } }
+      const template = {
+        name: 'call',
+        data,
+        opts: { removeOnComplete: true, ...chooseRetries(schedule) },
+      }
       return kept(queue.upsertJobScheduler(taskId, { pattern: dailyAt(at), tz: 'UTC' }, template))
     },
     cancel: (id) => kept(queue.remove(id)),
@@ -119,13 +124,20 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
  */
 function toJob(task: DueTask): { data: JobData; opts: JobOptions } {
   return {
-    data: { ...task, payload: payload.toString() },
+    data: { ...task, payload: task.customer === undefined ? payload.toString() : buildOrder(task) },
     opts: {
       jobId: task.taskId,
       delay: Math.max(0, task.at - Date.now()),
       removeOnComplete: true,
+      ...chooseRetries(task),
     },
   }
+}
+
+/** Only customers' hosts fail, so other jobs need not carry a policy. */
+function chooseRetries({ url = '' }: DueTask): object {
+  if (!url.startsWith('https:')) return {}
+  return { attempts: 10, backoff: { type: 'exponential', delay: 1_000 } }
 }
 
 async function work(
@@ -134,9 +146,13 @@ async function work(
   concurrency = concurrencyDefault,
 ): Promise<void> {
   const { Worker } = await peerPackage<BullMq>('bullmq')
-  const worker = new Worker(queueName, async ({ data }) => await deliver(data, data.payload), {
-    connection: { host: '127.0.0.1', port },
-    concurrency,
-  })
+  const worker = new Worker(
+    queueName,
+    (job) => deliver(job.data, job.data.payload, job.attemptsMade + 1),
+    {
+      connection: { host: '127.0.0.1', port },
+      concurrency,
+    },
+  )
   await worker.waitUntilReady()
 }

@@ -11,6 +11,7 @@ import { CostMeter } from '../cost-meter.ts'
 import { type Exactness, IdBitmap } from '../id-bitmap.ts'
 import { pause } from '../lab.ts'
 import { listChildProcesses, pssBytes } from '../process-usage.ts'
+import type { Customers } from '../realistic/customers.ts'
 import { Sink } from '../sink.ts'
 import type { DueTask, Refusal, Subject } from '../subject.ts'
 import type { Peer, PeerClient } from './peer.ts'
@@ -20,6 +21,8 @@ const pollMs = 50
  * The number of webhooks that a schedd node sends at once to eight hosts, with 64 connections each.
  */
 const nodeConcurrency = 512
+/** Slow and dead customers hold slots for seconds, so workers get more of them. */
+const concurrencyForCustomers = 1_024
 
 /** The primary server, followed by its replicas. */
 type Servers = [ServerProcess, ...ServerProcess[]]
@@ -41,12 +44,17 @@ export class PeerLab implements Subject {
     this.client = client
   }
 
-  static async open(peer: Peer): Promise<PeerLab> {
+  static async open(peer: Peer, customers?: Customers): Promise<PeerLab> {
     const server = await peer.startServer()
     const servers: Servers = [server]
     while (peer.startReplica && servers.length < 3)
       servers.push(await peer.startReplica(server.port))
-    const lab = new PeerLab(peer, await Sink.start(), servers, await peer.connect(server.port))
+    const lab = new PeerLab(
+      peer,
+      await Sink.start(customers),
+      servers,
+      await peer.connect(server.port),
+    )
     try {
       for (let i = 0; i < peer.workers; i += 1) await lab.startWorker()
     } catch (error) {
@@ -82,7 +90,8 @@ export class PeerLab implements Subject {
 
   async restart(): Promise<void> {
     await this.stopWorkers()
-    for (let i = 0; i < this.peer.workers; i += 1) await this.startWorker(nodeConcurrency)
+    const concurrency = this.sink.customers ? concurrencyForCustomers : nodeConcurrency
+    for (let i = 0; i < this.peer.workers; i += 1) await this.startWorker(concurrency)
   }
 
   async storedExactness(prefix: string, count: number): Promise<Exactness> {
@@ -104,7 +113,7 @@ export class PeerLab implements Subject {
       nodes: this.pids,
       generator: process.pid,
       sink: this.sink.pid,
-      adminAddresses: [],
+      adminUrls: [],
     })
     this.meters.push(meter)
     return meter

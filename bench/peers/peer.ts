@@ -5,7 +5,7 @@ import type { ServerProcess } from '../../test-cluster/servers/server-process.ts
 import type { DueTask } from '../subject.ts'
 
 /** Sends a task's webhook. Rejects unless the response has the status 200. */
-export type Deliver = (task: DueTask, payload: string) => Promise<void>
+export type Deliver = (task: DueTask, payload: string, attempt?: number) => Promise<void>
 
 export interface Peer {
   /** The name that selects this peer on the command line. */

@@ -8,6 +8,10 @@ import { peers } from './peers.ts'
 const [id = '', port = '', url = '', concurrency] = process.argv.slice(2)
 const peer = peers.find((each) => each.id === id)
 if (peer === undefined) throw new Error(`there is no peer ${id}`)
-await peer.work(Number(port), deliverTo(url), concurrency ? Number(concurrency) : undefined)
+await peer.work(
+  Number(port),
+  deliverTo(url, peer.workers),
+  concurrency ? Number(concurrency) : undefined,
+)
 console.log('ready')
 process.stdin.on('end', () => process.exit(0)).resume()

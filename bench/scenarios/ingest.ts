@@ -8,7 +8,7 @@ import {
   type ScenarioOptions,
   type ScenarioResult,
 } from '../scenario.ts'
-import type { Subject } from '../subject.ts'
+import type { DueTask, Subject } from '../subject.ts'
 import { warmUp } from '../warm-up.ts'
 
 const tasksDefault = 200_000
@@ -27,7 +27,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
   const fromMs = Date.now() + hourMs
   // A step that shares no factor with the hour spreads the tasks over all of it.
   const dueMs = (position: number): number => fromMs + ((position * 7_919) % hourMs)
-  const addMany: typeof subject.addMany = (tasks) => subject.addMany(tasks)
+  const addMany = (tasks: readonly DueTask[]) => subject.addMany(tasks)
   const common = { addMany, dueMs }
   await warmUp(options, async (turn) => {
     await register({ ...common, prefix: `warm-${options.run}-${turn}-`, count: warmUpTasks })

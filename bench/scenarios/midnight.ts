@@ -11,6 +11,7 @@ import { Lab, pause } from '../lab.ts'
 import { watchLeadership } from '../leadership.ts'
 import { awaitPostponedWork } from '../postponed-work.ts'
 import { type Caller, listLatencies, Probe, restCaller } from '../probe.ts'
+import { countConnections } from '../realistic/hosts.ts'
 import { register } from '../registration.ts'
 import {
   type ComparedScenario,
@@ -19,13 +20,13 @@ import {
   type ScenarioResult,
 } from '../scenario.ts'
 import { SlowCalls } from '../slow-calls.ts'
-import { type DueTask, runSuffix, type Subject } from '../subject.ts'
+import { runSuffix, type Subject } from '../subject.ts'
 
 export const countDefault = 200_000
 const scheduleShare = 0.15
 export const hostCount = 8
 export const answerMs = 100
-const probePace = { perSecond: 25, cancelEvery: 1 }
+export const probePace = { perSecond: 25, cancelEvery: 1 }
 /**
  * The relative size of the small scenes that warm up the code and predict the registration time.
  */
@@ -37,16 +38,17 @@ const sampleCountMin = 5_000
  * it to read ahead, as they do before a real midnight.
  */
 const spareMsFor = (count: number): number => 12_000 + count / 10
+/** Before the realistic midnight, nodes get all the time for which they look ahead. */
+const lookAheadMs = 45_000
 const smokeLeadMs = 8_000
 const peerRestartMs = 2_000
 const retryForMs = 60_000
 const quietBeforeMs = 3_000
 const hourMs = 3_600_000
-const drainMsFor = (count: number): number => 120_000 + count
 
 export const midnight: ComparedScenario = {
   name: 'midnight',
-  summary: 'tasks and schedules (15 %) due at once, to 8 receivers of 100 ms; 50 calls/s beside',
+  summary: 'tasks and schedules (15 %) due at once, to receivers of 100 ms; 50 calls/s beside',
   columns: ['dispatch delay p99', 'first delivery after', 'drain', 'creation p99', 'cancel p99'],
   lessIsBetter: true,
   run: async (subject, options) =>
@@ -61,6 +63,8 @@ interface MidnightSetup {
   readonly urls: readonly string[]
   /** The nodes have other work all the time, so the run ends with the last delivery. */
   readonly neverRests?: boolean
+  /** The connections that the customers' hosts had accepted before the senders restarted. */
+  readonly connectionsBefore?: number | undefined
 }
 
 export async function measureMidnight(
@@ -76,7 +80,7 @@ export async function measureMidnight(
   const leadership = options.kill ? undefined : await watchLeadership(subject)
   const meter = await subject.startMeter()
   const probing = probe.run()
-  const timeoutMs = drainMsFor(scene.count)
+  const timeoutMs = subject.sink.allowDrainMs(scene.count)
   let costs: Costs
   try {
     if (options.kill && subject instanceof Lab) costs = await drainWithKill(subject, scene, meter)
@@ -105,6 +109,7 @@ export async function measureMidnight(
     { name: 'at rest after the last delivery', value: restMs - peak.untilMs, unit: 'ms' },
     { name: 'early', value: stats.early, unit: '' },
     ...((await leadership?.()) ?? []),
+    ...(await describeHosts(subject, scene)),
   ]
   if (subject instanceof Lab) {
     const value = subject.peakMemoryBytes() / 2 ** 20
@@ -117,9 +122,19 @@ export async function measureMidnight(
   return { figures, timeline, tasks, costs, costsAtRest, exactness, faults }
 }
 
+async function describeHosts({ sink }: Subject, scene: MidnightSetup): Promise<Figure[]> {
+  if (sink.customers === undefined) return []
+  const { hostCount: all, sickCounts } = sink.customers
+  const opened = (await countConnections()) - (scene.connectionsBefore ?? 0)
+  return [
+    { name: 'connections for each host', value: opened / (all - sickCounts.dead), unit: '' },
+    { name: 'healthy tasks that lost an attempt', value: await sink.countRetried(), unit: '' },
+  ]
+}
+
 /** Returns the costs until the kill, since those of a dead process can no longer be read. */
 async function drainWithKill(lab: Lab, scene: MidnightSetup, meter: CostMeter): Promise<Costs> {
-  const untilMs = Date.now() + drainMsFor(scene.count)
+  const untilMs = Date.now() + lab.sink.allowDrainMs(scene.count)
   await lab.sink.waitForArrivals(Math.ceil(scene.count / 2), untilMs - Date.now())
   const costs = await meter.lap()
   meter.stop()
@@ -147,10 +162,17 @@ function summariseCalls({ creations, cancellations }: Probe, lastDeliveryMs: num
       { name: `${kind} p99 after the peak`, value: computePercentiles(after).p99, unit: 'ms' },
     ]
   })
-  const { p99, max } = computePercentiles(listLatencies([...creations, ...cancellations]))
+  const all = [...creations, ...cancellations]
+  const later = all.filter(({ atMs }) => atMs > lastDeliveryMs)
+  const { p99, max } = computePercentiles(listLatencies(all))
   return [
     ...figures,
     { name: 'all calls p99', value: p99, unit: 'ms' },
+    {
+      name: 'all calls p99 after the peak',
+      value: computePercentiles(listLatencies(later)).p99,
+      unit: 'ms',
+    },
     { name: 'longest call', value: max, unit: 'ms' },
   ]
 }
@@ -162,24 +184,26 @@ function chooseCaller(subject: Subject, { kill }: ScenarioOptions): Caller {
 async function prepare(subject: Subject, options: ScenarioOptions): Promise<MidnightSetup> {
   const { barrier, tasks: count = countDefault } = options
   const urls = await subject.sink.slowHosts(hostCount, answerMs)
+  const { customers } = subject.sink
+  const registerAndRestart = async (scene: MidnightSetup): Promise<MidnightSetup> => {
+    await registerScene(subject, scene)
+    const connectionsBefore = customers && (await countConnections())
+    await subject.restart()
+    // The tasks of sick hosts are retried for hours.
+    return { ...scene, connectionsBefore, neverRests: customers !== undefined }
+  }
   const planScene = async (inMs: number, prefix: string, share: number): Promise<MidnightSetup> => {
     const dueMs = await barrier.agreeOnMax(Math.ceil((Date.now() + inMs) / 1_000) * 1_000)
     return { prefix, count: Math.ceil(count * share), dueMs, urls }
   }
-  if (options.smoke) {
-    const small = await planScene(smokeLeadMs, 'midnight-', 1)
-    await registerScene(subject, small)
-    await subject.restart()
-    return small
-  }
+  if (options.smoke) return await registerAndRestart(await planScene(smokeLeadMs, 'midnight-', 1))
   const restartMs = subject instanceof Lab ? subject.startMs : peerRestartMs
   const coldMs = await registerScene(subject, await planScene(hourMs, 'cold-', sampleShare))
   const share = Math.max(sampleShare, Math.min(1, sampleCountMin / count))
   const sampleMs = await registerScene(subject, await planScene(hourMs, 'sample-', share))
   const neededMs = sampleMs / share + 2 * restartMs + (options.cold ? 0 : 2 * coldMs)
-  const scene = await planScene(neededMs + spareMsFor(count), 'midnight-', 1)
-  await registerScene(subject, scene)
-  await subject.restart()
+  const spareMs = spareMsFor(count) + (customers === undefined ? 0 : lookAheadMs)
+  const scene = await registerAndRestart(await planScene(neededMs + spareMs, 'midnight-', 1))
 
   if (!options.cold) {
     const small = await planScene(coldMs + quietBeforeMs, 'warm-', sampleShare)
@@ -220,8 +244,6 @@ export function splitScene({ prefix, count }: DueIds): Record<'schedules' | 'tas
 
 /** Creates a scene's schedules and tasks, and returns the elapsed milliseconds. */
 async function registerScene(subject: Subject, scene: MidnightSetup): Promise<number> {
-  const spread = (tasks: readonly DueTask[], from: number): DueTask[] =>
-    tasks.map((task, i) => ({ ...task, url: scene.urls[(from + i) % hostCount] }))
   const dueMs = (): number => scene.dueMs
   const parts = splitScene(scene)
   const schedules = await register({
@@ -229,14 +251,14 @@ async function registerScene(subject: Subject, scene: MidnightSetup): Promise<nu
     dueMs,
     perBatch: 500,
     inFlight: 4,
-    addMany: (some, from) => subject.addDaily(spread(some, from)).then(() => []),
+    addMany: (some) => subject.addDaily(subject.sink.spread(some, scene.urls)).then(() => []),
   })
   const tasks = await register({
     ...parts.tasks,
     dueMs,
     perBatch: 500,
     inFlight: 4,
-    addMany: (some, from) => subject.addMany(spread(some, from)),
+    addMany: (some) => subject.addMany(subject.sink.spread(some, scene.urls)),
   })
   if (tasks.errors.length > 0) throw new Error(`tasks were refused: ${tasks.errors.join('; ')}`)
   return schedules.elapsedMs + tasks.elapsedMs

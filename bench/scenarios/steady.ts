@@ -1,101 +1,100 @@
-// Finds the highest sustainable rate of webhooks, by raising the load in steps until deliveries
-// become late.
+// Finds the highest steady rate at which the p99 of the delay stays under 30 s, and that of calls
+// under 100 ms. Tasks are created, delivered and removed at each rate that it tries.
 
 import { checkDeliveries } from '../delivered.ts'
-import type { Figure } from '../distribution.ts'
-import { pause } from '../lab.ts'
+import { computePercentiles } from '../distribution.ts'
+import { Lab } from '../lab.ts'
 import { openLoop } from '../open-loop.ts'
+import { listLatencies, Probe, restCaller } from '../probe.ts'
+import { formatFigure } from '../report.ts'
 import type { ComparedScenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
-import type { Subject } from '../subject.ts'
+import type { DueTask, Subject } from '../subject.ts'
+import { answerMs, hostCount, probePace } from './midnight.ts'
 
-/** The rates to try, in tasks per second. */
-const ladder = [500, 1_000, 1_500, 2_000, 3_000, 4_000, 5_000, 6_500, 8_000, 10_000, 12_500, 16_000]
-const stepSeconds = 8
-const warmUpTasks = 5_000
-const dispatchDelayMsMax = 100
-const drainTimeoutMs = 60_000
+const delayMsMax = 30_000
+const callMsMax = 100
+/** A backlog that keeps growing would exceed the delay later, however small it is so far. */
+const deliveredShareMin = 0.98
+/** The search ends when the lowest failed rate is at most this many times the highest good one. */
+const resolution = 1.2
+const perSecondMin = 30
 
 export const steady: ComparedScenario = {
   name: 'steady',
-  summary: `open loop, ${stepSeconds} s a rate; the last with p99 below ${dispatchDelayMsMax} ms`,
-  columns: ['capacity', 'dispatch delay p50', 'dispatch delay p99', 'dispatch delay p99.9'],
+  summary: 'the highest steady rate with a p99 under 30 s for delays, and under 100 ms for calls',
+  columns: ['capacity', 'dispatch delay p99', 'creation p99', 'cancel p99'],
+  isLong: true,
   run,
 }
 
-interface Step {
-  readonly perSecond: number
-  readonly isKept: boolean
-  readonly result: ScenarioResult
-}
-
-/** `--tasks` limits the number of tasks in each step. */
+/** Doubles or halves the rate until one has held and one has failed, and then bisects. */
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
-  if (!options.smoke) {
-    await openLoop(subject, { prefix: 'warm-', count: warmUpTasks, perSecond: 1_000 })
-    await subject.sink.waitForArrivals(warmUpTasks, drainTimeoutMs)
+  const urls = await subject.sink.slowHosts(hostCount, answerMs)
+  if (!(subject instanceof Lab)) await subject.restart()
+  let [held, failed] = [0, Infinity]
+  let best: ScenarioResult | undefined
+  for (let perSecond = options.rate ?? (options.smoke ? 50 : 500); ; ) {
+    const { holds, result } = await measureRate(subject, options, urls, perSecond)
+    const seen = result.figures.map(formatFigure).join('; ')
+    console.log(`  ${perSecond} a second ${holds ? 'holds' : 'fails'}: ${seen}`)
+    if (holds) [held, best] = [perSecond, result]
+    else failed = perSecond
+    const isFound = failed <= Math.max(held * resolution, 2 * perSecondMin)
+    if (isFound || options.smoke || result.faults.length > 0) {
+      const figures = [
+        { name: 'capacity', value: held, unit: 'tasks/s' },
+        { name: 'the next rate', value: failed, unit: 'tasks/s' },
+        ...(best ?? result).figures,
+      ]
+      return { ...(best ?? result), figures, faults: result.faults }
+    }
+    if (failed === Infinity) perSecond *= 2
+    else perSecond = Math.round(held === 0 ? failed / 2 : Math.sqrt(held * failed))
   }
-  let kept: Step | undefined
-  for (const perSecond of options.smoke ? ladder.slice(0, 2) : ladder) {
-    const count = Math.min(perSecond * stepSeconds, options.tasks ?? Number.POSITIVE_INFINITY)
-    const step = await measureRate(subject, {
-      prefix: `steady-${options.run}-${perSecond}-`,
-      count,
-      perSecond,
-    })
-    if (step.result.faults.length > 0) return step.result
-    if (!step.isKept) return withLimit(kept ?? step, step)
-    kept = step
-  }
-  if (kept === undefined) throw new Error('the ladder has no steps')
-  return withLimit(kept, kept)
 }
 
+/** Judges only the second half of the time, in which the tasks of the first half are removed. */
 async function measureRate(
   subject: Subject,
-  load: { readonly prefix: string; readonly count: number; readonly perSecond: number },
-): Promise<Step> {
-  const { prefix, count, perSecond } = load
-  await subject.sink.clear()
+  { minutes = 2, smoke }: ScenarioOptions,
+  urls: readonly string[],
+  perSecond: number,
+): Promise<{ holds: boolean; result: ScenarioResult }> {
+  const { sink } = subject
+  const halfMs = smoke ? 500 : minutes * 30_000
+  const [prefix, count] = [`steady-${perSecond}-`, (perSecond * 2 * halfMs) / 1_000]
+  const addMany = (tasks: readonly DueTask[]) =>
+    subject
+      .addMany(sink.spread(tasks, urls), () => ({ retentionMs: 60_000 }))
+      .catch((error: unknown) => tasks.map(({ taskId }) => ({ taskId, why: String(error) })))
+  const caller = subject instanceof Lab ? restCaller(subject) : subject
+  const probe = new Probe(caller, `probe-${prefix}`, probePace)
+  await sink.clear()
   const meter = await subject.startMeter()
-  const { refused, errors } = await openLoop(subject, load)
-  await subject.sink.waitForArrivals(count, drainTimeoutMs)
+  const fromMs = Date.now() + halfMs
+  const load = { prefix, count, perSecond, intervalMs: Math.min(100, 500_000 / perSecond) }
+  const producing = openLoop({ addMany }, load).finally(() => probe.stop())
+  const [{ refused }] = await Promise.all([producing, probe.run()])
+  await sink.waitForArrivals(count - refused.length, sink.allowDrainMs(count))
   const costs = await meter.lap()
-  await subject.quiet(drainTimeoutMs)
-  const costsAtRest = await meter.lap()
   meter.stop()
-  const ids = { prefix, count, refused }
-  const { stats, exactness, faults } = await checkDeliveries(subject.sink, ids)
-  const { dispatchDelayMs } = stats
-  const isKept = dispatchDelayMs.p99 < dispatchDelayMsMax
-  const result: ScenarioResult = {
-    figures: [
-      { name: 'capacity', value: isKept ? perSecond : 0, unit: 'tasks/s' },
-      { name: 'dispatch delay p50', value: dispatchDelayMs.p50, unit: 'ms' },
-      { name: 'dispatch delay p99', value: dispatchDelayMs.p99, unit: 'ms' },
-      { name: 'dispatch delay p99.9', value: dispatchDelayMs.p999, unit: 'ms' },
-      { name: 'CPU in use', value: costs.busyShare * 100, unit: '%' },
-    ],
-    tasks: count,
-    costs,
-    costsAtRest,
-    exactness,
-    faults: [...faults, ...errors],
-  }
-  // Pause, so that leftover work from this step does not delay the next.
-  await pause(500)
-  return { perSecond, isKept, result }
-}
-
-/**
- * Returns the result of the last step that was on time, with the rate and delay of the final step
- * added.
- */
-function withLimit({ result }: Step, last: Step): ScenarioResult {
-  const p99 =
-    last.result.figures.find(({ name }) => name === 'dispatch delay p99')?.value ?? Number.NaN
-  const ended: Figure[] = [
-    { name: 'the next rate', value: last.perSecond, unit: 'tasks/s' },
-    { name: 'its dispatch delay p99', value: p99, unit: 'ms' },
+  const arrived = await sink.fetchPeriod(fromMs, fromMs + halfMs)
+  const { exactness, faults } = await checkDeliveries(sink, { prefix, count, refused })
+  const [creationMs = NaN, cancelMs = NaN] = [probe.creations, probe.cancellations].map(
+    (calls) => computePercentiles(listLatencies(calls.filter(({ atMs }) => atMs >= fromMs))).p99,
+  )
+  const [delayMs, deliveredShare] = [arrived.delayP99Ms ?? NaN, (2 * arrived.count) / count]
+  const errorCount = refused.length + probe.errors.length
+  const figures = [
+    { name: 'delivered', value: 100 * deliveredShare, unit: '%' },
+    { name: 'dispatch delay p99', value: delayMs, unit: 'ms' },
+    { name: 'creation p99', value: creationMs, unit: 'ms' },
+    { name: 'cancel p99', value: cancelMs, unit: 'ms' },
+    { name: 'refused', value: errorCount, unit: '' },
   ]
-  return { ...result, figures: [...result.figures, ...ended] }
+  const isPrompt = delayMs < delayMsMax && Math.max(creationMs, cancelMs) < callMsMax
+  return {
+    holds: isPrompt && deliveredShare >= deliveredShareMin && errorCount === 0,
+    result: { figures, tasks: count, costs, costsAtRest: costs, exactness, faults },
+  }
 }

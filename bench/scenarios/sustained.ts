@@ -7,20 +7,18 @@ import { computePercentiles, type Figure } from '../distribution.ts'
 import { type Lab, pause } from '../lab.ts'
 import { openLoop } from '../open-loop.ts'
 import { listLatencies, Probe, restCaller } from '../probe.ts'
-import { readUsage, totalMs } from '../process-usage.ts'
+import { readTreeUsage, readUsage, totalMs } from '../process-usage.ts'
 import { register } from '../registration.ts'
 import { formatFigure } from '../report.ts'
 import type { Scenario, ScenarioOptions, ScenarioResult } from '../scenario.ts'
 import { SlowCalls } from '../slow-calls.ts'
 import type { DueTask } from '../subject.ts'
+import { answerMs, hostCount, probePace } from './midnight.ts'
 
 const fullSize = { pending: 1_000_000, rate: 200_000 / 60, minutes: 10, minuteMs: 60_000 }
 const smokeSize = { pending: 100, rate: 50, minutes: 2, minuteMs: 500 }
-const hostCount = 8
-const answerMs = 100
 const intervalMs = 100
 const retentionMs = 60_000
-const probePace = { perSecond: 25, cancelEvery: 1 }
 const dayMs = 86_400_000
 
 export const sustained: Scenario = {
@@ -41,7 +39,7 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     perBatch: 500,
     inFlight: 4,
     dueMs: (position) => Date.now() + dayMs + ((position * 7_919) % dayMs),
-    addMany: (tasks) => lab.addMany(tasks),
+    addMany: (tasks) => lab.addMany(lab.sink.spread(tasks, [lab.hookUrl])),
   })
   await lab.quiet(300_000)
   await options.barrier.wait()
@@ -50,9 +48,9 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
   const addMany = async (tasks: readonly Pick<DueTask, 'taskId'>[]) => {
     // The tasks are due in five seconds, unless a smoke run has shortened the minute.
     const [sentMs, at] = [performance.now(), Date.now() + Math.round(minuteMs / 12)]
-    const spread = tasks.map(({ taskId }, i) => ({ taskId, at, url: urls[i % hostCount] }))
+    const due = tasks.map(({ taskId }) => ({ taskId, at }))
     return await lab
-      .addMany(spread, () => ({ retentionMs }))
+      .addMany(lab.sink.spread(due, urls), () => ({ retentionMs }))
       .catch((error: unknown) => tasks.map(({ taskId }) => ({ taskId, why: String(error) })))
       .finally(() => batchMs.push(performance.now() - sentMs))
   }
@@ -73,11 +71,12 @@ async function run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult> 
     ...slowCalls.figures,
   )
   // An overloaded cluster gets the time to catch up, so that late tasks do not count as lost.
-  await lab.sink.waitForArrivals(count - refused.length, 120_000 + count)
+  await lab.sink.waitForArrivals(count - refused.length, lab.sink.allowDrainMs(count))
   figures.push({ name: 'caught up after', value: performance.now() - endMs, unit: 'ms' })
   const costs = await meter.lap()
   meter.stop()
-  await lab.settle(300_000)
+  // The tasks of sick hosts are retried for hours.
+  if (lab.sink.customers === undefined) await lab.settle(300_000)
   await options.barrier.wait()
   const { exactness, faults: wrong } = await checkDeliveries(lab.sink, { prefix, count, refused })
   const errors = refused.slice(0, 5).map(({ why }) => why)
@@ -107,7 +106,7 @@ async function watchMinutes(
   const cpuGauges = Object.entries({
     nodes: () => sum(lab.cpuMs()),
     producer: () => totalMs(readUsage(process.pid)),
-    receivers: () => totalMs(readUsage(lab.sink.pid)),
+    receivers: () => totalMs(readTreeUsage(lab.sink.pid)),
   }).map(([name, readMs]) => watchCpu(name, readMs))
   const all: Figure[] = []
   const seen = { creations: 0, cancellations: 0 }
