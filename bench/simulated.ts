@@ -10,7 +10,9 @@ import { describeCommit } from './commit.ts'
 import type { Figure } from './distribution.ts'
 import { machineFacts } from './machine-load.ts'
 
-const usage = `npm run bench:simulated -- [burst] [steady] [overload] [options]
+const usage = `npm run bench:simulated -- [burst] [recovery] [steady] [overload] [options]
+
+"recovery" measures the time after a burst, until the nodes have done what they postponed.
 
   --kind LIST     of ${loadKinds.join(', ')} (default: all but midnight)
   --sync LIST     milliseconds of a sync (default 0.2,2,10,20)
@@ -18,7 +20,7 @@ const usage = `npm run bench:simulated -- [burst] [steady] [overload] [options]
   --shards LIST   (default 16)
   --hosts N       receivers, which answer after 100 ms (default 32)
   --slowdown N    multiplies all CPU costs, so that fewer tasks saturate a node (default 1)
-  --tasks N       burst: the tasks that are due at once (default 30,000)
+  --tasks N       burst, recovery: the tasks that are due at once (default 30,000)
   --rate N        steady: tasks a second, from producers that never wait (default 3,333)
                   overload: the same, from producers that await their calls (default 15,000)
   --seconds N     steady, overload: the duration, whose second half is measured (default 20)
@@ -59,6 +61,12 @@ tuneHeap()
 const seconds = parseNumber(values.seconds)
 const scenes: Record<string, (load: Load) => Promise<LoadResult>> = {
   burst: (load) => load.burst(parseNumber(values.tasks)),
+  recovery: async (load) => {
+    await load.burst(parseNumber(values.tasks))
+    const result = await load.recover()
+    console.log(`  The next row lasted ${(result.tookMs / 1_000).toFixed(1)} s.`)
+    return result
+  },
   steady: (load) =>
     load.produce({ perSecond: parseNumber(values.rate ?? '3333'), seconds, awaits: false }),
   overload: (load) =>

@@ -287,7 +287,7 @@ export class SchedNode implements NodeParts {
       isFit: (peer) =>
         this.isAlive(peer) && !this.isDrained(peer) && this.peers.get(peer)?.isDraining === false,
       isDrained: () => this.isDrained() || this.finishing !== undefined,
-      isOverloaded: () => this.background.load.isOverloaded,
+      load: this.background.load,
     })
   }
 

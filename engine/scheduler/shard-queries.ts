@@ -235,7 +235,7 @@ export class ShardQueries {
     const scan = defined(this.#retainedScan, 'a served shard has retention bounds')
     const written = (): Promise<void> => this.#replica.waitUntilFlushed()
     const { clock } = this.#options
-    const { isPostponed } = this.#replica
+    const isPostponed = this.#replica.background.load.defers('interruptible')
     return await scan.answer(
       { ...this.#source, nowMs: clock.wallMs(), clock, written, isPostponed },
       request,

@@ -338,11 +338,6 @@ export class ShardReplica implements StateMachine {
     return this.window.keepAhead(Math.max(this.current.clockMs, this.clock.wallMs()))
   }
 
-  /** Whether the node is in a peak, so that work which can wait should do so. */
-  get isPostponed(): boolean {
-    return this.background.load.isPostponing
-  }
-
   flush(): Promise<void> {
     return this.flusher.flush()
   }

@@ -116,7 +116,7 @@ async function startSending(t: TestContext, state = 'snapshot') {
     replicas: () =>
       sender.isSending ? [{ handle: sending, nodes: [others[0] as NodeId] }] : replicas(others[0]),
     isFit: () => true,
-    isOverloaded: () => false,
+    load: { defers: () => false },
     isDrained: () => false,
   })
   const tick = createTicker(clock, leaderships.backgroundJobs())
@@ -163,7 +163,7 @@ test(
       replicas,
       isFit: (node) => node === others[1],
       isDrained: () => false,
-      isOverloaded: () => true,
+      load: { defers: () => true },
     })
     const tick = createTicker(clock, leaderships.backgroundJobs())
     tick()
@@ -187,7 +187,7 @@ test('NODE-8: an overloaded leader stays until the work of the peak is done', li
     replicas: () => replicas(others[0]),
     isFit: () => true,
     isDrained: () => false,
-    isOverloaded: () => load.isOverloaded,
+    load: { defers: () => load.isOverloaded },
   })
   const tick = createTicker(clock, leaderships.backgroundJobs())
   const passMinute = () => {

@@ -7,8 +7,8 @@ export const backlogMutants: readonly Mutant[] = [
     id: 'follower-never-postpones',
     rule: 'HOST-11',
     file: 'engine/node/replicas/assemble-shard.ts',
-    find: 'mayPostpone: () => replica.isPostponed',
-    replace: 'mayPostpone: () => false',
+    find: "replica.background.load.defers('interruptible')",
+    replace: 'false',
     effect: 'followers take the time of late tasks',
   },
   {
@@ -110,8 +110,8 @@ export const backlogMutants: readonly Mutant[] = [
   {
     id: 'overloaded-leader-gives-way',
     rule: 'NODE-8',
-    file: 'engine/node/node.ts',
-    find: 'this.background.load.isOverloaded',
+    file: 'engine/kernel/load/load-meter.ts',
+    find: 'this.#clock.monotonicMs() < this.#overloadedUntilMs',
     replace: 'false',
     effect: 'shards move from node to node in a peak, and calls time out',
   },

@@ -102,6 +102,17 @@ export class Load {
     return { ...result, startsPerSecond: (count * 1_000) / tookMs }
   }
 
+  /** Measures until the nodes have done the work that they postponed in a peak. */
+  async recover(): Promise<LoadResult & { readonly tookMs: number }> {
+    const { scene } = this
+    const fromMs = scene.nowMs
+    const isRepaid = (): boolean =>
+      scene.cluster.machines
+        .flatMap(({ process }) => [...(process?.node?.shards.locals.values() ?? [])])
+        .every(({ handle, replica }) => !handle.hasBacklog && replica.machine.dirtyCount < 500)
+    return { ...(await this.#measure(scene.waitUntil(isRepaid))), tookMs: scene.nowMs - fromMs }
+  }
+
   /** Keeps creating tasks that are due at once, and measures the second half of the time. */
   async produce({ perSecond, seconds, awaits }: Production): Promise<LoadResult> {
     const { scene } = this

@@ -44,7 +44,7 @@ test('PEAK-1: a backlog that leaves the nodes idle postpones nothing and slows n
       assert.ok(delayP99Ms > 1_000)
       assert.equal(load.throttledMs, 0)
       for (const { background, shards } of listNodes(load)) {
-        assert.ok(background.load.isCalm)
+        assert.ok(!background.load.defers('uninterruptible'))
         assert.ok(!shards.handles().some(({ hasBacklog }) => hasBacklog))
       }
     },
@@ -69,7 +69,7 @@ test('producers are not slowed if the setting is off', () =>
     const [node = assert.fail()] = listNodes(load)
     Object.assign(node.config.tasks, { throttleProducers: false })
     await load.produce({ perSecond: 800, seconds: 6, awaits: true })
-    assert.ok(node.leaderships.isOverloaded, 'NODE-8')
+    assert.ok(node.background.load.defers('handover'), 'NODE-8')
     assert.deepEqual([node.background.load.isPeak, load.throttledMs], [true, 0])
   }))
 

@@ -84,7 +84,7 @@ test('retention and the forecast wait for the end of a peak, and then catch up',
     await create('counted', 200, due - 57, { queue: 'few' })
     await cluster.until(due + 2)
     const [replica] = replicas()
-    assert.ok(replica?.isPostponed)
+    assert.ok(replica !== undefined && replica.background.load.defers('interruptible'))
     const { appliedIndex } = replica
     await cluster.until(due + 11)
     assert.ok(replica.machine.taskCount > taskCount + 300)

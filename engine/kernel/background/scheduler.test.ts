@@ -195,6 +195,6 @@ test('PEAK-2: a job waits for the calm after a peak, but not for ever', async ()
     const expectedMs = Math.min(untilMs + calmMs, postponeMsMax)
     await node.loop.runUntil(expectedMs + 1_000)
     assert.ok((startsMs[0] ?? 0) >= expectedMs, `it began at ${startsMs[0]}`)
-    assert.equal(node.scheduler.load.isPostponing, false)
+    assert.equal(node.scheduler.load.defers('interruptible'), false)
   }
 })

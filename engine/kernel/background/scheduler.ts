@@ -113,7 +113,7 @@ export class BackgroundScheduler {
     }
     try {
       if (job.isEnabled?.() === false) return
-      if (job.waitsForPeak === true && !this.load.allowsLongWork) return
+      if (job.waitsForPeak === true && this.load.defers('uninterruptible')) return
       scheduled.dueMs = Number.POSITIVE_INFINITY
       const running = job.run()
       if (running === undefined) scheduleNext()

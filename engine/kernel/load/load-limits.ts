@@ -7,6 +7,8 @@ export const loadLimits = {
   windowAim: 0.53,
   /** Steps grow apart beyond this utilization, and producers are slowed only near it. */
   saturated: 0.7,
+  /** From this utilization on, slow writes are blamed on the thread, and not on the disk. */
+  blamed: 0.8,
   /** An attempt is late if it starts this long after it was due. Averages cover as long. */
   lateMs: 500,
   /** Fewer late starts make no peak, so that a node which hardly works is not excused by one. */
@@ -37,6 +39,12 @@ export const loadLimits = {
   upkeepRatioMax: 2,
   /** Early in a peak, the debt is raised to this power, so a small one earns almost nothing. */
   peakDebtPower: 8,
+  /**
+   * After a peak, upkeep regains the thread's spare time and then its whole claim, within these
+   * multiples of the peak's length. A brief peak in a steady load therefore has a brief effect.
+   */
+  spareRecoveryPeaks: 0.25,
+  recoveryPeaks: 3,
   /** The number of finished tasks that an idle node removes with each entry. */
   removalsPerEntry: 64,
 

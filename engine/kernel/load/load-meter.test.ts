@@ -28,20 +28,20 @@ function measure({
 }
 
 test('PEAK-1, PEAK-2: only a busy thread with many late starts postpones work, and not for ever', () => {
-  assert.equal(measure({}).isPostponing, true)
+  assert.equal(measure({}).defers('interruptible'), true)
   for (const scene of [
     { utilization: 0.3 },
     { perSecond: 10 },
     { delayMs: 50 },
     { seconds: 250 },
   ]) {
-    assert.equal(measure(scene).isPostponing, false, JSON.stringify(scene))
+    assert.equal(measure(scene).defers('interruptible'), false, JSON.stringify(scene))
   }
 })
 
 test('PEAK-2: a burst may borrow most of its bounds, and a lasting load must repay', () => {
   const debts = { flushes: 0.5, entries: 1 }
-  assert.equal(measure({ ...debts, seconds: 45 }).isBorrowing, true)
+  assert.equal(measure({ ...debts, seconds: 45 }).defers('repayment'), true)
   for (const scene of [{ flushes: 0.95 }, { seconds: 220 }, { perSecond: 0 }]) {
     assert.ok(measure({ ...debts, ...scene }).upkeepRatio > 1, JSON.stringify(scene))
   }
@@ -57,6 +57,24 @@ test('PEAK-1: a peak outlasts one long turn in which no task starts', () => {
     return load.isPeak
   })
   assert.deepEqual(peaks, [true, true, true, true, true, false])
+})
+
+test('PEAK-8: upkeep rises gradually after a peak, unless the flushes are near their bound', () => {
+  const listRatios = (flushes: number): number[] => {
+    let nowMs = 0
+    const load = new LoadMeter({ ...systemClock, monotonicMs: () => nowMs })
+    return Array.from({ length: 150 }, (_, second) => {
+      nowMs += 1_000
+      if (second < 30) load.noteStarts(1_000, 5_000)
+      load.sample({ utilization: second < 30 ? 0.7 : 0.4, flushes, entries: 1 })
+      if (second % 50 === 49) assert.equal(load.isUpkeepFree, second === 149)
+      return load.upkeepRatio
+    })
+  }
+  const ratios = listRatios(0.5)
+  assert.ok(ratios.every((ratio, at) => ratio - (ratios[at - 1] ?? 0) < 0.1))
+  assert.deepEqual([ratios[45]?.toFixed(1), ratios.at(-1)], ['0.6', loadLimits.upkeepRatioMax])
+  assert.ok(Math.min(...listRatios(0.95)) > 1)
 })
 
 test('steps grow apart while a peak saturates the thread', () => {

@@ -8,6 +8,8 @@
 //   PEAK-1. A node is in a peak only while its thread is busy and many tasks start late. A backlog
 //       that leaves it idle, as behind slow workers or a slow disk, therefore postpones nothing.
 //   PEAK-2. A peak loses its priority as it lasts, so no load postpones work for ever.
+//   PEAK-8. After a peak, upkeep regains its claim gradually. The debt is highest just then, and
+//       repaying it at full speed would make calls slower than they were in the peak.
 
 import type { Clock } from '#base/clock'
 import { loadLimits } from './load-limits.ts'
@@ -21,6 +23,17 @@ export interface LoadSample {
   /** The tasks that clients have created since the last sample, in batches of the window. */
   readonly createdBatches?: number
 }
+
+/** The classes of work that can wait. A caller names its class when it asks `defers`. */
+export type WorkClass =
+  /** Flushes, and followers' backlogs. They wait in a peak only as long as the debt is small. */
+  | 'repayment'
+  /** Work that can stop at any time, such as a backfill. It waits for the end of a peak. */
+  | 'interruptible'
+  /** Work such as a scrub. It waits until it is unlikely that the peak resumes. */
+  | 'uninterruptible'
+  /** Giving up leaderships. A node that its peak saturates would only pass it on (NODE-8). */
+  | 'handover'
 
 export class LoadMeter {
   /** The recent utilization of the main thread, from 0 to 1. */
@@ -38,6 +51,10 @@ export class LoadMeter {
   #sampledAtMs: number
   #calmAtMs = Number.NEGATIVE_INFINITY
   #overloadedUntilMs = Number.NEGATIVE_INFINITY
+  /** The share of `postponeMsMax` that the latest peak had lasted when it was last seen. */
+  #peakAge = 0
+  /** The time since that peak, in multiples of its length. */
+  #rest = Number.POSITIVE_INFINITY
   #lateCount = 0
   #latePerSecond = 0
 
@@ -61,13 +78,15 @@ export class LoadMeter {
     this.utilization += weight * (utilization - this.utilization)
     this.#latePerSecond += weight * ((this.#lateCount * 1_000) / elapsedMs - this.#latePerSecond)
     this.#lateCount = 0
-    this.isPeak = this.isBusy && this.#latePerSecond >= latePerSecond
+    this.isPeak = this.#isBusy && this.#latePerSecond >= latePerSecond
     if (this.isPeak) this.#calmAtMs = nowMs + calmMs
     // Peaks with no calm between them count as one, since some work waits for that calm.
-    this.debts.time = this.isCalm ? 0 : Math.min(1, this.debts.time + elapsedMs / postponeMsMax)
+    this.debts.time = this.#isCalm ? 0 : Math.min(1, this.debts.time + elapsedMs / postponeMsMax)
+    if (this.isPeak) this.#peakAge = this.debts.time
+    this.#rest = this.isPeak ? 0 : this.#rest + elapsedMs / (this.#peakAge * postponeMsMax)
     this.debts.flushes = Math.min(1, flushes)
     this.debts.entries = Math.min(1, entries)
-    if (!this.isCalm && this.utilization >= saturated) this.#overloadedUntilMs = nowMs + calmMs
+    if (!this.#isCalm && this.utilization >= saturated) this.#overloadedUntilMs = nowMs + calmMs
     this.stepMs = this.isPeak
       ? this.#scaleStep(utilization, createdBatches / elapsedMs)
       : loadLimits.stepMs
@@ -86,14 +105,31 @@ export class LoadMeter {
     return Math.max(this.debts.flushes, this.debts.entries)
   }
 
+  /** Returns whether work of this class should wait now (PEAK-1, PEAK-2). */
+  defers(work: WorkClass): boolean {
+    const hasPriority = this.debts.time < 1
+    switch (work) {
+      case 'repayment':
+        return this.defers('interruptible') && this.upkeepRatio === loadLimits.upkeepRatioMin
+      case 'interruptible':
+        return this.isPeak && hasPriority
+      case 'uninterruptible':
+        return !this.#isCalm && hasPriority
+      case 'handover':
+        return this.#clock.monotonicMs() < this.#overloadedUntilMs
+    }
+  }
+
+  // ---- for the budgets in this folder
+
   /** How much of its usual claim upkeep has. A peak takes all, and slowly returns it (PEAK-2). */
   get upkeepClaim(): number {
-    return this.isPeak ? this.debts.time ** 2 : 1
+    return this.#regainWithin(loadLimits.recoveryPeaks)
   }
 
   /** The share of the thread that upkeep may use because nothing else wants it. */
   get spare(): number {
-    return this.upkeepClaim * (1 - this.utilization)
+    return this.#regainWithin(loadLimits.spareRecoveryPeaks) * (1 - this.utilization)
   }
 
   /** The milliseconds that upkeep earns for each millisecond in which it waits. */
@@ -105,31 +141,21 @@ export class LoadMeter {
     return Math.max(upkeepRatioMin, this.spare, upkeepRatioMax * debt ** power)
   }
 
-  /** Whether the debt is so small that flushes and followers leave the minimum to other upkeep. */
-  get isBorrowing(): boolean {
-    return this.isPostponing && this.upkeepRatio === loadLimits.upkeepRatioMin
+  /** Whether upkeep may run without having earned the time (PEAK-3, PEAK-8). */
+  get isUpkeepFree(): boolean {
+    return !this.#isBusy && this.upkeepClaim === 1
   }
 
-  /** Whether a peak has just saturated the thread, which explains why the node is slow (NODE-8). */
-  get isOverloaded(): boolean {
-    return this.#clock.monotonicMs() < this.#overloadedUntilMs
+  /** Returns a share that rises from its value in the peak to 1, within `peaks` of its lengths. */
+  #regainWithin(peaks: number): number {
+    return Math.min(1, this.#peakAge ** 2 + this.#rest / peaks)
   }
 
-  get isBusy(): boolean {
+  get #isBusy(): boolean {
     return this.utilization >= loadLimits.busy
   }
 
-  get isCalm(): boolean {
+  get #isCalm(): boolean {
     return this.#clock.monotonicMs() >= this.#calmAtMs
-  }
-
-  /** Whether work that can wait should do so now (PEAK-1, PEAK-2). */
-  get isPostponing(): boolean {
-    return this.isPeak && this.debts.time < 1
-  }
-
-  /** Whether work that cannot be interrupted, such as a scrub, may begin. */
-  get allowsLongWork(): boolean {
-    return this.isCalm || this.debts.time === 1
   }
 }

@@ -17,12 +17,12 @@ export class RemovalBudget {
   }
 
   noteFinished(count: number): void {
-    this.#earned += count * this.#load.upkeepClaim
+    this.#earned += count * (this.#load.isPeak ? this.#load.upkeepClaim : 1)
   }
 
   get limit(): number {
     const extra = loadLimits.removalsPerEntry * this.#load.spare
-    return Math.max(Math.floor(this.#earned + extra), this.#load.isPostponing ? 0 : 1)
+    return Math.max(Math.floor(this.#earned + extra), this.#load.defers('interruptible') ? 0 : 1)
   }
 
   /** Deducts the limit that an entry carries. Without a limit, nothing is saved for later. */

@@ -24,7 +24,7 @@ export class ScanBudget {
     let totalMs = 0
     return (costMs) => {
       totalMs += costMs
-      if (totalMs <= loadLimits.turnMsMax || !this.#load.isPostponing) return undefined
+      if (totalMs <= loadLimits.turnMsMax || !this.#load.defers('interruptible')) return undefined
       const nowMs = this.#clock.monotonicMs()
       this.#paidUntilMs = Math.max(nowMs, this.#paidUntilMs) + costMs / this.#load.upkeepRatio
       return pause(this.#clock, this.#paidUntilMs - nowMs)

@@ -2,8 +2,9 @@
 // slices, such as flushes, followers' backlogs and scans. It earns time while the thread does
 // anything else, the more the higher the debt is, and pays for the measured length of its slices.
 // So a burst borrows memory, and a steady load settles at the debt at which upkeep keeps pace.
-//   PEAK-3. While the thread is not busy, every turn has a slice, whether it was earned or not.
-//       That always holds for urgent work, which a caller or a due task is waiting for.
+//   PEAK-3. While the thread is neither busy nor recovering from a peak, every turn has a slice,
+//       whether it was earned or not. That always holds for urgent work, which a caller or a due
+//       task is waiting for.
 
 import { type Clock, nextTurn, pause } from '#base/clock'
 import { loadLimits } from './load-limits.ts'
@@ -56,7 +57,7 @@ export class UpkeepBudget {
 
   /** Returns the position of the waiter that may run now, or -1 (PEAK-3). */
   #chooseWaiter(): number {
-    const mayAllRun = this.#earnedMs > 0 || !this.#load.isBusy
+    const mayAllRun = this.#earnedMs > 0 || this.#load.isUpkeepFree
     return this.#waiting.findIndex(({ isUrgent }) => mayAllRun || isUrgent?.() === true)
   }
 

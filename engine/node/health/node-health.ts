@@ -14,6 +14,8 @@ import { invitationOf, metadataGroupId, type Topology } from '#engine/cluster/me
 import { type PeerRegistry, spikeLimits } from '#engine/cluster/peer-registry'
 import type { WireVitals } from '#engine/cluster/transport/wire'
 import { type BackgroundJob, retryAtNextRun } from '#engine/kernel/background/scheduler'
+import { loadLimits } from '#engine/kernel/load/load-limits'
+import type { LoadMeter } from '#engine/kernel/load/load-meter'
 import type { NodeConfig } from '#engine/kernel/config'
 import { RecentEvents } from '#engine/kernel/recent-events'
 import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
@@ -37,8 +39,6 @@ import type { Withdrawal } from './withdrawal.ts'
 
 /** A suspect disk that has been idle for this long gets a write, to see if it is still slow. */
 const probeAfterMs = 500
-/** From this utilization on, delays are blamed on the main thread, and not on the disk. */
-const blamedUtilization = 0.8
 
 interface Node {
   readonly self: NodeId
@@ -51,8 +51,7 @@ interface Node {
   readonly keyring: Keyring
   readonly resources: MetadataClient
   readonly topology: Topology
-  readonly background: { readonly load: { readonly utilization: number } }
-  readonly leaderships: { readonly isOverloaded: boolean }
+  readonly background: { readonly load: LoadMeter }
   readonly shards: {
     readonly locals: ReadonlyMap<RaftGroupId, { readonly handle: RaftGroupHandle }>
   }
@@ -115,7 +114,7 @@ export class NodeHealth {
   }
 
   #check(): void {
-    const { self, clock, clocks, config, peers, topology, leaderships } = this.#node
+    const { self, clock, clocks, config, peers, topology, background } = this.#node
     const nodes = this.#node.nodeIds().filter((id) => invitationOf(topology, id) === undefined)
     const living = nodes.filter((id) => id !== self && peers.isAlive(id))
     this.#checkKeys()
@@ -124,11 +123,11 @@ export class NodeHealth {
       own: this.readVitals(),
       peers: new Map(living.map((id) => [id, peers.get(id)?.vitals])),
       noiseMs: config.timing.tickMs,
-      isSaturated: this.#node.background.load.utilization >= blamedUtilization,
+      isSaturated: background.load.utilization >= loadLimits.blamed,
     }
     const disk = findSlowDisk(comparison, this.disk)
     // A node that is slow because of its own peak would only pass the peak on (NODE-8).
-    const isExcused = leaderships.isOverloaded
+    const isExcused = background.load.defers('handover')
     const loss = findPacketLoss(comparison, this.#countStalls(clock.monotonicMs()))
     const symptoms = {
       link: findBadLink(comparison, nodes),

@@ -62,7 +62,9 @@ export function assembleShard(
     core: createRaftCore(shared, id, restored),
     machine: replica,
     followsLazily: true,
-    mayPostpone: () => replica.isPostponed && !shared.executing.sessionWith(raftGroup).hasWork,
+    mayPostpone: () =>
+      replica.background.load.defers('interruptible') &&
+      !shared.executing.sessionWith(raftGroup).hasWork,
     onLeadership: ({ role, term }) => {
       const leading = role === 'leader'
       local.queries.leadershipChanged()

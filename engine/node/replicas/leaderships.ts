@@ -11,6 +11,7 @@ import { type NodeId, nodeOf } from '#base/brand'
 import { promotionLagMax } from '#engine/cluster/membership/membership-step'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
+import type { LoadMeter } from '#engine/kernel/load/load-meter'
 import type { RaftGroupHandle } from '#raft/host'
 import type { StandAside } from '../health/stand-aside.ts'
 
@@ -35,8 +36,7 @@ export interface LeadershipsOptions {
   readonly isFit: (peer: NodeId) => boolean
   /** An operator has drained this node or is stopping it, so it should lead nothing. */
   readonly isDrained: () => boolean
-  /** Whether a peak, or catching up after it, has just saturated the node's thread. */
-  readonly isOverloaded: () => boolean
+  readonly load: Pick<LoadMeter, 'defers'>
 }
 
 export class Leaderships {
@@ -49,10 +49,6 @@ export class Leaderships {
   /** The node is shedding its leaderships and should not receive any. */
   get isGivingWay(): boolean {
     return this.options.aside.isAside || this.options.isDrained()
-  }
-
-  get isOverloaded(): boolean {
-    return this.options.isOverloaded()
   }
 
   backgroundJobs(): BackgroundJob[] {
@@ -81,7 +77,7 @@ export class Leaderships {
 
   /** Returns the leaderships that may move without an urgent reason (NODE-6, NODE-8). */
   private listMovable(): readonly Replica[] {
-    if (this.isOverloaded) return []
+    if (this.options.load.defers('handover')) return []
     return this.options.replicas().filter(({ handle }) => {
       if (!handle.isLeader) return false
       const { peers, lastIndex } = handle.status()

@@ -40,7 +40,7 @@ export function createBacklogJobs(
 ): BackgroundJob[] {
   const check = (): void => {
     for (const { replica, reasons } of shards.values()) {
-      const isPeak = (): boolean => replica.isPostponed
+      const isPeak = (): boolean => background.load.defers('interruptible')
       replica.backlog.tick(createWaitSource(replica.machine, reasons, clock), isPeak)
     }
   }
@@ -64,7 +64,7 @@ export function createFlushJobs({ background }: Node, shards: Shards): Backgroun
   }
   const run = async (): Promise<void> => {
     for (const { replica } of shards.values()) {
-      if (background.isStopped || background.load.isBorrowing) return
+      if (background.isStopped || background.load.defers('repayment')) return
       if (replica.flusher.wantsFlush) await replica.flusher.flushInBackground()
     }
   }
@@ -81,7 +81,7 @@ export function createFlushJobs({ background }: Node, shards: Shards): Backgroun
 export function createCatchUpJob({ background }: Node, shards: Shards): BackgroundJob {
   const run = async (): Promise<void> => {
     for (const { replica, handle } of shards.values()) {
-      while (handle.hasBacklog && !background.load.isBorrowing && !background.isStopped) {
+      while (handle.hasBacklog && !background.load.defers('repayment') && !background.isStopped) {
         await background.nextSlice()
         handle.applyFromBacklog()
         // Without this wait, changed records would pile up faster than they are flushed.
@@ -111,7 +111,8 @@ export function createBackfillJob(
       // others.
       const lacking = findLacking()
       const replica = lacking[turn % lacking.length]?.replica
-      if (replica === undefined || background.isStopped || background.load.isPostponing) return
+      if (replica === undefined || background.isStopped || background.load.defers('interruptible'))
+        return
       // A shard starts its index at its next flush. Force that flush, because an idle shard would
       // never make one.
       await (replica.durable.backfill === undefined ? replica.flush() : replica.flusher.backfill())

@@ -48,7 +48,7 @@ export class SpaceReclaimer {
   async #reclaimIfDue(compactor: StateCompactor): Promise<void> {
     const { clock, diskSpace, background } = this.#node
     const mustWait = (): boolean =>
-      !diskSpace.isFull && (background.load.isPostponing || compactor.hasOpenViews)
+      !diskSpace.isFull && (background.load.defers('interruptible') || compactor.hasOpenViews)
     const sample = {
       nowMs: clock.monotonicMs(),
       liveBytes: this.#estimateLiveBytes(),

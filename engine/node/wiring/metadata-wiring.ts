@@ -117,7 +117,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     propose: (command, timeoutMs) => client.propose(command, timeoutMs),
   })
   const storesTransfers = () => node.allows('transferProgress')
-  const isPostponing = () => node.background.load.isPostponing
+  const isPostponing = () => node.background.load.defers('interruptible')
   const operations = new OperationRunner({ ...context, steps, storesTransfers, isPostponing })
   const mayEmit = () => isKnown(raftGroup.levels, 'FORECAST_LATE')
   const forecast = new ForecastWatch({ ...context, mayEmit })
