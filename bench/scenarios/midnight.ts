@@ -75,7 +75,9 @@ export async function measureMidnight(
   const readyBeforeMs = scene.dueMs - Date.now()
   console.log(`  midnight is ready, and due in ${Math.round(readyBeforeMs / 1_000)} s`)
   const slowCalls = new SlowCalls(subject instanceof Lab && !options.kill ? subject.pids : [])
-  const probe = new Probe(slowCalls.watch(chooseCaller(subject, options)), 'probe-', probePace)
+  // A smoke run may share its machine, where the usual calls alone could overload a node.
+  const pace = options.smoke ? { ...probePace, perSecond: 1 } : probePace
+  const probe = new Probe(slowCalls.watch(chooseCaller(subject, options)), 'probe-', pace)
   await pause(Math.max(0, readyBeforeMs - 1_000))
   const leadership = options.kill ? undefined : await watchLeadership(subject)
   const meter = await subject.startMeter()
