@@ -189,6 +189,10 @@ class ShardMachine implements Machine {
     return this.#state.leases.countAt(scope)
   }
 
+  setLeaseListener(listener: ((scope: string) => void) | undefined): void {
+    this.#state.leases.onChange = listener
+  }
+
   setLeaseScope(scopeOf: (task: TaskRecord) => string | undefined): void {
     const { leases, tasks } = this.#state
     leases.setExtraScope(scopeOf, (key) => tasks.read(key))
@@ -276,8 +280,8 @@ class ShardMachine implements Machine {
     leader.putBackReady(this.#state, key)
   }
 
-  holdReady(key: string, waitList: string, keepsPlace?: boolean): void {
-    leader.holdReady(this.#state, key, waitList, keepsPlace)
+  holdReady(key: string, waitList: string, place?: 'byAge' | 'apart'): void {
+    leader.holdReady(this.#state, key, waitList, place)
   }
 
   takeTask(key: string, asOfMs: number): TaskRecord | undefined {

@@ -178,6 +178,8 @@ export interface Machine {
   leasesAt(scope: string): number
   /** Counts each lease in one more scope, until the next call. Reads every leased task. */
   setLeaseScope(scopeOf: (task: TaskRecord) => string | undefined): void
+  /** Sets the function that is told of each scope whose number of leases changes. */
+  setLeaseListener(listener: ((scope: string) => void) | undefined): void
   /** Leases that the last entry revoked; their executors must be notified. */
   revoked(): readonly RevokedLease[]
   /** Returns the exact number of tasks by namespace, queue and stored state. */
@@ -226,10 +228,11 @@ export interface Machine {
   /** Sets the function that is told of each task that `collectDue` finds. */
   setCollectListener(listener: ((key: string, dueMs: number) => void) | undefined): void
   /**
-   * Moves a taken task to a wait list, until it is released from there. With `keepsPlace`, it goes
-   * first if it is older than the task that is first now.
+   * Moves a taken task to a wait list, until it is released from there. By default it goes last.
+   * With `byAge`, it goes first if it is older than the task that is first now. With `apart`, it
+   * joins a second group, which takes turns with all other tasks of its queue.
    */
-  holdReady(key: string, waitList: string, keepsPlace?: boolean): void
+  holdReady(key: string, waitList: string, place?: 'byAge' | 'apart'): void
   /** Takes a held or ready task. Returns undefined if it is neither, or may not start after all. */
   takeTask(key: string, asOfMs: number): TaskRecord | undefined
   /** Moves a task of this priority from its wait list back to the ready lanes. */

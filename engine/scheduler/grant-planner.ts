@@ -237,6 +237,9 @@ export class GrantPlanner {
     const { machine } = this.#options.replica
     const taken: TaskRecord[] = []
     const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
+    const { view, permits } = this.#options.limits
+    const pacer = view.namespaces.size > 0 ? permits?.pacer : undefined
+    pacer?.begin()
     let batchSize = firstBatchSize
     let examined = 0
     let isExhausted = false
@@ -246,7 +249,12 @@ export class GrantPlanner {
       this.#fitsStep(examined - taken.length, bytes) &&
       !isOverBudget()
     ) {
-      const count = Math.min(batchSize, slots - taken.length)
+      const count = Math.min(
+        batchSize,
+        slots - taken.length,
+        pacer?.countRoom(taken.length) ?? slots,
+      )
+      if (count <= 0) break
       const some = inlet.take(count, slots - taken.length, asOfMs)
       isExhausted = some.length === 0
       if (isExhausted) break
@@ -270,6 +278,7 @@ export class GrantPlanner {
       }
       for (const key of behind.toReversed()) machine.putBackReady(key)
     }
+    pacer?.end(taken.length)
     // More tasks may be ready than one step examines, or other shards may not use their slots.
     const hasMore = inlet.end() || !isExhausted
     if (hasMore && taken.length < slots)

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { refusal } from '#engine/scheduler/limits/coordinator'
 import { CoordinatorLink } from '#engine/scheduler/limits/coordinator-link'
+import { ScopeUses } from '#engine/scheduler/limits/scope-uses'
 import { findHome } from '#engine/scheduler/limits/shard-limits'
 import { listSeeds } from '#seeds'
 import { type Limit, LimitRig } from './limit-rig.ts'
@@ -141,6 +142,7 @@ test('an answer that is late, or from a deposed coordinator, is ignored (LIMIT-5
   let answer = (_term: number): void => {}
   const link = new CoordinatorLink({
     clock,
+    uses: new ScopeUses(() => 0),
     send: () =>
       new Promise(
         (resolve) => (answer = (term) => resolve({ ...refusal, isAccepted: true, term })),
@@ -150,7 +152,7 @@ test('an answer that is late, or from a deposed coordinator, is ignored (LIMIT-5
   })
   for (const term of [2, 1, 3, 4, 5]) {
     link.isReportDue = true
-    link.report(new Map())
+    link.report()
     if (term === 5) link.stop()
     clock.after(term === 3 ? 3_500 : 1, () => answer(term))
     await rig.pass(4_000)

@@ -70,8 +70,8 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'planned-leases-not-counted',
     rule: 'LIMIT-2',
-    file: 'engine/scheduler/limits/permits.ts',
-    find: 'this.#planned.push(permit)',
+    file: 'engine/scheduler/limits/scope-uses.ts',
+    find: ' + (this.#permits.planned.get(scope) ?? 0)',
     replace: '',
     effect: 'a slot is given away again while its lease is being committed',
   },

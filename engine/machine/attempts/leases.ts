@@ -44,6 +44,8 @@ interface IndexedLease extends LeasedTask {
 }
 
 export class LeaseIndex {
+  /** The leader's limits listen for the scopes whose counts change. */
+  onChange: ((scope: string) => void) | undefined
   readonly #byTask = new SlotMap<number, IndexedLease>()
   readonly #bySession = new Map<number, Set<number>>()
   /**
@@ -75,7 +77,7 @@ export class LeaseIndex {
     const { sessionId, token, attempt, deadlineMs } = lease
     const scopes = listScopes(task, this.#queues.buildNames(key, task.definition.queue))
     this.#byTask.set(number, { key, number, sessionId, token, attempt, deadlineMs, scopes })
-    for (const scope of scopes) this.#byScope.set(scope, this.countAt(scope) + 1)
+    for (const scope of scopes) this.#changeCount(scope, 1)
     this.#addExtraScope(task)
     const ofSession = this.#bySession.get(sessionId)
     if (ofSession === undefined) this.#bySession.set(sessionId, new Set([number]))
@@ -86,26 +88,27 @@ export class LeaseIndex {
     const held = this.#byTask.get(task)
     assert(held !== undefined, 'the lease is in the index', () => task)
     this.#byTask.delete(task)
-    for (const scope of held.scopes) this.#decrementScope(scope)
+    for (const scope of held.scopes) this.#changeCount(scope, -1)
     const also = this.#extraScopeByTask.get(task)
-    if (also !== undefined) this.#decrementScope(also)
+    if (also !== undefined) this.#changeCount(also, -1)
     this.#extraScopeByTask.delete(task)
     const ofSession = this.#bySession.get(held.sessionId)
     ofSession?.delete(task)
     if (ofSession?.size === 0) this.#bySession.delete(held.sessionId)
   }
 
-  #decrementScope(scope: string): void {
-    const left = this.countAt(scope) - 1
-    if (left === 0) this.#byScope.delete(scope)
-    else this.#byScope.set(scope, left)
+  #changeCount(scope: string, change: number): void {
+    const count = this.countAt(scope) + change
+    if (count === 0) this.#byScope.delete(scope)
+    else this.#byScope.set(scope, count)
+    this.onChange?.(scope)
   }
 
   #addExtraScope(task: TaskRecord): void {
     const scope = this.#scopeOf(task)
     if (scope === undefined) return
     this.#extraScopeByTask.set(task.number, scope)
-    this.#byScope.set(scope, this.countAt(scope) + 1)
+    this.#changeCount(scope, 1)
   }
 
   /** Replaces the function that names each lease's extra scope. Reads every leased task. */
@@ -113,7 +116,7 @@ export class LeaseIndex {
     scopeOf: (task: TaskRecord) => string | undefined,
     read: (key: string) => TaskRecord | undefined,
   ): void {
-    for (const scope of this.#extraScopeByTask.values()) this.#decrementScope(scope)
+    for (const scope of this.#extraScopeByTask.values()) this.#changeCount(scope, -1)
     this.#extraScopeByTask.clear()
     this.#scopeOf = scopeOf
     for (const { key } of this.#byTask.values()) {

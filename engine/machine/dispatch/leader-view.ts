@@ -24,7 +24,7 @@ import {
   workLane,
 } from '../tasks/task-rules.ts'
 import type { TimingWheel } from '../timers/timing-wheel.ts'
-import { backlogWaitList } from './wait-list.ts'
+import { buildApartGroupName, backlogWaitList } from './wait-list.ts'
 
 /** Timers due within this time are checked first, so that stale ones do not wake the leader. */
 const checkAheadMs = 1_000
@@ -187,11 +187,20 @@ export function putBackReady(state: State, key: string): void {
   }
 }
 
-export function holdReady(state: State, key: string, waitList: string, keepsPlace = false): void {
+export function holdReady(
+  state: State,
+  key: string,
+  waitList: string,
+  place?: 'byAge' | 'apart',
+): void {
   const task = state.tasks.read(key)
   if (task === undefined) return state.ready.forget(key)
   const position = computeHeldPosition(task)
-  const first = keepsPlace ? peekLane(state, position.lane, waitList) : undefined
+  if (place === 'apart') {
+    const share = { ...position.share, among: buildApartGroupName(position.share.among) }
+    return state.ready.hold(key, waitList, { ...position, share })
+  }
+  const first = place === 'byAge' ? peekLane(state, position.lane, waitList) : undefined
   const isFirst =
     first !== undefined &&
     (task.nextAttemptAtMs - first.nextAttemptAtMs || task.number - first.number) < 0

@@ -20,7 +20,12 @@ import {
   noShare,
   type Share,
 } from './fair-queue.ts'
-import { isWaitList, parseReleasedGroupName, buildReleasedGroupName } from './wait-list.ts'
+import {
+  buildApartGroupName,
+  isWaitList,
+  parseReleasedGroupName,
+  buildReleasedGroupName,
+} from './wait-list.ts'
 
 export interface QueuePosition {
   readonly lane: number
@@ -174,7 +179,8 @@ export class ReadyLanes {
    */
   heldCount(waitList: string, among?: string): number {
     const held = this.#waitLists.get(waitList)
-    return (among === undefined ? held?.size : held?.sizeOf(among)) ?? 0
+    if (held === undefined || among === undefined) return held?.size ?? 0
+    return held.sizeOf(among) + held.sizeOf(buildApartGroupName(among))
   }
 
   /** Counts the keys that were released from a wait list and are still in the ready lanes. */

@@ -136,6 +136,11 @@ export function buildReleasedGroupName(key: string): string {
   return releasedPrefix + key
 }
 
+/** Names the group of a queue's tasks that are held apart from the others on a wait list. */
+export function buildApartGroupName(queue: string): string {
+  return `${queue}\napart`
+}
+
 /** Reverses `buildReleasedGroupName`. Returns the wait list's key, or '' for any other group. */
 export function parseReleasedGroupName(group: string): string {
   return group.startsWith(releasedPrefix) ? group.slice(releasedPrefix.length) : ''

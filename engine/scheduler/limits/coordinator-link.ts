@@ -10,8 +10,8 @@ import {
   type PermitAnswer,
   type PermitReport,
   permitLimits,
-  type ScopeUse,
 } from './permit-calls.ts'
+import type { ScopeUses } from './scope-uses.ts'
 import { idleMs } from './token-bucket.ts'
 
 /** A heartbeat repeats this many lines, to learn which limit holds them back by now. */
@@ -25,6 +25,7 @@ export interface Demand {
 
 export interface CoordinatorLinkOptions {
   readonly clock: Clock
+  readonly uses: ScopeUses
   /** Adds the shard's identity and clock to a report, and sends it. */
   readonly send: (report: Omit<PermitReport, 'shard' | 'term' | 'clockMs'>) => Promise<PermitAnswer>
   readonly onAnswer: (answer: PermitAnswer) => void
@@ -39,6 +40,7 @@ export class CoordinatorLink<D extends Demand> {
   readonly changed: Set<D> = new Set()
   readonly refunds: Map<LimitScope, number> = new Map()
   readonly unclaimed: Set<string> = new Set()
+  readonly uses: ScopeUses
   unspentCount = 0
   roundTripMs = 0
   /** Set this to send a report even if nothing has changed. */
@@ -46,8 +48,6 @@ export class CoordinatorLink<D extends Demand> {
   needsFullReport = true
   isSending = false
   readonly #options: CoordinatorLinkOptions
-  /** The shard's use of each scope, as the coordinator counts it. */
-  #knownUses = new Map<LimitScope, ScopeUse>()
   #knownUnspentCount = 0
   /** When each scope's slow start began, and when the coordinator last said so. */
   readonly #ramps = new Map<LimitScope, { readonly fromMs: number; readonly toldMs: number }>()
@@ -62,6 +62,7 @@ export class CoordinatorLink<D extends Demand> {
 
   constructor(options: CoordinatorLinkOptions) {
     this.#options = options
+    this.uses = options.uses
   }
 
   stop(): void {
@@ -77,12 +78,12 @@ export class CoordinatorLink<D extends Demand> {
     await promise
   }
 
-  /** Sends a report if there is something to say. `uses` is the shard's use of each scope now. */
-  report(uses: Map<LimitScope, ScopeUse>): void {
+  /** Sends a report if there is something to say. */
+  report(): void {
     if (this.isSending) return
     const isFull = this.needsFullReport
     if (isFull) for (const demand of this.demands.values()) this.changed.add(demand)
-    const changes = listChanges(isFull ? new Map() : this.#knownUses, uses)
+    const changes = this.uses.takeChanges(isFull)
     const count = changes.length + this.changed.size + this.refunds.size + this.#askers.size
     const hasSpent = this.#knownUnspentCount - this.unspentCount > permitLimits.unspentMax / 4
     if (count === 0 && !isFull && !this.isReportDue && !hasSpent) return
@@ -99,7 +100,6 @@ export class CoordinatorLink<D extends Demand> {
       ramps: isFull ? this.#listRamps() : [],
     }
     for (const sent of [this.#askers, this.refunds, this.unclaimed]) sent.clear()
-    this.#knownUses = uses
     this.#knownUnspentCount = this.unspentCount
     this.needsFullReport = false
     this.isReportDue = false
@@ -139,14 +139,11 @@ export class CoordinatorLink<D extends Demand> {
     this.#waitsSinceMs = Infinity
     for (const { scopes, count } of answer.grants) {
       this.#knownUnspentCount += count
-      for (const scope of scopes) {
-        const { used = 0, unspent = 0 } = this.#knownUses.get(scope) ?? {}
-        this.#knownUses.set(scope, { used: used + count, unspent: unspent + count })
-      }
+      this.uses.noteGranted(scopes, count)
     }
     for (const [scope, ms] of answer.ramps) this.#ramps.set(scope, { fromMs: toldMs - ms, toldMs })
     onAnswer(answer)
-    if (this.demands.size + this.#knownUses.size === 0) return
+    if (this.demands.size + this.uses.knownCount === 0) return
     this.#heartbeat ??= clock.after(permitLimits.heartbeatMs, () => this.#beat())
   }
 
@@ -187,19 +184,4 @@ export class CoordinatorLink<D extends Demand> {
     const oldestMs = this.#options.clock.monotonicMs() - idleMs
     for (const [scope, { toldMs }] of this.#ramps) if (toldMs < oldestMs) this.#ramps.delete(scope)
   }
-}
-
-function listChanges(
-  before: ReadonlyMap<LimitScope, ScopeUse>,
-  now: ReadonlyMap<LimitScope, ScopeUse>,
-): [LimitScope, ScopeUse][] {
-  const changes: [LimitScope, ScopeUse][] = []
-  for (const scope of before.keys()) {
-    if (!now.has(scope)) changes.push([scope, { used: 0, unspent: 0 }])
-  }
-  for (const [scope, use] of now) {
-    const known = before.get(scope)
-    if (known?.used !== use.used || known.unspent !== use.unspent) changes.push([scope, use])
-  }
-  return changes
 }

@@ -12,6 +12,7 @@ import type { RaftGroupId } from '#base/brand'
 import { type Clock, type Timer, waitAtMost } from '#base/clock'
 import { type Machine, namespaceOf, type TaskRecord, waitListKey } from '#machine'
 import type { TaskLine, WaitingTask, WaitingTasks } from '../waiting/waiting-tasks.ts'
+import { AskPacer } from './ask-pacer.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import { LineDemand, type Permit } from './line-demand.ts'
 import type { LimitScope, LimitView } from './limit-view.ts'
@@ -21,8 +22,8 @@ import {
   type PermitGrant,
   type PermitReport,
   permitLimits,
-  type ScopeUse,
 } from './permit-calls.ts'
+import { ScopeUses } from './scope-uses.ts'
 
 /** How often unspent permits are checked for their age. */
 const expiryCheckMs = 25
@@ -52,6 +53,7 @@ type Link = CoordinatorLink<LineDemand>
 
 /** An instance serves one leadership of the shard. */
 export class Permits {
+  readonly pacer: AskPacer = new AskPacer()
   readonly #options: PermitsOptions
   readonly #links = new Map<RaftGroupId, Link>()
   readonly #demands = new Map<TaskLine, LineDemand>()
@@ -62,6 +64,8 @@ export class Permits {
   #planned: Permit[] = []
   /** The lines of webhooks or messages in which tasks have arrived for waiting permits. */
   readonly #arrived = new Set<LineDemand>()
+  /** The scopes in which a lease has begun or ended since the last reports. */
+  readonly #leaseChanges = new Set<LimitScope>()
   #lineCount = 0
   #viewVersion = -1
   #isReportPlanned = false
@@ -77,6 +81,7 @@ export class Permits {
   stop(): void {
     this.#isStopped = true
     this.#expiry?.cancel()
+    this.#options.machine.setLeaseListener(undefined)
     for (const link of this.#links.values()) link.stop()
     for (const line of this.#demands.keys()) {
       line.offeredMax = Infinity
@@ -168,10 +173,13 @@ export class Permits {
     if (permit === undefined) return
     this.#drop(permit)
     this.#planned.push(permit)
+    permit.demand.link.uses.addPermits('planned', permit.scopes, 1)
   }
 
   /** Called when that entry is applied or has failed. Its leases now count by themselves. */
   settle(): void {
+    for (const { demand, scopes } of this.#planned)
+      demand.link.uses.addPermits('planned', scopes, -1)
     if (this.#planned.length > 0) this.#planned = []
     this.planReports()
   }
@@ -216,32 +224,19 @@ export class Permits {
   // ---- reports and answers
 
   #report(): void {
-    const { view, machine, homeOf } = this.#options
+    const { view, homeOf } = this.#options
     if (view.version !== this.#viewVersion) this.#followView()
     for (const demand of this.#arrived) this.#releaseOffered(demand)
     this.#arrived.clear()
-    if ([...this.#links.values()].every(({ isSending }) => isSending)) return
-    const uses = new Map<Link, Map<LimitScope, ScopeUse>>()
-    const count = (link: Link, scope: LimitScope, more: ScopeUse): void => {
-      const ofLink = uses.get(link) ?? new Map<LimitScope, ScopeUse>()
-      const { used = 0, unspent = 0 } = ofLink.get(scope) ?? {}
-      uses.set(link, ofLink.set(scope, { used: used + more.used, unspent: unspent + more.unspent }))
+    for (const scope of this.#leaseChanges) {
+      if (this.#hasSlots(scope)) this.#linkTo(homeOf(namespaceOf(scope))).uses.touch(scope)
     }
-    const hasSlots = (scope: LimitScope): boolean =>
-      (view.limitOf(scope)?.concurrentMax ?? Infinity) < Infinity
-    // The leases are counted and not the spent permits, since an earlier leader granted some.
-    for (const [scope, used] of machine.leasesByScope()) {
-      if (!hasSlots(scope)) continue
-      count(this.#linkTo(homeOf(namespaceOf(scope))), scope, { used, unspent: 0 })
-    }
-    for (const { demand, scopes } of this.#unspent) {
-      for (const scope of scopes) count(demand.link, scope, { used: 1, unspent: 1 })
-    }
-    for (const { demand, scopes } of this.#planned) {
-      for (const scope of scopes.filter(hasSlots))
-        count(demand.link, scope, { used: 1, unspent: 0 })
-    }
-    for (const link of this.#links.values()) link.report(uses.get(link) ?? new Map())
+    this.#leaseChanges.clear()
+    for (const link of this.#links.values()) link.report()
+  }
+
+  #hasSlots(scope: LimitScope): boolean {
+    return (this.#options.view.limitOf(scope)?.concurrentMax ?? Infinity) < Infinity
   }
 
   /** Reports everything again, because the limits have changed or this leader is new. */
@@ -249,6 +244,9 @@ export class Permits {
     const { view, machine, homeOf } = this.#options
     this.#viewVersion = view.version
     machine.setLeaseScope((task) => view.hostScopeOf(task))
+    const noteLease = (scope: LimitScope): void => void this.#leaseChanges.add(scope)
+    machine.setLeaseListener(view.namespaces.size > 0 ? noteLease : undefined)
+    for (const scope of machine.leasesByScope().keys()) noteLease(scope)
     for (const namespace of view.namespaces) this.#linkTo(homeOf(namespace))
     for (const link of this.#links.values()) link.needsFullReport = true
     for (const demand of this.#demands.values()) {
@@ -257,6 +255,7 @@ export class Permits {
   }
 
   #takeAnswer(link: Link, { grants, dismissed, blockers }: PermitAnswer): void {
+    this.pacer.noteAnswer()
     for (const grant of grants) this.#takeGrant(link, grant)
     for (const [id, blocker] of blockers) {
       const demand = link.demands.get(id)
@@ -289,6 +288,7 @@ export class Permits {
       const [asking] = demand.asking
       this.#unspent.add(permit)
       link.unspentCount += 1
+      link.uses.addPermits('unspent', scopes, 1)
       if (asking !== undefined) demand.asking.delete(asking)
       if (asking === undefined) demand.offered.push(permit)
       else this.#assign(permit, asking.key)
@@ -387,8 +387,9 @@ export class Permits {
   }
 
   #drop(permit: Permit): void {
-    this.#unspent.delete(permit)
+    if (!this.#unspent.delete(permit)) return
     permit.demand.link.unspentCount -= 1
+    permit.demand.link.uses.addPermits('unspent', permit.scopes, -1)
     if (permit.key !== undefined) this.#byTask.delete(permit.key)
   }
 
@@ -409,6 +410,7 @@ export class Permits {
     const { shard, term, clock, machine, send } = this.#options
     const link: Link = new CoordinatorLink({
       clock,
+      uses: new ScopeUses((scope) => (this.#hasSlots(scope) ? machine.leasesAt(scope) : undefined)),
       send: (report) => send(home, { ...report, shard, term, clockMs: machine.clockMs }),
       onAnswer: (answer) => this.#takeAnswer(link, answer),
       wake: () => this.planReports(),

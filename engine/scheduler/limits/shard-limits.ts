@@ -16,7 +16,7 @@ import {
   waitListKey,
 } from '#machine'
 import { shardOf } from '#proto'
-import { type WaitingTask, WaitingTasks } from '../waiting/waiting-tasks.ts'
+import { type TaskLine, type WaitingTask, WaitingTasks } from '../waiting/waiting-tasks.ts'
 import {
   type Allowance,
   type AllowanceRequest,
@@ -157,11 +157,25 @@ export class ShardLimits {
     // connection, a task without limits would always take that connection meanwhile.
     const keepsPermit = line !== undefined && isHostBusy()
     if (!keepsPermit) this.permits?.release(key)
-    if (isWaitList(waitList, 'limit')) return this.waiting.hold(task, waitList)
-    this.#options.machine().holdReady(key, waitList, keepsPermit)
+    if (isWaitList(waitList, 'limit')) return this.#holdInLine(task, waitList)
+    // A paced task has had its turn at the host, and lost the connection while it asked. Its
+    // permit would expire if it had to wait for the turns of thousands of keys again.
+    const place = line?.isEmpty === true && this.#isPaced(line) ? 'apart' : 'byAge'
+    this.#options.machine().holdReady(key, waitList, keepsPermit ? place : undefined)
     if (line === undefined || keepsPermit) return
     // The rest of the line is held back too, and should not need a permit each to find that out.
     for (let i = 0; i < followersMax; i += 1) this.waiting.releaseFirst(line)
+  }
+
+  #holdInLine(task: TaskRecord, waitList: string): void {
+    this.waiting.hold(task, waitList)
+    const line = this.waiting.find(task.key)?.line
+    if (line?.memberCount === 1 && this.#isPaced(line)) this.permits?.pacer.noteNewLine()
+  }
+
+  /** Returns whether only the line's own key limits it (LIMIT-34). */
+  #isPaced(line: TaskLine): boolean {
+    return this.view.scopesOfLine(line).every((scope) => scope.startsWith(`${line.queue}/`))
   }
 
   answerReport(report: PermitReport): Promise<PermitAnswer> {

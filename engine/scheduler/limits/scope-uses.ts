@@ -1,0 +1,81 @@
+// Counts what a shard uses of one coordinator's scopes, and finds what that coordinator has yet to
+// be told.
+//   LIMIT-35. A report looks only at the scopes in which a lease or a permit has come or gone, so
+//       its cost does not depend on how many keys wait or run.
+
+import type { LimitScope } from './limit-view.ts'
+import type { ScopeUse } from './permit-calls.ts'
+
+const unused: ScopeUse = { used: 0, unspent: 0 }
+
+export class ScopeUses {
+  /** Returns a scope's leases, or undefined if its concurrency is not limited. */
+  readonly #countLeases: (scope: LimitScope) => number | undefined
+  /** A planned permit has been spent on a lease whose log entry is still in flight. */
+  readonly #permits = {
+    unspent: new Map<LimitScope, number>(),
+    planned: new Map<LimitScope, number>(),
+  }
+  /** The uses as the coordinator counts them. Only those in `#touched` can be outdated. */
+  readonly #known = new Map<LimitScope, ScopeUse>()
+  readonly #touched = new Set<LimitScope>()
+
+  constructor(countLeases: (scope: LimitScope) => number | undefined) {
+    this.#countLeases = countLeases
+  }
+
+  get knownCount(): number {
+    return this.#known.size
+  }
+
+  touch(scope: LimitScope): void {
+    this.#touched.add(scope)
+  }
+
+  addPermits(kind: 'unspent' | 'planned', scopes: readonly LimitScope[], change: number): void {
+    const counts = this.#permits[kind]
+    for (const scope of scopes) {
+      const count = (counts.get(scope) ?? 0) + change
+      if (count === 0) counts.delete(scope)
+      else counts.set(scope, count)
+      this.touch(scope)
+    }
+  }
+
+  /** The coordinator counts the permits of its answer, whether or not the shard keeps them. */
+  noteGranted(scopes: readonly LimitScope[], count: number): void {
+    for (const scope of scopes) {
+      const { used, unspent } = this.#known.get(scope) ?? unused
+      this.#known.set(scope, { used: used + count, unspent: unspent + count })
+      this.touch(scope)
+    }
+  }
+
+  /** Returns the uses for the next report, which the coordinator is then assumed to have. */
+  takeChanges(isFull: boolean): [LimitScope, ScopeUse][] {
+    if (isFull) {
+      // A planned permit is unknown if its scope has only now got a concurrency limit.
+      for (const scope of [...this.#known.keys(), ...this.#permits.planned.keys()])
+        this.touch(scope)
+      this.#known.clear()
+    }
+    const changes: [LimitScope, ScopeUse][] = []
+    for (const scope of this.#touched) {
+      const [use, known] = [this.#measure(scope), this.#known.get(scope) ?? unused]
+      if (use.used === known.used && use.unspent === known.unspent) continue
+      if (use.used === 0) this.#known.delete(scope)
+      else this.#known.set(scope, use)
+      changes.push([scope, use])
+    }
+    this.#touched.clear()
+    return changes
+  }
+
+  /** The leases are counted and not the spent permits, since an earlier leader granted some. */
+  #measure(scope: LimitScope): ScopeUse {
+    const unspent = this.#permits.unspent.get(scope) ?? 0
+    const leased = this.#countLeases(scope)
+    if (leased === undefined) return { used: unspent, unspent }
+    return { used: unspent + leased + (this.#permits.planned.get(scope) ?? 0), unspent }
+  }
+}

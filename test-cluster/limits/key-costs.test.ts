@@ -1,0 +1,70 @@
+// Counts what limits on many keys cost while their tasks wait for something else. A failure means
+// that a start gets dearer as more customers wait or run, or that pacing leaves tasks waiting.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Ledger } from '#engine/scheduler/limits/ledger'
+import { LimitView } from '#engine/scheduler/limits/limit-view'
+import { playScene, type Scene, webhookTo } from '../sim/scene.ts'
+import { duration } from '../sim/workload/wire.ts'
+import { LimitRig } from './limit-rig.ts'
+
+const oneAtATime = { maxConcurrentDispatches: 1 }
+const oneNode = { nodes: 1, replicationFactor: 1, shards: 2 }
+
+/** Creates one task for each of `count` keys. All are due in a second. */
+function createForKeys(scene: Scene, name: string, count: number, hostCount = 1): Promise<void> {
+  return scene.createTasks(name, count, (at) => ({
+    ...webhookTo(`host-${at % hostCount}`),
+    queue: 'q',
+    concurrencyKey: `customer-${at}`,
+    delay: duration(1_000),
+  }))
+}
+
+test('LIMIT-35: a start looks at as many scopes beside 400 running keys as beside 10', async (t) => {
+  const { mock } = t.mock.method(LimitView.prototype, 'limitOf')
+  const countLookups = async (runningCount: number): Promise<number> => {
+    const rig = Object.assign(new LimitRig(), { runMs: 100_000 })
+    rig.setLimits({ key: oneAtATime })
+    rig.createTasks(runningCount, String)
+    assert.equal((await rig.pass(200)).length, runningCount)
+    mock.resetCalls()
+    Object.assign(rig, { runMs: 10 }).createTasks(20)
+    assert.equal((await rig.pass(1_000)).length, 20)
+    return mock.callCount()
+  }
+  const [few, many] = [await countLookups(10), await countLookups(400)]
+  assert.ok(many < 1.3 * few, `${many} lookups instead of ${few}`)
+})
+
+for (const [scarce, hostCount, webhook] of [
+  ['a slot', 50, { concurrency: 16 }],
+  ['a connection', 1, { connectionsPerOrigin: 16 }],
+] as const) {
+  test(`LIMIT-34: tasks that wait for ${scarce} need one permit each, and leave none idle`, (t) =>
+    playScene({ ...oneNode, webhook, answer: () => ({ delayMs: 300 }) }, async (scene) => {
+      const count = 640
+      const { mock } = t.mock.method(Ledger.prototype, 'take')
+      await scene.call('CreateQueue', { queue: { queueId: 'q', defaultKeyLimit: oneAtATime } })
+      await createForKeys(scene, 't', count, hostCount)
+      const last = (await scene.awaitArrivals('t', count)).at(-1) ?? assert.fail()
+      const tookMs = last.fromMs - last.scheduledMs
+      assert.ok(mock.callCount() < 1.2 * count, `${mock.callCount()} permits`)
+      assert.ok(tookMs < (1.15 * 300 * count) / 16, `${tookMs} ms`)
+    }))
+}
+
+test('LIMIT-34: a task soon passes a thousand keys that are at their limits', () => {
+  const options = { ...oneNode, shards: 1, webhook: { concurrency: 2_000 } }
+  return playScene({ ...options, answer: () => ({ delayMs: 20_000 }) }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'q', defaultKeyLimit: oneAtATime } })
+    await createForKeys(scene, 'running', 1_000, 100)
+    await scene.awaitArrivals('running', 1_000)
+    await createForKeys(scene, 'blocked', 1_000, 100)
+    await scene.createTasks('new', 1, { queue: 'q', concurrencyKey: 'new', delay: duration(1_000) })
+    const [{ fromMs, scheduledMs } = assert.fail()] = await scene.awaitArrivals('new', 1)
+    assert.ok(fromMs - scheduledMs < 300, `it was ${fromMs - scheduledMs} ms late`)
+  })
+})
