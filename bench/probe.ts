@@ -2,6 +2,7 @@
 // load. Latency is counted from the time at which a call should have been sent.
 
 import { randomUUID } from 'node:crypto'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { request } from 'undici'
 import type { TimedCall } from './call-timeline.ts'
 import { type Lab, pause } from './lab.ts'
@@ -41,7 +42,8 @@ export class Probe {
     for (let i = 0; !this.stopped; i += 1) {
       const plannedMs = startMs + (i * 1_000) / this.pace.perSecond
       const waitMs = plannedMs - performance.now()
-      if (waitMs > 0) await pause(waitMs)
+      // Even a probe that is behind must yield, or it would never see an answer or its stop.
+      await (waitMs > 0 ? pause(waitMs) : nextTurn())
       if (!this.isSuspended) open.push(this.create(i, plannedMs))
     }
     await Promise.all(open)
@@ -90,7 +92,7 @@ export function listLatencies(calls: readonly TimedCall[]): number[] {
  * to `retryForMs`, a call that finds a node unavailable is repeated with the same request id.
  */
 export function restCaller(lab: Lab, retryForMs = 0): Caller {
-  const { hookUrl, login } = lab
+  const { hookUrl, login, scheme } = lab
   const headers = {
     'content-type': 'application/json',
     authorization: login && `Bearer ${login.apiKey}`,
@@ -98,7 +100,7 @@ export function restCaller(lab: Lab, retryForMs = 0): Caller {
   let turn = 0
   const send = async (path: string, body: string): Promise<{ status: number; text: string }> => {
     const nodes = lab.cluster.nodes.length === 1 ? lab.cluster.nodes : lab.runningNodes
-    const url = `${lab.scheme}://${nodes[turn++ % nodes.length]?.admin}/v1/namespaces/default/${path}`
+    const url = `${scheme}://${nodes[turn++ % nodes.length]?.admin}/v1/namespaces/default/${path}`
     try {
       const answer = await request(url, { method: 'POST', headers, body })
       return { status: answer.statusCode, text: await answer.body.text() }
