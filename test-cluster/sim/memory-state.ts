@@ -24,6 +24,8 @@ export class StateRows extends SortedRows {
   changeCount = 0
   /** The number of single-row reads. */
   readCount = 0
+  /** The number of rows that reads of any kind have returned, including scans. */
+  returnedCount = 0
 
   override apply(batch: StateBatch): void {
     this.changeCount += batch.size
@@ -160,6 +162,7 @@ export class FaultyStateStore extends MemoryStateStore {
   }
 
   protected override checkRow(row: Row): void {
+    this.disk.returnedCount += 1
     if (!this.disk.isRotten(row)) return
     this.disk.isSuspect = true
     this.failure ??= new StateDamageError('a value is not what was written', { key: row.key })

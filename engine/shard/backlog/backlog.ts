@@ -64,6 +64,8 @@ export class Backlog {
   isFeeding = false
   /** Resolves when the rows of an outdated index are gone. Sorting waits for that. */
   clearing: Promise<void> | undefined
+  /** How often a line was opened, refilled or checked. Tests detect polling by this count. */
+  lineVisitCount = 0
   #isWoken = false
   #isClosed = false
   /** The frontier is on its way to this time. */
@@ -97,7 +99,8 @@ export class Backlog {
     const { index, machine, budget, isLeader } = this.#options
     if (!index.exists) return
     if ((isLeader() && !this.#isClosed) !== (this.#feeder !== undefined)) {
-      const options = { ...this.#options, ...budget(), wake: this.#wake }
+      const onVisited = (count: number): void => void (this.lineVisitCount += count)
+      const options = { ...this.#options, ...budget(), wake: this.#wake, onVisited }
       this.#feeder?.stop()
       this.#feeder = this.#feeder === undefined ? new Feeder(options) : undefined
       machine.paging.setGate(this.#feeder)

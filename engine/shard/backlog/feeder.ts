@@ -51,6 +51,7 @@ export interface FeederOptions extends FrontReader {
   readonly frontLengthMax: number
   /** Called when `step` has something to do. */
   readonly wake: () => void
+  readonly onVisited: (lineCount: number) => void
 }
 
 export class Feeder implements BacklogGate {
@@ -211,6 +212,7 @@ export class Feeder implements BacklogGate {
     const hasNewLimits = waits.limitsVersion !== (this.#limitsVersion ?? waits.limitsVersion)
     this.#limitsVersion = waits.limitsVersion
     for (const section of this.#sections.values()) {
+      this.#options.onVisited(section.lines.size)
       section.checkHostWaits(this.#options.machine, nowMs)
       if (hasNewLimits) section.searchAgain()
       const findWaitMs = ({ front }: OpenLine): number | undefined => {
@@ -327,6 +329,7 @@ export class Feeder implements BacklogGate {
     for (const line of this.#pending) {
       if (taskCount >= tasksPerStepMax || reads.length >= linesPerStepMax) break
       this.#pending.delete(line)
+      this.#options.onVisited(1)
       if (!this.#isOpen(line)) continue
       const count = Math.min(line.section.measureRoom(line), tasksPerStepMax)
       if (line.section.hasEndedTurn(line)) this.#close(line)
