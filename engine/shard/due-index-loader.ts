@@ -39,11 +39,16 @@ type Allowances = Record<'overdue' | 'recent' | 'upcoming' | 'ordered' | Removal
 
 interface LoaderSource extends TaskSource {
   readonly index: BacklogIndex
+  /** Returns the replica's own share of the budget. */
   readonly bytesMax: () => number
+  /** Returns how many more bytes of tasks fit, if the replica borrows from the node's others. */
+  readonly measureRoom: () => number
   readonly clock: Clock
 }
 
 export class DueIndexLoader {
+  /** The size of the overdue tasks that a load keeps aside until it knows whether all of them fit. */
+  loadingBytes = 0
   private readonly source: LoaderSource
   private loading: Promise<void> | undefined
   private closed = false
@@ -150,24 +155,31 @@ export class DueIndexLoader {
     const nowMs = this.source.clock.wallMs()
     const recentFromMs = Math.max(machine.clockMs + 1, nowMs - recentMs)
     const overdueRows: DueRow[] = []
+    let roomBytes = 0
     const fits = (row: DueRow): boolean => {
       if (row.kind === 'RETENTION' || row.kind === 'RESERVATION') {
         return allowances[row.kind].take(row, dueTaskBytes.light)
       }
       if (!mayWaitOnDisk(row)) return true
+      const bytes = row.extra?.turn === undefined ? estimateDueBytes(row) : dueTaskBytes.heavy
+      roomBytes -= bytes
+      const canBorrow = roomBytes >= 0
       if (row.extra?.turn !== undefined) {
         // Only due tasks can be sorted, and one entry may both pass this task's time and grant.
         if (row.dueMs > machine.clockMs) return true
         // These tasks cannot start while any is unread, so the other overdue ones make room first.
-        overdue.take(row, dueTaskBytes.heavy)
-        if (ordered.take(row, dueTaskBytes.heavy)) return true
+        overdue.take(row, bytes, canBorrow)
+        if (ordered.take(row, bytes, canBorrow)) return true
         machine.paging.noteUnreadOrder(row)
         return false
       }
       if (row.dueMs >= recentFromMs) {
-        return (row.dueMs >= nowMs ? upcoming : recent).take(row, estimateDueBytes(row))
+        return (row.dueMs >= nowMs ? upcoming : recent).take(row, bytes, canBorrow)
       }
-      if (overdue.take(row, estimateDueBytes(row))) overdueRows.push(row)
+      if (overdue.take(row, bytes, canBorrow)) {
+        overdueRows.push(row)
+        this.loadingBytes += bytes
+      }
       return false
     }
     const scan = async (first: DuePosition, endMs: number, isOverdue: boolean): Promise<void> => {
@@ -177,6 +189,8 @@ export class DueIndexLoader {
       const range = keys.dueRangeFrom(group, first, endMs)
       for await (const page of scanIndex(view, range, isWanted)) {
         if (this.closed) return
+        // At a start all replicas load at once, so the room changes from page to page.
+        roomBytes = this.source.measureRoom()
         machine.addLoaded(page.map(decodeDueRow).filter(fits))
       }
     }
@@ -200,6 +214,7 @@ export class DueIndexLoader {
       machine.endLoad()
     } finally {
       this.loading = undefined
+      this.loadingBytes = 0
       await view.close()
     }
   }
@@ -226,7 +241,7 @@ export class DueIndexLoader {
   }
 }
 
-/** Accepts timers, in the order of the due index, until their bytes are used up. */
+/** Accepts timers, in the order of the due index, until one neither fits nor can borrow room. */
 class Allowance {
   /** The span of the timers that were refused, if there are any. */
   readonly unread: UnreadSpan[] = []
@@ -236,9 +251,9 @@ class Allowance {
     this.bytesLeft = bytes
   }
 
-  take(row: DuePosition, bytes: number): boolean {
+  take(row: DuePosition, bytes: number, canBorrow = false): boolean {
     this.bytesLeft -= bytes
-    if (this.bytesLeft >= 0) return true
+    if (this.bytesLeft >= 0 || (canBorrow && this.unread.length === 0)) return true
     const span = (this.unread[0] ??= { from: row, untilMs: 0 })
     span.untilMs = row.dueMs + 1
     return false

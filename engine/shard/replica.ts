@@ -25,6 +25,7 @@ import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { keys, stagedChunks, type StateStore, undoLargeWrite } from '#storage'
 import { Backlog, type BacklogBudget, unlimitedBudget } from './backlog/backlog.ts'
+import { BudgetPool } from './backlog/budget-pool.ts'
 import { BacklogIndex } from './backlog/backlog-index.ts'
 import { decodeMeta, decodeTask, type StateFormat, type StoredMeta } from './codec/record-codec.ts'
 import { StateHashRing } from './state-hash-ring.ts'
@@ -63,6 +64,7 @@ export interface ReplicaOptions {
   readonly stateFormat?: () => StateFormat
   /** Whoever sets this must call `backlog.tick` and `pageOnce`. By default there is no limit. */
   readonly backlogBudget?: () => BacklogBudget
+  readonly budgetPool?: BudgetPool
   /** Returns whether a finalized upgrade allows staging a snapshot as chunks. */
   readonly stagesChunks?: () => boolean
 }
@@ -89,6 +91,7 @@ export class ShardReplica implements StateMachine {
   private readonly tracer: TaskTracer | undefined
   private readonly stateFormat: () => StateFormat
   private readonly backlogBudget: () => BacklogBudget
+  private readonly budgetPool: BudgetPool
   backlog!: Backlog
   private readonly stagesChunks: (() => boolean) | undefined
   /** The progress of the snapshot that is being installed. */
@@ -126,6 +129,7 @@ export class ShardReplica implements StateMachine {
     this.stagesChunks = options.stagesChunks
     this.stateFormat = options.stateFormat ?? (() => 1)
     this.backlogBudget = options.backlogBudget ?? (() => unlimitedBudget)
+    this.budgetPool = options.budgetPool ?? new BudgetPool()
     this.flushScheduler = options.flushScheduler ?? new FlushScheduler()
     this.background = options.background ?? new BackgroundScheduler(this.clock, this.onFatal)
     const { group, store, background, flushScheduler, stateFormat } = this
@@ -206,12 +210,15 @@ export class ShardReplica implements StateMachine {
   private startPaging(index: BacklogIndex): void {
     const { store, group, clock, onFatal, machine, rows, backlogBudget: budget } = this
     const bytesMax = (): number => budget().bytesMax
-    this.window = new DueIndexLoader({ store, group, machine, index, clock, bytesMax })
+    const measureRoom = (): number => this.backlog.measureRoom('loadedBytes')
+    this.window = new DueIndexLoader({ store, group, machine, index, clock, bytesMax, measureRoom })
     this.backlog = new Backlog({
       index,
       machine,
       clock,
       budget,
+      pool: this.budgetPool,
+      loadingBytes: () => this.window.loadingBytes,
       onFatal,
       loadTasks: (taskKeys) => rows.loadTasks(taskKeys, 'soon'),
       isLeader: () => this.handle?.isLeader === true,

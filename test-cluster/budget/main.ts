@@ -10,13 +10,17 @@ const words = process.argv.slice(2)
 const names = words.filter((word) => word !== '--control')
 const unknown = names.find((name) => !scenes.has(name) && !/^\d+$/.test(name))
 if (unknown !== undefined) {
-  console.error(`There is no scene "${unknown}". Give a seed, or one of: ${[...scenes.keys()].join(', ')}.`)
+  console.error(
+    `There is no scene "${unknown}". Give a seed, or one of: ${[...scenes.keys()].join(', ')}.`,
+  )
   process.exit(2)
 }
 for (const name of names.length > 0 ? names : scenes.keys()) {
   const workload = scenes.get(name) ?? drawWorkload(Number(name))
   const { nodes, shards, queues } = workload
-  console.log(`${name} (nodes: ${nodes}, shards: ${shards}, queues: ${queues.map(({ id }) => id).join(' ')})`)
+  console.log(
+    `${name} (nodes: ${nodes}, shards: ${shards}, queues: ${queues.map(({ id }) => id).join(' ')})`,
+  )
   const { faults, summary } = await checkBudget(workload, words.includes('--control'))
   const lines = [...summary.split('\n'), ...faults, faults.length === 0 ? 'HOLDS' : 'FAILS']
   for (const line of lines) console.log(`  ${line}`)

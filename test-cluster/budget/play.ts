@@ -5,7 +5,13 @@ import { defined } from '#base/assert'
 import { createPrng } from '#base/prng'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { shardOf } from '#proto'
-import { connectionRefused, playScene, type Scene, type SceneTask, webhookTo } from '../sim/scene.ts'
+import {
+  connectionRefused,
+  playScene,
+  type Scene,
+  type SceneTask,
+  webhookTo,
+} from '../sim/scene.ts'
 import type { Settings } from '../sim/virtual-cluster.ts'
 import { VirtualStream } from '../sim/virtual-stream.ts'
 import { StreamingWorker } from '../sim/workload/streaming-worker.ts'
@@ -81,7 +87,9 @@ class Player {
     for (const queue of queues) {
       this.#work(queue).catch((error: unknown) => violations.push(String(error)))
     }
-    const producers = queues.flatMap(({ id, batches }) => batches.map((one) => this.#produce(id, one)))
+    const producers = queues.flatMap(({ id, batches }) =>
+      batches.map((one) => this.#produce(id, one)),
+    )
     await Promise.all([...producers, this.#failOver(), this.#waitUntil(lengthMs)])
     const before = countWork(machines)
     await this.sim.pause(restMs)
@@ -201,7 +209,10 @@ class Player {
   async #addChildren(batch: Batch, part: SceneTask[], from: number): Promise<string[]> {
     const taskId = this.#chooseId(batch, 0)
     if (from === 0) {
-      await this.#scene.call('CreateGroup', { task: { taskId, ...webhookTo('app') }, leaveOpen: true })
+      await this.#scene.call('CreateGroup', {
+        task: { taskId, ...webhookTo('app') },
+        leaveOpen: true,
+      })
       this.#tasks.set(taskId, { name: batch.name, queue: 'default', sequence: batch.name })
     }
     const children = part.map((task, at) => ({ name: `${from + at}`, task }))
@@ -216,7 +227,10 @@ class Player {
     const expired = new Set<string>()
     let pageToken = ''
     do {
-      const page = await this.#scene.call('ListTasks', { filter: { states: ['TASK_STATE_EXPIRED'] }, pageToken })
+      const page = await this.#scene.call('ListTasks', {
+        filter: { states: ['TASK_STATE_EXPIRED'] },
+        pageToken,
+      })
       for (const { taskId } of page.tasks) expired.add(taskId)
       pageToken = page.nextPageToken
     } while (pageToken !== '')

@@ -19,7 +19,17 @@ const campaign: Workload = {
     },
     {
       id: 'reminders',
-      batches: [{ name: 'reminder', count: 8, createMs: 0, dueMs: farAheadMs + 40_100, host: 'app', priority: 9, together }],
+      batches: [
+        {
+          name: 'reminder',
+          count: 8,
+          createMs: 0,
+          dueMs: farAheadMs + 40_100,
+          host: 'app',
+          priority: 9,
+          together,
+        },
+      ],
     },
   ],
 }
@@ -58,7 +68,13 @@ function planBesideBlockedKeys(batch: Omit<Batch, 'createMs'>): Workload {
 const fitting: Record<string, Workload> = {
   campaign,
   group,
-  'blocked-keys': planBesideBlockedKeys({ name: 'new', count: 40, concurrencyKeys: ['new', 40], deadlineMs: 4_000, together }),
+  'blocked-keys': planBesideBlockedKeys({
+    name: 'new',
+    count: 40,
+    concurrencyKeys: ['new', 40],
+    deadlineMs: 4_000,
+    together,
+  }),
   // This ordering key hashes to the first shard.
   'ordering-key': planBesideBlockedKeys({ name: 'step', count: 60, orderingKeys: ['account9', 1] }),
 }

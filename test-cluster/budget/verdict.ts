@@ -36,18 +36,25 @@ export async function checkBudget(workload: Workload, isControl = false): Promis
   const unlimited = await play(workload, {})
   const small = await play(
     workload,
-    isControl ? { disk: { writeMs: 0.11, syncMs: 1.05 } } : { backlog: computeSmallBudget(workload) },
+    isControl
+      ? { disk: { writeMs: 0.11, syncMs: 1.05 } }
+      : { backlog: computeSmallBudget(workload) },
   )
   const faults = compareRuns(workload, unlimited, isControl ? { ...small, dueInMemory: 0 } : small)
   return { faults, summary: `unlimited: ${summarize(unlimited)}\ncompared: ${summarize(small)}` }
 }
 
-export function compareRuns(workload: Workload, unlimited: Run, small: Run): string[] {
+function compareRuns(workload: Workload, unlimited: Run, small: Run): string[] {
   const byName = new Map(unlimited.outcomes.map((outcome) => [outcome.name, outcome]))
-  const pairs = small.outcomes.map((one) => ({ ...one, expected: defined(byName.get(one.name), one.name) }))
+  const pairs = small.outcomes.map((one) => ({
+    ...one,
+    expected: defined(byName.get(one.name), one.name),
+  }))
   const offenders = {
     delay: pairs.filter(({ startMs, expected }) => startMs > expected.startMs + delayMsMax),
-    'extra start': pairs.filter(({ startMs, expected }) => startMs < Infinity && expected.startMs === Infinity),
+    'extra start': pairs.filter(
+      ({ startMs, expected }) => startMs < Infinity && expected.startMs === Infinity,
+    ),
     expiry: pairs.filter(({ hasExpired, expected }) => hasExpired !== expected.hasExpired),
     sequence: [...Map.groupBy(pairs, ({ sequence }) => sequence).values()].flatMap((peers) =>
       findOvertaken(peers, { passesMax: 0, toleranceMs: 0 }),
@@ -55,7 +62,10 @@ export function compareRuns(workload: Workload, unlimited: Run, small: Run): str
     // Each shard may get all slots or tokens that are free at once (docs/reference/queue-rules.md).
     order: workload.queues.flatMap(({ id, worker, rate = 0 }) => {
       const passesMax = workload.shards * (worker?.slots ?? Math.ceil(rate / 10))
-      return findOvertaken(pairs.filter(({ queue }) => queue === id), { passesMax, toleranceMs: simultaneousMs })
+      return findOvertaken(
+        pairs.filter(({ queue }) => queue === id),
+        { passesMax, toleranceMs: simultaneousMs },
+      )
     }),
   }
   const faults = Object.entries(offenders).flatMap(([rule, tasks]) => {
@@ -74,12 +84,17 @@ function findOvertaken(
 ): Pair[] {
   return peers.filter(({ startMs, expected }) => {
     const hasPassed = (other: Pair): boolean =>
-      other.startMs + toleranceMs < startMs && other.expected.startMs > expected.startMs + toleranceMs
+      other.startMs + toleranceMs < startMs &&
+      other.expected.startMs > expected.startMs + toleranceMs
     return expected.startMs < Infinity && peers.filter(hasPassed).length > passesMax
   })
 }
 
-function compareCosts({ nodes, shards, budgetTasks }: Workload, unlimited: Run, small: Run): string[] {
+function compareCosts(
+  { nodes, shards, budgetTasks }: Workload,
+  unlimited: Run,
+  small: Run,
+): string[] {
   const faults: string[] = []
   const limit = (rule: string, what: string, count: number, countMax: number): void => {
     if (count > countMax) faults.push(`${rule}: ${count} ${what}, where ${countMax} are allowed.`)

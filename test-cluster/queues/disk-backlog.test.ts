@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { idOnShard } from '#proto'
 import { connectionRefused, playScene, type Scene, webhookTo } from '../sim/scene.ts'
 import { duration } from '../sim/workload/wire.ts'
 
@@ -117,6 +118,50 @@ test('keys that recover among many blocked ones start at once', async () => {
     await scene.call('ResumeKey', { queueId: 'mail', key: 'paused' })
     await scene.pass(1)
     assert.equal(scene.requests('paused').length, 1)
+  })
+})
+
+for (const [where, count] of [
+  ['in memory', 5],
+  ['on disk', 60],
+] as const) {
+  test(`an ordering key's tasks ${where} run at full speed beside blocked keys`, async () => {
+    await playScene({ nodes: 1, shards: 1, backlog }, async (scene) => {
+      const defaultKeyLimit = { maxDispatchesPerSecond: 0.001, maxBurstSize: 1 }
+      await scene.call('CreateQueue', {
+        queue: { queueId: 'mail', slowStart: duration(0), defaultKeyLimit },
+      })
+      await scene.createTasks('spent', 200, (at) => ({
+        queue: 'mail',
+        concurrencyKey: `c${at % 100}`,
+      }))
+      await scene.awaitArrivals('spent', 100)
+      await scene.pass(3)
+      await scene.createTasks('step', count, { taskId: '', queue: 'mail', orderingKey: 'account' })
+      await scene.pass(count * 0.03)
+      assert.equal(scene.requests().length - 100, count)
+    })
+  })
+}
+
+test('small backlogs and idle shards leave their fronts to a backlog with many keys', async () => {
+  await playScene({ nodes: 1, shards: 4, backlog }, async (scene) => {
+    const job = (handler: string, at: number) => ({
+      taskId:
+        idOnShard('default', `${handler}-${at}`, {
+          shard: 1,
+          shardCount: 4,
+          alphabet: 'abcdefgh',
+        }) ?? '',
+      target: { worker: { handler } },
+    })
+    await scene.createTasks('rare', 15, (at) => job(`rare${at % 3}`, at))
+    await scene.createTasks('mail', 200, (at) => ({
+      ...job('mail', at),
+      concurrencyKey: `c${at % 20}`,
+    }))
+    await scene.pass(3)
+    assert.equal(countInMemory(scene), 15 + 20 * 4)
   })
 })
 

@@ -14,7 +14,8 @@ import { LaneTurns } from '#engine/scheduler/limits/lane-turns'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { Prefetcher } from '#engine/scheduler/prefetcher'
 import { ScheduleCache, createTimeSources } from '#engine/scheduler/schedules/schedule-times'
-import { type BacklogBudget, unlimitedBudget } from '#engine/shard/backlog/backlog'
+import { unlimitedBudget } from '#engine/shard/backlog/backlog'
+import { BudgetPool } from '#engine/shard/backlog/budget-pool'
 import { FlushScheduler } from '#engine/shard/flush-scheduler'
 import { asMembership } from '#engine/shard/flusher'
 import { ShardReplica } from '#engine/shard/replica'
@@ -63,6 +64,7 @@ export class ShardSet {
   readonly counters: TaskCounters
   readonly history: NodeHistory
   private readonly flushScheduler = new FlushScheduler()
+  private readonly budgetPool = new BudgetPool(() => this.countReplicas())
 
   constructor(node: NodeContext) {
     this.node = node
@@ -160,16 +162,18 @@ export class ShardSet {
       onFatal,
       flushScheduler,
       stateFormat,
-      backlogBudget: () => this.computeBacklogBudget(),
+      backlogBudget: () =>
+        node.environment.backlogBudget?.(this.countReplicas()) ?? unlimitedBudget,
+      budgetPool: this.budgetPool,
       stagesChunks: () => node.allows('stagedChunks'),
     }
     return ShardReplica.open({ ...parts, background, tracer: node.environment.tracer })
   }
 
-  private computeBacklogBudget(): BacklogBudget {
-    const { environment, topology, self } = this.node
+  private countReplicas(): number {
+    const { topology, self } = this.node
     const placedCount = topology.placement.filter((nodes) => nodes.includes(self)).length
-    return environment.backlogBudget?.(Math.max(placedCount, this.locals.size)) ?? unlimitedBudget
+    return Math.max(placedCount, this.locals.size)
   }
 
   readonly agingMsOf = (namespace: string, queue: string): number =>

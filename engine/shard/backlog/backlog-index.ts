@@ -213,6 +213,11 @@ export class BacklogIndex {
     return found
   }
 
+  /** Whether the index lists any task of this line. This reads the store synchronously. */
+  hasLine(line: number): boolean {
+    return this.store.get(backlogKey(this.group, tables.lines, line)) !== undefined
+  }
+
   private rangeOf(prefix: ListPrefix, ...from: number[]): keys.KeyRange {
     const { group } = this
     return {

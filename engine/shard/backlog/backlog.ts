@@ -15,6 +15,7 @@
 
 import type { Clock } from '#base/clock'
 import { dueTaskBytes, type Machine } from '#machine'
+import type { BudgetPool, MemoryUser } from './budget-pool.ts'
 import { Feeder, type WaitSource } from './feeder.ts'
 import type { FrontReader } from './front.ts'
 import { IndexUpdate } from './index-update.ts'
@@ -26,6 +27,7 @@ const checkEveryMs = 1_000
 /** A longer front would not keep the workers any busier. */
 const frontLengthMax = 1_024
 
+/** One replica's share of its node's budget. It can borrow more (budget-pool.ts). */
 export interface BacklogBudget {
   /** The heap for one replica's due tasks. Its timing wheel may take on as many again. */
   readonly bytesMax: number
@@ -51,13 +53,16 @@ export interface BacklogOptions extends FrontReader {
   readonly machine: Machine
   readonly clock: Clock
   readonly budget: () => BacklogBudget
+  readonly pool: BudgetPool
+  /** Returns the size of the timers that have been read, but are not in the wheel yet. */
+  readonly loadingBytes: () => number
   readonly isLeader: () => boolean
   /** Called when tasks have been queued. */
   readonly onQueued: () => void
   readonly onFatal: (error: unknown) => void
 }
 
-export class Backlog {
+export class Backlog implements MemoryUser {
   readonly #options: BacklogOptions
   #feeder: Feeder | undefined
   /** True while the leader reads from the index, or is about to. */
@@ -74,6 +79,7 @@ export class Backlog {
 
   constructor(options: BacklogOptions) {
     this.#options = options
+    options.pool.users.add(this)
     this.#publishIndex()
   }
 
@@ -89,18 +95,47 @@ export class Backlog {
     return [...sections.values()].reduce((sum, { count }) => sum + count, behindHeadsCount)
   }
 
+  queuedBytes(): number {
+    const frontBytes = (this.#feeder?.frontCount ?? 0) * dueTaskBytes.heavy
+    return this.#options.machine.paging.estimateQueuedBytes() - frontBytes
+  }
+
+  loadedBytes(): number {
+    const { machine, loadingBytes } = this.#options
+    return Math.max(0, this.queuedBytes()) + machine.paging.estimateWheelBytes() + loadingBytes()
+  }
+
+  frontTasks(): number {
+    return Math.max(this.#feeder?.frontCount ?? 0, this.#feeder?.reservedCount ?? 0)
+  }
+
+  /** Returns how many more bytes the replica may hold, which is negative if it holds too many. */
+  measureRoom(kind: 'queuedBytes' | 'loadedBytes'): number {
+    const { pool, budget } = this.#options
+    return pool.computeLimit(this, kind, budget().bytesMax) - this[kind]()
+  }
+
   close(): void {
+    this.#options.pool.users.delete(this)
     this.#isClosed = true
     this.follow()
   }
 
   /** Starts or stops feeding as the leadership requires. Call it after entries were applied. */
   follow(): void {
-    const { index, machine, budget, isLeader } = this.#options
+    const { index, machine, budget, pool, isLeader } = this.#options
     if (!index.exists) return
     if ((isLeader() && !this.#isClosed) !== (this.#feeder !== undefined)) {
       const onVisited = (count: number): void => void (this.lineVisitCount += count)
-      const options = { ...this.#options, ...budget(), wake: this.#wake, onVisited }
+      const computeFrontLimit = (): number =>
+        pool.computeLimit(this, 'frontTasks', budget().frontTasksMax)
+      const options = {
+        ...this.#options,
+        ...budget(),
+        wake: this.#wake,
+        onVisited,
+        computeFrontLimit,
+      }
       this.#feeder?.stop()
       this.#feeder = this.#feeder === undefined ? new Feeder(options) : undefined
       machine.paging.setGate(this.#feeder)
@@ -125,10 +160,11 @@ export class Backlog {
     }
     // The first load after a start relies on a frontier that stands still.
     if (loadedUntilMs <= clockMs) return
-    const bytes = paging.estimateQueuedBytes() - (feeder?.frontCount ?? 0) * dueTaskBytes.heavy
+    // The first comparison spares most ticks a look at all other replicas.
+    const isFull = this.queuedBytes() > budget().bytesMax && this.measureRoom('queuedBytes') < 0
     const hasUnread = (paging.unreadTasks[0]?.from.dueMs ?? Infinity) <= clockMs
     const hasParked = isCheckDue && feeder.hasParked && !isPeak()
-    if (bytes > budget().bytesMax || hasUnread || hasParked) this.#sortUntilMs = clockMs + 1
+    if (isFull || hasUnread || hasParked) this.#sortUntilMs = clockMs + 1
   }
 
   /** Resolves when the next flushes will sort all due tasks, whether or not they fit. */

@@ -21,6 +21,7 @@ import {
   type UnreadJobs,
 } from '#machine'
 import { type ListedTask, tables } from './backlog-index.ts'
+import { computeFairShare } from './budget-pool.ts'
 import { Front, type FrontRead, type FrontReader } from './front.ts'
 import type { IndexEntry, IndexUpdate } from './index-update.ts'
 import { type ParkedTask, ParkedTasks } from './parked-tasks.ts'
@@ -48,6 +49,8 @@ export interface WaitSource {
 export interface FeederOptions extends FrontReader {
   readonly machine: Machine
   readonly frontTasksMax: number
+  /** Returns `frontTasksMax` plus what the leader can borrow from the node's other replicas. */
+  readonly computeFrontLimit: () => number
   readonly frontLengthMax: number
   /** Called when `step` has something to do. */
   readonly wake: () => void
@@ -55,6 +58,8 @@ export interface FeederOptions extends FrontReader {
 }
 
 export class Feeder implements BacklogGate {
+  /** The places in fronts that keep lines open, and that other replicas therefore cannot borrow. */
+  reservedCount = 0
   readonly #options: FeederOptions
   readonly #sections = new Map<number, Section>()
   /** The line of each task that is in a front. */
@@ -110,7 +115,8 @@ export class Feeder implements BacklogGate {
     if (this.#scoutOf.has(key)) this.#options.wake()
     if (this.#lineOf.has(key) || this.#scoutOf.has(key) || this.#expired.keys.has(key)) return false
     const parked = { dueMs, number, place: computePlace(key, definition) }
-    if (!this.#mustWait(parked)) {
+    const isOrdered = definition.extra?.orderingKey !== undefined
+    if (!this.#mustWait(parked) || (isOrdered && this.#isAloneInLine(parked))) {
       if (!this.#isQueuedTooEarly(parked)) {
         this.#parked.delete(key)
         return false
@@ -256,22 +262,32 @@ export class Feeder implements BacklogGate {
   // ---- fronts
 
   #followSections(): void {
-    const { index, frontTasksMax, frontLengthMax } = this.#options
+    const { index, frontLengthMax } = this.#options
     for (const [id, { lines }] of this.#sections) {
       if (index.sections.has(id)) continue
       lines.forEach((line) => this.#forget(line))
       this.#sections.delete(id)
     }
-    const large = [...index.sections.values()].filter(({ count }) => count > smallSectionMax)
     for (const id of index.sections.keys()) {
-      const section = this.#sections.get(id) ?? new Section(id, index, frontLengthMax)
-      section.share = frontTasksMax / Math.max(1, large.length)
-      this.#sections.set(id, section)
+      if (!this.#sections.has(id)) this.#sections.set(id, new Section(id, index, frontLengthMax))
     }
+    this.#divideFronts()
     this.#byQueue = Map.groupBy(this.#sections.values(), ({ row }) => row.kind.queue)
     this.#delivered = [...this.#sections.values()]
       .filter(({ row }) => row.kind.handler === undefined)
       .sort((a, b) => b.row.kind.priority - a.row.kind.priority)
+  }
+
+  /** Shares the fronts by need. The leader borrows to keep lines open, but not to lengthen them. */
+  #divideFronts(): void {
+    const { frontTasksMax, computeFrontLimit } = this.#options
+    const large = [...this.#sections.values()].filter(({ row }) => row.count > smallSectionMax)
+    const needs = large.map(({ usableShare }) => usableShare)
+    const wantedShare = large.reduce((most, one) => Math.max(most, one.uncrowdedShare), 0)
+    const wanted = needs.reduce((sum, need) => sum + Math.min(need, wantedShare), 0)
+    this.reservedCount = wanted > frontTasksMax ? Math.min(wanted, computeFrontLimit()) : wanted
+    const share = computeFairShare(Math.max(frontTasksMax, this.reservedCount), needs)
+    for (const section of this.#sections.values()) section.share = share
   }
 
   /** A task that has entered the index stays queued only if it belongs to its line's front. */
@@ -280,6 +296,10 @@ export class Feeder implements BacklogGate {
     const { key, number } = timer
     const line = this.#sections.get(place.section)?.lines.get(place.line)
     if (expiryMs !== undefined) this.#expired.noteLeftOnDisk({ dueMs: expiryMs, number })
+    if (line !== undefined && timer.extra?.turn !== undefined) {
+      line.isOrdered = true
+      this.#review(line)
+    }
     // If the task has changed again since, it may be queued under a timer that the index lacks.
     if (!paging.isStale(timer)) {
       if (line?.front.keys.has(key) === true || this.#waitsForOrder(key)) return
@@ -332,7 +352,7 @@ export class Feeder implements BacklogGate {
       this.#options.onVisited(1)
       if (!this.#isOpen(line)) continue
       const count = Math.min(line.section.measureRoom(line), tasksPerStepMax)
-      if (line.section.hasEndedTurn(line)) this.#close(line)
+      if (line.section.hasEndedTurn(line)) this.#endTurn(line)
       else if (count > 0) {
         taskCount += count
         reads.push(this.#refill(line, count))
@@ -341,12 +361,19 @@ export class Feeder implements BacklogGate {
     return reads
   }
 
+  #endTurn(line: OpenLine): void {
+    if (!line.section.tryKeepOpen(line)) return this.#close(line)
+    line.section.refilling.delete(line)
+    this.#mayUnpark = true
+    this.#review(line)
+  }
+
   async #refill(line: OpenLine, count: number): Promise<FrontRead> {
     const read = await line.front.read(this.#options, { count }, (task) => this.#admit(line, task))
     const finish = (): void => {
       read?.finish()
       line.section.refilling.delete(line)
-      this.#mayUnpark ||= !line.section.isCrowded && line.front.unreadFrom === undefined
+      this.#mayUnpark ||= line.section.takesNewTasks(line) && line.front.unreadFrom === undefined
       this.#review(line)
     }
     return { keys: read?.keys ?? [], finish }
@@ -359,6 +386,7 @@ export class Feeder implements BacklogGate {
     const { fairnessKey = '', weight = 1 } = buildDueExtra(task) ?? {}
     const queue = siblingKey(task.key, task.definition.queue)
     line.fairnessKey = fairnessKey
+    line.isOrdered ||= task.definition.extra?.orderingKey !== undefined
     line.weight = machine.paging.weightOf(queue, fairnessKey) || weight
     this.#addToFront(line, listed)
     if (!machine.paging.isQueued(task.key)) {
@@ -371,7 +399,10 @@ export class Feeder implements BacklogGate {
 
   #readIfWanted(line: OpenLine, listed: ListedTask): TaskRecord | undefined {
     if (!this.#isOpen(line) || line.front.keys.has(listed.key)) return undefined
-    if (this.#waitsForOrder(listed.key)) return undefined
+    if (this.#waitsForOrder(listed.key)) {
+      line.isOrdered = true
+      return undefined
+    }
     // The index does not know of the changes since the last flush.
     const task = this.#options.machine.readTask(listed.key)
     const timer = task && timerOfTask(task)
@@ -482,7 +513,18 @@ export class Feeder implements BacklogGate {
     // More tasks of the line may lie in a part of the due index that has not been sorted yet.
     const [unread] = this.#options.machine.paging.unreadTasks
     if (unread !== undefined && comparePositions(task, unread.from) >= 0) return true
-    return section.isCrowded || (this.#scouts.get(line) ?? line).front.isUnread(task)
+    return !section.takesNewTasks(line) || (this.#scouts.get(line) ?? line).front.isUnread(task)
+  }
+
+  /**
+   * Whether the disk has nothing of the task's line. The next task of an ordering key then need not
+   * join a round, which would cost each task of the key a check, a flush and a turn.
+   */
+  #isAloneInLine(task: ParkedTask): boolean {
+    const { index, machine } = this.#options
+    const [unread] = machine.paging.unreadTasks
+    if (unread !== undefined && comparePositions(task, unread.from) >= 0) return false
+    return !index.hasLine(task.place.line)
   }
 
   /** Whether earlier tasks of the line were queued after this one, or are about to be. */

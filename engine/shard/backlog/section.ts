@@ -55,6 +55,8 @@ export interface OpenLine {
   /** This is undefined until a task has been read. */
   fairnessKey: string | undefined
   weight: number
+  /** Whether a task with an ordering key has been seen in the line. */
+  isOrdered: boolean
   wasBlocked: boolean
   /** The number of checks since a task left the front, or Infinity if none has. */
   idleChecks: number
@@ -74,6 +76,8 @@ export class Section {
   readonly #outOfTurn = new Set<number>()
   /** The blocked lines that stay open beside the round. They take no place in it either. */
   readonly #aside = new Set<number>()
+  /** The lines that stay open beside the round for the next tasks of their ordering keys. */
+  readonly #kept = new Set<number>()
   readonly #alarms = new LineAlarms()
   readonly #id: number
   readonly #frontMax: number
@@ -102,6 +106,17 @@ export class Section {
     return this.#index.sections.get(this.#id) ?? noRow
   }
 
+  /** The smallest share with which all lines are open, or as many as ever can be. */
+  get uncrowdedShare(): number {
+    return frontMin * Math.min(this.row.lineCount, openLinesMax)
+  }
+
+  /** The section would leave any share beyond this unused. */
+  get usableShare(): number {
+    const { count, lineCount } = this.row
+    return Math.max(this.uncrowdedShare, Math.min(count, lineCount * this.#frontMax))
+  }
+
   get isCrowded(): boolean {
     return this.row.lineCount > this.#linesMax
   }
@@ -125,10 +140,10 @@ export class Section {
   }
 
   /** Returns how many more tasks the line's front may take now. */
-  measureRoom({ front, weight, admittedCount }: OpenLine): number {
+  measureRoom({ id, front, weight, admittedCount }: OpenLine): number {
     const length = Math.floor(this.share / Math.max(1, this.row.lineCount))
     const room = Math.min(Math.max(length, frontMin), this.#frontMax) - front.keys.size
-    return this.#takesTurns ? Math.min(room, weight - admittedCount) : room
+    return this.#takesTurns && !this.#kept.has(id) ? Math.min(room, weight - admittedCount) : room
   }
 
   /** Counts the tasks that the line will bring to the scheduler before it has to make way. */
@@ -139,8 +154,25 @@ export class Section {
 
   /** Whether the line should make way for another. */
   hasEndedTurn(line: OpenLine): boolean {
-    if (!this.isCrowded || line.front.keys.size > 0) return false
+    if (this.takesNewTasks(line) || line.front.keys.size > 0) return false
     return line.front.unreadFrom === undefined || this.measureRoom(line) <= 0
+  }
+
+  /**
+   * A line lists only the first task of an ordering key, so it looks empty after each start. If it were
+   * closed then, the key would run one task in each round, even while all other lines are blocked.
+   */
+  tryKeepOpen({ id, isOrdered }: OpenLine): boolean {
+    if (!isOrdered || this.#takesTurns || this.#kept.size >= this.#linesMax / 2) return false
+    this.#outOfTurn.delete(id)
+    this.#aside.delete(id)
+    this.#kept.add(id)
+    return true
+  }
+
+  /** Whether the line stays open, so that its newly ready tasks need not wait for a round. */
+  takesNewTasks({ id }: OpenLine): boolean {
+    return !this.isCrowded || this.#kept.has(id)
   }
 
   noteAdmitted(line: OpenLine, key: string): void {
@@ -169,6 +201,7 @@ export class Section {
     this.refilling.delete(line)
     this.#outOfTurn.delete(line.id)
     this.#aside.delete(line.id)
+    this.#kept.delete(line.id)
   }
 
   /** Looks through all lines at full speed, because a changed limit may have freed any of them. */
@@ -185,6 +218,7 @@ export class Section {
       untakenCount: 0,
       admittedCount: 0,
       weight: 1,
+      isOrdered: false,
       wasBlocked: false,
     }
     const last = { lastKey: '', fairnessKey: undefined, idleChecks: Infinity }
@@ -269,7 +303,7 @@ export class Section {
     for (const line of lines) {
       const { id, wasBlocked } = line
       const waitMs = findWaitMs(line)
-      const isInRound = !this.#aside.has(id) && !this.#outOfTurn.has(id)
+      const isInRound = !this.#aside.has(id) && !this.#outOfTurn.has(id) && !this.#kept.has(id)
       line.wasBlocked = waitMs !== undefined
       line.idleChecks += 1
       if (isInRound) blockedMajority += line.wasBlocked ? 1 : -1
@@ -282,12 +316,15 @@ export class Section {
       if (!isInRound || closableCount-- > 0) closing.push(line)
     }
     this.#isMostlyBlocked = blockedMajority > 0
+    // Once the other lines can start again, ordering keys must take turns with them.
+    if (blockedMajority < 0) this.#kept.clear()
     return closing
   }
 
   #trySetAside(id: number): boolean {
     if (this.#aside.size < this.#linesMax) {
       this.#outOfTurn.delete(id)
+      this.#kept.delete(id)
       this.#aside.add(id)
     }
     return this.#aside.has(id)
@@ -302,7 +339,9 @@ export class Section {
   }
 
   get #freeCount(): number {
-    return this.#linesMax - this.lines.size + this.#outOfTurn.size + this.#aside.size
+    return (
+      this.#linesMax - this.lines.size + this.#outOfTurn.size + this.#aside.size + this.#kept.size
+    )
   }
 
   get #takesTurns(): boolean {
