@@ -47,7 +47,7 @@ interface LoaderSource extends TaskSource {
 }
 
 export class DueIndexLoader {
-  /** The size of the overdue tasks that a load keeps aside until it knows whether all of them fit. */
+  /** The size of the overdue tasks that a load keeps aside until it knows whether all fit. */
   loadingBytes = 0
   private readonly source: LoaderSource
   private loading: Promise<void> | undefined

@@ -22,7 +22,7 @@ import type { Batch, Keys, QueuePlan, Workload } from './workload.ts'
 export interface Outcome {
   readonly name: string
   readonly queue: string
-  /** Tasks of one sequence have an exact order: they share an ordering key, or all but their times. */
+  /** A sequence has an exact order. Its tasks share an ordering key, or all but their times. */
   readonly sequence: string
   /** This is Infinity if the task never started. An attempt at a dead host does not count. */
   readonly startMs: number

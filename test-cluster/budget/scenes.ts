@@ -39,7 +39,7 @@ function planMails(tenant: string, count: number, createMs: number): Batch {
   return { name: tenant, count, createMs, fairness, concurrencyKeys: [tenant, count], together }
 }
 
-/** A small tenant arrives after a large one's group, in which each job has its own concurrency key. */
+/** A small tenant arrives after a large one's group, whose jobs each have a concurrency key. */
 const group: Workload = {
   ...cluster,
   budgetTasks: 400,

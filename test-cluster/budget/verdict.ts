@@ -1,4 +1,4 @@
-// Checks that users cannot observe a node's memory budget. It plays a workload with unlimited memory
+// Checks that users cannot observe the memory budget. It plays a workload with unlimited memory
 // and with a small budget, and compares the two runs. The bounds here state what we want, so do not
 // widen one for the sake of an implementation. Only a failing control is a reason to change them.
 
@@ -8,11 +8,11 @@ import { computeSmallBudget } from './probes.ts'
 import type { Workload } from './workload.ts'
 
 const delayMsMax = 2_000
-/** Starts that are this close count as simultaneous, since shards announce and commit separately. */
+/** Starts that are this close count as simultaneous, since shards commit separately. */
 const simultaneousMs = 50
 /** A replica may read this many more rows, and visit this many more lines, for each task. */
 const workPerTaskMax = 10
-/** At rest it may do this much more, such as for the probes of a dead host, however many tasks wait. */
+/** At rest it may do this much more, as to probe a dead host, however many tasks wait. */
 const workAtRestMax = 10
 /** Due tasks may take this multiple of the budget, which leaves room for a cache of the disk. */
 const budgetsMax = 2
@@ -71,7 +71,8 @@ function compareRuns(workload: Workload, unlimited: Run, small: Run): string[] {
   const faults = Object.entries(offenders).flatMap(([rule, tasks]) => {
     const last = tasks.at(-1)
     if (last === undefined) return []
-    const example = `${last.name} ${describe(last)}, but with unlimited memory it ${describe(last.expected)}`
+    const [found, wanted] = [describe(last), describe(last.expected)]
+    const example = `${last.name} ${found}, but with unlimited memory it ${wanted}`
     return `${rule}: ${tasks.length} of ${pairs.length} tasks. For example, ${example}.`
   })
   return [...faults, ...compareCosts(workload, unlimited, small)]
@@ -118,6 +119,7 @@ function summarize({ outcomes, work, dueInMemory }: Run): string {
   const started = outcomes.filter(({ startMs }) => startMs < Infinity)
   const expired = outcomes.filter(({ hasExpired }) => hasExpired)
   const lastMs = Math.max(0, ...started.map(({ startMs }) => startMs))
-  const tasks = `${started.length} of ${outcomes.length} tasks started by ${lastMs / 1_000} s, ${expired.length} expired`
-  return `${tasks}, ${dueInMemory} in memory, ${work.rows} rows read, ${work.lines} lines visited`
+  const tasks = `${started.length} of ${outcomes.length} tasks started by ${lastMs / 1_000} s`
+  const costs = `${dueInMemory} in memory, ${work.rows} rows read, ${work.lines} lines visited`
+  return `${tasks}, ${expired.length} expired, ${costs}`
 }

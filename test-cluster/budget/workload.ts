@@ -1,8 +1,8 @@
 // Describes a workload of the budget check in users' terms, and draws one from a seed. All times
 // count from the moment at which the queues are ready.
 //
-// Two runs of a workload are compared task by task, so no outcome may depend on a race. For example,
-// a deadline is either far too short or ample, and tasks are cancelled before their worker connects.
+// Two runs are compared task by task, so no outcome may depend on a race. For example,
+// a deadline is either far too short or ample, and tasks are cancelled before they can start.
 
 import { createPrng, type Prng } from '#base/prng'
 
@@ -45,7 +45,7 @@ export interface Batch {
   readonly concurrencyKeys?: Keys
   readonly orderingKeys?: Keys
   readonly deadlineMs?: number
-  /** Puts all tasks on the first shard, as the children of a group or by the choice of their ids. */
+  /** Puts all tasks on the first shard, as the children of a group or by their ids. */
   readonly together?: 'group' | 'ids' | undefined
   /** Every seventh task is cancelled at this time. */
   readonly cancelMs?: number

@@ -1,7 +1,7 @@
 // Lets a node's replicas borrow the memory that the others leave unused. Each has an equal share of
 // the node's budget, but a backlog is often uneven: a group, for example, lies on a single shard.
 //
-// A replica can always use its own share, even if that has been lent. A borrower of queued tasks then
+// A replica can always use its own share, even if that is lent. A borrower of queued tasks then
 // moves them to the disk, so it may borrow all that is unused. Loaded timers and fronts cannot be
 // given back on demand, so all such loans together are limited to half of the node's budget.
 
@@ -40,8 +40,8 @@ export class BudgetPool {
 }
 
 /**
- * Divides `total` by max-min fairness, and returns the most that anyone may take. Those who need less
- * than an equal part leave the rest to the others.
+ * Divides `total` by max-min fairness, and returns the most that anyone may take. Those who need
+ * less than an equal part leave the rest to the others.
  */
 export function computeFairShare(total: number, needs: readonly number[]): number {
   let [left, count] = [total, Math.max(1, needs.length)]

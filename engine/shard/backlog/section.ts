@@ -159,8 +159,8 @@ export class Section {
   }
 
   /**
-   * A line lists only the first task of an ordering key, so it looks empty after each start. If it were
-   * closed then, the key would run one task in each round, even while all other lines are blocked.
+   * A line lists only the first task of an ordering key, so it looks empty after each start. If
+   * it were closed then, the key would run one task a round, even while other lines are blocked.
    */
   tryKeepOpen({ id, isOrdered }: OpenLine): boolean {
     if (!isOrdered || this.#takesTurns || this.#kept.size >= this.#linesMax / 2) return false
