@@ -180,7 +180,7 @@ export const retry: BulkKind = {
   all: {
     method: 'QueueService/RedriveDeadLetters',
     path: 'deadLetters:redrive',
-    note: 'Any that succeeded too late, or failed because of other tasks, are left out.',
+    note: 'Any that succeeded too late, were rerun, or failed because of others are left out.',
     // A receiver that has just recovered must not be overrun.
     perSecond: 10,
     request: (values) => ({
