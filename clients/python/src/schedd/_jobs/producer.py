@@ -108,6 +108,8 @@ def check_enqueue_hook(hook: EnqueueHook) -> EnqueueHook:
 class Producer:
     """The base class of `App`. It creates its clients when they are first used."""
 
+    name: str
+
     def __init__(self, connection: Connection) -> None:
         self._client: Optional[Client]
         self._async_client: Optional[AsyncClient]
