@@ -42,6 +42,10 @@ async function startBilling(t: TestContext) {
       return start(all(charges, { tolerate: 9 }))
     },
   })
+  const relay = job('relay', {
+    run: (_: null, { start }) =>
+      start(all([chain(charge.with(outbox.shift() ?? ''), charge)], { tolerate: 1 })),
+  })
   const dun = job('dun', {
     run: pay,
     onFailure(customer) {
@@ -54,7 +58,7 @@ async function startBilling(t: TestContext) {
     run: (_, { task }) =>
       pay(`${task.nominalTime?.toISOString().slice(0, 10)}/${task.missedCount}`),
   })
-  const app = application({ name: 'shop', jobs: [charge, bill, sweep, dun, close] })
+  const app = application({ name: 'shop', jobs: [charge, bill, sweep, relay, dun, close] })
   await schedd.work(app, { log() {}, onHandlerError() {} })
   const settle = () => clock.advance('5s')
   /** Returns an operation's count, followed by its notes and its errors. */
@@ -76,6 +80,7 @@ async function startBilling(t: TestContext) {
     paid,
     outbox,
     sweep,
+    relay,
     charge,
     bill,
     dun,
@@ -374,4 +379,47 @@ test('an undeleted copy settles its original, until that gets new content', asyn
   await client.call('RedriveDeadLetter', { taskId: 'a', overrides })
   await settle()
   assert.equal(await rerun(failed), '1')
+})
+
+test("a chain's step is not settled by the same step of another chain", async (t) => {
+  const { declined, outbox, relay, settle, rerun, takePaid } = await startBilling(t)
+  declined.add('a+')
+  outbox.push('a', 'c')
+  const first = await relay.enqueue(null)
+  await settle()
+  await first.runAgain()
+  await settle()
+  assert.deepEqual([await rerun(failed), takePaid()], ['0, 1 COPY_PARTLY_DONE', 'a c c+'])
+})
+
+test("a child stays settled beyond its parent's retention", async (t) => {
+  const { client, clock, declined, outbox, sweep, settle, rerun, takePaid } = await startBilling(t)
+  declined.add('a')
+  outbox.push('a')
+  const first = await sweep.enqueue(null, { retention: '1h' })
+  await settle()
+  declined.clear()
+  outbox.push('a')
+  await first.runAgain()
+  await clock.advance('90m')
+  assert.deepEqual([await rerun(failed), takePaid()], ['0, 1 SETTLED', 'a'])
+  for await (const { taskId } of client.tasks(failed)) await client.deleteTask(taskId)
+  await clock.advance('1d')
+  await assert.rejects(client.getTask(first.id), { code: 'TASK_NOT_FOUND' })
+})
+
+test("a group's cancelled member stays cancelled when its failed ones run again", async (t) => {
+  const { client, declined, charge, dun, settle, takePaid } = await startBilling(t)
+  declined.add('a')
+  const members = all([charge.with('a'), charge.with('gone', { in: '1d' })])
+  const group = await members.next(dun.with('report')).enqueue()
+  await settle()
+  for await (const { taskId } of group.children({ states: ['PENDING'] }))
+    await client.cancelTask(taskId)
+  declined.clear()
+  const warn = t.mock.method(process, 'emitWarning', () => {})
+  await group.runAgain()
+  await settle()
+  assert.equal(takePaid(), 'a')
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /stays FAILED/)
 })

@@ -10,6 +10,7 @@ export {
 export {
   compareAge,
   findSuperseder,
+  linksChildrenToCopy,
   listStarters,
   type Superseder,
 } from './tasks/copies.ts'

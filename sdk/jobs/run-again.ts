@@ -68,11 +68,14 @@ async function rerunUnsuccessfulMembers(client: SchedulerClient, parent: Task): 
     if (await isUndone(client, member)) await client.retryTask(member.taskId)
   }
   if ((await client.getTask(parent.taskId)).redriveCount > parent.redriveCount) return
-  for (const member of members) {
+  // Programs rely on a job's handler getting all of its children done when it runs again. A group
+  // has never promised that, and its member may have been cancelled because a customer has left.
+  for (const member of parent.awaited === undefined ? members : []) {
     const isPlain = member.state !== 'FAILED' && !member.awaited && !member.started
     if (isPlain && (await isUndone(client, member))) await rerun(client, member)
   }
-  const why = 'members that were cancelled or have expired run only as copies, outside its group'
+  const why =
+    'members that were cancelled or have expired can run only as copies, outside its group'
   const message = `the job ${parent.taskId} stays FAILED, because ${why}`
   process.emitWarning(message, { type: 'SchedulerWarning', code: 'GROUP_STAYS_FAILED' })
 }

@@ -156,6 +156,9 @@ export class RelatedTasks {
     const found = byContent?.get(hashContent(task))
     if (found === undefined)
       return isComplete ? undefined : { key: copy.key, outcome: 'PARTLY_DONE' }
+    // A task that has waited works on the results of others, which its payload does not show. The
+    // second steps of two customers' chains look the same, and one must not settle the other.
+    if (task.extra?.family?.before !== undefined) return { key: copy.key, outcome: 'PARTLY_DONE' }
     if (found.state === 'COMPLETED') return { key: found.key, outcome: 'SUCCEEDED' }
     return { key: found.key, outcome: hasEnded(found) ? 'UNSUCCESSFUL' : 'UNFINISHED' }
   }

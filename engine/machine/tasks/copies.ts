@@ -5,7 +5,7 @@
 
 import { isKnownDone } from '../attempts/late-success.ts'
 import type { CopySource, CreateTask, Outcome } from '../command.ts'
-import { parentOf, type Relatives } from '../groups/ancestors.ts'
+import { parentOf, readChild, type Relatives } from '../groups/ancestors.ts'
 import { limits } from '../limits.ts'
 import type { TaskOrigin, TaskRecord } from '../records/records.ts'
 import { amendLineage, insertTask, ok, type State } from '../state.ts'
@@ -128,6 +128,20 @@ export function isSuperseded({ tasks }: State, task: TaskRecord): boolean {
   // Only the proposer can tell whether a starter's finished copy has repeated this very task.
   const isBeingRepeated = (starter: TaskRecord): boolean => find(starter)?.outcome === 'UNFINISHED'
   return find(task) !== undefined || listStarters(tasks, task).some(isBeingRepeated)
+}
+
+/**
+ * Returns whether retention must keep a finished task for the sake of its children. Only through
+ * their ancestors can they tell that a copy has taken over their work. A dead letter usually
+ * outlives its completed parent, and the next bulk redrive would then repeat that work (RERUN-4).
+ */
+export function linksChildrenToCopy(tasks: Relatives, task: TaskRecord): boolean {
+  const lastChild = task.extra?.family?.lastChild ?? ''
+  if (lastChild === '') return false
+  const isCopied = [task, ...listStarters(tasks, task)].some(
+    (one) => findSuperseder(one, listLineage(tasks, one)) !== undefined,
+  )
+  return isCopied && readChild(tasks, lastChild, task.number) !== undefined
 }
 
 /** Orders tasks by their creation. */

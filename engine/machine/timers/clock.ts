@@ -16,6 +16,7 @@ import type { AdvanceClock, Outcome, SparedLeases } from '../command.ts'
 import { computeSizeSurcharge } from '../entry-budget.ts'
 import { mix } from '../state-hash.ts'
 import { processEndedFamilyTasks } from '../tasks/task-ends.ts'
+import { linksChildrenToCopy } from '../tasks/copies.ts'
 import { removeReservation } from '../tasks/idempotency.ts'
 import { limits } from '../limits.ts'
 import { closeLostPeriod } from '../tasks/lost-period.ts'
@@ -71,7 +72,7 @@ function handleExpiredTimer(state: State, row: DueRow, spared?: SparedLeases): b
   if (task === undefined || !isTimerOf(task, row)) return false
   if (row.kind === 'WAIT') timeOutWait(state, task)
   else if (row.kind === 'SWEEP') sweepChildren(state, task)
-  else if (findRemovalBlocker(state.tasks, task) === undefined) {
+  else if (!findRemovalBlocker(state.tasks, task) && !linksChildrenToCopy(state.tasks, task)) {
     unlinkChild(state, task)
     removeTask(state, task)
   } else amendFamily(state, task, { keptUntilMs: state.clockMs + limits.retentionRenewalMs })

@@ -15,6 +15,7 @@ import {
   hasEnded,
   joinKey,
   findRemovalBlocker,
+  linksChildrenToCopy,
   keyPrefix,
   type Machine,
   splitKey,
@@ -289,7 +290,8 @@ function readFinishedTask(
  * so that a client that retries its create call finds the task instead of creating it again.
  */
 function isRemovable({ nowMs, machine }: RetentionSource, task: TaskRecord): boolean {
-  if (findRemovalBlocker({ read: (key) => machine.readTask(key) }, task) !== undefined) return false
+  const tasks = { read: (key: string) => machine.readTask(key) }
+  if (findRemovalBlocker(tasks, task) || linksChildrenToCopy(tasks, task)) return false
   return task.endedAtMs + apiLimits.retentionMsMin <= nowMs
 }
 
