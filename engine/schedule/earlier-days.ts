@@ -74,6 +74,25 @@ export class EarlierDays {
     return { ...this.#pins, keptDay: this.#listClosedAfter(day - 1)[0] ?? day }
   }
 
+  /**
+   * Returns the pins that save a time after the planned run, if it would now move into `passed`.
+   * Say that Friday 17:00 is planned, and Monday is closed on Friday at noon. Monday's 09:00 can no
+   * longer move, although nothing has happened to the planned run itself.
+   */
+  pinStrandedFollower(
+    plannedMs: number,
+    passed: { readonly fromMs: number; readonly untilMs: number },
+    listed: ListedTimes,
+  ): PinnedDays | undefined {
+    const day = this.#days.toLocalDay(plannedMs)
+    if (!this.#isWorking(day) || day <= this.#pins.lastClosedDay) return undefined
+    const keptDay = this.#listSourcesAfter(day, listed).find(
+      (source) => this.#place(source, day, passed.fromMs, listed) < passed.untilMs,
+    )
+    // The planned day may itself be open only by a pin, and must stay so.
+    return keptDay === undefined ? undefined : { runDay: day, lastClosedDay: day, keptDay }
+  }
+
   /** Finds a time from `fromMs` on that has had no run, and would move to before `earliestMs`. */
   findStrandedTime(fromMs: number, earliestMs: number, listed: ListedTimes): number | undefined {
     const day = this.#days.toLocalDay(fromMs)

@@ -324,10 +324,20 @@ export class Evaluator {
     return this.earlier?.pinOccurrence(timeMs)
   }
 
-  /** Returns the pins that save a planned run, if its day was closed too late to move it. */
-  pinStrandedRun(plannedMs: number, nowMs: number): PinnedDays | undefined {
+  /** Returns the pins that save a run whose day was closed too late to move it. */
+  pinStrandedRun(plannedMs: number, settledMs: number, nowMs: number): PinnedDays | undefined {
+    const { earlier } = this
+    if (earlier === undefined) return undefined
     const earliestMs = Math.max(nowMs + 1, this.startMs)
-    return this.earlier?.pinStrandedRun(plannedMs, earliestMs, this.createListedTimes())
+    const passed = {
+      fromMs: Math.max(settledMs + 1, this.startMs),
+      untilMs: Math.min(plannedMs, earliestMs),
+    }
+    const listed = this.createListedTimes()
+    return (
+      earlier.pinStrandedRun(plannedMs, earliestMs, listed) ??
+      earlier.pinStrandedFollower(plannedMs, passed, listed)
+    )
   }
 
   /** Finds a future time that would move into the past, or to before the start. */

@@ -86,3 +86,25 @@ test('the mode needs its feature level, one direction, and times that are known 
   fixture.allowsNewFields = false
   await assert.rejects(create({}), /PREVIOUS_DAY/)
 })
+
+test('a late holiday keeps its run, although the day before has a run of its own', async (t) => {
+  const { fixture } = await startAtLevel(t)
+  const eveMs = (Math.ceil(fixture.nowMs / dayMs) + 1) * dayMs
+  const expected = [eveMs + 17 * hourMs, eveMs + dayMs + 9 * hourMs].map((ms) => new Date(ms))
+  const cron = expected.map((time) => `0 ${time.getUTCHours()} * * ${time.getUTCDay()}`)
+  await fixture.ask('CalendarService/CreateCalendar', { calendar: { calendarId } })
+  await createTestSchedule(fixture, {
+    spec: { cron, calendars },
+    overlapPolicy: 'OVERLAP_POLICY_ALLOW_ALL',
+    catchup: { mode: 'CATCHUP_MODE_SKIP' },
+  })
+  await fixture.pass(eveMs + 12 * hourMs - fixture.nowMs)
+  await fixture.ask('CalendarService/UpdateCalendar', {
+    calendar: { calendarId, days: [{ date: iso(eveMs + dayMs).slice(0, 10) }] },
+    updateMask: { paths: ['days'] },
+  })
+  await fixture.replanByCalendars()
+  for (const time of expected) await fixture.pass(Number(time) - fixture.nowMs)
+  const schedule = fixture.shard.replica.machine.readSchedule('default/s') as ScheduleRecord
+  assert.deepEqual(lifeOf(schedule).runs.map(iso), expected.map(Number).map(iso))
+})

@@ -202,7 +202,7 @@ class StepPlanner {
 
   /** Keeps a run on a newly closed day, if the working day before it has passed (CALENDAR-2). */
   private keepStrandedRun(plannedMs: number): void {
-    this.pinnedDays = this.evaluator.pinStrandedRun(plannedMs, this.bounds.nowMs)
+    this.pinnedDays = this.evaluator.pinStrandedRun(plannedMs, this.settledMs, this.bounds.nowMs)
     this.evaluator = this.evaluator.withPins(this.pinnedDays)
   }
 
