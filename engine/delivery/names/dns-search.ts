@@ -29,6 +29,10 @@ export const queryTimeoutMs = 8_000
 const repeatAfterMs = 1_000
 /** Some name servers ignore AAAA queries. This wait leaves time to repeat a lost one. */
 export const ipv6WaitMs = 2_500
+/** These answers describe the server and not the name, so another server may do better. */
+const serverFailures = new Set<unknown>(['ESERVFAIL', 'EREFUSED', 'ENOTIMP'])
+
+type Query = (client: Resolver) => Promise<RecordWithTtl[]>
 
 /** Tries the same names as glibc, in the same order. */
 export async function searchDns(
@@ -58,13 +62,17 @@ async function queryAddresses(
   // Each name gets its own clients. A shared one would fit its timeouts to the fast names, blame
   // the server for the dead ones, and keep one source port, which makes answers easier to forge.
   const clients: Resolver[] = []
-  const addClient = (timeout: number): Resolver => {
+  const addClient = (timeout: number, order = servers): Resolver => {
     const client = new Resolver({ timeout, tries: 5 })
-    if (servers !== undefined) client.setServers(servers)
+    if (order !== undefined) client.setServers(order)
     clients.push(client)
     return client
   }
-  const cancel = (): void => clients.forEach((client) => client.cancel())
+  let isCancelled = false
+  const cancel = (): void => {
+    isCancelled = true
+    for (const client of clients) client.cancel()
+  }
   // A stalled thread runs its timers first, so the answers that have arrived are read before this.
   const giveUp = (): void => clock.soon(cancel)
   const timers = [clock.after(queryTimeoutMs, giveUp)]
@@ -80,8 +88,18 @@ async function queryAddresses(
     else if (code === 'ESERVFAIL') miss = 'SERVFAIL'
     return []
   }
-  const ask = (query: (client: Resolver) => Promise<RecordWithTtl[]>): Promise<RecordWithTtl[]> =>
-    Promise.race([query(patient), hasty.then(query)]).catch(noteFailure)
+  // Node's client leaves a silent server, but takes a reported failure as final. One broken server
+  // would then fail every name. So the others are asked in order, and then the first once more.
+  const failOver = (query: Query, answer: ReturnType<Query>, turn = 1): ReturnType<Query> =>
+    answer.catch((error: NodeJS.ErrnoException) => {
+      if (isCancelled || !serverFailures.has(error.code)) throw error
+      const all = patient.getServers()
+      if (turn > all.length) throw error
+      const client = addClient(2 * repeatAfterMs, [...all.slice(turn), ...all.slice(0, turn)])
+      return failOver(query, query(client), turn + 1)
+    })
+  const ask = (query: Query): Promise<RecordWithTtl[]> =>
+    failOver(query, Promise.race([query(patient), hasty.then(query)])).catch(noteFailure)
   const pending4 = ask((client) => client.resolve4(name, { ttl: true }))
   const pending6 = asksForIpv6 ? ask((client) => client.resolve6(name, { ttl: true })) : []
   const ipv4 = await pending4

@@ -10,7 +10,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { countNetworkEvent } from '../network-counters.ts'
 import { type DnsOptions, type Found, searchDns } from './dns-search.ts'
 import {
-  isGlobalIpv6,
   type NameSettings,
   type NameSources,
   parseNameSettings,
@@ -111,7 +110,7 @@ function sortAddresses(
 ): LookupAddress[] {
   const rank = ({ address, family }: LookupAddress): number => {
     if (family === 4) return 1
-    return address === '::1' || (prefersIpv6 && isGlobalIpv6(address)) ? 0 : 2
+    return prefersIpv6(address) ? 0 : 2
   }
   return addresses.toSorted((a, b) => rank(a) - rank(b))
 }

@@ -1,7 +1,7 @@
 // Reads how this machine resolves names: hosts(5), resolv.conf(5), nsswitch.conf(5) and
 // gai.conf(5). Node's DNS client takes only the name servers from them.
 
-import type { LookupAddress } from 'node:dns'
+import { getDefaultResultOrder, type LookupAddress } from 'node:dns'
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
@@ -12,6 +12,8 @@ export interface NameSources {
   readonly resolvConf: string
   readonly nsswitch: string
   readonly gaiConf: string
+  /** The value of Node's option `--dns-result-order`. */
+  readonly resultOrder: string
   readonly platform: string
   readonly ownName: string
   readonly ownAddresses: readonly string[]
@@ -23,13 +25,16 @@ export interface NameSettings {
   /** A name with fewer dots is tried in the search domains first. */
   readonly ndots: number
   readonly asksForIpv6: boolean
-  readonly prefersIpv6: boolean
+  /** Returns whether this IPv6 address is tried before the host's IPv4 addresses. */
+  readonly prefersIpv6: (address: string) => boolean
   /** Returns whether the system might answer differently than the hosts file and DNS. */
   needsSystem(name: string): boolean
 }
 
 /** These sources of nsswitch.conf know only the names of this machine and its neighbours. */
 const localSource = /^(myhostname|mymachines|libvirt(_guest)?|mdns[46]?_minimal)$/
+/** IPv6 is preferred between two addresses of the same kind: loopback, global or private. */
+const ipv6Kinds = [/^::1$/, /^[23][\da-f]{3}:/, /^f[cd][\da-f]{2}:/]
 const systemdStub = '127.0.0.53'
 
 /** Throws if the process has no free file descriptor. */
@@ -41,6 +46,7 @@ export function readNameSources(): NameSources {
     resolvConf: readIfPresent('/etc/resolv.conf') + overrides,
     nsswitch: readIfPresent('/etc/nsswitch.conf'),
     gaiConf: readIfPresent('/etc/gai.conf'),
+    resultOrder: getDefaultResultOrder(),
     platform: process.platform,
     ownName: hostname().toLowerCase(),
     ownAddresses: listOwnAddresses(),
@@ -48,7 +54,7 @@ export function readNameSources(): NameSources {
 }
 
 export function parseNameSettings(sources: NameSources): NameSettings {
-  const { ownName } = sources
+  const { ownName, resultOrder } = sources
   const lines = splitLines(sources.resolvConf)
   const listValues = (keyword: string): string[] =>
     lines.flatMap(([first, ...values]) => (first === keyword ? values : []))
@@ -65,23 +71,23 @@ export function parseNameSettings(sources: NameSources): NameSettings {
     second === 'dns' &&
     !options.includes('use-vc')
   const hasMoreSources = services.some((service) => service !== 'files' && service !== 'dns')
-  // Operators turn the preference for IPv6 off with this line.
-  const prefersIpv4 = /^[ \t]*precedence\s+::ffff:0:0\/96\s+100\b/m.test(sources.gaiConf)
+  // Operators turn the preference for IPv6 off with Node's option, or with this line.
+  const prefersIpv4 =
+    resultOrder === 'ipv4first' ||
+    /^[ \t]*precedence\s+::ffff:0:0\/96\s+100\b/m.test(sources.gaiConf)
+  const ownKinds = ipv6Kinds.filter((kind) => sources.ownAddresses.some((own) => kind.test(own)))
   return {
     hosts: parseHosts(isPlain ? sources.hosts : ''),
     searchDomains: domains.map((domain) => domain.replace(/\.$/, '')).filter(Boolean),
     ndots: Number(options.findLast((option) => /^ndots:\d+$/.test(option))?.slice(6) ?? 1),
     asksForIpv6: !options.includes('no-aaaa'),
-    prefersIpv6: !prefersIpv4 && sources.ownAddresses.some(isGlobalIpv6),
+    prefersIpv6: (address) =>
+      resultOrder === 'ipv6first' || (!prefersIpv4 && ownKinds.some((kind) => kind.test(address))),
     needsSystem: (name) =>
       !isPlain ||
       /(^|\.)localhost\.?$/.test(name) ||
       (hasMoreSources && (name === ownName || /^[^.]+(\.local)?\.?$/.test(name))),
   }
-}
-
-export function isGlobalIpv6(address: string): boolean {
-  return /^[23][\da-f]{3}:/.test(address)
 }
 
 function listHostServices(nsswitch: string, nameServers: readonly string[]): string[] {

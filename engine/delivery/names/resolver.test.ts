@@ -19,9 +19,10 @@ const plainMachine: NameSources = {
   resolvConf: '',
   nsswitch: 'hosts: files dns',
   gaiConf: '',
+  resultOrder: 'verbatim',
   platform: 'linux',
   ownName: 'node1',
-  ownAddresses: ['192.0.2.9', 'fe80::1'],
+  ownAddresses: ['192.0.2.9', 'fe80::1', '::1'],
 }
 
 /** Starts a name server and a resolver, whose clock stands still until `pass` is called. */
@@ -122,6 +123,41 @@ test('a lost query is repeated after a second', async (t) => {
   await ask('c.test')
   assert.equal(server.queryCount, 8)
   assert.equal(await asked, '192.0.2.1')
+})
+
+test('a name server that fails is followed by the others in order, and asked once more', async (t) => {
+  const knownNames = [[], ['a.test'], ['a.test', 'b.test']]
+  let askedCount = 0
+  const servers = await Promise.all(
+    knownNames.map((known, at) => {
+      const server = new NameServer((name, family) => {
+        const hasRecovered = at === 0 && name === 'c.test' && family === 4 && askedCount++ > 0
+        return hasRecovered || known.includes(name) ? { addresses: [`192.0.2.${at}`] } : 'SERVFAIL'
+      })
+      t.after(() => server.close())
+      return server.listen('127.0.0.1', 0)
+    }),
+  )
+  const { ask } = await setUp(t, () => 'SILENCE', { servers })
+  const answers = await Promise.all(['a.test', 'b.test', 'c.test', 'd.test'].map(ask))
+  assert.deepEqual(answers, ['192.0.2.1', '192.0.2.2', '192.0.2.0', 'EAI_AGAIN'])
+})
+
+test("the order of families follows the machine's addresses and Node's option", async (t) => {
+  const { ask, pass, machine } = await setUp(t, () => 'NXDOMAIN')
+  const cases: [Partial<NameSources>, expected: string][] = [
+    [{ ownAddresses: ['127.0.0.1'] }, '127.0.0.1 ::1'],
+    [{ ownAddresses: ['192.0.2.9', 'fd00::9'] }, 'fd00::1 192.0.2.1'],
+    [{ ownAddresses: ['192.0.2.9', 'fd00::9'] }, '192.0.2.1 2001:db8::1'],
+    [{ ownAddresses: ['2001:db8::9'], resultOrder: 'ipv4first' }, '192.0.2.1 2001:db8::1'],
+    [{ resultOrder: 'ipv6first' }, '2001:db8::1 192.0.2.1'],
+  ]
+  for (const [sources, expected] of cases) {
+    const [first, second] = expected.split(' ')
+    Object.assign(machine, plainMachine, sources, { hosts: `${second} a.test\n${first} a.test` })
+    pass(5_000)
+    assert.equal(await ask('a.test'), expected)
+  }
 })
 
 test('the hosts file comes before DNS, and may change', async (t) => {
