@@ -194,11 +194,15 @@ export class Connections {
   private prefersWaiting(origin: Origin, nowMs: number): boolean {
     const { first } = origin
     if (!origin.isSecure || origin.plannedCount === 0 || first === undefined) return false
-    if (!this.options.policy.maySaveHandshake(first.attempt, nowMs)) return false
+    if (origin.needsParallelism) return false
+    // Attempts leave the queue in order, so one that may not wait ends the wait of those ahead.
+    for (let one: Delivery | undefined = first; one; one = one.next) {
+      if (!this.options.policy.maySaveHandshake(one.attempt, nowMs)) return false
+    }
     // The wait for the first handshake's turn says nothing about the host.
     const waitedMs =
       origin.connections.size === 0 ? 0 : nowMs - Math.max(first.queuedMs, origin.usableFromMs)
-    origin.needsParallelism ||=
+    origin.needsParallelism =
       waitedMs >= reuseLimits.patienceMs || origin.waitCount > reuseLimits.waitsMax
     return !origin.needsParallelism
   }
@@ -239,11 +243,7 @@ export class Connections {
       destination,
       mayAge: origin.isSecure && policy.allowsAged(origin.name, first.attempt, nowMs),
       onSettled: (delivery, clean) => this.settle(origin, connection, delivery, clean),
-      onUnsent: (delivery) => {
-        if (!delivery.isReported) origin.enqueue(delivery, clock.monotonicMs())
-        this.close(origin, connection)
-        this.serve(origin)
-      },
+      onUnsent: (delivery) => this.requeue(origin, connection, delivery),
       onDisconnect: () => {
         if (this.idle.has(connection)) this.replace(origin, connection)
       },
@@ -254,6 +254,20 @@ export class Connections {
     origin.remove(first)
     connection.send(first, nowMs)
     return true
+  }
+
+  /**
+   * Takes an attempt back after a failed test (REUSE-5). The origin's other idle connections were
+   * probably dropped too, and testing them one by one would use up the attempt's wait.
+   */
+  private requeue(origin: Origin, tested: Connection, delivery: Delivery): void {
+    const nowMs = this.options.clock.monotonicMs()
+    if (!delivery.isReported) origin.enqueue(delivery, nowMs)
+    const suspects = origin.idle.filter(
+      (idle) => idle.computeRiskyIdleMs(nowMs) >= reuseLimits.testedIdleMs,
+    )
+    for (const connection of [tested, ...suspects]) this.close(origin, connection)
+    this.serve(origin, nowMs)
   }
 
   private settle(origin: Origin, connection: Connection, ended: Delivery, clean: boolean): void {
@@ -300,8 +314,9 @@ export class Connections {
     origin.isCheckingAddresses = true
     resolve(origin.destination.host, (error, addresses) => {
       origin.isCheckingAddresses = false
-      // A failure of DNS must not end a working connection.
-      for (const connection of error === null ? origin.connections : []) {
+      // A failure of DNS must not end a working connection, but a deleted name has no addresses.
+      const isAnswered = error === null || error.code === 'ENOTFOUND'
+      for (const connection of isAnswered ? origin.connections : []) {
         const { remoteAddress } = connection
         if (remoteAddress && !addresses.some(({ address }) => address === remoteAddress))
           this.retireOne(origin, connection)

@@ -202,6 +202,43 @@ test('a changed record reaches aged and busy connections, and passes the guard (
   }
 })
 
+test('a deleted name ends its connections, and a failure of DNS does not (REUSE-4)', async (t) => {
+  let code = ''
+  const { scene, send, accepted } = await setUp(t, {
+    resolve: (_, resolved) => {
+      if (code === '') process.nextTick(resolved, null, [{ address: '127.0.0.1', family: 4 }], 0)
+      else process.nextTick(resolved, Object.assign(new Error(code), { code }), [])
+    },
+  })
+  await send()
+  code = 'EAI_AGAIN'
+  scene.nowMs += 7_000
+  assert.deepEqual([await send(), accepted()], ['ok', 1])
+  code = 'ENOTFOUND'
+  scene.nowMs += 7_000
+  assert.match(await send(), /never sent: the name .* does not exist/)
+})
+
+test('an attempt does not test one dropped connection after another (REUSE-5)', async (t) => {
+  const { scene, send } = await setUp(t)
+  await send(reuseLimits.waitsMax + 1)
+  scene.dropped = [...new Set(scene.requests)]
+  // Each test takes a second, as with a distant host.
+  for (const socket of scene.dropped) socket.on('data', () => (scene.nowMs += 1_000))
+  scene.nowMs += 7_000
+  assert.deepEqual([await send(), scene.nowMs], ['ok', 8_000])
+})
+
+test('an attempt that may not wait is not held up behind one that may', async (t) => {
+  for (const hurried of [{ timeoutMs: 500 }, { isRepeatable: false }]) {
+    const { scene, executor, send } = await setUp(t)
+    scene.answer = () => {}
+    void send(2)
+    void send(1, hurried)
+    assert.equal(executor.connectionCount, 3)
+  }
+})
+
 test('waiting for a handshake costs neither the timeout nor the attempt (REUSE-3)', async (t) => {
   // The lookup never ends, so these connections also show that silent hosts block nobody.
   const { scene, executor, send } = await setUp(t, { concurrency: 2_000, resolve: () => {} })
