@@ -139,6 +139,11 @@ test('a webhook is repeatable only if an unknown outcome would be retried (REUSE
     check({ retry: { ...defaultRetryPolicy, maxAttempts } }),
   )
   assert.deepEqual(byLimit, [true, true, false])
+  // The lease ends after a minute, and the retry would follow ten seconds later.
+  const byAge = [0, 80_000, 65_000, 20_000].map((maxAgeMs) =>
+    check({ retry: { ...defaultRetryPolicy, waitsMs: [10_000], jitterPercent: 0, maxAgeMs } }),
+  )
+  assert.deepEqual(byAge, [true, true, false, false])
   assert.equal(check({ guarantee: 'AT_MOST_ONCE' }), false)
   const rule = { statuses: [], errorTypes: [], backoffMs: undefined }
   assert.equal(check({}, { ...rule, kinds: ['TIMEOUT'], action: 'FAIL' }), false)

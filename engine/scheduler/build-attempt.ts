@@ -12,6 +12,7 @@ import { resolvePayload } from '#engine/shard/task-output'
 import type { TraceHeaders } from '#engine/shard/task-tracer'
 import {
   formatIdempotencyKey,
+  hasTimeForRetry,
   idOf,
   namespaceOf,
   type ShardMeta,
@@ -64,6 +65,7 @@ export function buildAttempt(
       isRepeatable:
         definition.guarantee === 'AT_LEAST_ONCE' &&
         (maxAttempts === 0 || base.attempt < base.maxAttempts) &&
+        hasTimeForRetry(task, lease.deadlineMs) &&
         !(context.rules && mayEndUnanswered(context.rules)),
       webhook: buildStoredRequest(target, { body, contentType, trace }),
     })

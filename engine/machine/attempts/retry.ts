@@ -26,6 +26,14 @@ export function decideRetry(task: TaskRecord, notBeforeMs: number): RetryDecisio
   return { again: true, atMs }
 }
 
+/** Returns whether the maximum age allows a retry after a failure at that time, at any jitter. */
+export function hasTimeForRetry(task: TaskRecord, failedAtMs: number): boolean {
+  const { retry } = task.definition
+  if (retry.maxAgeMs === 0) return true
+  const longest = { attempt: countedAttempts(task), jitter: jitterSteps - 1, retryAfterMs: 0 }
+  return failedAtMs + backoffMs(retry, longest) <= ageBeginsMs(task) + retry.maxAgeMs
+}
+
 /** How long to wait after attempt number `attempt`. */
 export function backoffMs(
   policy: RetryPolicy,
