@@ -6,11 +6,14 @@ import type { WritingMethod } from '#engine/api/request/method-table'
 import type { operationTable } from '#engine/api/request/operation-table'
 import { snakeCase } from '#proto'
 import {
+  allSchedules,
   drawSchedule,
   drawScheduleFilter,
   drawTask,
   drawTaskFilter,
   type Edit,
+  emptyList,
+  newBackoff,
   noEdit,
   policyEdits,
   redriveEdits,
@@ -18,7 +21,7 @@ import {
   type Selection,
   taskEdits,
 } from './selections.ts'
-import { flatten, type Snapshot } from './snapshot.ts'
+import { flatten, type Snapshot, stateOf } from './snapshot.ts'
 import { queues, type World } from './world.ts'
 
 /** What a request may do to the records that it names. rules.ts defines each of these. */
@@ -38,6 +41,8 @@ export type Intent =
 export interface Action extends Selection {
   readonly intent: Intent
   readonly edit: Edit
+  /** How the request is sent. By default that is drawn. */
+  readonly via?: 'api' | 'schedctl'
   /** Where the request has `dryRun` and `maxAffected`, if an operation does not use `options`. */
   readonly limits?: 'inline' | 'none'
 }
@@ -198,8 +203,10 @@ export const cases: Record<CaseName, (world: World, now: Snapshot) => Action> = 
   },
   'ScheduleService/PauseSchedule': (world, now) =>
     pause(world, 'schedule', drawSchedule(world, now)),
-  'ScheduleService/ResumeSchedule': (world, now) =>
-    act('resume', 'schedule resume', drawSchedule(world, now)),
+  'ScheduleService/ResumeSchedule'(world, now) {
+    const paused = new Map([...now].filter(([, { schedule }]) => schedule?.pause))
+    return act('resume', 'schedule resume', drawSchedule(world, paused))
+  },
   'ScheduleService/DeleteSchedule': (world, now) =>
     deleteSchedules(world, drawSchedule(world, now)),
   'ScheduleService/TriggerSchedule': (world, now) =>
@@ -213,6 +220,40 @@ export const cases: Record<CaseName, (world: World, now: Snapshot) => Action> = 
     const paused = queues.find((id) => now.get(`queue/${id}`)?.queue?.pause) ?? 'mail'
     return act('resume', 'queue resume', selectById('queue', paused))
   },
+}
+
+const failed: Selection = {
+  request: { filter: {} },
+  words: '',
+  names: ({ task }) => stateOf(task) === 'FAILED',
+}
+const rerunFailed = act('rerun', 'task rerun --state failed', failed, {
+  filter: { states: ['TASK_STATE_FAILED'] },
+})
+
+const completedOfBill: Selection = {
+  request: { filter: { parentId: 'bill', states: ['TASK_STATE_COMPLETED'] } },
+  words: '--parent bill --state completed',
+  names: ({ task }) => task?.parent?.taskId === 'bill' && stateOf(task) === 'COMPLETED',
+}
+
+/**
+ * Lists the requests with which every run begins, because chance could leave them out. The last
+ * three are the manual's repair, by an operator whose first fix was incomplete.
+ */
+export function listOpening({ node }: World): [CaseName, Action][] {
+  const timedPause = act('pause', `schedule pause --until ${node.formatTime(10_000)}`, allSchedules)
+  return [
+    ['OPERATION_KIND_CANCEL_TASKS', { ...act('cancel', 'task cancel', emptyList), via: 'api' }],
+    ['OPERATION_KIND_DELETE_TASKS', act('delete', 'task delete', completedOfBill)],
+    ['OPERATION_KIND_PAUSE_SCHEDULES', { ...timedPause, via: 'schedctl' }],
+    ['OPERATION_KIND_RERUN_TASKS', withEdit(rerunFailed, newBackoff)],
+    ['OPERATION_KIND_RERUN_TASKS', rerunFailed],
+    [
+      'OPERATION_KIND_PURGE_DEAD_LETTERS',
+      act('cleanUp', 'dlq purge --all --settled', failed, { onlySettled: true }),
+    ],
+  ]
 }
 
 function act(intent: Intent, command: string, selection: Selection, more: object = {}): Action {

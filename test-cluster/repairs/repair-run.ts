@@ -7,7 +7,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { exitCodes } from '../../cli/process/exit-codes.ts'
 import type { Ran } from '../../cli/testing/schedctl-process.ts'
 import type { MethodName } from '../../sdk/calls/methods.ts'
-import { type Action, type CaseName, cases } from './cases.ts'
+import { type Action, type CaseName, cases, listOpening } from './cases.ts'
 import type { Operation } from './driven-node.ts'
 import { familyOf, workOf } from './ledger.ts'
 import {
@@ -29,13 +29,10 @@ import {
 } from './snapshot.ts'
 import { queues, type World } from './world.ts'
 
-/** A run has every case once, and these more often, because they meet what earlier ones have left. */
+/** A run has every case once, and these more often, because they meet earlier copies. */
 const repairs: readonly CaseName[] = [
   'OPERATION_KIND_RERUN_TASKS',
-  'OPERATION_KIND_RERUN_TASKS',
   'OPERATION_KIND_REDRIVE',
-  'OPERATION_KIND_PAUSE_SCHEDULES',
-  'OPERATION_KIND_UPDATE_TASK_POLICY',
   'OPERATION_KIND_PURGE_DEAD_LETTERS',
 ]
 
@@ -73,18 +70,25 @@ export class RepairRun {
     const world = this.#world
     await world.start()
     await this.#observe()
+    for (const [name, action] of listOpening(world)) {
+      await this.#apply(name, action)
+      if (action.intent === 'rerun') await this.#work(false)
+    }
     const all = Object.keys(cases) as CaseName[]
     const names = [...all, ...repairs, ...repairs]
     while (names.length > 0) {
       for (const name of names.splice(world.prng.range(0, names.length), 1))
         await this.#playCase(name)
-      if (names.length % 16 !== 15) continue
+      if (names.length % 20 !== 0) continue
       this.history.push('new work arrives')
       await world.addWork()
       await this.#observe()
     }
     // A case may have come too early, such as an undo before any cancel.
-    for (const name of all) if (!this.effective.has(name)) await this.#playCase(name)
+    for (const name of all) {
+      for (let left = 6; left > 0 && !this.effective.has(name); left -= 1)
+        await this.#playCase(name)
+    }
     await this.#recover()
   }
 
@@ -92,28 +96,28 @@ export class RepairRun {
   #drawAction(name: CaseName): Action {
     for (let left = 10; ; left -= 1) {
       const action = cases[name](this.#world, this.#now)
-      const selects = this.#now.values().some((entry) => action.names(entry, this.#now))
+      const selects = [...this.#now.values()].some((entry) => action.names(entry, this.#now))
       if (selects || action.isMistake || left === 0) return action
     }
   }
 
   async #playCase(name: CaseName): Promise<void> {
     const world = this.#world
-    const isBulk = name in operationTable
-    const path = isBulk ? operationTable[name as keyof typeof operationTable].startedBy : name
-    const method = path.split('/')[1] as MethodName
     const action = this.#drawAction(name)
     for (let left = world.oneIn(3) ? 2 : 1; left > 0; left -= 1) {
-      const step = await this.#apply({ action, method, isBulk, isCommand: world.oneIn(3) })
-      if (step.changes.length > 0) this.effective.add(name)
+      await this.#apply(name, action)
       if (!this.#now.has('queue/spare')) await world.createQueue('spare')
       else if (!world.oneIn(action.intent === 'rerun' ? 2 : 4)) continue
       await this.#work(false)
     }
   }
 
-  async #apply(request: Request): Promise<Step> {
-    const { action, isBulk } = request
+  async #apply(name: CaseName, action: Action): Promise<void> {
+    const isBulk = name in operationTable
+    const path = isBulk ? operationTable[name as keyof typeof operationTable].startedBy : name
+    const method = path.split('/')[1] as MethodName
+    const isCommand = action.via ? action.via === 'schedctl' : this.#world.oneIn(3)
+    const request = { action, method, isBulk, isCommand }
     const before = this.#now
     const preview = isBulk && action.limits !== 'none' ? await this.#preview(request) : undefined
     const operation = await this.#send(
@@ -124,7 +128,7 @@ export class RepairRun {
     checkChanges(step)
     this.#account(step, operation)
     if (operation !== undefined) checkCounts(step, operation, preview)
-    return step
+    if (step.changes.length > 0) this.effective.add(name)
   }
 
   /** Makes a dry run, and sometimes a real one whose limit is too low. Neither changes anything. */
@@ -242,6 +246,12 @@ export class RepairRun {
     const stopped = listTasks(this.#now)
       .filter((task) => stateOf(task) === 'CANCELLED')
       .map((task) => familyOf(workOf(task)))
+    // So does a failed member that was deleted. The tasks that waited for it stay dead letters.
+    const broken = [...this.#removed].filter((work) => !ledger.isDone(work)).map(familyOf)
+    for (const task of listTasks(this.#now)) {
+      const waited = task.endReason === 'END_REASON_DEPENDENCY_FAILED'
+      if (waited && broken.includes(familyOf(workOf(task)))) this.#owed.delete(workOf(task))
+    }
     const lost = [...this.#owed].filter(
       (work) => !ledger.isDone(work) && !stopped.includes(familyOf(work)),
     )

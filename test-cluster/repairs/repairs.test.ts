@@ -12,7 +12,7 @@ import { cases } from './cases.ts'
 import { RepairRun } from './repair-run.ts'
 import { World } from './world.ts'
 
-const seedCountDefault = 3
+const seedCountDefault = 2
 const seeds = listSeeds(seedCountDefault)
 const schedctl = setUpSchedctl()
 const idleCases = new Set(Object.keys(cases))

@@ -20,6 +20,20 @@ export interface Selection {
   readonly isMistake?: boolean
 }
 
+/** A script's list of queues has come out empty. */
+export const emptyList: Selection = {
+  request: { filter: { labelSelector: 'team', queues: [] } },
+  words: '-l team --queue=',
+  names: () => false,
+  isMistake: true,
+}
+
+export const allSchedules: Selection = {
+  request: { filter: {} },
+  words: '--all',
+  names: ({ schedule }) => schedule !== undefined,
+}
+
 type Term = [filter: object, words: string, holds: (task: Task, snapshot: Snapshot) => boolean]
 
 /** Draws a filter. It means the states `implied`, unless it names one of those `offered`. */
@@ -37,11 +51,7 @@ export function drawTaskFilter(
     pickId((task) => task.parent?.taskId),
     pickId((task) => task.scheduleId),
   ]
-  if (world.oneIn(15)) {
-    // A script's list of queues has come out empty.
-    const request = { filter: { labelSelector: 'team', queues: [] } }
-    return { request, words: '-l team --queue=', names: () => false, isMistake: true }
-  }
+  if (world.oneIn(15)) return emptyList
   const [filter, words, holds] = prng.pick<Term>([
     [{}, '--all', () => true],
     [{ labelSelector: 'team' }, '-l team', (task) => task.labels?.['team'] !== undefined],
@@ -74,7 +84,7 @@ export function drawTaskFilter(
 export function drawScheduleFilter({ prng }: World): Selection {
   const [queue, team] = [prng.pick(queues.slice(0, 2)), prng.pick(teams)]
   return prng.pick<Selection>([
-    { request: { filter: {} }, words: '--all', names: ({ schedule }) => schedule !== undefined },
+    allSchedules,
     {
       request: { filter: { queues: [queue] } },
       words: `--filter queue=${queue}`,
@@ -123,17 +133,19 @@ export const backoffPaths = inRetryPolicy('minBackoff', 'maxBackoff', 'backoffMu
 
 export const noEdit: Edit = { words: '', sets: {} }
 
+export const newBackoff: Edit = {
+  words: '--min-backoff 50m',
+  sets: { retryPolicy: { minBackoff: '3000s' } },
+  displaces: inRetryPolicy('waits'),
+}
+
 export const policyEdits: readonly Edit[] = [
   { words: '--attempt-timeout 2m', sets: { attemptTimeout: '120s' } },
   { words: '--max-attempts 1', sets: { retryPolicy: { maxAttempts: 1 } } },
   { words: '--max-attempts 7', sets: { retryPolicy: { maxAttempts: 7 } } },
   { words: '--max-age 20d', sets: { retryPolicy: { maxAge: '1728000s' } } },
   { words: '--retry-jitter 0.3', sets: { retryPolicy: { jitter: 0.3 } } },
-  {
-    words: '--min-backoff 50m',
-    sets: { retryPolicy: { minBackoff: '3000s' } },
-    displaces: inRetryPolicy('waits'),
-  },
+  newBackoff,
   {
     words: '--min-backoff 40m --max-backoff 5h',
     sets: { retryPolicy: { minBackoff: '2400s', maxBackoff: '18000s' } },

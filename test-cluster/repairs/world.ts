@@ -28,12 +28,16 @@ const bystanders = [
   { fairness: { key: 'acme', weight: 2 } },
 ]
 
+type Outcome = 'success' | 'retry' | 'failure'
+
 export class World {
   readonly node = new DrivenNode()
   readonly ledger = new Ledger()
   readonly prng: Prng
   /** The ids of the operations that have cancelled tasks, and the names of those tasks. */
   readonly cancels = new Map<string, readonly string[]>()
+  /** The outcomes of some work's next attempts, where they are not left to chance. */
+  readonly #scripts = new Map<string, Outcome[]>()
   #idCount = 0
 
   constructor(prng: Prng) {
@@ -53,13 +57,15 @@ export class World {
     const { node } = this
     await node.start()
     for (const queueId of queues) await this.createQueue(queueId)
+    const [paused = '', open = ''] = this.oneIn(2) ? queues : queues.toReversed()
+    await this.#addScriptedWork(open)
     // The job moves to another queue, and leaves its earlier tasks and schedules behind.
     for (const queue of ['mail', 'billing']) {
       const jobs = [{ jobId: 'charge', taskTemplate: { queue, labels: { revision: queue } } }]
       await node.call('DeclareApplication', { application: 'shop', revision: queue, jobs })
       await this.addWork()
     }
-    await node.call('PauseQueue', { queueId: this.prng.pick(queues) })
+    await node.call('PauseQueue', { queueId: paused })
   }
 
   async createQueue(queueId: string): Promise<void> {
@@ -114,17 +120,45 @@ export class World {
       if (assignments.length === 0) return count
       count += assignments.length
       for (const { task = {}, attempt } of assignments)
-        await this.#handle(task, attempt?.leaseToken ?? '', isHealthy || this.prng.range(0, 5) < 3)
+        await this.#handle(
+          task,
+          attempt?.leaseToken ?? '',
+          isHealthy ? 'success' : this.#drawOutcome(task),
+        )
     }
   }
 
-  async #handle(task: Task, leaseToken: string, succeeds: boolean): Promise<void> {
+  /** Adds a task that one rerun repairs, one that two do not, and a job whose last child fails. */
+  async #addScriptedWork(queue: string): Promise<void> {
+    this.#scripts.set('mild', ['failure', 'success'])
+    this.#scripts.set('severe', ['failure', 'failure', 'failure'])
+    for (const work of ['bill', 'bill/a', 'bill/b']) this.#scripts.set(work, ['success'])
+    this.#scripts.set('bill/c', ['failure'])
+    for (const [taskId, handler] of Object.entries({
+      mild: 'send',
+      severe: 'send',
+      bill: 'split',
+    })) {
+      const task = { ...this.#drawTask(taskId), taskId, queue, target: { worker: { handler } } }
+      await this.node.call('CreateTask', { task })
+    }
+  }
+
+  #drawOutcome(task: Task): Outcome {
+    const scripted = this.#scripts.get(workOf(task))?.shift()
+    if (scripted !== undefined) return scripted
+    if (this.prng.range(0, 5) < 3) return 'success'
+    return this.oneIn(4) ? 'retry' : 'failure'
+  }
+
+  async #handle(task: Task, leaseToken: string, outcome: Outcome): Promise<void> {
+    const succeeds = outcome === 'success'
     const report = { taskId: task.taskId, leaseToken }
     this.ledger.recordAttempt(task, succeeds)
     if (!succeeds) {
       await this.node.call('FailTask', {
         report,
-        failed: { message: 'declined', permanent: !this.oneIn(4) },
+        failed: { message: 'declined', permanent: outcome === 'failure' },
       })
       return
     }
