@@ -85,6 +85,7 @@ async function measureRate(
   )
   const [delayMs, deliveredShare] = [arrived.delayP99Ms ?? NaN, (2 * arrived.count) / count]
   const errorCount = refused.length + probe.errors.length
+  if (errorCount > 0) console.log(`  the first error: ${refused[0]?.why ?? probe.errors[0]}`)
   const figures = [
     { name: 'delivered', value: 100 * deliveredShare, unit: '%' },
     { name: 'dispatch delay p99', value: delayMs, unit: 'ms' },
