@@ -96,8 +96,11 @@ export function createMachineResolver(systemLookupsMax: number): Resolve {
   return createResolver({ clock: systemClock, resolve })
 }
 
-/** All callers on a thread share this resolver, except for webhooks. */
-export const resolveName: Resolve = createMachineResolver(1)
+/**
+ * All callers on a thread share this resolver, except for webhooks. Where only the system resolves
+ * names, a single lookup at a time would let one dead name hold up every alert.
+ */
+export const resolveName: Resolve = createMachineResolver(3)
 
 /** Adapts a resolver to the `lookup` option of a socket. */
 export function toSocketLookup(resolve: Resolve): LookupFunction {
