@@ -283,6 +283,11 @@ test("a run's copy has its scheduled time, and its schedule does not count it", 
   await client.call('BackfillSchedule', { scheduleId, startTime, endTime })
   await settle()
   assert.equal(takePaid(), '2030-01-02/0')
+
+  await client.queues.pause('default')
+  const { taskId } = await client.rerunTask(run?.taskId ?? '')
+  await client.call('DeleteSchedule', { scheduleId, cancelTasks: true })
+  assert.equal((await client.getTask(taskId)).state, 'CANCELLED')
 })
 
 test('CALLBACK-3: a failure handler that still waits is dropped once a copy has paid', async (t) => {

@@ -27,6 +27,9 @@ import type { ScheduleContext, TimesContext } from './schedule-calls.ts'
 import { compileScheduleFilter } from './schedule-filter.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 
+/** One scan after another, a page of schedules could miss its deadline on a busy node. */
+const scansAtOnce = 20
+
 /** The maximum number of schedules that one page scans, whether or not they match. */
 const scanPerPageMax = 500
 
@@ -109,7 +112,10 @@ function createScheduleStep(
       if (page.request.details['cancelTasks'] === true) {
         // Cancel the runs before deleting the schedule, so that a retry of this page can still find
         // the schedule and its runs.
-        for (const one of schedules) await cancelUnlistedRuns(context, one, page.deadlineMs)
+        for (let from = 0; from < schedules.length; from += scansAtOnce) {
+          const some = schedules.slice(from, from + scansAtOnce)
+          await Promise.all(some.map((one) => cancelUnlistedRuns(context, one, page.deadlineMs)))
+        }
       }
       await changeRecords(context, page, schedules, commandFor)
     },

@@ -12,6 +12,7 @@ import {
   tryReadSchedule,
   writeSchedule,
 } from './schedule-calls.ts'
+import { unnamedMemoryMs } from '../tasks/task-actions.ts'
 import { cancelUnlistedRuns } from './unlisted-runs.ts'
 import { createSchedule } from './schedule-creation.ts'
 import { readInFlightAttempt, updateSchedule } from './schedule-update.ts'
@@ -31,7 +32,7 @@ export const scheduleWriteMethods: ScheduleMethods = {
       key: name.key,
       ...buildCommandGuards(context, v, 'deleteSchedule', request),
       cancelsRuns: request.cancelTasks,
-      memoryMs: request.requestId === '' ? 0 : deletionMemoryMs,
+      memoryMs: request.requestId === '' ? unnamedMemoryMs : deletionMemoryMs,
       creationMemoryMs: apiLimits.creationMemoryMs,
     }
     v.check()

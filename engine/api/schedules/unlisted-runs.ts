@@ -7,6 +7,7 @@ import { idOf, lifeOf, namespaceOf, type ScheduleRecord } from '#machine'
 import { unconditional } from '../operations/bulk-step.ts'
 import type { ShardContext } from '../request/context.ts'
 import { locate, buildWriteRequest } from '../request/shard-calls.ts'
+import { buildCopyPrefix } from '../tasks/rerun-copy.ts'
 import { buildCancelCommand } from '../tasks/task-actions.ts'
 
 /** The maximum number of tasks that one page scans. Its matches are cancelled in one log entry. */
@@ -20,11 +21,12 @@ export async function cancelUnlistedRuns(
   deadlineMs: number,
 ): Promise<number> {
   const { runningCount, runs } = lifeOf(schedule)
-  if (runningCount <= runs.length) return 0
   const { router } = context
   const { namespace, id, shard } = locate(context, namespaceOf(schedule.key), idOf(schedule.key))
   const states = ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'] as const
-  const filter = { scheduleId: id, states }
+  // A schedule never lists the copies of its runs, but their ids have a prefix of their own.
+  const idPrefix = runningCount > runs.length ? id : buildCopyPrefix(id)
+  const filter = { scheduleId: id, idPrefix, states }
   const list = { kind: 'task' as const, namespace, scanMax, limit: cancelledPerPage, filter }
   let cancelled = 0
   for (let afterId: string | undefined = ''; afterId !== undefined; ) {

@@ -16,7 +16,11 @@ export const operationLabel = 'schedd/rerun'
  * the shard, so the copy stays with its original even when the shards are multiplied.
  */
 export function deriveCopyKey(key: string, requestHash: number): string {
-  return `${key.split('@')[0]}@rerun-${sha256Hex(`${requestHash} ${key}`).slice(0, 16)}`
+  return buildCopyPrefix(key) + sha256Hex(`${requestHash} ${key}`).slice(0, 16)
+}
+
+export function buildCopyPrefix(keyOrId: string): string {
+  return `${keyOrId.split('@')[0]}@rerun-`
 }
 
 /** Returns the id of the first original, so that one label finds all copies of a piece of work. */

@@ -42,7 +42,7 @@ import { parseDueTime, readRequestTime } from './task-input.ts'
  * How long a shard remembers a deletion without a request id. Only the engine itself retries such a
  * request, and it does so promptly.
  */
-const unnamedMemoryMs = 60_000
+export const unnamedMemoryMs = 60_000
 
 /** The maximum number of tasks to read or cancel in one call to a shard. Each may be large. */
 const tasksPerCallMax = 100
