@@ -152,8 +152,11 @@ class Player {
     const ids: string[] = []
     while (ids.length < tasks.length) {
       const part = tasks.slice(ids.length, ids.length + tasksPerCall)
-      const create = batch.together === 'group' ? this.#addChildren : this.#createTasks
-      ids.push(...(await create.call(this, batch, part, ids.length)))
+      const created =
+        batch.together === 'group'
+          ? this.#addChildren(batch, part, ids.length)
+          : this.#createTasks(batch, part, ids.length)
+      ids.push(...(await created))
     }
     for (const [at, id] of ids.entries()) {
       const { orderingKey, concurrencyKey, target } = defined(tasks[at], 'a task')

@@ -91,6 +91,6 @@ test('the Spring Boot example charges once for each genuine task', withColdCache
   await database.connect()
   const { rows } = await database
     .query('select customer from charges order by 1')
-    .finally(() => database.end())
+    .finally(() => void database.end())
   assert.deepEqual(rows, [{ customer: 'adé' }, { customer: 'bob' }, { customer: 'cy' }])
 })

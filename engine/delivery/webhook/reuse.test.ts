@@ -253,7 +253,7 @@ test('waiting for a handshake costs neither the timeout nor the attempt (REUSE-3
   const witness = report(executor, buildAttempt('http://silent.example/', { timeoutMs: 500 }))
   scene.nowMs = 1_899
   await witness
-  assert.equal(await Promise.race([patient, 'running']), 'running')
+  assert.equal(await Promise.race([patient, Promise.resolve('running')]), 'running')
   scene.nowMs = 1_900
   assert.match(await patient, /no connection .* within 1000 ms/)
 })
