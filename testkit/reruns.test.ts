@@ -50,7 +50,7 @@ async function startBilling(t: TestContext) {
     run: pay,
     onFailure(customer) {
       if (declined.has('suspension')) throw new Error('the accounts are down')
-      suspended.push(String(customer))
+      suspended.push(customer)
     },
   })
   const close = job('close', {
@@ -427,4 +427,20 @@ test("a group's cancelled member stays cancelled when its failed ones run again"
   await settle()
   assert.equal(takePaid(), 'a')
   assert.match(String(warn.mock.calls[0]?.arguments[0]), /stays FAILED/)
+})
+
+test('a failed run is redriven, so its schedule recovers and keeps its record', async (t) => {
+  const { client, clock, declined, close, rerun, takePaid } = await startBilling(t)
+  const scheduleId = 'shop:close'
+  declined.add('2030-01-01/0').add('2030-01-02/0')
+  await clock.advance('27h')
+  declined.clear()
+  const [first] = await collect(client.tasks({ scheduleId }))
+  const copy = await close.handle(first?.taskId ?? '').runAgain()
+  await copy.result()
+  assert.notEqual(copy.id, first?.taskId)
+  assert.equal(await rerun(failed), '1, 1 REDRIVEN, 1 SETTLED')
+  assert.equal(takePaid(), '2030-01-01/0 2030-01-02/0')
+  const { schedule } = await client.call('GetSchedule', { scheduleId })
+  assert.equal(schedule?.lastTaskState, 'TASK_STATE_COMPLETED')
 })

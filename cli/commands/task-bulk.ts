@@ -162,7 +162,7 @@ export const taskBulkCommands = [
     ],
     notes:
       'By default a filter selects completed and failed tasks, at 10 per second. Failed members ' +
-      'of groups are redriven in their place. A filter skips tasks that already have a copy.',
+      'of groups and failed runs are redriven. A filter skips tasks that already have a copy.',
     async run(session, options, ids) {
       const { call, out, namespace } = session
       if (!isByFilter(ids, options, selection)) return await rerunByIds(session, options, ids)
@@ -171,7 +171,7 @@ export const taskBulkCommands = [
       const started = await call('BulkRerunTasks', { ...bulk, ...parsePolicyChange(options) })
       await followOperation(session, started, options)
       const label = `schedd/rerun=${started.operation?.operationId}`
-      if (!options.dryRun) out.note(`"schedctl task list -l ${label}" lists the copies`)
+      if (!options.dryRun) out.note(`"schedctl task list -l ${label}" lists the copies, if any`)
     },
   }),
 ]
@@ -190,7 +190,7 @@ async function rerunByIds(
   for (const taskId of new Set(ids)) {
     const { task } = await write('RerunTask', { ...request, taskId })
     const copied = validateOnly ? 'copied' : `copied to task/${task?.taskId}`
-    const outcome = task?.taskId === taskId ? 'redriven in its group' : copied
+    const outcome = task?.taskId === taskId ? 'redriven in its place' : copied
     await done(
       taskKind,
       task,

@@ -102,7 +102,8 @@ function formatProgress(operation: Operation__Output): string {
   if (operation.kind === 'OPERATION_KIND_BACKUP') {
     return `${succeededCount} ${succeededCount === '1' ? 'part' : 'parts'} done`
   }
-  const { done } = findOperationWords(operation.kind)
+  const hasRedriven = operation.notes.some(({ code }) => code === 'REDRIVEN')
+  const done = hasRedriven ? 'copied or redriven' : findOperationWords(operation.kind).done
   const verb = dryRun ? `would be ${done}` : done
   const searched = operation.scannedCount ? `, ${operation.scannedCount} searched` : ''
   const total = totalCount === '0' ? '' : ` of ${totalCount}`

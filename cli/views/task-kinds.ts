@@ -366,7 +366,7 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
       cell: ({ task, lateSuccessTime, supersededBy, settled }) =>
         [
           lateSuccessTime && 'SUCCEEDED LATE',
-          supersededBy && (settled ? 'SETTLED' : 'RUN AGAIN'),
+          supersededBy && (settled ? 'SETTLED' : 'SUPERSEDED'),
           text(task?.target?.worker?.handler),
           text(task?.parent?.name),
           formatAttemptError(task?.lastError ?? {}),

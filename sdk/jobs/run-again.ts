@@ -42,7 +42,7 @@ export async function runAgain(client: SchedulerClient, task: Task): Promise<str
 }
 
 async function rerun(client: SchedulerClient, { namespace, taskId }: Task): Promise<string> {
-  const { task } = await client.call('RerunTask', { namespace, taskId, defaultRetention: true })
+  const { task } = await client.call('RerunTask', { namespace, taskId, asNewTask: true })
   return answered(task, 'RerunTask').taskId
 }
 

@@ -10,7 +10,7 @@ export const rerun: FilterKind = {
   done: 'run again as copies, with new ids and idempotency keys',
   noun: 'task',
   states: /COMPLETED|FAILED|CANCELLED|EXPIRED/,
-  groupNote: 'Failed members of groups are retried in their place instead.',
+  groupNote: 'Failed runs and failed members of groups are retried in their place instead.',
   fields: policyFields,
   all: {
     method: 'OperationService/BulkRerunTasks',

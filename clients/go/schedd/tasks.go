@@ -95,7 +95,7 @@ func (t Tasks) Cancel(ctx context.Context, id string, options ...Option) (*Task,
 }
 
 // Rerun runs a finished task again, and returns its copy, which has a new id and idempotency key.
-// A failed member of a group or chain is restarted in its place, and is itself returned.
+// A failed run, or a failed member of a group or chain, is restarted, and is itself returned.
 func (t Tasks) Rerun(ctx context.Context, id string, options ...Option) (*Task, error) {
 	return t.postAction(ctx, id, ":rerun", nil, options)
 }

@@ -16,7 +16,7 @@ const texts = {
   CALLBACK: 'left out, because a task that runs again sends its own callbacks',
   STARTER_COPIED: 'left out, because the copy of a parent starts its own children',
   PARTLY_DONE: 'left out, because a copy would repeat children that have completed',
-  REDRIVEN: 'redriven within a group or chain instead of copied, under the same idempotency key',
+  REDRIVEN: 'redriven in a group, chain or schedule instead of copied, under the same key',
   RUN_COPIED: "copied from a schedule's runs; copies ignore its overlap policy and its pause",
   STARTED_AGAIN: 'more would run, because the copy of a parent starts its children again',
   STILL_NEEDED: 'cannot be deleted, because a group or chain still needs them',

@@ -1,6 +1,7 @@
 // Decides how one finished task runs again, whether a client has named its id or a filter.
 //   RERUN-5. A failed member of a group or chain is redriven in its place, so that the others go on
 //       and none of them is repeated. A task that failed only because of others is never copied.
+//       A failed run is redriven too, so that its schedule learns of its result.
 
 import type { ErrorCode } from '#engine/kernel/errors'
 import { readPayloadLength } from '#engine/shard/codec/spec-parts'
@@ -38,6 +39,8 @@ export interface Rerun {
   readonly operationId: string | undefined
   /** This is false for an operation that began before feature level 14. */
   readonly linksCopies: boolean
+  /** `runAgain` sets this, because it has always returned a new task for a schedule's run. */
+  readonly copiesFailedRuns?: boolean
 }
 
 /** Builds the command, or returns a message that says why the task cannot run again. */
@@ -47,8 +50,9 @@ export function buildRerunCommand(rerun: Rerun, task: TaskRecord): RerunCommand 
     findQueueProblem(rerun.context, task)?.why ?? findTimeoutProblem(task.definition, rerun.policy)
   if (problem !== undefined) return problem
   const isMember = hasBarrier(task) || task.extra?.family?.link !== undefined
+  const isRun = task.origin?.run !== undefined && rerun.copiesFailedRuns !== true
   // A cancelled group takes no member back, so there a failed member gets a copy like any task.
-  const hasPlace = isMember && !isCancelledFamily(rerun.related, task)
+  const hasPlace = (isMember || isRun) && !isCancelledFamily(rerun.related, task)
   return task.state === 'FAILED' && hasPlace
     ? buildRedrive(rerun, task)
     : buildCreation(rerun, task)

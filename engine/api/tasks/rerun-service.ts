@@ -95,11 +95,12 @@ export const rerunMethods: Methods<'TaskService', TaskContext> = {
       requestHash,
       operationId: undefined,
       linksCopies: true,
+      copiesFailedRuns: request.asNewTask,
     }
     // A redriven task may have completed since, and a repeated request must not copy it then.
     if (wasRedrivenBy(rerun, task)) return reply(task)
     const built = await buildCommandOrThrow(rerun, { task, shard }, call)
-    const command = request.defaultRetention ? withDefaultRetention(context, built) : built
+    const command = request.asNewTask ? withDefaultRetention(context, built) : built
     const warnings = listRepeatWarnings(related, task, command)
     if (request.validateOnly) return reply(previewResult(task, command), warnings)
     if (command.type === 'RetryTask') context.quotas.admitChanges(name.namespace)
@@ -157,7 +158,7 @@ function listRepeatWarnings(
   task: TaskRecord,
   command: RerunCommand,
 ): Output<'Warning'>[] {
-  const superseder = task.state === 'COMPLETED' ? undefined : related.findSuperseder(task)
+  const superseder = related.findSuperseder(task)
   const hasChildren = command.type === 'CreateTask' && task.extra?.family?.started !== undefined
   const facts = [
     superseder && superseder.outcome !== 'UNSUCCESSFUL' && describeSuperseder(superseder),

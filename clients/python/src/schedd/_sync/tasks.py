@@ -217,7 +217,7 @@ class Tasks:
     def rerun(self, task_id: str, *, request_id: Optional[str] = None) -> Task:
         """Runs a finished task again, and returns its copy, which has a new id.
 
-        A failed member of a group or chain is restarted in its place, and is itself returned.
+        A failed run, or a failed member of a group or chain, is restarted, and is itself returned.
         """
         return decode(Task, (self._post_action(task_id, "rerun", {}, request_id)).get("task"))
 
