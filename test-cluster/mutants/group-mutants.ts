@@ -73,7 +73,7 @@ export const groupMutants: readonly Mutant[] = [
     id: 'needed-child-expires',
     rule: 'GROUP-4',
     file: 'engine/machine/timers/clock.ts',
-    find: 'findRemovalBlocker(state.tasks, task) === undefined',
+    find: '!findRemovalBlocker(state.tasks, task)',
     replace: 'true',
     effect: 'retention takes a result before the parent has read it',
   },

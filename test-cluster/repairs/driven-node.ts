@@ -8,6 +8,7 @@ import { toRichStatus } from '#engine/api/request/status'
 import { RestGateway } from '#engine/api/rest/gateway'
 import { Routes } from '#engine/api/rest/routes'
 import { serviceNames } from '#engine/api/server'
+import { latestLevel } from '#base/feature-levels'
 import { SchedulerError } from '#engine/kernel/errors'
 import { fromJson, type JsonValue, type MessageOutputs, toJson } from '#proto'
 import type { Message } from '#proto/fields'
@@ -68,10 +69,10 @@ export class DrivenNode {
     assert.equal(status, 200, body)
   }
 
-  /** Answers a gRPC call. The shard map is withheld, because its addresses are simulated. */
+  /** Answers a gRPC call. The shard map is left empty, because its addresses are simulated. */
   async answer({ method, request }: FakeCall): Promise<object> {
     try {
-      if (method === 'GetShardMap') throw new SchedulerError('UNIMPLEMENTED', 'there is no map')
+      if (method === 'GetShardMap') return { featureLevel: latestLevel }
       return await this.#send(method as MethodName, this.#withStableIds(request))
     } catch (error) {
       if (!(error instanceof SchedulerError)) throw error

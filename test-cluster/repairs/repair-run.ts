@@ -170,6 +170,7 @@ export class RepairRun {
     this.history.push(`schedctl ${words.join(' ')}`)
     const { code, stderr } = await this.#schedctl(words)
     if (code !== exitCodes.ok) this.history.push(`  ${stderr.split('\n').slice(0, 2).join('')}`)
+    assert.doesNotMatch(stderr, /UNIMPLEMENTED|UNAVAILABLE|UPGRADE_NOT_FINALIZED/)
     assert.ok(code !== exitCodes.usage || action.isMistake || maxAffected, stderr)
   }
 
