@@ -242,6 +242,13 @@ test("a parent's copy counts its children, and repeats them only if that is aske
     ['1, 1 PARTLY_DONE', 'd late'],
   )
 
+  // No child has run here, but the parent's own handler has succeeded.
+  const unstarted = await bill.enqueue(['late'], { id: 'unstarted' })
+  await settle()
+  await unstarted.cancel()
+  const outcome = await rerun({ taskIdPrefix: 'unstarted', states: ['CANCELLED'] })
+  assert.deepEqual([outcome, takePaid()], ['1, 1 PARTLY_DONE', 'late'])
+
   const month = await bill.enqueue(['e', 'late'], { id: 'month' })
   await settle()
   for await (const { taskId } of month.children({ states: ['PENDING'] }))

@@ -31,7 +31,12 @@ export { TaskCounts } from './records/counts.ts'
 export { DueCounts, type DueOfQueue } from './records/due-counts.ts'
 export { mix } from './state-hash.ts'
 export { findAttemptDueMs, hasEarlierContent } from './attempts/attempt-facts.ts'
-export { findDecidingAttempt, findUncountedSuccess, isKnownDone } from './attempts/late-success.ts'
+export {
+  findDecidingAttempt,
+  findUncountedSuccess,
+  hasSucceeded,
+  isKnownDone,
+} from './attempts/late-success.ts'
 export { noSession, timeoutAtMs } from './attempts/leases.ts'
 export { formatIdempotencyKey, isContentInDoubt, mayKeyBeUsed } from './tasks/revisions.ts'
 export { hasSameContent } from './tasks/spec-content.ts'

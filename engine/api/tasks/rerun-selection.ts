@@ -6,7 +6,7 @@ import type { OperationRequest } from '#engine/catalog/operation-record'
 import { memoized } from '#engine/kernel/caches'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { createTaskMatcher, type TaskFilter } from '#engine/shard/query/task-filter'
-import { compareAge, isKnownDone, type TaskRecord } from '#machine'
+import { compareAge, hasSucceeded, isKnownDone, type TaskRecord } from '#machine'
 import type { BulkPage } from '../operations/bulk-step.ts'
 import type { NoteCode } from '../operations/operation-notes.ts'
 import { operationLimits } from '../operations/operation-runner.ts'
@@ -66,7 +66,7 @@ export class RerunSelection {
     const command = buildRerunCommand(this.#rerun, task)
     if (typeof command === 'string') return { type: 'refuse', problem: command }
     const mustNotRepeat = command.type === 'CreateTask' && !this.#states.includes('COMPLETED')
-    if (mustNotRepeat && (await this.countStarted(task)).isPartlyDone) {
+    if (mustNotRepeat && (hasSucceeded(task) || (await this.countStarted(task)).isPartlyDone)) {
       return { type: 'skip', note: 'PARTLY_DONE' }
     }
     return { type: 'run', command }
