@@ -83,6 +83,9 @@ export function listChanges(earlier: Snapshot, later: Snapshot): Change[] {
   return [...new Set([...earlier.keys(), ...later.keys()])].flatMap((name) => {
     const [before, after] = [earlier.get(name), later.get(name)]
     const paths = listDifferentPaths(recordOf(before), recordOf(after))
-    return paths.length === 0 ? [] : { name, before, after, paths }
+    // READY is not stored. A task shows it once its shard's clock has passed its due time, which
+    // may be a moment after the request that made it due. A real change would raise its version.
+    const hasOnlyComeDue = paths.join() === 'state' && stateOf(after?.task) === 'READY'
+    return paths.length === 0 || hasOnlyComeDue ? [] : { name, before, after, paths }
   })
 }
