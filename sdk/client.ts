@@ -321,7 +321,7 @@ export class SchedulerClient {
 
   /**
    * Runs a finished task again, and returns its copy, which has a new id and idempotency key. A
-   * failed run, or a failed member of a group or chain, is restarted instead, and is itself returned.
+   * failed run, or a failed member of a group or chain, is restarted instead, and is returned.
    */
   async rerunTask(taskId: string, options: NamespaceOptions & PolicyChange = {}): Promise<Task> {
     const request = { ...this.calls.scope(options), ...toWirePolicy(options), taskId }
