@@ -5,7 +5,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { idOnShard } from '#proto'
-import { connectionRefused, playScene, type Scene, webhookTo } from '../sim/scene.ts'
+import {
+  connectionRefused,
+  playScene,
+  type Scene,
+  type SceneTask,
+  webhookTo,
+} from '../sim/scene.ts'
 import { duration } from '../sim/workload/wire.ts'
 
 const backlog = { bytesMax: 10_000, frontTasksMax: 40, frontLengthMax: 8 }
@@ -19,6 +25,13 @@ function countInMemory({ cluster }: Scene): number {
     machine.waitLists().reduce((sum, list) => sum + machine.heldCount(list), machine.readyCount),
   )
   return Math.max(...counts)
+}
+
+/** Builds a job for the first of four shards. */
+function buildJobOnFirstShard(handler: string, at: number): SceneTask {
+  const place = { shard: 1, shardCount: 4, alphabet: 'abcdefgh' }
+  const taskId = idOnShard('default', `${handler}-${at}`, place) ?? ''
+  return { taskId, target: { worker: { handler } } }
 }
 
 test('a paused backlog is counted, explained and expired on disk, and survives failovers', async () => {
@@ -146,22 +159,27 @@ for (const [where, count] of [
 
 test('small backlogs and idle shards leave their fronts to a backlog with many keys', async () => {
   await playScene({ nodes: 1, shards: 4, backlog }, async (scene) => {
-    const job = (handler: string, at: number) => ({
-      taskId:
-        idOnShard('default', `${handler}-${at}`, {
-          shard: 1,
-          shardCount: 4,
-          alphabet: 'abcdefgh',
-        }) ?? '',
-      target: { worker: { handler } },
-    })
-    await scene.createTasks('rare', 15, (at) => job(`rare${at % 3}`, at))
+    await scene.createTasks('rare', 15, (at) => buildJobOnFirstShard(`rare${at % 3}`, at))
     await scene.createTasks('mail', 200, (at) => ({
-      ...job('mail', at),
+      ...buildJobOnFirstShard('mail', at),
       concurrencyKey: `c${at % 20}`,
     }))
     await scene.pass(3)
     assert.equal(countInMemory(scene), 15 + 20 * 4)
+  })
+})
+
+test('a backlog in borrowed memory goes to the disk before a peak that does not fit', async () => {
+  await playScene({ nodes: 1, shards: 4, backlog }, async (scene) => {
+    await scene.createTasks('old', 24, (at) => buildJobOnFirstShard('old', at))
+    await scene.createTasks('peak', 20, (at) => ({
+      ...buildJobOnFirstShard('peak', at),
+      delay: duration(135_000),
+    }))
+    await scene.pass(3)
+    assert.equal(countInMemory(scene), 24)
+    await scene.pass(100)
+    assert.equal(countInMemory(scene), backlog.frontLengthMax)
   })
 })
 

@@ -160,8 +160,11 @@ export class Backlog implements MemoryUser {
     }
     // The first load after a start relies on a frontier that stands still.
     if (loadedUntilMs <= clockMs) return
-    // The first comparison spares most ticks a look at all other replicas.
-    const isFull = this.queuedBytes() > budget().bytesMax && this.measureRoom('queuedBytes') < 0
+    // The frontier reaches unread tasks only after all older ones. A borrower therefore sorts its
+    // backlog as soon as any are ahead, or they would have to wait for that when they are due.
+    const isBorrowing = this.queuedBytes() > budget().bytesMax
+    const isFull =
+      isBorrowing && (paging.unreadTasks.length > 0 || this.measureRoom('queuedBytes') < 0)
     const hasUnread = (paging.unreadTasks[0]?.from.dueMs ?? Infinity) <= clockMs
     const hasParked = isCheckDue && feeder.hasParked && !isPeak()
     if (isFull || hasUnread || hasParked) this.#sortUntilMs = clockMs + 1
