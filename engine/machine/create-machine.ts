@@ -276,8 +276,8 @@ class ShardMachine implements Machine {
     this.#state.ready.onCollect = listener
   }
 
-  putBackReady(key: string): void {
-    leader.putBackReady(this.#state, key)
+  putBackReady(key: string, asOfMs?: number): void {
+    leader.putBackReady(this.#state, key, asOfMs)
   }
 
   holdReady(key: string, waitList: string, place?: 'byAge' | 'apart'): void {

@@ -222,7 +222,11 @@ export interface Machine {
   takeReady(limit: number, asOfMs?: number, onlyLane?: number): TaskRecord[]
   /** Takes ready tasks that workers pull. `takeReady` never returns those. */
   takeWork(limit: number, asOfMs?: number): TaskRecord[]
-  putBackReady(key: string): void
+  /**
+   * Returns a taken task to the front of its lane. If it is not due at `asOfMs`, which defaults to
+   * the clock, it goes back to the timing wheel and loses its place.
+   */
+  putBackReady(key: string, asOfMs?: number): void
   /** Lets a ready task pass its lane's backlog. Tasks with a fairness key take turns anyway. */
   promoteReady(key: string, lane: number): void
   /** Sets the function that is told of each task that `collectDue` finds. */

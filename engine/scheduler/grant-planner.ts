@@ -276,7 +276,7 @@ export class GrantPlanner {
           this.#waitTimeouts.note(task, waitList, asOfMs)
         }
       }
-      for (const key of behind.toReversed()) machine.putBackReady(key)
+      for (const key of behind.toReversed()) machine.putBackReady(key, asOfMs)
     }
     pacer?.end(taken.length)
     // More tasks may be ready than one step examines, or other shards may not use their slots.

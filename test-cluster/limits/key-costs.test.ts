@@ -68,3 +68,21 @@ test('LIMIT-34: a task soon passes a thousand keys that are at their limits', ()
     assert.ok(fromMs - scheduledMs < 300, `it was ${fromMs - scheduledMs} ms late`)
   })
 })
+
+test('tasks that a step takes and puts back stay ahead of the later tasks of their keys', () => {
+  const options = { ...oneNode, shards: 1, webhook: { connectionsPerOrigin: 4 } }
+  return playScene({ ...options, answer: () => ({ delayMs: 100 }) }, async (scene) => {
+    const keyCount = 30
+    await scene.call('CreateQueue', { queue: { queueId: 'q', defaultKeyLimit: oneAtATime } })
+    await scene.createTasks('t', 4 * keyCount, (at) => ({
+      queue: 'q',
+      concurrencyKey: `customer-${at % keyCount}`,
+      delay: duration(1_000),
+    }))
+    const requests = await scene.awaitArrivals('t', 4 * keyCount)
+    const positions = requests.map(({ taskId }) => Number(taskId.slice('t-'.length)))
+    for (const [key, [first]] of Map.groupBy(positions, (at) => at % keyCount)) {
+      assert.equal(first, key)
+    }
+  })
+})

@@ -177,9 +177,9 @@ export function takeWork(state: State, limit: number, asOfMs = state.clockMs): T
   return taken
 }
 
-export function putBackReady(state: State, key: string): void {
+export function putBackReady(state: State, key: string, asOfMs = state.clockMs): void {
   const task = state.tasks.read(key)
-  if (task !== undefined && isReady(task, state.clockMs)) {
+  if (task !== undefined && isReady(task, asOfMs)) {
     requeue(state.ready, task)
   } else {
     state.ready.clearTaken(key)
