@@ -271,7 +271,8 @@ test('a failed group shows its cause', async (t) => {
     assert.deepEqual(listed, [
       ['nightly', '0', '0', '1', 1, false, 0],
       ['part', '1', '1', '2', 0.5, false, 1],
-      ['report', '0', '0', '1', 1, false, 0],
+      // The report never ran, so its dead letter does not count towards its failure rate.
+      ['report', '0', '0', '1', 0, false, 0],
     ])
     const { recentFailures } = await client.call('GetJob', { jobId: 'part' })
     assert.deepEqual(recentFailures.map(({ parent }) => parent?.name ?? '').sort(), ['p1', 'p2'])

@@ -48,7 +48,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
 }
 /** The methods that are called once for each argument, until a call fails. */
 const oneByOne = [
-  ...['CancelTask', 'RunTask', 'DeleteTask', 'RedriveDeadLetter', 'DeleteApiKey'],
+  ...['CancelTask', 'RunTask', 'RerunTask', 'DeleteTask', 'RedriveDeadLetter', 'DeleteApiKey'],
   ...['PauseSchedule', 'ResumeSchedule', 'DeleteSchedule'],
 ]
 

@@ -79,8 +79,9 @@ test('who churns in the trial and comes back gets one reminder, and the new pric
 
 test('the page shows the code of the example', () => {
   const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')
-  const source = read('../../examples/billing/billing.ts').replaceAll(/^ {2}/gm, '')
+  const paths = ['../../examples/billing/billing.ts', '../../testkit/billing-dates.test.ts']
+  const source = paths.map(read).join('').replaceAll(/^ {2}/gm, '')
   const blocks = [...read('../../docs/guides/billing.md').matchAll(/```ts\n([^]*?)```/g)]
-  assert.equal(blocks.length, 3)
+  assert.equal(blocks.length, 4)
   for (const [, code = ''] of blocks) assert.ok(source.includes(code), code)
 })
