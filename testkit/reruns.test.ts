@@ -451,3 +451,16 @@ test('a failed run is redriven, so its schedule recovers and keeps its record', 
   const { schedule } = await client.call('GetSchedule', { scheduleId })
   assert.equal(schedule?.lastTaskState, 'TASK_STATE_COMPLETED')
 })
+
+test("the copy of a deleted child does not run beside its parent's copy", async (t) => {
+  const { client, bill, settle, rerun, takePaid } = await startBilling(t)
+  const month = await bill.enqueue(['a'])
+  await settle()
+  for (const { taskId } of await collect(month.children())) {
+    await client.rerunTask(taskId)
+    await client.deleteTask(taskId)
+  }
+  await settle()
+  takePaid()
+  assert.deepEqual([await rerun({}), takePaid()], ['1, 1 STARTER_COPIED', 'a'])
+})

@@ -125,7 +125,12 @@ export class RelatedTasks {
 
   /** Lists the tasks whose handlers started this one or, if it is a copy, its original. */
   listStarters(task: TaskRecord): TaskRecord[] {
-    return [task, ...this.listOthers(task)].flatMap((one) => listStarters(this, one))
+    const linked = [task, ...this.listOthers(task)].flatMap((one) => listStarters(this, one))
+    // The task may be the copy of a child that has been deleted.
+    const { key = '', number } = task.extra?.starter ?? {}
+    const starter = this.read(key)
+    if (starter === undefined || starter.number !== number) return linked
+    return [...new Set([...linked, starter, ...this.listStarters(starter)])]
   }
 
   /** Finds the task that has taken over the work of this one, or of its starter (RERUN-3). */
@@ -180,9 +185,9 @@ export class RelatedTasks {
   }
 
   #listRelatedKeys(task: TaskRecord): string[] {
-    const { lineage, family } = task.extra ?? {}
+    const { lineage, family, starter } = task.extra ?? {}
     const { source, siblings, copies } = this.#deriveUnlinkedKeys(task)
-    const parent = family?.link === undefined ? [] : [family.link.parentKey]
+    const parent = [family?.link?.parentKey ?? starter?.key ?? []].flat()
     return [...parent, ...(lineage?.keys ?? []), ...source, ...siblings, ...copies]
   }
 

@@ -397,6 +397,8 @@ export interface TaskExtra {
   /** When the task first ran, if it snoozed then. A snooze leaves no attempt record. */
   readonly firstStartMs?: number | undefined
   readonly lineage?: Lineage | undefined
+  /** In a child's copy, this names the task that started the original, which may be gone. */
+  readonly starter?: Pick<TaskRecord, 'key' | 'number'> | undefined
 }
 
 /** Links a task with its original and its copies, which stand for the same work (copies.ts). */

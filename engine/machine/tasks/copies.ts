@@ -47,7 +47,9 @@ export function createCopy(state: State, command: CreateTask, source: CopySource
   const keys = [...earlier.map((task) => task.key), key]
   for (const task of all) amendLineage(state, task, { ...task.extra?.lineage, id, keys })
   rememberRequest(state, { key, hash, memoryMs })
-  const extra = { ...plainTask, lineage: { id, keys } }
+  const [above] = listStarters(state.tasks, original)
+  const starter = above ? { key: above.key, number: above.number } : original.extra?.starter
+  const extra = { ...plainTask, lineage: { id, keys }, ...(starter && { starter }) }
   const origin = buildCopyOrigin(original)
   return ok(insertTask(state, { key, definition, requests: [], origin, extra }).version)
 }

@@ -130,7 +130,7 @@ const lineage = recordLayout<Lineage>(4, {
   partlyDoneBy: optional(text, { since: 14 }),
 })
 
-const extra = recordLayout<TaskExtra>(18, {
+const extra = recordLayout<TaskExtra>(19, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -154,6 +154,7 @@ const extra = recordLayout<TaskExtra>(18, {
   unread: optional(recordLayout(3, { count: number, token: number, error: text }), { since: 13 }),
   firstStartMs: optional(number, { since: 13 }),
   lineage: optional(lineage, { since: 14 }),
+  starter: optional(recordLayout(2, { key: text, number }), { since: 14 }),
 })
 
 /**

@@ -398,6 +398,7 @@ const taskExtra = complete<TaskExtra>({
     }),
   ),
   firstStartMs: maybe(natural),
+  starter: maybe(complete({ key: text, number: natural })),
   lineage: maybe(
     complete({ id: text, keys: list(text), settledBy: maybe(text), partlyDoneBy: maybe(text) }),
   ),
