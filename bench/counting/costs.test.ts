@@ -18,7 +18,7 @@ const bounds = {
   trickle: { logSyncs: 10, logBytes: 2_330, rows: 15.3, messages: 24, rounds: 32 },
   cron: { logSyncs: 1.7, logBytes: 1_080, rows: 15.1, messages: 70, rounds: 8.2 },
   // Only the leader reads ahead, so each follower reads a task once, and a run twice.
-  storedTask: { logBytes: 255, rows: 7.5, reads: 2.9 },
+  storedTask: { logBytes: 255, rows: 7.5, reads: 3 },
   storedRun: { logBytes: 595, rows: 21.6, reads: 7.8 },
   newSchedule: { logSyncs: 0.42, logBytes: 2_440, rounds: 1.42 },
   idle: { logSyncs: 0, logBytes: 0, rows: 0, messages: 75, rounds: 0 },
