@@ -99,7 +99,9 @@ const checks: Readonly<Record<string, (outbox: Outbox) => Promise<void>>> = {
     }
     const dying = createOutboxRelay({ connect, rowsMax: 2, client: { batchCreateTasks } })
     await assert.rejects(dying.forward())
-    await createOutboxRelay({ connect, client }).forward()
+    // The first two rows stay locked until PostgreSQL notices that their relay has gone.
+    const relay = createOutboxRelay({ connect, client })
+    while ((await left(outbox)).length > 0) assert.deepEqual((await relay.forward()).left, [])
     assert.equal(Buffer.from((await client.getTask(taskId)).payload).toString(), '["a","a","b"]')
   },
 
