@@ -6,7 +6,7 @@ interface Exceptions {
   readonly corrected?: Readonly<Record<string, string>>
   /** These tests expect a refusal that is now a warning. They must pass with SCHEDD_STRICT=1. */
   readonly needStrict?: readonly string[]
-  /** These quotes of messages are replaced before the tests run. */
+  /** These quotes of messages, or of one wrong value, are replaced before the tests run. */
   readonly reworded?: readonly (readonly [file: string, was: string, is: string])[]
 }
 
@@ -16,6 +16,12 @@ const endpointAdvice = [
   'clients/python/tests/test_inputs.py',
   'give host:port',
   'give the admin port',
+] as const
+/** A job that never ran has not failed, so its failure rate is 0. */
+const rateWithoutRuns = [
+  'testkit/declared-jobs.test.ts',
+  "['report', '0', '0', '1', 1,",
+  "['report', '0', '0', '1', 0,",
 ] as const
 
 /** The key is the name of a suite and the version of its release. */
@@ -54,6 +60,7 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
   },
   'typescript 0.7.0': {
     needStrict: ['a mistake in a declaration is refused at once, by its field'],
+    reworded: [rateWithoutRuns],
   },
   'python 0.7.0': { needStrict: ['test_tests_share_a_server_and_fail_with_their_jobs'] },
   'go 0.7.0': {
@@ -63,4 +70,6 @@ export const exceptions: Readonly<Record<string, Exceptions>> = {
     },
     needStrict: ['TestJobs/arguments'],
   },
+  'typescript 0.8.0': { reworded: [rateWithoutRuns] },
+  'typescript 0.9.0': { reworded: [rateWithoutRuns] },
 }
