@@ -5,6 +5,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { defined } from '#base/assert'
 import { clockSince } from '#base/clock'
 import { createAddressGuard } from '../address-guard.ts'
+import { resolveName, setDefaultResolver } from '../names/resolver.ts'
 import {
   type DriverEvent,
   type DriverRequest,
@@ -21,6 +22,8 @@ import {
   type PublisherOptions,
 } from './publisher.ts'
 import { RenewedLogins } from './renewed-login.ts'
+
+setDefaultResolver(resolveName)
 
 const port = defined(parentPort ?? undefined, 'this file is the first of a thread')
 const { kind, monotonicZeroMs } = workerData as DriverThreadData

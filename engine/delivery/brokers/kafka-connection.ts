@@ -7,7 +7,6 @@
 import { isIP } from 'node:net'
 import type { API, Callback, Connection } from '@platformatic/kafka'
 import { systemClock } from '#base/clock'
-import { resolveName, toSocketLookup } from '../names/resolver.ts'
 import { libraryTimeoutMarginMs } from './answer-timeout.ts'
 import { buildTlsOptions, ignore, limitOpening, toAccessDeniedError } from './driver-support.ts'
 import { toOpenError } from './kafka-errors.ts'
@@ -45,9 +44,6 @@ export class KafkaConnection {
   constructor(library: KafkaLibrary, options: PublisherOptions, place: string) {
     const sasl = buildSaslOptions(options)
     const tlsServerName = isIP(options.endpoint.host) === 0
-    // The library takes socket options only for TLS. Without it, the system resolves the names
-    // that a cluster advertises.
-    const lookup = toSocketLookup(resolveName)
     this.place = place
     this.#library = library
     this.#connection = new library.Connection('schedd', {
@@ -55,7 +51,7 @@ export class KafkaConnection {
       requestTimeout: silenceMsMax + libraryTimeoutMarginMs,
       // The library must not hold back a message that has been marked as sent (BROKER-10).
       maxInflights: Infinity,
-      ...(options.tls && { tls: { ...buildTlsOptions(options), lookup }, tlsServerName }),
+      ...(options.tls && { tls: buildTlsOptions(options), tlsServerName }),
       ...(sasl && { sasl: { ...sasl, authBytesValidator: this.#checkLoginAnswer } }),
     })
     // Every error also fails a call. Without a listener, it would end the thread.

@@ -48,7 +48,9 @@ export async function searchDns(
     if (isSearchSilent && candidate !== name) continue
     const result = await queryAddresses(candidate, settings, options)
     if (typeof result !== 'string') return result
-    if (result !== 'NONE') miss = result
+    // If the name itself was asked first, a broken search domain does not overrule that answer.
+    const isIgnored = result === 'SERVFAIL' && isQualified && candidate !== name
+    if (result !== 'NONE' && !isIgnored) miss = result
     if (result === 'TIMEOUT' && candidate !== name) isSearchSilent = true
   }
   return miss
@@ -56,7 +58,7 @@ export async function searchDns(
 
 async function queryAddresses(
   name: string,
-  { asksForIpv6 }: NameSettings,
+  { asksForIpv6, serverCount, serverTimeoutMs }: NameSettings,
   { clock, servers }: DnsOptions,
 ): Promise<Found | Miss> {
   // Each name gets its own clients. A shared one would fit its timeouts to the fast names, blame
@@ -75,7 +77,9 @@ async function queryAddresses(
   }
   // A stalled thread runs its timers first, so the answers that have arrived are read before this.
   const giveUp = (): void => clock.soon(cancel)
-  const timers = [clock.after(queryTimeoutMs, giveUp)]
+  // resolv.conf can shorten the wait. Our clients need some more time to reach each further server.
+  const allowedMs = serverCount * serverTimeoutMs + (serverCount - 1) * 2 * repeatAfterMs
+  const timers = [clock.after(Math.min(allowedMs, queryTimeoutMs), giveUp)]
   // A client ignores a late answer once it has repeated its query. So the first waits for a slow
   // server, while a second makes up for lost packets and moves on to the other servers.
   const patient = addClient(queryTimeoutMs)

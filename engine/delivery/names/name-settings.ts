@@ -24,6 +24,9 @@ export interface NameSettings {
   readonly searchDomains: readonly string[]
   /** A name with fewer dots is tried in the search domains first. */
   readonly ndots: number
+  readonly serverCount: number
+  /** The system waits this long for each name server, over all its attempts. */
+  readonly serverTimeoutMs: number
   readonly asksForIpv6: boolean
   /** Returns whether this IPv6 address is tried before the host's IPv4 addresses. */
   readonly prefersIpv6: (address: string) => boolean
@@ -59,6 +62,10 @@ export function parseNameSettings(sources: NameSources): NameSettings {
   const listValues = (keyword: string): string[] =>
     lines.flatMap(([first, ...values]) => (first === keyword ? values : []))
   const options = listValues('options')
+  const readOption = (name: string, otherwise: number): number => {
+    const pattern = new RegExp(`^${name}:\\d+$`)
+    return Number(options.findLast((option) => pattern.test(option))?.split(':')[1] ?? otherwise)
+  }
   const search = lines.findLast(([first]) => first === 'search' || first === 'domain')
   const domains = search?.slice(1) ?? [ownName.split('.').slice(1).join('.')]
   const services = listHostServices(sources.nsswitch, listValues('nameserver'))
@@ -79,7 +86,9 @@ export function parseNameSettings(sources: NameSources): NameSettings {
   return {
     hosts: parseHosts(isPlain ? sources.hosts : ''),
     searchDomains: domains.map((domain) => domain.replace(/\.$/, '')).filter(Boolean),
-    ndots: Number(options.findLast((option) => /^ndots:\d+$/.test(option))?.slice(6) ?? 1),
+    ndots: readOption('ndots', 1),
+    serverCount: listValues('nameserver').length || 1,
+    serverTimeoutMs: 1_000 * (readOption('timeout', 5) || 1) * (readOption('attempts', 2) || 1),
     asksForIpv6: !options.includes('no-aaaa'),
     prefersIpv6: (address) =>
       resultOrder === 'ipv6first' || (!prefersIpv4 && ownKinds.some((kind) => kind.test(address))),

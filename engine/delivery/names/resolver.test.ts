@@ -2,7 +2,9 @@
 // others, or that a request goes to another address than the system would have chosen.
 
 import assert from 'node:assert/strict'
-import { isIP } from 'node:net'
+import dns from 'node:dns'
+import { once } from 'node:events'
+import { connect, isIP } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { type Clock, systemClock } from '#base/clock'
 import * as fc from '#fast-check'
@@ -11,8 +13,8 @@ import { ipv6WaitMs, queryTimeoutMs } from './dns-search.ts'
 import { NameLookup, type NameLookupOptions } from './name-lookup.ts'
 import { type NameSources, parseNameSettings } from './name-settings.ts'
 import { readNetworkCount } from '../network-counters.ts'
-import { createResolver, resolverLimits } from './resolver.ts'
-import { until } from '../testing/test-servers.ts'
+import { createResolver, resolverLimits, setDefaultResolver } from './resolver.ts'
+import { rawServer, until } from '../testing/test-servers.ts'
 
 const plainMachine: NameSources = {
   hosts: '',
@@ -191,6 +193,40 @@ test("search domains are tried in the system's order", async (t) => {
     assert.equal(await ask(name), name === 'app' ? '192.0.2.1' : 'ENOTFOUND')
     assert.equal(asked.splice(0).join(' '), expected, resolvConf)
   }
+})
+
+test('a broken search domain hides neither a later one nor that a name is unknown', async (t) => {
+  const { ask, machine } = await setUp(t, (name) => {
+    if (name.endsWith('.x.test')) return 'SERVFAIL'
+    return name === 'app.y.test' ? { addresses: ['192.0.2.1'] } : 'NXDOMAIN'
+  })
+  machine.resolvConf = 'search x.test y.test'
+  const answers = await Promise.all(['app', 'gone.test', 'db'].map(ask))
+  assert.deepEqual(answers, ['192.0.2.1', 'ENOTFOUND', 'EAI_AGAIN'])
+})
+
+test('resolv.conf says when to leave a silent search domain', async (t) => {
+  const { ask, pass, machine, timers } = await setUp(t, (name) =>
+    name === 'shop.test' ? { addresses: ['192.0.2.1'] } : 'SILENCE',
+  )
+  machine.resolvConf = 'search x.test\noptions ndots:5 timeout:1 attempts:3'
+  const asked = ask('shop.test')
+  assert.equal(Math.max(...Array.from(timers, ({ atMs }) => atMs)), 3_000)
+  pass(3_000)
+  assert.equal(await asked, '192.0.2.1')
+})
+
+test("a library's socket uses the thread's default resolver", async (t) => {
+  const { lookup } = dns
+  t.after(() => Object.assign(dns, { lookup }))
+  const asked: string[] = []
+  setDefaultResolver((name, resolved) => {
+    asked.push(name)
+    process.nextTick(resolved, null, [{ address: '127.0.0.1', family: 4 }])
+  })
+  const { port } = await rawServer(t, () => {})
+  await once(connect(port, 'localhost').end(), 'close')
+  assert.deepEqual(asked, ['localhost'])
 })
 
 test('IPv6 comes first where the system prefers it, and ignored AAAA queries do no harm', async (t) => {

@@ -4,8 +4,8 @@
 //   NAME-4. An expired answer is served only if its refresh is slow or has failed (RFC 8767), and
 //       never after a name server has said that the name no longer exists.
 
-import type { LookupAddress } from 'node:dns'
-import type { LookupFunction } from 'node:net'
+import dns, { type LookupAddress } from 'node:dns'
+import { isIP, type LookupFunction } from 'node:net'
 import { type Clock, systemClock } from '#base/clock'
 import { setBounded } from '#engine/kernel/caches'
 import { NameLookup, type Resolve, type Resolved } from './name-lookup.ts'
@@ -110,4 +110,18 @@ export function toSocketLookup(resolve: Resolve): LookupFunction {
       else callback(error, addresses[0]?.address ?? '', addresses[0]?.family)
     })
   }
+}
+
+/**
+ * Makes this thread's sockets use a resolver by default. The libraries for Kafka and AWS roles open
+ * some sockets whose options we cannot set. Lookups of another form still go to the system.
+ */
+export function setDefaultResolver(resolve: Resolve): void {
+  const system = dns.lookup as LookupFunction
+  const own = toSocketLookup(resolve)
+  const lookup: LookupFunction = (hostname, options, callback) => {
+    const isOfSocket = options?.all === true && !options.family && isIP(hostname) === 0
+    return (isOfSocket ? own : system)(hostname, options, callback)
+  }
+  Object.assign(dns, { lookup })
 }

@@ -4,6 +4,7 @@
 import { Client, ProxyAgent } from 'undici'
 import { version } from '#engine/kernel/version'
 import { describeConnectFailure } from '../failures.ts'
+import { resolveName, toSocketLookup } from '../names/resolver.ts'
 import type { Connector } from '../webhook/connector.ts'
 import { delivered, failed, type SendResult } from './notification.ts'
 
@@ -13,6 +14,8 @@ const refusalBytesMax = 2_048
 const throttledMs = 120_000
 /** The 4xx statuses that indicate a temporary failure. */
 const transientStatuses: readonly number[] = [408, 409, 423, 425, 429]
+/** undici applies `proxyTls` to the proxy's socket even without TLS. */
+const proxySocket = { lookup: toSocketLookup(resolveName) }
 
 export interface JsonPost {
   readonly url: URL
@@ -37,7 +40,7 @@ export async function postJson(
   const { url, body, explain } = post
   const isProxied = typeof way === 'string'
   const http = isProxied
-    ? new ProxyAgent({ uri: way, proxyTunnel: true, allowH2: false })
+    ? new ProxyAgent({ uri: way, proxyTunnel: true, proxyTls: proxySocket, allowH2: false })
     : new Client(url.origin, { connect: way.connect, allowH2: false })
   const place = isProxied ? `${url.host} through notifications.proxy` : url.host
   // Destroy the client on abort, because the request's own signal takes effect only once there is a
