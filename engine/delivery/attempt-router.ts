@@ -4,6 +4,7 @@ import type {
   Attempt,
   AttemptReport,
   Executor,
+  ExpectedWebhook,
   MessageAttempt,
   RunningAttempt,
   StoredWebhookAttempt,
@@ -35,6 +36,10 @@ export class AttemptRouter implements Executor {
     return attempt.message === undefined
       ? this.webhooks.start(attempt, done)
       : this.messages.start(attempt, done)
+  }
+
+  connectAhead(webhooks: readonly ExpectedWebhook[]): void {
+    this.webhooks.connectAhead?.(webhooks)
   }
 
   configure(limits: WebhookLimits): void {

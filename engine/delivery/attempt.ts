@@ -51,6 +51,12 @@ export interface StoredWebhookAttempt extends WebhookAttempt {
   readonly webhook: StoredWebhookRequest
 }
 
+/** The parts of a webhook that choose its connection. They are known before it is due. */
+export interface ExpectedWebhook
+  extends Pick<AttemptBase, 'namespace' | 'timeoutMs' | 'isRepeatable' | 'connectionsMax'> {
+  readonly webhook: Pick<WebhookRequest, 'url' | 'credential' | 'signingSecret' | 'unsigned'>
+}
+
 export interface MessageAttempt extends AttemptBase {
   readonly webhook?: undefined
   readonly message: BrokerMessage
@@ -192,6 +198,8 @@ export interface Executor<Carried extends AttemptBase = Attempt> {
    * this method.
    */
   configure?(limits: WebhookLimits): void
+  /** Opens connections for webhooks that are due soon, if it has room. It sends nothing. */
+  connectAhead?(webhooks: readonly ExpectedWebhook[]): void
   /** Waits up to `graceMs` for running attempts, then aborts them (reported as TIMED_OUT). */
   stop(graceMs: number): Promise<void>
 }

@@ -250,6 +250,14 @@ const webhook = z.strictObject({
         'port), unless that origin has a limit of its own. Only the default is ever exceeded: ' +
         'if slow routes hold all connections, the other routes get eight more.',
     ),
+  connectAhead: z
+    .boolean()
+    .default(true)
+    .meta({ since: '0.10.0' })
+    .describe(
+      'Whether this node opens connections shortly before webhooks to many HTTPS hosts are due. ' +
+        'Turn it off if receivers object to connections that wait for their first request.',
+    ),
   batchSize: z
     .int()
     .min(1)

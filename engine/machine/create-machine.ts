@@ -268,6 +268,10 @@ class ShardMachine implements Machine {
     return leader.takeWork(this.#state, limit, asOfMs)
   }
 
+  moveReadyToFront(key: string): boolean {
+    return leader.moveReadyToFront(this.#state, key)
+  }
+
   promoteReady(key: string, lane: number): void {
     this.#state.ready.promote(key, lane)
   }

@@ -229,6 +229,11 @@ export interface Machine {
   putBackReady(key: string, asOfMs?: number): void
   /** Lets a ready task pass its lane's backlog. Tasks with a fairness key take turns anyway. */
   promoteReady(key: string, lane: number): void
+  /**
+   * Puts a ready task first among those of its priority and fairness key, if the first of them has
+   * the same due time. Returns whether it did.
+   */
+  moveReadyToFront(key: string): boolean
   /** Sets the function that is told of each task that `collectDue` finds. */
   setCollectListener(listener: ((key: string, dueMs: number) => void) | undefined): void
   /**

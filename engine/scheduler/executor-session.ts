@@ -79,6 +79,7 @@ interface ExecutorSessionOptions {
   /** Returns a uniform random number in [0, 65536), which is used as the jitter of a retry. */
   readonly random: () => number
   readonly onResult: () => void
+  readonly onStart?: (task: TaskRecord) => void
   /** The disabled targets. If this is absent, every target is enabled. */
   readonly targets?: TargetGuard
   /** The connection limits per host. If this is absent, the executor's default applies. */
@@ -247,6 +248,7 @@ export class ExecutorSession {
     // The callback above can use `running`, because `start` never calls it synchronously.
     const running: Running = { token, run, isRevoked: false }
     this.running.set(number, running)
+    this.options.onStart?.(task)
   }
 
   private disable(attempt: Attempt, reason: string): void {

@@ -33,6 +33,12 @@ export interface PrefetchedShard {
   readonly isLeader: boolean
 }
 
+/** Learns what has been read ahead (upcoming-hosts.ts). */
+export interface PrefetchObserver {
+  add(machine: Machine, timer: DueRow): void
+  endRound(led: ReadonlySet<Machine>, nowMs: number): void
+}
+
 export interface PrefetcherOptions {
   readonly clock: Clock
   /** Returns the shards whose records may be read now. */
@@ -40,6 +46,7 @@ export interface PrefetcherOptions {
   readonly steps: PreparedSteps
   readonly bytesMax: number
   readonly background: BackgroundScheduler
+  readonly observer?: PrefetchObserver | undefined
 }
 
 interface Progress {
@@ -89,9 +96,12 @@ export class Prefetcher implements BackgroundJob {
         ({ machine, rows }) => rows?.loadAhead(this.progress.get(machine)?.loading ?? []) ?? [],
       )
       if (loads.length > 0) await Promise.all(loads)
-      else if (!hasMore) return
+      else if (!hasMore) break
       await background.nextUrgentSlice()
     }
+    if (background.isStopped) return
+    const led = shards().flatMap(({ machine, isLeader }) => (isLeader ? [machine] : []))
+    this.options.observer?.endRound(new Set(led), clock.wallMs())
   }
 
   /** Pins records for one time slice. Returns true if work and memory budget both remain. */
@@ -120,6 +130,7 @@ export class Prefetcher implements BackgroundJob {
         const schedule = machine.ahead.pin(timer, this.round)
         roomBytes -= machine.ahead.pinnedBytes()
         if (schedule !== undefined) steps.prepare(schedule)
+        this.options.observer?.add(machine, timer)
       }
     }
     return false

@@ -29,9 +29,11 @@ const attemptTo = (url: string, namespace: string): StoredWebhookAttempt => ({
 test('ACCESS-5: a webhook goes to hosts that its namespace allows, and to no other', async () => {
   const store = new SoloTable()
   const sent: string[] = []
+  const connected: string[] = []
   const all: Executor = {
     inFlight: 0,
     room: 1,
+    connectAhead: (webhooks) => connected.push(...webhooks.map(({ webhook }) => webhook.url)),
     stop: () => Promise.resolve(),
     start: ({ webhook }, done) => {
       sent.push(webhook?.url ?? 'a message')
@@ -65,4 +67,8 @@ test('ACCESS-5: a webhook goes to hosts that its namespace allows, and to no oth
   assert.equal((await send(elsewhere, 'default')).outcome, 'SUCCEEDED')
   await allow([])
   assert.equal((await send(elsewhere)).outcome, 'SUCCEEDED')
+
+  await allow(['a.example'])
+  executor.connectAhead?.(['a', 'b'].map((name) => attemptTo(`https://${name}.example/`, 'shop')))
+  assert.deepEqual(connected, ['https://a.example/'])
 })

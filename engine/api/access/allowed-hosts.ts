@@ -6,7 +6,7 @@
 import type { Clock } from '#base/clock'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { ResourceView } from '#engine/catalog/resource-view'
-import type { Attempt, AttemptReport, Executor } from '#engine/delivery/attempt'
+import type { Attempt, AttemptReport, Executor, ExpectedWebhook } from '#engine/delivery/attempt'
 import { matchesHostPattern } from '#engine/delivery/webhook/authentication'
 
 const noBytes = new Uint8Array(0)
@@ -39,12 +39,19 @@ export function restrictToAllowedHosts(
       clock.soon(() => done(buildBlockedReport(refusal, clock.wallMs())))
       return { cut: () => {} }
     },
+    connectAhead(webhooks) {
+      const current = (view ??= new ResourceView(of.resources()))
+      executor.connectAhead?.(webhooks.filter((one) => findBlockReason(one, current) === undefined))
+    },
     configure: (limits) => executor.configure?.(limits),
     stop: (graceMs) => executor.stop(graceMs),
   }
 }
 
-function findBlockReason({ namespace, webhook }: Attempt, view: ResourceView): string | undefined {
+function findBlockReason(
+  { namespace, webhook }: Attempt | ExpectedWebhook,
+  view: ResourceView,
+): string | undefined {
   if (webhook === undefined) return undefined
   // Most namespaces allow every host. For them, skip parsing the URL, which is the expensive part
   // of this check.

@@ -8,7 +8,7 @@ import type {
 } from '#engine/catalog/secrets/secret-source'
 import type { SigningKey } from '#engine/catalog/secrets/signing-key'
 import { joinKey } from '#engine/machine/qualified-name'
-import type { WebhookAttempt } from '../attempt.ts'
+import type { ExpectedWebhook } from '../attempt.ts'
 import type { Destination } from './destination.ts'
 
 /** The signing secret of tasks that name none, if it exists. */
@@ -28,7 +28,7 @@ const noAuth: RequestAuth = { keys: noKeys, credential: undefined }
  */
 export function resolveRequestAuth(
   secrets: SecretSource | undefined,
-  attempt: WebhookAttempt,
+  attempt: ExpectedWebhook,
   destination: Destination,
 ): RequestAuth | string {
   if (secrets === undefined) return noAuth

@@ -1,18 +1,20 @@
 // One HTTP/1.1 connection of the pool (connections.ts). It carries one attempt at a time, and opens
-// its socket with the first.
-//   REUSE-5. An aged connection is tested before it carries a request. Only the first word
-//       is written, such as "POST ". A receiver or firewall that has dropped the connection answers
-//       by closing it, and the attempt goes back to its queue, certainly unsent. A receiver that
-//       still has the connection stops its idle timer, which therefore cannot cross the request.
+// its socket with the first, or ahead of a peak.
+//   REUSE-5. An aged connection is tested before it carries a request. Only the first word is
+//       written, such as "POST ". If the connection then closes, or TCP gets no acknowledgement,
+//       the attempt goes back to its queue, certainly unsent. A receiver that still has the
+//       connection stops its idle timer, which therefore cannot cross the request.
 
 import type { Socket } from 'node:net'
-import { Client } from 'undici'
+import { type buildConnector, Client } from 'undici'
 import { assert, defined } from '#base/assert'
-import type { Clock } from '#base/clock'
+import { type Clock, systemClock } from '#base/clock'
 import { type Connector, probeAfterMs } from './connector.ts'
 import type { Carrier, Delivery } from './delivery.ts'
 import type { Destination } from './destination.ts'
+import { EarlySocket } from './early-socket.ts'
 import { reuseLimits } from './reuse-policy.ts'
+import type { SocketTable } from './socket-table.ts'
 
 /** The longest idle timeout that a receiver can announce. */
 const keepAliveMsMax = 60_000
@@ -21,6 +23,8 @@ const idleProbeMs = 3_000
 /** A test lasts as long as connecting did (at least two round trips), within these bounds. */
 const testMsMin = 100
 const testMsMax = 1_000
+/** Systems hold an acknowledgement back for up to this long, hoping to send it with data. */
+const delayedAckMsMax = 200
 /**
  * The limit is generous because exceeding it hides the response's status, so that finished work
  * would be repeated.
@@ -30,6 +34,7 @@ const responseHeaderBytesMax = 64 * 1_024
 interface Options {
   readonly clock: Clock
   readonly connector: Connector
+  readonly socketTable: SocketTable
   readonly destination: Destination
   /** Whether the connection stays open after it has become aged (reuse-policy.ts). */
   readonly mayAge: boolean
@@ -53,26 +58,20 @@ export class Connection implements Carrier {
   readonly #options: Options
   readonly #client: Client
   #socket: Socket | undefined
+  #early: EarlySocket | undefined
   #delivery: Delivery | undefined
   #hasAnnouncedTimeout = false
   #isProbing = false
 
   constructor(options: Options) {
-    const { clock, connector, mayAge } = options
-    const { origin, certificate } = options.destination
-    const connect = certificate === undefined ? connector.connect : connector.connectAs(certificate)
+    const { destination, mayAge } = options
     this.#options = options
-    this.#client = new Client(origin, {
+    this.#client = new Client(destination.origin, {
       // undici connects again if it finds the socket closed before it has written the request.
       connect: (target, callback) => {
-        const fromMs = clock.monotonicMs()
-        connect(target, (...result) => {
-          this.#socket = result[1] ?? undefined
-          this.testMs = Math.min(Math.max(clock.monotonicMs() - fromMs, testMsMin), testMsMax)
-          this.responseCount = 0
-          this.wasAged = false
-          callback(...result)
-        })
+        if (this.#early === undefined) this.#connect(target, callback)
+        else this.#early.handOver(callback)
+        this.#early = undefined
       },
       pipelining: 1,
       allowH2: false,
@@ -86,6 +85,37 @@ export class Connection implements Carrier {
     this.#client.on('disconnect', options.onDisconnect)
   }
 
+  #connect(target: buildConnector.Options, callback: buildConnector.Callback): void {
+    const { clock, connector } = this.#options
+    const { certificate } = this.#options.destination
+    const connect = certificate === undefined ? connector.connect : connector.connectAs(certificate)
+    const fromMs = clock.monotonicMs()
+    connect(target, (...result) => {
+      this.#socket = result[1] ?? undefined
+      this.testMs = Math.min(Math.max(clock.monotonicMs() - fromMs, testMsMin), testMsMax)
+      this.responseCount = 0
+      this.wasAged = false
+      callback(...result)
+    })
+  }
+
+  /** Opens the socket without a request. */
+  openEarly(done: (isOpen: boolean) => void): void {
+    const { clock, destination, onDisconnect } = this.#options
+    const { protocol, host, hostname, port } = new URL(destination.origin)
+    const target = { protocol, host, port, hostname: hostname.replaceAll(/[[\]]/g, '') }
+    try {
+      this.#connect(target, (_error, socket) => {
+        if (this.isClosed) socket?.destroy()
+        else if (socket) this.#early = new EarlySocket(socket, clock.monotonicMs(), onDisconnect)
+        done(this.#early !== undefined)
+      })
+    } catch {
+      // OpenSSL has rejected the client certificate, which the attempt will report.
+      done(false)
+    }
+  }
+
   get remoteAddress(): string | undefined {
     return this.#socket?.remoteAddress
   }
@@ -96,6 +126,8 @@ export class Connection implements Carrier {
 
   /** Returns the idle time, or 0 if the receiver has promised to keep the connection. */
   computeRiskyIdleMs(nowMs: number): number {
+    // A socket that has never carried a request counts as aged, so that it is always tested.
+    if (this.#early !== undefined) return Infinity
     return this.#hasAnnouncedTimeout ? 0 : Math.max(0, nowMs - this.idleSinceMs)
   }
 
@@ -117,15 +149,24 @@ export class Connection implements Carrier {
   }
 
   #sendAfterTest(delivery: Delivery): void {
-    const { clock, onUnsent } = this.#options
+    const { clock, socketTable, onUnsent } = this.#options
     const socket = defined(this.#socket, 'an idle connection has been open')
     if (socket.writable) writeEarly(socket, `${delivery.request.method} `)
-    const proceed = (): void => {
-      if (socket.writable && !this.isRetired && !delivery.isReported)
-        this.#dispatch(delivery, clock.monotonicMs())
-      else onUnsent(delivery)
+    const untilMs = systemClock.monotonicMs() + this.testMs + delayedAckMsMax
+    let isLastCheck = false
+    const check = (): void => {
+      isLastCheck = systemClock.monotonicMs() >= untilMs
+      if (this.wasAged) socketTable.check(socket, decide)
+      else decide(true)
     }
-    setTimeout(proceed, this.testMs).unref()
+    const decide = (hasPassed: boolean): void => {
+      const nowMs = clock.monotonicMs()
+      const isUsable = socket.writable && !this.isRetired && !delivery.isReported
+      if (!isUsable || (!hasPassed && isLastCheck)) onUnsent(delivery)
+      else if (!hasPassed || this.#early?.isNearDeadline(nowMs, 1.5 * this.testMs)) check()
+      else this.#dispatch(delivery, nowMs)
+    }
+    setTimeout(check, this.testMs).unref()
   }
 
   #dispatch(delivery: Delivery, nowMs: number): void {
@@ -140,15 +181,16 @@ export class Connection implements Carrier {
     this.#options.onSettled(delivery, clean)
   }
 
-  becomeIdle(last: Delivery, nowMs: number): void {
+  becomeIdle(hasAnnouncedTimeout: boolean, nowMs: number): void {
     this.idleSinceMs = nowMs
-    this.#hasAnnouncedTimeout = last.announcesIdleTimeout
+    this.#hasAnnouncedTimeout = hasAnnouncedTimeout
     this.#isProbing = this.#options.mayAge && !this.#hasAnnouncedTimeout
     if (this.#isProbing) this.#socket?.setKeepAlive(true, idleProbeMs)
   }
 
   close(): void {
     this.isClosed = true
+    this.#early?.close()
     this.#client.destroy(null, () => {})
   }
 }

@@ -15,18 +15,28 @@
 //       connection is not used before that has been checked.
 
 import type { Clock } from '#base/clock'
+import type { ExpectedWebhook } from '../attempt.ts'
 import type { Resolve } from '../names/resolver.ts'
 import { Connection } from './connection.ts'
 import type { Connector } from './connector.ts'
 import type { Delivery } from './delivery.ts'
+import type { Destination } from './destination.ts'
 import { HandshakeQueue } from './handshake-queue.ts'
 import { Origin } from './origin.ts'
 import { reuseLimits, type ReusePolicy } from './reuse-policy.ts'
+import { SocketTable } from './socket-table.ts'
 
 /** An origin whose attempts wait for time to pass is served again at this interval. */
 const revisitMs = 50
 /** A receiver that closes every connection without saying so has done it after this time. */
 const closingMs = 100
+/** An early handshake that has not started after this time comes too late for its peak. */
+const earlyWaitMsMax = 15_000
+
+interface PoolUser {
+  readonly attempt: ExpectedWebhook
+  readonly destination: Destination
+}
 
 interface Options {
   readonly connector: Connector
@@ -44,6 +54,7 @@ export class Connections {
   /** The idle connections, in the order in which they became idle. */
   private readonly idle = new Map<Connection, Origin>()
   private readonly handshakes = new HandshakeQueue()
+  private readonly socketTable = new SocketTable()
   private readonly toRevisit = new Set<Origin>()
   private openCount = 0
   perOriginMax: number
@@ -82,6 +93,25 @@ export class Connections {
     this.serve(origin, nowMs)
   }
 
+  /** Opens one connection for a webhook that is due soon, unless its origin has one (REUSE-6). */
+  connectAhead(user: PoolUser): void {
+    const { clock, policy, idleMax } = this.options
+    const name = computePoolName(user)
+    const askedMs = clock.monotonicMs()
+    if (this.origins.has(name) || this.handshakes.earlyCount >= idleMax) return
+    policy.recordColdOrigin(name, askedMs)
+    this.handshakes.addEarly(() => {
+      const nowMs = clock.monotonicMs()
+      const isUseful =
+        nowMs - askedMs < earlyWaitMsMax &&
+        this.openCount < idleMax &&
+        !this.origins.has(name) &&
+        policy.allowsAged(name, user.attempt, nowMs)
+      if (isUseful) this.openEarly(new Origin(name, user.destination, nowMs), nowMs)
+      return isUseful
+    })
+  }
+
   /**
    * Removes an attempt from its wait queue, if it is queued. Its origin keeps its place among the
    * handshakes, or a task with a short timeout would start at the back again and again.
@@ -105,6 +135,7 @@ export class Connections {
 
   /** Closes all connections; their attempts fail. */
   stop(): void {
+    this.handshakes.cancelEarly()
     this.options.connector.stop()
     for (const origin of this.origins.values()) {
       for (const connection of origin.connections) this.close(origin, connection)
@@ -233,15 +264,34 @@ export class Connections {
 
   /** Opens a connection for the first waiting attempt, and returns whether it did. */
   private open(origin: Origin): boolean {
-    const { connector, clock, policy } = this.options
-    const { first, destination } = origin
+    const { clock, policy } = this.options
+    const { first } = origin
     if (first === undefined || origin.connections.size >= this.limitOf(origin)) return false
     const nowMs = clock.monotonicMs()
+    const mayAge = origin.isSecure && policy.allowsAged(origin.name, first.attempt, nowMs)
+    origin.remove(first)
+    this.addConnection(origin, mayAge, nowMs).send(first, nowMs)
+    return true
+  }
+
+  /** Opens an origin's first connection without an attempt. A failure is reported to nobody. */
+  private openEarly(origin: Origin, nowMs: number): void {
+    this.origins.set(origin.name, origin)
+    const connection = this.addConnection(origin, true, nowMs)
+    connection.openEarly((isOpen) => {
+      if (isOpen && !connection.isRetired) this.keepIdle(origin, connection)
+      else this.replace(origin, connection)
+    })
+  }
+
+  private addConnection(origin: Origin, mayAge: boolean, nowMs: number): Connection {
+    const { connector, clock } = this.options
     const connection: Connection = new Connection({
       clock,
       connector,
-      destination,
-      mayAge: origin.isSecure && policy.allowsAged(origin.name, first.attempt, nowMs),
+      socketTable: this.socketTable,
+      destination: origin.destination,
+      mayAge,
       onSettled: (delivery, clean) => this.settle(origin, connection, delivery, clean),
       onUnsent: (delivery) => this.requeue(origin, connection, delivery),
       onDisconnect: () => {
@@ -251,9 +301,7 @@ export class Connections {
     origin.connections.add(connection)
     origin.usableFromMs = nowMs
     this.openCount += 1
-    origin.remove(first)
-    connection.send(first, nowMs)
-    return true
+    return connection
   }
 
   /**
@@ -271,7 +319,7 @@ export class Connections {
   }
 
   private settle(origin: Origin, connection: Connection, ended: Delivery, clean: boolean): void {
-    const { clock, policy, idleMax } = this.options
+    const { clock, policy } = this.options
     const nowMs = clock.monotonicMs()
     if (connection.wasAged && ended.wasLost) policy.recordAgedLoss(origin.name, nowMs)
     else if (connection.wasAged && clean) policy.recordAgedAnswer()
@@ -283,12 +331,17 @@ export class Connections {
     } else if (origin.first !== undefined && connection.responseCount > 1) {
       this.reuse(origin, connection, origin.first, nowMs)
     } else {
-      connection.becomeIdle(ended, nowMs)
-      origin.idle.push(connection)
-      this.idle.set(connection, origin)
-      this.serve(origin, nowMs)
-      if (this.idle.size > idleMax) queueMicrotask(this.closeSurplus)
+      this.keepIdle(origin, connection, ended.announcesIdleTimeout)
     }
+  }
+
+  private keepIdle(origin: Origin, connection: Connection, hasAnnouncedTimeout = false): void {
+    const nowMs = this.options.clock.monotonicMs()
+    connection.becomeIdle(hasAnnouncedTimeout, nowMs)
+    origin.idle.push(connection)
+    this.idle.set(connection, origin)
+    this.serve(origin, nowMs)
+    if (this.idle.size > this.options.idleMax) queueMicrotask(this.closeSurplus)
   }
 
   /** Closes a connection that has ended. The attempts that waited for it get their own. */
@@ -316,9 +369,10 @@ export class Connections {
       origin.isCheckingAddresses = false
       // A failure of DNS must not end a working connection, but a deleted name has no addresses.
       const isAnswered = error === null || error.code === 'ENOTFOUND'
+      if (isAnswered) origin.addresses.record(addresses, nowMs)
       for (const connection of isAnswered ? origin.connections : []) {
         const { remoteAddress } = connection
-        if (remoteAddress && !addresses.some(({ address }) => address === remoteAddress))
+        if (remoteAddress && !origin.addresses.isCurrent(remoteAddress))
           this.retireOne(origin, connection)
       }
       this.serve(origin)
@@ -350,7 +404,7 @@ export class Connections {
  * Returns the name of the pool for an attempt. Each client certificate has a separate pool, and so
  * does each namespace that has its own limit for the host.
  */
-function computePoolName({ destination: { origin, certificate }, attempt }: Delivery): string {
+function computePoolName({ destination: { origin, certificate }, attempt }: PoolUser): string {
   const name = certificate === undefined ? origin : `${origin} ${certificate.id}`
   return attempt.connectionsMax === undefined ? name : `${name} of ${attempt.namespace}`
 }

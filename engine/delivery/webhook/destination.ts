@@ -41,7 +41,7 @@ export function createDestinationParser(): (url: string) => Destination {
   }
 }
 
-function parseDestination(text: string): Destination {
+export function parseDestination(text: string): Destination {
   const refuse = (refusal: string): Destination => ({
     origin: '',
     host: '',

@@ -4,13 +4,14 @@
 // A timer starts a few at a time. It cannot fire before the thread has handled its sockets, so the
 // pace follows the CPU. A limit on unfinished handshakes would let silent hosts block the others.
 
-export const handshakeLimits = { burst: 64, perTick: 16, tickMs: 10 } as const
+export const handshakeLimits = { burst: 64, perTick: 16, earlyPerTick: 2, tickMs: 10 } as const
 
 /** Opens a connection, or returns false if none is needed any more. */
 export type Handshake = () => boolean
 
 export class HandshakeQueue {
   readonly #waiting = new Set<Handshake>()
+  readonly #early = new Set<Handshake>()
   /** The timer runs whenever tokens are missing. */
   #tokens: number = handshakeLimits.burst
 
@@ -30,6 +31,30 @@ export class HandshakeQueue {
 
   cancel(handshake: Handshake): void {
     this.#waiting.delete(handshake)
+  }
+
+  /** Queues a handshake that no attempt needs yet. It starts only while no other one waits. */
+  addEarly(handshake: Handshake): void {
+    if (this.#early.size === 0) setTimeout(this.#startEarly, handshakeLimits.tickMs).unref()
+    this.#early.add(handshake)
+  }
+
+  get earlyCount(): number {
+    return this.#early.size
+  }
+
+  cancelEarly(): void {
+    this.#early.clear()
+  }
+
+  readonly #startEarly = (): void => {
+    let room = this.#waiting.size === 0 ? handshakeLimits.earlyPerTick : 0
+    for (const handshake of this.#early) {
+      if (room === 0) break
+      this.#early.delete(handshake)
+      if (handshake()) room -= 1
+    }
+    if (this.#early.size > 0) setTimeout(this.#startEarly, handshakeLimits.tickMs).unref()
   }
 
   readonly #tick = (): void => {

@@ -2,6 +2,7 @@
 // them with each other.
 
 import { isIP } from 'node:net'
+import { AddressHistory } from './address-history.ts'
 import type { Connection } from './connection.ts'
 import type { Delivery } from './delivery.ts'
 import type { Destination } from './destination.ts'
@@ -24,6 +25,7 @@ export class Origin {
   ownLimit: number | undefined
   /** When the newest connection began to open, or when the test of an aged one ends. */
   usableFromMs = -Infinity
+  readonly addresses = new AddressHistory()
   addressesCheckedMs: number
   isCheckingAddresses = false
   /** How many attempts have waited for a busy connection instead of opening another. */

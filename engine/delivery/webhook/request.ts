@@ -5,9 +5,9 @@ import type { ReportTokens } from '#engine/catalog/secrets/report-tokens'
 import type { CredentialMaterial, SecretSource } from '#engine/catalog/secrets/secret-source'
 import { memoized } from '#engine/kernel/caches'
 import { joinKey } from '#engine/machine/qualified-name'
-import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
+import type { AttemptReport, ExpectedWebhook, WebhookAttempt } from '../attempt.ts'
 import { credentialHeader, resolveRequestAuth, setHeader } from './authentication.ts'
-import { createDestinationParser, type Destination } from './destination.ts'
+import { createDestinationParser, type Destination, parseDestination } from './destination.ts'
 import type { OauthClient } from './oauth-tokens.ts'
 import { reportTokenHeader, buildWebhookHeaders } from './request-headers.ts'
 
@@ -38,16 +38,31 @@ export interface PreparerOptions {
   readonly reportTokens?: Pick<ReportTokens, 'create'>
 }
 
+let certificateCount = 0
+// Create only one certificate object per version of a credential, because its id selects the
+// connection pool.
+const certificateOf = memoized((material: Extract<CredentialMaterial, { type: 'tls' }>) => {
+  const { certificatePem: cert, privateKeyPem: key, caPem: ca } = material
+  return { id: ++certificateCount, cert, key, ca }
+})
+
+/** Returns where a webhook would connect to, or undefined if it would be refused. */
+export function findDestination(
+  expected: ExpectedWebhook,
+  secrets: SecretSource | undefined,
+): Destination | undefined {
+  const destination = parseDestination(expected.webhook.url)
+  if (destination.refusal !== '') return undefined
+  const proof = resolveRequestAuth(secrets, expected, destination)
+  if (typeof proof === 'string') return undefined
+  const material = proof.credential?.material
+  if (material?.type !== 'tls') return destination
+  return { ...destination, certificate: certificateOf(material) }
+}
+
 export function createPreparer(parts: PreparerOptions): Prepare {
   const destinationOf = createDestinationParser()
   const { timestampClock = parts.clock } = parts
-  let certificateCount = 0
-  // Create only one certificate object per version of a credential, because its id selects the
-  // connection pool.
-  const certificateOf = memoized((material: Extract<CredentialMaterial, { type: 'tls' }>) => {
-    const { certificatePem: cert, privateKeyPem: key, caPem: ca } = material
-    return { id: ++certificateCount, cert, key, ca }
-  })
   return (attempt) => {
     const destination = destinationOf(attempt.webhook.url)
     if (destination.refusal !== '') return refused(destination, destination.refusal)

@@ -4,12 +4,13 @@
 // receiver has announced a timeout. A node is "crowded" while it calls so many HTTPS hosts that
 // handshakes would limit its rate. The caller passes in the time.
 //   REUSE-1. An aged connection carries an attempt only on a crowded node, and only if the task
-//       would be retried after an unknown outcome.
+//       would be retried after an unknown outcome. The system must be able to test it (REUSE-5).
 //   REUSE-2. If an aged connection loses a request, its origin's aged connections are not used for
 //       a day. If that is common, the cause is probably our own network, so none are used.
 
 import { setBounded } from '#engine/kernel/caches'
-import type { AttemptBase } from '../attempt.ts'
+import type { ExpectedWebhook } from '../attempt.ts'
+import { hasSocketTable } from './socket-table.ts'
 
 export const reuseLimits = {
   /** Many servers close a connection after five idle seconds. */
@@ -60,17 +61,18 @@ export class ReusePolicy {
   }
 
   /** Returns whether the attempt may wait for a busy connection, or take an aged one (REUSE-1). */
-  maySaveHandshake(attempt: AttemptBase, nowMs: number): boolean {
+  maySaveHandshake(attempt: ExpectedWebhook, nowMs: number): boolean {
     return attempt.isRepeatable === true && this.#mayDelay(attempt, nowMs)
   }
 
   /** Returns whether to test a connection (REUSE-5). It is true for all aged ones that are used. */
-  needsTest(attempt: AttemptBase, idleMs: number, nowMs: number): boolean {
+  needsTest(attempt: ExpectedWebhook, idleMs: number, nowMs: number): boolean {
     return idleMs >= reuseLimits.testedIdleMs && this.#mayDelay(attempt, nowMs)
   }
 
-  allowsAged(origin: string, attempt: AttemptBase, nowMs: number): boolean {
+  allowsAged(origin: string, attempt: ExpectedWebhook, nowMs: number): boolean {
     return (
+      hasSocketTable &&
       this.maySaveHandshake(attempt, nowMs) &&
       nowMs >= this.#allDistrustedUntilMs &&
       !this.#isDistrusted(origin, nowMs)
@@ -92,7 +94,7 @@ export class ReusePolicy {
   }
 
   /** An attempt waits for a connection no longer than its timeout, so that must not be short. */
-  #mayDelay({ timeoutMs }: AttemptBase, nowMs: number): boolean {
+  #mayDelay({ timeoutMs }: ExpectedWebhook, nowMs: number): boolean {
     return nowMs < this.#crowdedUntilMs && timeoutMs >= 2 * reuseLimits.patienceMs
   }
 

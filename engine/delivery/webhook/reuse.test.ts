@@ -12,6 +12,7 @@ import { systemClock } from '#base/clock'
 import type { AttemptBase } from '../attempt.ts'
 import { readNetworkCount } from '../network-counters.ts'
 import { buildAttempt, listen, report, testExecutor, until } from '../testing/test-servers.ts'
+import { AddressHistory, rotationGraceMs } from './address-history.ts'
 import { handshakeLimits } from './handshake-queue.ts'
 import { computeIdleBudget } from './idle-budget.ts'
 import { reuseLimits, ReusePolicy } from './reuse-policy.ts'
@@ -30,6 +31,7 @@ async function setUp(t: TestContext, options: Partial<WebhookExecutorOptions> = 
     isDnsSlow: false,
     /** The socket of each request that has arrived. */
     requests: [] as Socket[],
+    sockets: [] as Socket[],
     answer: (socket: Socket): unknown => socket.write(ok()),
     /** These sockets end when data arrives, as if a firewall had forgotten them. */
     dropped: [] as Socket[],
@@ -38,11 +40,14 @@ async function setUp(t: TestContext, options: Partial<WebhookExecutorOptions> = 
   }
   const receiver = createServer(keys, (socket) => {
     let text = ''
+    scene.sockets.push(socket)
     socket
       .on('error', () => {})
       .on('data', (chunk) => {
         if (scene.dropped.includes(socket)) return void socket.destroy()
         text += String(chunk)
+        // The rest of a long body stays unread, so TCP acknowledges nothing that follows it.
+        if (text.includes('\r\n\r\nlong')) return void socket.pause().write(ok())
         if (!text.endsWith('\r\n\r\n')) return
         assert.match(text, /^POST \/ HTTP\/1\.1\r\n/)
         text = ''
@@ -82,7 +87,15 @@ async function setUp(t: TestContext, options: Partial<WebhookExecutorOptions> = 
       ...new Set(reports.map(({ outcome, error }) => (error ? `${outcome} ${error}` : 'ok'))),
     ].join()
   }
-  return { scene, executor, send, accepted }
+  const url = `https://receiver.example:${port}/`
+  const expected = buildAttempt(url, { isRepeatable: true })
+  /** Returns the receiver's socket. */
+  const connectAhead = async (): Promise<Socket> => {
+    executor.connectAhead([expected, expected])
+    await until(() => scene.sockets.length > 0)
+    return scene.sockets[0] as Socket
+  }
+  return { scene, executor, send, accepted, url, connectAhead }
 }
 
 test("a crowded node sends a host's few tasks on one connection, also after a pause", async (t) => {
@@ -132,6 +145,68 @@ test('an aged connection that was dropped costs no attempt (REUSE-5)', async (t)
   scene.dropped = [...scene.requests]
   scene.nowMs += 3_000
   assert.equal(await send(1, { isRepeatable: false }), 'ok')
+})
+
+test('an aged connection that swallows data costs no attempt (REUSE-5)', async (t) => {
+  const { scene, executor, send, accepted, url } = await setUp(t)
+  const webhook = { body: Buffer.alloc(8 << 20, 'long') }
+  await report(executor, buildAttempt(url, { isRepeatable: true, webhook }))
+  scene.nowMs += 7_000
+  assert.equal(executor.connectionCount, 1)
+  assert.deepEqual([await send(), accepted()], ['ok', 2])
+})
+
+test('a connection that is opened ahead stays silent until its attempts start (REUSE-6)', async (t) => {
+  const { scene, send, accepted, connectAhead } = await setUp(t)
+  const socket = await connectAhead()
+  scene.nowMs += 12_000
+  assert.equal(socket.bytesRead, 0)
+  assert.deepEqual([await send(3), scene.requests.length, accepted()], ['ok', 3, 1])
+})
+
+test('a receiver that gives up on an early connection costs no attempt', async (t) => {
+  for (const how of ['408', 'dropped', 'at its deadline', 'muted']) {
+    const { scene, send, accepted, connectAhead } = await setUp(t)
+    const socket = await connectAhead()
+    if (how === '408') socket.write('HTTP/1.1 408 Timeout\r\ncontent-length: 0\r\n\r\n')
+    else if (how === 'dropped') scene.dropped = [socket]
+    else scene.muted = [socket]
+    if (how === 'at its deadline') {
+      scene.nowMs = 9_990
+      socket.once('data', () => setTimeout(() => socket.destroy(), 400))
+    }
+    assert.deepEqual([await send(1, { isRepeatable: how !== 'muted' }), accepted()], ['ok', 2], how)
+  }
+})
+
+test('connecting ahead keeps to the guard and the budget (EGRESS-1, DELIVERY-4)', async (t) => {
+  const lookups: (() => void)[] = []
+  const { executor, accepted, url } = await setUp(t, {
+    allowNetworks: [],
+    idleConnectionsMax: 2,
+    resolve: (_, resolved) =>
+      lookups.push(() => resolved(null, [{ address: '127.0.0.1', family: 4 }])),
+  })
+  const urls = ['a', 'b', 'c'].map((name) => url.replace('receiver', name))
+  executor.connectAhead(urls.map((one) => buildAttempt(one, { isRepeatable: true })))
+  await until(() => lookups.length > 0)
+  for (const answer of lookups) answer()
+  await until(() => executor.originCount === 0)
+  assert.deepEqual([lookups.length, accepted()], [2, 0])
+})
+
+test('only an address that has come back before may be missing for a while (REUSE-4)', () => {
+  const history = new AddressHistory()
+  const answer = (addresses: string, nowMs = 0): string => {
+    history.record(
+      addresses.split('').map((address) => ({ address, family: 4 })),
+      nowMs,
+    )
+    return ['a', 'b', 'c'].filter((address) => history.isCurrent(address)).join('')
+  }
+  assert.equal(['a', 'b', 'a', 'b', 'c'].map((one) => answer(one)).join(), 'a,b,a,ab,abc')
+  const later = ['c', 'a', 'c', ''].map((one) => answer(one, rotationGraceMs + 1))
+  assert.deepEqual(later, ['c', 'a', 'c', ''])
 })
 
 test('an attempt that ends during the test is not sent (DELIVERY-2)', async (t) => {

@@ -12,6 +12,7 @@ import { readWebhookTarget } from '#engine/shard/codec/spec-parts'
 import type { FailureKind } from '#machine'
 import type {
   AttemptReport,
+  ExpectedWebhook,
   StoredWebhookAttempt,
   WebhookAttempt,
   WebhookLimits,
@@ -47,6 +48,8 @@ export interface ToThread {
   readonly wallZeroMs: number
   /** New limits, which take effect after these orders. */
   readonly limits?: WebhookLimits
+  /** The webhooks to connect ahead for. */
+  readonly expected?: readonly ExpectedWebhook[]
   /** Set once, at shutdown: the grace period for running attempts. */
   readonly stopWithinMs?: number
 }

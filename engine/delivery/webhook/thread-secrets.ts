@@ -7,7 +7,7 @@ import type {
 } from '#engine/catalog/secrets/secret-source'
 import { parseSigningKey } from '#engine/catalog/secrets/signing-key'
 import { joinKey } from '#engine/machine/qualified-name'
-import type { WebhookAttempt } from '../attempt.ts'
+import type { ExpectedWebhook } from '../attempt.ts'
 import { defaultSecret } from './authentication.ts'
 import type { Lookup, SecretUpdate } from './thread-messages.ts'
 
@@ -22,7 +22,7 @@ export class SecretSender {
   }
 
   /** Returns the attempt's secrets that have changed since they were last sent. */
-  collectUpdates({ namespace, webhook }: WebhookAttempt): SecretUpdate[] {
+  collectUpdates({ namespace, webhook }: ExpectedWebhook): SecretUpdate[] {
     const updates: SecretUpdate[] = []
     if (webhook.unsigned !== true) {
       const id = webhook.signingSecret || defaultSecret

@@ -88,6 +88,7 @@ port.on('message', (message: ToThread) => {
     else start(order)
   }
   if (message.limits !== undefined) executor.configure(message.limits)
+  if (message.expected !== undefined) executor.connectAhead(message.expected)
   if (stopWithinMs !== undefined) void stop(stopWithinMs)
 })
 

@@ -12,6 +12,7 @@ import type { SecretSource } from '#engine/catalog/secrets/secret-source'
 import type {
   AttemptReport,
   Executor,
+  ExpectedWebhook,
   RunningAttempt,
   StoredWebhookAttempt,
   WebhookLimits,
@@ -50,6 +51,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   private worker: Worker
   private running = new SlotMap<number, Done>()
   private lastRun = 0
+  private hasConnectedAhead = false
   private orders: Order[] = []
   /** The last attempt that was added to the unsent orders. */
   private previous: StoredWebhookAttempt | undefined
@@ -86,13 +88,14 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     const file = new URL(`./webhook-thread-main${extname(import.meta.url)}`, import.meta.url)
     const worker = new Worker(file, { workerData, name: 'webhooks' })
     const runsBefore = this.lastRun
+    this.hasConnectedAhead = false
     let cause: unknown
     worker.on('message', this.receive)
     worker.on('error', (error: unknown) => {
-      // No receiver can have caused the crash of a thread that never had an attempt, so a new
+      // No receiver can have caused the crash of a thread that never contacted one, so a new
       // thread would crash too. That ends the node, and so does a failed assertion of our own.
       const isOurs = error instanceof Error && error.name === 'AssertionFailure'
-      if (isOurs || this.lastRun === runsBefore) throw error
+      if (isOurs || (this.lastRun === runsBefore && !this.hasConnectedAhead)) throw error
       cause = error
     })
     // The thread's last reports may arrive after `error`, but always before `exit`.
@@ -152,6 +155,13 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     }
   }
 
+  connectAhead(webhooks: readonly ExpectedWebhook[]): void {
+    if (this.state !== 'RUNS') return
+    for (const one of webhooks) this.secrets.push(...this.updates.collectUpdates(one))
+    this.hasConnectedAhead = true
+    this.post({ expected: webhooks })
+  }
+
   configure({ concurrency, connectionsPerOrigin, allowNetworks }: WebhookLimits): void {
     if (this.state !== 'RUNS') return
     this.limits = { concurrency, connectionsPerOrigin, allowNetworks }
@@ -180,7 +190,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
 
   private readonly flush = (): void => this.post({})
 
-  private post(more: Pick<ToThread, 'limits' | 'stopWithinMs'>): void {
+  private post(more: Pick<ToThread, 'limits' | 'expected' | 'stopWithinMs'>): void {
     const orders = pack(this.orders)
     const { deadlines, secrets } = this
     this.orders = []

@@ -5,6 +5,7 @@ import { createReloadingGuard } from '../address-guard.ts'
 import type {
   AttemptReport,
   Executor,
+  ExpectedWebhook,
   RunningAttempt,
   WebhookAttempt,
   WebhookLimits,
@@ -17,6 +18,7 @@ import { connectionWaitMsMax, Delivery, type DeliveryOwner } from './delivery.ts
 import { type OauthClient, OauthTokens } from './oauth-tokens.ts'
 import {
   createPreparer,
+  findDestination,
   type Prepare,
   type PreparedRequest,
   type PreparerOptions,
@@ -51,6 +53,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
   readonly clock: Clock
   private readonly connections: Connections
   private readonly prepare: Prepare
+  private readonly secrets: PreparerOptions['secrets']
   private readonly tokens: OauthTokens
   private readonly underWay: InFlightAttempts<Delivery>
   private allowNetworks: readonly string[]
@@ -61,6 +64,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     const guard = createReloadingGuard(() => this.allowNetworks)
     this.clock = clock
     this.underWay = new InFlightAttempts({ max: concurrency, limit: 'webhook.concurrency', clock })
+    this.secrets = options.secrets
     this.prepare = createPreparer(options)
     const resolve = options.resolve
       ? createResolver({ clock, resolve: options.resolve })
@@ -110,6 +114,13 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     if (isNarrower || connectionsPerOrigin < this.connections.perOriginMax)
       this.connections.retire()
     this.connections.perOriginMax = connectionsPerOrigin
+  }
+
+  connectAhead(webhooks: readonly ExpectedWebhook[]): void {
+    for (const attempt of webhooks) {
+      const destination = findDestination(attempt, this.secrets)
+      if (destination !== undefined) this.connections.connectAhead({ attempt, destination })
+    }
   }
 
   start(attempt: WebhookAttempt, done: Done): RunningAttempt {

@@ -152,6 +152,18 @@ export class FairQueue {
     return this.#firstFlow()?.keys.first()
   }
 
+  /** Returns the first key of a flow that has waiting keys. */
+  firstOf(flow: Flow): string | undefined {
+    this.#dropDeadFront(flow)
+    return flow.keys.first()
+  }
+
+  /** Moves a waiting key to the front of its flow. Its old entry dies when it is taken. */
+  moveToFront(key: string, flow: Flow): void {
+    flow.keys.unshift(key)
+    if (hasManyDead(flow)) this.#compact(flow)
+  }
+
   /** Guesses the next `count` keys that will be taken. It ignores the weights. */
   listNext(count: number): string[] {
     const groups = this.#turns.listNext(count)

@@ -187,6 +187,13 @@ export function putBackReady(state: State, key: string, asOfMs = state.clockMs):
   }
 }
 
+export function moveReadyToFront({ ready, tasks }: State, key: string): boolean {
+  return ready.moveToFront(key, (first) => {
+    const dueMs = tasks.readMemory(key)?.nextAttemptAtMs
+    return dueMs !== undefined && dueMs === tasks.readMemory(first)?.nextAttemptAtMs
+  })
+}
+
 export function holdReady(
   state: State,
   key: string,

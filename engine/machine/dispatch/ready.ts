@@ -133,6 +133,14 @@ export class ReadyLanes {
     this.add(key, lane, promotedShare)
   }
 
+  /** Moves a ready key to the front of its flow if it may pass the first key there. */
+  moveToFront(key: string, mayPass: (first: string) => boolean): boolean {
+    const flow = this.#ready.get(key)
+    if (flow === undefined || !mayPass(flow.group.queue.firstOf(flow) ?? key)) return false
+    flow.group.queue.moveToFront(key, flow)
+    return true
+  }
+
   /** Whether a taken key had been released from a wait list. */
   wasReleased(key: string): boolean {
     return (this.#taken.get(key) ?? '') !== ''

@@ -16,6 +16,7 @@ import type {
   Attempt,
   AttemptReport,
   Executor,
+  ExpectedWebhook,
   RunningAttempt,
   WebhookLimits,
 } from '#engine/delivery/attempt'
@@ -98,6 +99,10 @@ export class DetourExecutor implements Executor {
 
   get room(): number {
     return Math.max(0, this.#options.local.room - this.#away.size)
+  }
+
+  connectAhead(webhooks: readonly ExpectedWebhook[]): void {
+    this.#options.local.connectAhead?.(webhooks)
   }
 
   configure(limits: WebhookLimits): void {

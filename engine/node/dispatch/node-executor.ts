@@ -17,7 +17,7 @@ import {
   type TargetGuard,
 } from '#engine/scheduler/executor-session'
 import type { TaskTracer } from '#engine/shard/task-tracer'
-import type { RevokedLease } from '#machine'
+import type { RevokedLease, TaskRecord } from '#machine'
 import type { SlowStart } from './slow-start.ts'
 
 /** Timeout of a report to the shard's leader; it is then retried. */
@@ -43,6 +43,7 @@ export interface NodeExecutorOptions {
   readonly random: () => number
   /** If so, the local leader scheduler reports the shard's results. */
   readonly isLedHere: (raftGroup: RaftGroupId) => boolean
+  readonly onStart?: (task: TaskRecord) => void
   /** An attempt ended: a slot is free. */
   readonly onResult: (raftGroup: RaftGroupId) => void
 }

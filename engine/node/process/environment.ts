@@ -108,6 +108,8 @@ export interface NodeEnvironment {
     secrets: NodeSecrets,
     node: { readonly connections: ConnectionRegistry; readonly warn: Warn },
   ): Executor
+  /** Returns how many idle connections the executor keeps. A simulated one keeps none. */
+  idleConnectionsMax?(): number
 }
 
 const heapBytes = readHeapBytes()
@@ -125,6 +127,7 @@ export const realEnvironment: NodeEnvironment = {
   },
   measureMemory,
   backlogBudget: (replicaCount) => computeBacklogBudget(heapBytes, replicaCount),
+  idleConnectionsMax: () => computeIdleBudget(readMemoryBytes()),
   openDirectory: openDataDirectory,
   dataDisk: (path) => new DataDisk(path),
   openState: async ({ path, state, metadataCopyFile, nodeId }) => {

@@ -6,7 +6,7 @@ import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { readHeapBytes } from '#engine/kernel/heap-size'
 import { createWaitSource } from '#engine/scheduler/backlog/task-hold'
 import type { LocalShard } from '#engine/scheduler/local-shard'
-import { Prefetcher, prefetchLimits } from '#engine/scheduler/prefetcher'
+import { Prefetcher, prefetchLimits, type PrefetchObserver } from '#engine/scheduler/prefetcher'
 import { preparedStepsOf } from '#engine/scheduler/schedules/prepared-steps'
 import type { ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import { creationIndexFormat, lacksEntries } from '#engine/shard/creation-index'
@@ -134,11 +134,17 @@ export function createDueRowReader(
   })
 }
 
-export function createPrefetcher(node: Node, shards: Shards, cache: ScheduleCache): Prefetcher {
+export function createPrefetcher(
+  node: Node,
+  shards: Shards,
+  cache: ScheduleCache,
+  observer: PrefetchObserver | undefined,
+): Prefetcher {
   const { bytesMax, heapShare } = prefetchLimits
   return new Prefetcher({
     clock: node.clock,
     background: node.background,
+    observer,
     steps: preparedStepsOf(cache),
     bytesMax: Math.min(bytesMax, readHeapBytes() * heapShare),
     shards: () =>

@@ -14,6 +14,7 @@ import { LaneTurns } from '#engine/scheduler/limits/lane-turns'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { Prefetcher } from '#engine/scheduler/prefetcher'
 import { ScheduleCache, createTimeSources } from '#engine/scheduler/schedules/schedule-times'
+import { UpcomingHosts } from '#engine/scheduler/upcoming-hosts'
 import { unlimitedBudget } from '#engine/shard/backlog/backlog'
 import { BudgetPool } from '#engine/shard/backlog/budget-pool'
 import { FlushScheduler } from '#engine/shard/flush-scheduler'
@@ -86,7 +87,9 @@ export class ShardSet {
     this.holds = holds
     const view = (): ResourceView => new ResourceView(node.resources)
     this.schedules = new ScheduleCache(createTimeSources(view, node.environment.random))
-    this.prefetcher = createPrefetcher(node, this.locals, this.schedules)
+    const targets = new DisabledTargets({ store: () => node.resources, clock, warn: node.warn })
+    const upcoming = this.createUpcomingHosts(targets)
+    this.prefetcher = createPrefetcher(node, this.locals, this.schedules, upcoming)
     const slowStart = new SlowStart(quorumBoundedClock, () => holds.clusterResumedMs)
     this.slowStart = slowStart
     const session = {
@@ -102,7 +105,8 @@ export class ShardSet {
       connections: this.limits.connections,
       slowStart,
       tracer: node.environment.tracer,
-      targets: new DisabledTargets({ store: () => node.resources, clock, warn: node.warn }),
+      targets,
+      onStart: (task) => upcoming?.noteStart(task),
       random: this.jitter,
       isLedHere: (raftGroup) => this.shards.get(raftGroup)?.scheduler.active === true,
       onResult: (raftGroup) => this.onResult(raftGroup),
@@ -122,6 +126,21 @@ export class ShardSet {
     this.queues = new ResourceView({
       get table() {
         return table()
+      },
+    })
+  }
+
+  private createUpcomingHosts(targets: DisabledTargets): UpcomingHosts | undefined {
+    const { node, holds, limits } = this
+    const idleConnectionsMax = node.environment.idleConnectionsMax?.()
+    if (idleConnectionsMax === undefined) return undefined
+    return new UpcomingHosts({
+      idleConnectionsMax,
+      holds,
+      targets,
+      connections: limits.connections,
+      connectAhead: (webhooks) => {
+        if (node.config.webhook.connectAhead) node.executor.connectAhead?.(webhooks)
       },
     })
   }
