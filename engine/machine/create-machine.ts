@@ -193,6 +193,10 @@ class ShardMachine implements Machine {
     this.#state.leases.onChange = listener
   }
 
+  addLeaseEndListener(listener: (key: string) => void): void {
+    this.#state.leases.endListeners.push(listener)
+  }
+
   setLeaseScope(scopeOf: (task: TaskRecord) => string | undefined): void {
     const { leases, tasks } = this.#state
     leases.setExtraScope(scopeOf, (key) => tasks.read(key))

@@ -180,6 +180,8 @@ export interface Machine {
   setLeaseScope(scopeOf: (task: TaskRecord) => string | undefined): void
   /** Sets the function that is told of each scope whose number of leases changes. */
   setLeaseListener(listener: ((scope: string) => void) | undefined): void
+  /** Adds a function that is told the key of each task whose lease ends or is replaced. */
+  addLeaseEndListener(listener: (key: string) => void): void
   /** Leases that the last entry revoked; their executors must be notified. */
   revoked(): readonly RevokedLease[]
   /** Returns the exact number of tasks by namespace, queue and stored state. */

@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { LeaseIndex } from '#engine/machine/attempts/leases'
 import { Ledger } from '#engine/scheduler/limits/ledger'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
 import { playScene, type Scene, webhookTo } from '../sim/scene.ts'
@@ -37,6 +38,19 @@ test('LIMIT-35: a start looks at as many scopes beside 400 running keys as besid
   }
   const [few, many] = [await countLookups(10), await countLookups(400)]
   assert.ok(many < 1.3 * few, `${many} lookups instead of ${few}`)
+})
+
+test('LIMIT-35: a step does not look at the attempts that are still running', (t) => {
+  const options = { ...oneNode, shards: 1 }
+  return playScene({ ...options, answer: () => ({ delayMs: 20_000 }) }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'q' } })
+    await createForKeys(scene, 'running', 100, 20)
+    await scene.awaitArrivals('running', 100)
+    const { mock } = t.mock.method(LeaseIndex.prototype, 'get')
+    await scene.createTasks('new', 10, (at) => ({ delay: duration(20 * at) }))
+    await scene.awaitArrivals('new', 10)
+    assert.ok(mock.callCount() < 1_000, `${mock.callCount()} leases`)
+  })
 })
 
 for (const [scarce, hostCount, webhook] of [

@@ -103,6 +103,7 @@ class RigShard {
   readonly clock: Clock
   readonly machine: Machine
   readonly limits: ShardLimits
+  readonly buckets: BucketStore
   allowsPermits = true
   /** A shard without free slots gets permits, but cannot spend them. */
   hasSlots = true
@@ -132,6 +133,11 @@ class RigShard {
     this.machine = createMachine({ records, meta: emptyShardMeta })
     this.machine.beginLoad(epochMs + dayMs)
     this.machine.endLoad()
+    this.buckets = new BucketStore({
+      clock: { ...this.clock, wallMs: () => epochMs + now() },
+      machine: () => this.machine,
+      proposer: { propose: this.#propose },
+    })
     this.limits = new ShardLimits({
       shard: id as RaftGroupId,
       shardCount: () => shardCount,
@@ -143,11 +149,7 @@ class RigShard {
       machine: () => this.machine,
       pump: () => this.pump(),
       call: this.#call,
-      buckets: new BucketStore({
-        clock: { ...this.clock, wallMs: () => epochMs + now() },
-        machine: () => this.machine,
-        proposer: { propose: this.#propose },
-      }),
+      buckets: this.buckets,
     })
     this.apply({ type: 'RaiseLevel', level: latestLevel })
     this.apply({ type: 'AdvanceClock', clockMs: epochMs, sparesSessions: false })

@@ -46,6 +46,8 @@ interface IndexedLease extends LeasedTask {
 export class LeaseIndex {
   /** The leader's limits listen for the scopes whose counts change. */
   onChange: ((scope: string) => void) | undefined
+  /** These are told the key of each task whose lease ends or is replaced. */
+  readonly endListeners: ((key: string) => void)[] = []
   readonly #byTask = new SlotMap<number, IndexedLease>()
   readonly #bySession = new Map<number, Set<number>>()
   /**
@@ -95,6 +97,7 @@ export class LeaseIndex {
     const ofSession = this.#bySession.get(held.sessionId)
     ofSession?.delete(task)
     if (ofSession?.size === 0) this.#bySession.delete(held.sessionId)
+    for (const listener of this.endListeners) listener(held.key)
   }
 
   #changeCount(scope: string, change: number): void {

@@ -17,7 +17,9 @@ import {
 } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { HostDelay } from '../limits/host-delays.ts'
+import { classifyScope } from '../limits/limit-view.ts'
 import type { LimitWait } from '../limits/permits.ts'
+import type { WaitCount } from '../limits/wait-counts.ts'
 import type { ReceiverStats } from '../limits/receiver-stats.ts'
 
 type Unprefixed<Name> = Name extends `BLOCK_REASON_${infer Reason}` ? Reason : never
@@ -30,8 +32,8 @@ export type HoldReason = Exclude<BlockReason, 'UNSPECIFIED' | 'CAPACITY' | 'OVER
 export interface WaitReasons {
   /** Returns the rate or concurrency limit that holds back the task with this key, if any. */
   readonly limitWaitOf: (key: string) => LimitWait | undefined
-  /** Returns the lines that such limits hold back, optionally in one `namespace/queue`. */
-  readonly limitWaits: (queue?: string) => readonly LimitWait[]
+  /** Counts the tasks that such limits hold back, optionally in one `namespace/queue`. */
+  readonly limitWaits: (queue?: string) => readonly WaitCount[]
   /** Returns a number that changes whenever a limit does. */
   readonly limitsVersion?: () => number
   /** Returns the wall-clock time until which `namespace/queue/key` is throttled, or 0. */
@@ -59,10 +61,9 @@ export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
   BUSY: 'HOST_BUSY',
 }
 
-export function toLimitReason({ scope, kind }: LimitWait): HoldReason {
-  const what = classifyScope(scope)
-  if (what === 'NAMESPACE') return what
-  return kind === 'concurrency' ? `${what}_CONCURRENCY` : `${what}_RATE`
+export function toLimitReason({ type, kind }: Pick<WaitCount, 'type' | 'kind'>): HoldReason {
+  if (type === 'NAMESPACE') return type
+  return kind === 'concurrency' ? `${type}_CONCURRENCY` : `${type}_RATE`
 }
 
 /**
@@ -107,7 +108,7 @@ export function countHeldByReason(machine: Machine, reasons: WaitReasons): Map<H
   for (const wait of reasons.limitWaits()) {
     add(toLimitReason(wait), wait.count)
     // Tasks for workers stay on their wait list while a limit holds them back.
-    if (wait.line.handler !== undefined) add('NO_WORKER', -wait.count)
+    if (wait.isForWorkers) add('NO_WORKER', -wait.count)
   }
   for (const { proxy, count } of machine.paging.listHidden()) {
     add(findReason(machine, proxy, reasons), count)
@@ -149,13 +150,6 @@ function classifyWait(
 }
 
 /** Classifies `namespace/`, `namespace/queue`, `namespace/queue/key` and `namespace//host`. */
-function classifyScope(scope: string): 'NAMESPACE' | 'QUEUE' | 'KEY' | 'HOST' {
-  const queueAt = scope.indexOf('/') + 1
-  if (queueAt === scope.length) return 'NAMESPACE'
-  if (scope[queueAt] === '/') return 'HOST'
-  return scope.includes('/', queueAt) ? 'KEY' : 'QUEUE'
-}
-
 /** The reason why one due task waits. It is sent between nodes. */
 export interface TaskHold {
   readonly reason: HoldReason

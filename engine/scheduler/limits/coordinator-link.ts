@@ -14,13 +14,14 @@ import {
 import type { ScopeUses } from './scope-uses.ts'
 import { idleMs } from './token-bucket.ts'
 
-/** A heartbeat repeats this many lines, to learn which limit holds them back by now. */
+/** A heartbeat checks this many lines, and repeats those that another limit may hold by now. */
 const linesPerHeartbeat = 50
 
 /** A line that needs permits. */
 export interface Demand {
   readonly id: number
   describe(): LineReport
+  isBlockerCertain(nowMs: number): boolean
 }
 
 export interface CoordinatorLinkOptions {
@@ -53,6 +54,8 @@ export class CoordinatorLink<D extends Demand> {
   readonly #ramps = new Map<LimitScope, { readonly fromMs: number; readonly toldMs: number }>()
   /** The callers that wait for the answer to a line's next report. */
   readonly #askers = new Map<D, (() => void)[]>()
+  /** The lines that have yet to be sent again after a full report. */
+  #unsent: D[] = []
   #sequence = 0
   #coordinatorTerm = 0
   /** When the oldest report without an answer was sent. */
@@ -82,9 +85,10 @@ export class CoordinatorLink<D extends Demand> {
   report(): void {
     if (this.isSending) return
     const isFull = this.needsFullReport
-    if (isFull) for (const demand of this.demands.values()) this.changed.add(demand)
+    if (isFull) this.#unsent = [...this.demands.values()].reverse()
     const changes = this.uses.takeChanges(isFull)
-    const count = changes.length + this.changed.size + this.refunds.size + this.#askers.size
+    const lineCount = this.#askers.size + this.changed.size + this.#unsent.length
+    const count = changes.length + this.refunds.size + lineCount
     const hasSpent = this.#knownUnspentCount - this.unspentCount > permitLimits.unspentMax / 4
     if (count === 0 && !isFull && !this.isReportDue && !hasSpent) return
     const askers = [...this.#askers]
@@ -151,23 +155,34 @@ export class CoordinatorLink<D extends Demand> {
     this.#heartbeat = undefined
     this.isReportDue = true
     this.#forgetOldRamps()
+    const nowMs = this.#options.clock.monotonicMs()
     let leftCount = Math.min(linesPerHeartbeat, this.demands.size)
     for (const [id, demand] of this.demands) {
       if (leftCount === 0) break
       leftCount -= 1
-      this.changed.add(demand)
+      // One line is always repeated. That keeps the slow start of a shared rate known (LIMIT-14),
+      // and corrects answers that the coordinator gave before it had learnt of a changed limit.
+      if (leftCount === 0 || !demand.isBlockerCertain(nowMs)) this.changed.add(demand)
       this.demands.delete(id)
       this.demands.set(id, demand)
     }
     this.#options.wake()
   }
 
-  /** The lines for which a worker is waiting go first. */
+  /**
+   * The lines for which a worker is waiting go first. Those that are only sent again go last, or a
+   * new customer would wait behind all blocked ones whenever a limit or the coordinator changes.
+   */
   #takeChangedLines(): LineReport[] {
     const taken = new Set(this.#askers.keys())
     for (const demand of this.changed) {
       if (taken.size >= permitLimits.linesPerReportMax) break
       taken.add(demand)
+    }
+    while (taken.size < permitLimits.linesPerReportMax) {
+      const demand = this.#unsent.pop()
+      if (demand === undefined) break
+      if (this.demands.has(demand.id)) taken.add(demand)
     }
     for (const demand of taken) this.changed.delete(demand)
     return [...taken].map((demand) => demand.describe())

@@ -2,6 +2,8 @@
 //   LIMIT-2. A scope's attempts in flight and unspent permits add up to at most `concurrentMax`,
 //       except for attempts that began before the limit was set or lowered.
 //   LIMIT-14. A slow start continues under a new coordinator, because shards remember its progress.
+//   LIMIT-40. A blocked scope is not looked at until a token is due, a slot is freed or a limit
+//       changes. An unused scope leaves memory even if its stored bucket has yet to fill.
 
 import type { Clock } from '#base/clock'
 import { Heap, type HeapItem } from '#base/heap'
@@ -13,8 +15,12 @@ import { idleMs, TokenBucket } from './token-bucket.ts'
 
 /** Tokens are handed out at most this often, so that a high rate costs few messages. */
 const refillMsMin = 10
-/** Scopes at rest are forgotten above this count, and then whenever the count has doubled. */
+/** Scopes at rest are forgotten above this count. */
 const sweepFrom = 1_000
+/** Above this count, idle buckets that are stored are forgotten too, and read when needed. */
+const cachedMax = 10_000
+/** Each new scope checks this many others, so that unused ones leave faster than new ones come. */
+const sweepStep = 3
 /** At most this many changed buckets are stored with one answer, beside those of its permits. */
 const changesPerWriteMax = 1_000
 
@@ -32,6 +38,8 @@ interface Balance extends ScopeUse, HeapItem {
   refillAtMs: number
   /** The scope's limit as it was last seen, if its rate is slow. */
   slowLimit: ScopeLimit | undefined
+  /** The number of the bucket's writes that are in flight. */
+  writeCount: number
 }
 
 export interface LedgerOptions {
@@ -55,7 +63,7 @@ export class Ledger {
   readonly #refills = new Heap<Balance>((a, b) => a.refillAtMs - b.refillAtMs)
   /** The stored buckets that have got tokens back, or another limit, since they were written. */
   readonly #changed = new Set<LimitScope>()
-  #sweepAt = sweepFrom
+  #sweepCursor: Iterator<Balance, undefined> | undefined
 
   constructor(options: LedgerOptions) {
     this.#options = options
@@ -89,7 +97,7 @@ export class Ledger {
     const balance = this.#balances.get(scope)
     if (balance?.wait?.waiters.delete(waiter) !== true || balance.wait.waiters.size > 0) return
     balance.wait = undefined
-    this.#refills.remove(balance)
+    this.#planRefill(balance)
   }
 
   /** Takes a token and a slot for one permit. */
@@ -142,17 +150,37 @@ export class Ledger {
    * permits have to wait for that, it returns a promise of whether the write has committed.
    */
   storeBuckets(granted: readonly LimitScope[]): Promise<boolean> | undefined {
-    const { buckets, clock } = this.#options
+    const { clock } = this.#options
     const fillsMs = new Map<LimitScope, number>()
-    for (const scope of [...granted, ...[...this.#changed].slice(0, changesPerWriteMax)]) {
-      const { bucket, slowLimit, unspent } = this.#balanceOf(scope)
+    const scopes = [...granted]
+    for (const scope of this.#changed) {
+      if (scopes.push(scope) >= granted.length + changesPerWriteMax) break
+    }
+    for (const scope of scopes) {
+      const balance = this.#balanceOf(scope)
+      const { bucket, slowLimit, unspent } = balance
       this.#changed.delete(scope)
       if (!bucket.isStored || slowLimit === undefined) continue
       bucket.refill(slowLimit, clock.monotonicMs(), unspent)
+      if (!fillsMs.has(scope)) balance.writeCount += 1
       fillsMs.set(scope, bucket.measureFillMs(slowLimit))
     }
-    const written = fillsMs.size === 0 ? undefined : buckets?.write(fillsMs)
+    const written = fillsMs.size === 0 ? undefined : this.#write(fillsMs)
     return granted.some((scope) => fillsMs.has(scope)) ? written : undefined
+  }
+
+  async #write(fillsMs: ReadonlyMap<LimitScope, number>): Promise<boolean> {
+    const isCommitted = (await this.#options.buckets?.write(fillsMs)) === true
+    for (const scope of fillsMs.keys()) {
+      this.#balanceOf(scope).writeCount -= 1
+      if (!isCommitted) this.#changed.add(scope)
+    }
+    return isCommitted
+  }
+
+  /** The number of scopes in memory. */
+  get size(): number {
+    return this.#balances.size
   }
 
   countUsed(scope: LimitScope): number {
@@ -216,11 +244,12 @@ export class Ledger {
 
   #planRefill(balance: Balance): void {
     const limit = this.#options.view.limitOf(balance.scope)
+    const nowMs = this.#options.clock.monotonicMs()
+    balance.bucket.setAwaited(balance.wait?.kind === 'rate', nowMs)
     if (balance.wait?.kind !== 'rate' || limit === undefined || this.allowances !== undefined) {
       this.#refills.remove(balance)
       return
     }
-    const nowMs = this.#options.clock.monotonicMs()
     balance.refillAtMs = nowMs + Math.max(refillMsMin, balance.bucket.estimateWaitMs(limit, nowMs))
     this.#refills.put(balance)
   }
@@ -233,7 +262,7 @@ export class Ledger {
   #balanceOf(scope: LimitScope): Balance {
     const known = this.#balances.get(scope)
     if (known !== undefined) return known
-    if (this.#balances.size >= this.#sweepAt) this.#sweep()
+    if (this.#balances.size >= sweepFrom) this.#sweep()
     const { view, sinceMs, term } = this.#options
     const bucket = new TokenBucket(sinceMs)
     // An earlier leader may just have spent the first token. A slow rate that cannot be stored yet
@@ -247,6 +276,7 @@ export class Ledger {
       wait: undefined,
       refillAtMs: 0,
       slowLimit: undefined,
+      writeCount: 0,
       heapIndex: -1,
     }
     this.#balances.set(scope, balance)
@@ -258,6 +288,9 @@ export class Ledger {
   #followLimit(balance: Balance): void {
     const { view, clock, buckets } = this.#options
     const { scope, bucket, slowLimit: before } = balance
+    // What a key has earned while it waited is counted at the rate that applied until now.
+    if (before !== undefined && balance.wait?.kind === 'rate')
+      bucket.refill(before, clock.monotonicMs(), balance.unspent)
     const wasStored = bucket.isStored
     const limit = view.limitOf(scope)
     balance.slowLimit = limit !== undefined && isSlow(limit) ? limit : undefined
@@ -273,11 +306,18 @@ export class Ledger {
   }
 
   #sweep(): void {
-    const { view, clock } = this.#options
-    for (const { scope, used, wait, bucket } of this.#balances.values()) {
-      if (used > 0 || wait !== undefined) continue
-      if (bucket.isAtRest(view.limitOf(scope), clock.monotonicMs())) this.#balances.delete(scope)
+    for (let count = 0; count < sweepStep; count += 1) {
+      this.#sweepCursor ??= this.#balances.values()
+      const balance = this.#sweepCursor.next().value
+      if (balance === undefined) this.#sweepCursor = undefined
+      else if (this.#canForget(balance)) this.#balances.delete(balance.scope)
     }
-    this.#sweepAt = Math.max(sweepFrom, 2 * this.#balances.size)
+  }
+
+  #canForget({ scope, used, wait, bucket, writeCount }: Balance): boolean {
+    if (used > 0 || wait !== undefined || writeCount > 0 || this.#changed.has(scope)) return false
+    const nowMs = this.#options.clock.monotonicMs()
+    if (bucket.isStored && this.#balances.size > cachedMax) return bucket.isIdle(nowMs)
+    return bucket.isAtRest(this.#options.view.limitOf(scope), nowMs)
   }
 }

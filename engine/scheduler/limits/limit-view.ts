@@ -13,6 +13,8 @@ import type { TaskLine } from '../waiting/waiting-tasks.ts'
 /** What a limit applies to: `namespace/`, `namespace/queue[/key]` or `namespace//host`. */
 export type LimitScope = string
 
+export type ScopeType = 'NAMESPACE' | 'QUEUE' | 'KEY' | 'HOST'
+
 export type LimitKind = 'rate' | 'concurrency'
 
 export interface ScopeLimit {
@@ -195,6 +197,13 @@ function toScopeLimit(limit: RateLimit | null, slowStartMs: number): ScopeLimit 
     concurrentMax: maxConcurrentDispatches > 0 ? maxConcurrentDispatches : Number.POSITIVE_INFINITY,
     slowStartMs,
   }
+}
+
+export function classifyScope(scope: string): ScopeType {
+  const queueAt = scope.indexOf('/') + 1
+  if (queueAt === scope.length) return 'NAMESPACE'
+  if (scope[queueAt] === '/') return 'HOST'
+  return scope.includes('/', queueAt) ? 'KEY' : 'QUEUE'
 }
 
 /** Converts a circuit breaker's name, `namespace/host`, to the host's limit scope. */

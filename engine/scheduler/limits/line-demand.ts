@@ -4,6 +4,7 @@ import type { TaskLine, WaitingTask } from '../waiting/waiting-tasks.ts'
 import type { CoordinatorLink, Demand } from './coordinator-link.ts'
 import type { LimitScope, LimitView } from './limit-view.ts'
 import type { Blocker, LineReport } from './permit-calls.ts'
+import type { WaitCount } from './wait-counts.ts'
 
 export interface Permit {
   readonly demand: LineDemand
@@ -18,27 +19,40 @@ export class LineDemand implements Demand {
   readonly id: number
   readonly line: TaskLine
   readonly link: CoordinatorLink<LineDemand>
-  readonly target: string
-  /** The tasks that are reserved for workers, and wait for the coordinator's answer. */
-  readonly asking: Set<WaitingTask> = new Set()
   /** The permits that wait for a worker, or for their tasks to be read from the disk. */
   readonly offered: Permit[] = []
-  /** True if all tasks of the line want permits, and not only those in `asking`. */
+  /** True if all tasks of the line want permits, and not only those that are asking. */
   isQueued: boolean
   blocker: Blocker | undefined
   /** The monotonic time before which the blocker has no token. */
   blockedUntilMs = 0
+  countedIn: WaitCount | undefined
+  countedTasks = 0
   readonly #view: LimitView
+  /**
+   * The tasks that are reserved for workers, and wait for the coordinator's answer. The set exists
+   * only while there are some, because an empty one is larger than the rest of this object.
+   */
+  #asking: Set<WaitingTask> | undefined
   /** The count and the due time that the coordinator has. */
-  #known = { count: 0, dueMs: 0 }
+  #knownCount = 0
+  #knownDueMs = 0
 
   constructor(id: number, line: TaskLine, link: LineDemand['link'], view: LimitView) {
     this.id = id
     this.line = line
     this.link = link
-    this.target = line.handler === undefined ? line.queue : `${line.queue}/${line.handler}`
     this.isQueued = line.handler === undefined
     this.#view = view
+  }
+
+  get target(): string {
+    const { queue, handler } = this.line
+    return handler === undefined ? queue : `${queue}/${handler}`
+  }
+
+  get firstAsking(): WaitingTask | undefined {
+    return this.#asking?.values().next().value
   }
 
   get queuedCount(): number {
@@ -49,25 +63,43 @@ export class LineDemand implements Demand {
   get count(): number {
     const { tasks, comingCount } = this.line
     const lackingCount = Math.max(0, tasks.size + comingCount - this.offered.length)
-    return this.asking.size + (this.isQueued ? lackingCount : 0)
+    return (this.#asking?.size ?? 0) + (this.isQueued ? lackingCount : 0)
   }
 
   get hasChanged(): boolean {
-    const { count, dueMs } = this.#known
-    return this.count !== count || (count > 0 && this.#dueMs !== dueMs)
+    const { count } = this
+    return count !== this.#knownCount || (count > 0 && this.#dueMs !== this.#knownDueMs)
   }
 
   get isOver(): boolean {
-    return this.asking.size === 0 && (!this.isQueued || this.line.isEmpty)
+    return this.#asking === undefined && (!this.isQueued || this.line.isEmpty)
   }
 
   get #dueMs(): number {
-    const [asking] = this.asking
-    return asking?.dueMs ?? this.line.dueMs
+    return this.firstAsking?.dueMs ?? this.line.dueMs
+  }
+
+  startAsking(task: WaitingTask): void {
+    this.#asking ??= new Set()
+    this.#asking.add(task)
+  }
+
+  /** Returns whether the task was still asking. */
+  stopAsking(task: WaitingTask): boolean {
+    const wasAsking = this.#asking?.delete(task) === true
+    if (this.#asking?.size === 0) this.#asking = undefined
+    return wasAsking
+  }
+
+  /** A blocker stays the same until its next token, or for good if it is the line's only limit. */
+  isBlockerCertain(nowMs: number): boolean {
+    if (this.blocker?.kind !== 'concurrency') return nowMs < this.blockedUntilMs
+    const hasRate = this.#view.limitOf(this.blocker.scope)?.ratePerSecond !== Infinity
+    return !hasRate && this.#view.scopesOfLine(this.line).length === 1
   }
 
   noteGranted(count: number): void {
-    this.#known.count = Math.max(0, this.#known.count - count)
+    this.#knownCount = Math.max(0, this.#knownCount - count)
   }
 
   /** Builds the line's report, which the coordinator is then assumed to have. */
@@ -76,7 +108,8 @@ export class LineDemand implements Demand {
     const { queue, priority, key, weight, agingMs } = line
     const dueMs = this.#dueMs
     const scopes = this.#view.scopesOfLine(line)
-    this.#known = { count, dueMs }
+    this.#knownCount = count
+    this.#knownDueMs = dueMs
     return { id, target, scopes, count, queue, priority, key, weight, dueMs, agingMs }
   }
 

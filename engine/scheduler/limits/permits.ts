@@ -15,7 +15,7 @@ import type { TaskLine, WaitingTask, WaitingTasks } from '../waiting/waiting-tas
 import { AskPacer } from './ask-pacer.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import { LineDemand, type Permit } from './line-demand.ts'
-import type { LimitScope, LimitView } from './limit-view.ts'
+import { classifyScope, type LimitScope, type LimitView, type ScopeType } from './limit-view.ts'
 import {
   type Blocker,
   type PermitAnswer,
@@ -24,6 +24,7 @@ import {
   permitLimits,
 } from './permit-calls.ts'
 import { ScopeUses } from './scope-uses.ts'
+import { type WaitCount, WaitCounts } from './wait-counts.ts'
 
 /** How often unspent permits are checked for their age. */
 const expiryCheckMs = 25
@@ -45,6 +46,7 @@ export interface PermitsOptions {
 
 /** Some tasks of one line that a limit holds back. */
 export interface LimitWait extends Blocker {
+  readonly type: ScopeType
   readonly line: TaskLine
   readonly count: number
 }
@@ -57,6 +59,7 @@ export class Permits {
   readonly #options: PermitsOptions
   readonly #links = new Map<RaftGroupId, Link>()
   readonly #demands = new Map<TaskLine, LineDemand>()
+  readonly #waits = new WaitCounts()
   readonly #unspent = new Set<Permit>()
   /** The unspent permits that have been given to a task, by its key. */
   readonly #byTask = new Map<string, Permit>()
@@ -100,6 +103,7 @@ export class Permits {
       line.comingCount = this.#options.machine.paging.countComing(first.key)
       if (line.handler === undefined && demand.offered.length > 0) this.#arrived.add(demand)
     }
+    this.#waits.update(demand)
     if (demand.hasChanged) demand.link.changed.add(demand)
     if (demand.isOver) {
       this.#demands.delete(line)
@@ -144,13 +148,13 @@ export class Permits {
   /** Asks for the permits that these reserved tasks lack. The lines of refused tasks then queue. */
   async ask(tasks: readonly WaitingTask[]): Promise<void> {
     const asked = [...Map.groupBy(tasks, ({ line }) => this.#demandOf(line))]
-    for (const [demand, some] of asked) for (const task of some) demand.asking.add(task)
+    for (const [demand, some] of asked) for (const task of some) demand.startAsking(task)
     const answers = Promise.all(asked.map(([demand]) => demand.link.ask(demand)))
     this.planReports()
     await waitAtMost(this.#options.clock, permitLimits.askMs, answers)
     if (this.#isStopped) return
     for (const [demand, some] of asked) {
-      const refused = some.filter((task) => demand.asking.delete(task))
+      const refused = some.filter((task) => demand.stopAsking(task))
       if (refused.length > 0) this.#enterQueue(demand)
     }
   }
@@ -213,12 +217,12 @@ export class Permits {
     const blocker = demand?.findBlocker()
     if (demand === undefined || blocker === undefined) return undefined
     const waitMs = Math.max(0, demand.blockedUntilMs - this.#options.clock.monotonicMs())
-    return { ...blocker, waitMs, line: demand.line, count: demand.queuedCount }
+    const type = classifyScope(blocker.scope)
+    return { ...blocker, type, waitMs, line: demand.line, count: demand.queuedCount }
   }
 
-  listWaits(queue?: string): LimitWait[] {
-    const lines = [...this.#demands.keys()].filter((line) => line.queue === (queue ?? line.queue))
-    return lines.flatMap((line) => this.findWait(line) ?? [])
+  listWaits(queue?: string): WaitCount[] {
+    return this.#waits.list(queue)
   }
 
   // ---- reports and answers
@@ -262,6 +266,7 @@ export class Permits {
       if (demand === undefined) continue
       demand.blocker = blocker
       demand.blockedUntilMs = this.#options.clock.monotonicMs() + (blocker.waitMs ?? 0)
+      this.#waits.update(demand)
     }
     for (const demand of dismissed.flatMap((id) => link.demands.get(id) ?? [])) {
       link.changed.add(demand)
@@ -285,11 +290,11 @@ export class Permits {
       const isForUnread = demand.offered.length >= demand.line.tasks.size
       const untilMs = nowMs + Math.min(waitMs + (isForUnread ? unreadMs : 0), validMs)
       const permit: Permit = { demand, scopes, untilMs, key: undefined }
-      const [asking] = demand.asking
+      const asking = demand.firstAsking
       this.#unspent.add(permit)
       link.unspentCount += 1
       link.uses.addPermits('unspent', scopes, 1)
-      if (asking !== undefined) demand.asking.delete(asking)
+      if (asking !== undefined) demand.stopAsking(asking)
       if (asking === undefined) demand.offered.push(permit)
       else this.#assign(permit, asking.key)
     }
@@ -407,10 +412,10 @@ export class Permits {
   #linkTo(home: RaftGroupId): Link {
     const known = this.#links.get(home)
     if (known !== undefined) return known
-    const { shard, term, clock, machine, send } = this.#options
+    const { shard, term, clock, view, machine, send } = this.#options
     const link: Link = new CoordinatorLink({
       clock,
-      uses: new ScopeUses((scope) => (this.#hasSlots(scope) ? machine.leasesAt(scope) : undefined)),
+      uses: new ScopeUses(view, machine),
       send: (report) => send(home, { ...report, shard, term, clockMs: machine.clockMs }),
       onAnswer: (answer) => this.#takeAnswer(link, answer),
       wake: () => this.planReports(),

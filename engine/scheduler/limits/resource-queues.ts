@@ -112,6 +112,8 @@ interface Permit {
   wasSwept?: boolean
 }
 
+type LeasedPermit = Permit & { readonly token: number }
+
 export class ResourceQueues {
   private readonly of: LimitedResource
   private readonly breakers: CircuitBreakers
@@ -119,7 +121,11 @@ export class ResourceQueues {
   private readonly onRoom: () => void
   /** The permits of grants that are planned or proposed, keyed by task key. */
   private readonly planned = new SlotMap<string, Permit>()
-  private readonly leased = new SlotMap<string, Permit & { readonly token: number }>()
+  private readonly leased = new SlotMap<string, LeasedPermit>()
+  /** The keys of the tasks in `leased` whose leases have changed since the last step. */
+  private changedKeys: string[] = []
+  /** The machines that report those changes. A replaced one must not be kept in memory. */
+  private readonly watched = new WeakSet<Machine>()
   readonly receivers: ReceiverTracker = new ReceiverTracker()
   private readonly turns: HostTurns
   private inlets: HostInlets | undefined
@@ -173,13 +179,33 @@ export class ResourceQueues {
     this.settleAttempts(machine)
   }
 
+  /** Removes the permits of the attempts that are over, without visiting the others (LIMIT-35). */
+  private takeEnded(machine: Machine): LeasedPermit[] {
+    if (!this.watched.has(machine)) {
+      // A snapshot replaces the machine, and may end any lease without a report.
+      this.watched.add(machine)
+      this.changedKeys = [...this.leased.keys()]
+      machine.addLeaseEndListener((key) => {
+        if (this.leased.has(key)) this.changedKeys.push(key)
+      })
+    }
+    const ended: LeasedPermit[] = []
+    for (const key of this.changedKeys.splice(0)) {
+      const leased = this.leased.get(key)
+      if (leased === undefined) continue
+      const { task, token } = leased
+      if (machine.leaseTokenOf(task) !== token || machine.isTakenOver(task)) {
+        this.leased.delete(key)
+        ended.push(leased)
+      }
+    }
+    return ended
+  }
+
   private settleAttempts(machine: Machine): void {
     const nowMs = this.monotonicMs()
-    const ended = this.leased.filter(
-      ({ task, token }) => machine.leaseTokenOf(task) !== token || machine.isTakenOver(task),
-    )
+    const ended = this.takeEnded(machine)
     for (const { key, permit, task, token } of ended) {
-      this.leased.delete(key)
       if (machine.leaseTokenOf(task) === token) {
         // The receiver has responded and continues asynchronously (LIMIT-12).
         this.breakers.leave(permit, 'ANSWERED', nowMs)

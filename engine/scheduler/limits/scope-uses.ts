@@ -3,14 +3,15 @@
 //   LIMIT-35. A report looks only at the scopes in which a lease or a permit has come or gone, so
 //       its cost does not depend on how many keys wait or run.
 
-import type { LimitScope } from './limit-view.ts'
+import type { Machine } from '#machine'
+import type { LimitScope, LimitView } from './limit-view.ts'
 import type { ScopeUse } from './permit-calls.ts'
 
 const unused: ScopeUse = { used: 0, unspent: 0 }
 
 export class ScopeUses {
-  /** Returns a scope's leases, or undefined if its concurrency is not limited. */
-  readonly #countLeases: (scope: LimitScope) => number | undefined
+  readonly #view: LimitView
+  readonly #machine: Machine
   /** A planned permit has been spent on a lease whose log entry is still in flight. */
   readonly #permits = {
     unspent: new Map<LimitScope, number>(),
@@ -20,8 +21,9 @@ export class ScopeUses {
   readonly #known = new Map<LimitScope, ScopeUse>()
   readonly #touched = new Set<LimitScope>()
 
-  constructor(countLeases: (scope: LimitScope) => number | undefined) {
-    this.#countLeases = countLeases
+  constructor(view: LimitView, machine: Machine) {
+    this.#view = view
+    this.#machine = machine
   }
 
   get knownCount(): number {
@@ -61,8 +63,12 @@ export class ScopeUses {
     }
     const changes: [LimitScope, ScopeUse][] = []
     for (const scope of this.#touched) {
-      const [use, known] = [this.#measure(scope), this.#known.get(scope) ?? unused]
-      if (use.used === known.used && use.unspent === known.unspent) continue
+      const limit = this.#view.limitOf(scope)
+      const use = this.#measure(scope, limit !== undefined && limit.concurrentMax < Infinity)
+      const known = this.#known.get(scope) ?? unused
+      // Only a rate depends on whether a permit has been spent (LIMIT-20).
+      const hasRate = limit?.ratePerSecond !== Infinity
+      if (use.used === known.used && (use.unspent === known.unspent || !hasRate)) continue
       if (use.used === 0) this.#known.delete(scope)
       else this.#known.set(scope, use)
       changes.push([scope, use])
@@ -72,10 +78,10 @@ export class ScopeUses {
   }
 
   /** The leases are counted and not the spent permits, since an earlier leader granted some. */
-  #measure(scope: LimitScope): ScopeUse {
+  #measure(scope: LimitScope, hasSlots: boolean): ScopeUse {
     const unspent = this.#permits.unspent.get(scope) ?? 0
-    const leased = this.#countLeases(scope)
-    if (leased === undefined) return { used: unspent, unspent }
+    if (!hasSlots) return { used: unspent, unspent }
+    const leased = this.#machine.leasesAt(scope)
     return { used: unspent + leased + (this.#permits.planned.get(scope) ?? 0), unspent }
   }
 }

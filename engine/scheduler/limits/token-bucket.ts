@@ -15,6 +15,8 @@ const bucketMsMin = 100
 const transitMs = 50
 /** Even a bucket of one token loses nothing if that token is taken this much too late. */
 const latenessMs = 20
+/** Even the slowest rate is checked this often, because timers cannot be set for months. */
+const waitMsMax = 86_400_000
 const never = Number.NEGATIVE_INFINITY
 
 export class TokenBucket {
@@ -26,6 +28,7 @@ export class TokenBucket {
   #filledMs: number
   #rampFromMs: number
   #wantedMs = never
+  #isAwaited = false
 
   /** Nothing must have been issued for the scope since `sinceMs`, from when the bucket fills. */
   constructor(sinceMs: number) {
@@ -62,7 +65,7 @@ export class TokenBucket {
 
   /** Records that a task wants a token. After an idle period, this begins a slow start. */
   noteDemand({ burst, slowStartMs }: ScopeLimit, nowMs: number): void {
-    if (slowStartMs > 0 && nowMs - this.#wantedMs >= idleMs) {
+    if (slowStartMs > 0 && this.isIdle(nowMs)) {
       this.#rampFromMs = nowMs
       const first = Math.min(this.tokens, Math.max(1, burst / 10))
       // A slow rate may need a day to earn the rest of its burst again, so that is only put off.
@@ -72,9 +75,19 @@ export class TokenBucket {
     this.#wantedMs = nowMs
   }
 
+  /** A scope is not idle while tasks wait for its tokens, however long nobody looks at it. */
+  setAwaited(isAwaited: boolean, nowMs: number): void {
+    if (this.#isAwaited) this.#wantedMs = nowMs
+    this.#isAwaited = isAwaited
+  }
+
+  isIdle(nowMs: number): boolean {
+    return !this.#isAwaited && nowMs - this.#wantedMs >= idleMs
+  }
+
   /** Returns how long ago the slow start began, or 0 if the scope is idle. */
   measureRampMs(nowMs: number): number {
-    return nowMs - this.#wantedMs >= idleMs ? 0 : nowMs - this.#rampFromMs
+    return this.isIdle(nowMs) ? 0 : nowMs - this.#rampFromMs
   }
 
   /** Continues the slow start of an earlier leader's bucket, which was in use (LIMIT-14). */
@@ -88,19 +101,22 @@ export class TokenBucket {
   estimateWaitMs(limit: ScopeLimit, nowMs: number): number {
     if (this.tokens >= 1 && this.#withheld > 0) {
       const share = (1 - this.countAvailable(limit, nowMs)) / this.#withheld
-      return Math.min(share * limit.slowStartMs, idleMs / 2)
+      return Math.min(share * limit.slowStartMs, waitMsMax)
     }
     // The rate may rise meanwhile, so this assumes the rate at the end of the longest wait.
     const lacking = 1 - this.tokens
     const longestMs = lacking / this.#findTokensPerMs(limit, nowMs)
-    return Math.min(lacking / this.#findTokensPerMs(limit, nowMs + longestMs), idleMs / 2)
+    const waitMs = lacking / this.#findTokensPerMs(limit, nowMs + longestMs)
+    // A refill uses the rate in the middle of its period, which must not span the end of the ramp.
+    const rampLeftMs = this.#rampFromMs + limit.slowStartMs - nowMs
+    return Math.min(waitMs, rampLeftMs > 0 ? rampLeftMs : Infinity, waitMsMax)
   }
 
   /** Returns whether the bucket is idle and full, so that a new one could take its place. */
   isAtRest(limit: ScopeLimit | undefined, nowMs: number): boolean {
     if (limit === undefined || limit.ratePerSecond === Infinity) return true
     this.refill(limit, nowMs)
-    return nowMs - this.#wantedMs >= idleMs && this.tokens >= capacityOf(limit)
+    return this.isIdle(nowMs) && this.tokens >= capacityOf(limit)
   }
 
   #findTokensPerMs({ ratePerSecond, slowStartMs }: ScopeLimit, atMs: number): number {
