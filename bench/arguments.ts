@@ -79,6 +79,7 @@ const comparableWithVersions = [
   'pollers-200',
   'pollers-1000',
   'limits',
+  'limited-keys',
   'steady',
   'sustained',
   'aged-midnight',

@@ -20,6 +20,7 @@ import { growth } from './scenarios/growth.ts'
 import { ingest } from './scenarios/ingest.ts'
 import { kafkaFailover } from './scenarios/kafka-failover.ts'
 import { limits } from './scenarios/limits.ts'
+import { blockedKeys, limitedKeys } from './scenarios/many-keys.ts'
 import { midnight } from './scenarios/midnight.ts'
 import { pollers } from './scenarios/pollers.ts'
 import { precision } from './scenarios/precision.ts'
@@ -41,6 +42,8 @@ export const scenarios: readonly Scenario[] = [
   sustained,
   ...pollers,
   limits,
+  limitedKeys,
+  blockedKeys,
   ...sceneScenarios,
   group,
   changes,
