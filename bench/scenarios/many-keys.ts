@@ -1,5 +1,5 @@
 // Measures what limits on many keys cost while their tasks wait: for a slow receiver, or for the
-// limits themselves. Both scenarios count CPU time, and compare it with a control on the same nodes.
+// limits themselves. Both count CPU time, and compare it with a control on the same nodes.
 
 import type { TaskInput } from '#sdk'
 import { checkDeliveries } from '../delivered.ts'

@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { Ledger } from '#engine/scheduler/limits/ledger'
 import { LineDemand } from '#engine/scheduler/limits/line-demand'
 import { findHome } from '#engine/scheduler/limits/shard-limits'
+import { apiCodec } from '#proto'
 import { LimitRig } from './limit-rig.ts'
 
 const hourly = { maxDispatchesPerSecond: 1 / 3_600 }
@@ -64,6 +65,20 @@ test('a new key does not wait until all blocked keys have been reported again', 
   const keys = mock.calls.map(({ result }) => result?.key)
   assert.equal(new Set(keys).size, 2_101)
   assert.equal(keys.indexOf('new'), 1_000)
+})
+
+test("a change of one key's limit reports only that key again", async (t) => {
+  const rig = new LimitRig()
+  rig.setLimits({ key: hourly })
+  rig.createTasks(200, (at) => `${at % 100}`, rig.shards.slice(0, 1))
+  await rig.pass(300)
+  const { mock } = t.mock.method(LineDemand.prototype, 'describe')
+  const value = apiCodec('Key').encode({ limit: {} })
+  const change = { kind: 'key', key: 'default/mail/7', value, expected: 'absent' } as const
+  rig.table.apply({ changes: [change], requestHash: 0, atMs: 1 })
+  rig.setLimits({ key: hourly })
+  assert.equal((await rig.pass(300)).length, 1)
+  assert.equal(mock.callCount(), 1)
 })
 
 test('LIMIT-35: a task under a concurrency limit needs one report to ask, and one to end', async (t) => {

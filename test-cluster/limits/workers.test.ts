@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { createPrng } from '#base/prng'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
+import { LineDemand } from '#engine/scheduler/limits/line-demand'
 import type { MessageInputs } from '#proto'
 import { playScene, type Scene } from '../sim/scene.ts'
 import { VirtualStream } from '../sim/virtual-stream.ts'
@@ -54,6 +55,17 @@ async function poll({ cluster }: Scene, node: number, fields: MessageInputs['Lea
   if (reply instanceof SchedulerError) throw reply
   return reply.assignments.map((one) => `${one.task?.taskId} ${one.attempt?.leaseToken}`).sort()
 }
+
+test('LIMIT-35: a job that is refused its permit is not reported a second time', (t) =>
+  playScene({ nodes: 1, replicationFactor: 1 }, async (scene) => {
+    await createQueue(scene, 'q', { defaultKeyLimit: { maxConcurrentDispatches: 1 } })
+    await scene.createTasks('t', 400, (at) => ({ ...inQueue('q'), concurrencyKey: `${at % 50}` }))
+    const { mock } = t.mock.method(LineDemand.prototype, 'describe')
+    const startsMs = startStream(scene, 'q', { capacity: 200, seconds: 0.1 })
+    await scene.pass(3)
+    assert.equal(startsMs.length, 400)
+    assert.ok(mock.callCount() < 500, `${mock.callCount()} lines`)
+  }))
 
 test('limits leave no worker idle, and starve no queue', () =>
   playScene({}, async (scene) => {

@@ -20,7 +20,10 @@ const linesPerHeartbeat = 50
 /** A line that needs permits. */
 export interface Demand {
   readonly id: number
+  /** True if the coordinator knows something else of the line than a report would say now. */
+  readonly hasChanged: boolean
   describe(): LineReport
+  noteDismissed(): void
   isBlockerCertain(nowMs: number): boolean
 }
 
@@ -37,7 +40,7 @@ export interface CoordinatorLinkOptions {
 export class CoordinatorLink<D extends Demand> {
   /** The lines that wait at the coordinator, or are about to. */
   readonly demands: Map<number, D> = new Map()
-  /** The lines that have changed since they were last reported. */
+  /** The lines that may have changed since they were last reported. */
   readonly changed: Set<D> = new Set()
   readonly refunds: Map<LimitScope, number> = new Map()
   readonly unclaimed: Set<string> = new Set()
@@ -54,8 +57,8 @@ export class CoordinatorLink<D extends Demand> {
   readonly #ramps = new Map<LimitScope, { readonly fromMs: number; readonly toldMs: number }>()
   /** The callers that wait for the answer to a line's next report. */
   readonly #askers = new Map<D, (() => void)[]>()
-  /** The lines that have yet to be sent again after a full report. */
-  #unsent: D[] = []
+  /** The lines that are sent again even if they have not changed. */
+  readonly #repeated = new Set<D>()
   #sequence = 0
   #coordinatorTerm = 0
   /** When the oldest report without an answer was sent. */
@@ -81,14 +84,18 @@ export class CoordinatorLink<D extends Demand> {
     await promise
   }
 
+  repeat(demand: D): void {
+    this.#repeated.add(demand)
+  }
+
   /** Sends a report if there is something to say. */
   report(): void {
     if (this.isSending) return
     const isFull = this.needsFullReport
-    if (isFull) this.#unsent = [...this.demands.values()].reverse()
+    if (isFull) for (const demand of this.demands.values()) this.repeat(demand)
     const changes = this.uses.takeChanges(isFull)
-    const lineCount = this.#askers.size + this.changed.size + this.#unsent.length
-    const count = changes.length + this.refunds.size + lineCount
+    const lines = this.#takeChangedLines()
+    const count = changes.length + this.refunds.size + lines.length + this.unclaimed.size
     const hasSpent = this.#knownUnspentCount - this.unspentCount > permitLimits.unspentMax / 4
     if (count === 0 && !isFull && !this.isReportDue && !hasSpent) return
     const askers = [...this.#askers]
@@ -98,7 +105,7 @@ export class CoordinatorLink<D extends Demand> {
       isFull,
       uses: changes,
       refunds: [...this.refunds],
-      lines: this.#takeChangedLines(),
+      lines,
       unclaimed: [...this.unclaimed],
       unspentCount: this.unspentCount,
       ramps: isFull ? this.#listRamps() : [],
@@ -132,8 +139,15 @@ export class CoordinatorLink<D extends Demand> {
       return
     }
     this.roundTripMs = tookMs
+    if (answer.dismissed.length > 0) this.#noteDismissed(answer.dismissed, report.lines)
     this.#takeAnswer(answer)
     resume()
+  }
+
+  /** The coordinator dismisses before it reads a report's lines, so it has those again. */
+  #noteDismissed(ids: readonly number[], reported: readonly LineReport[]): void {
+    const queued = new Set(reported.map(({ id }) => id))
+    for (const id of ids) if (!queued.has(id)) this.demands.get(id)?.noteDismissed()
   }
 
   #takeAnswer(answer: PermitAnswer): void {
@@ -162,7 +176,7 @@ export class CoordinatorLink<D extends Demand> {
       leftCount -= 1
       // One line is always repeated. That keeps the slow start of a shared rate known (LIMIT-14),
       // and corrects answers that the coordinator gave before it had learnt of a changed limit.
-      if (leftCount === 0 || !demand.isBlockerCertain(nowMs)) this.changed.add(demand)
+      if (leftCount === 0 || !demand.isBlockerCertain(nowMs)) this.repeat(demand)
       this.demands.delete(id)
       this.demands.set(id, demand)
     }
@@ -177,14 +191,14 @@ export class CoordinatorLink<D extends Demand> {
     const taken = new Set(this.#askers.keys())
     for (const demand of this.changed) {
       if (taken.size >= permitLimits.linesPerReportMax) break
-      taken.add(demand)
+      this.changed.delete(demand)
+      if (demand.hasChanged) taken.add(demand)
     }
-    while (taken.size < permitLimits.linesPerReportMax) {
-      const demand = this.#unsent.pop()
-      if (demand === undefined) break
+    for (const demand of this.#repeated) {
+      if (taken.size >= permitLimits.linesPerReportMax) break
+      this.#repeated.delete(demand)
       if (this.demands.has(demand.id)) taken.add(demand)
     }
-    for (const demand of taken) this.changed.delete(demand)
     return [...taken].map((demand) => demand.describe())
   }
 

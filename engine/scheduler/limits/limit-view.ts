@@ -17,6 +17,9 @@ export type ScopeType = 'NAMESPACE' | 'QUEUE' | 'KEY' | 'HOST'
 
 export type LimitKind = 'rate' | 'concurrency'
 
+/** The limits and the weight of each scope as text, by which a change is recognised. */
+export type LimitSummary = ReadonlyMap<LimitScope, string>
+
 export interface ScopeLimit {
   /** The maximum number of starts per second, or Infinity. */
   readonly ratePerSecond: number
@@ -41,8 +44,7 @@ export class LimitView {
   private readonly table: () => ResourceReader
   private generation = -1
   private changeCount = 0
-  /** All limits and weights as text, by which a change is recognised. */
-  private summary = ''
+  private texts: LimitSummary = new Map()
   private limited: ReadonlySet<string> = new Set()
   private queues: ReadonlyMap<string, QueueLimits> = new Map()
   private keys: ReadonlyMap<LimitScope, ScopeLimit | undefined> = new Map()
@@ -58,6 +60,12 @@ export class LimitView {
   get version(): number {
     this.refresh()
     return this.changeCount
+  }
+
+  /** This stays the same object until a limit or a weight changes. */
+  get summary(): LimitSummary {
+    this.refresh()
+    return this.texts
   }
 
   /** The namespaces in which anything is limited. */
@@ -174,9 +182,13 @@ export class LimitView {
       hosts.push(key)
     }
     this.connections = settings
-    const summary = JSON.stringify([...queues, ...keys, ...weights])
-    if (summary !== this.summary) this.changeCount += 1
-    this.summary = summary
+    const texts = new Map<LimitScope, string>()
+    for (const [scope, setting] of [...queues, ...keys, ...weights])
+      texts.set(scope, `${texts.get(scope) ?? ''}${JSON.stringify(setting)}`)
+    if (findChangedScopes(this.texts, texts).size > 0) {
+      this.changeCount += 1
+      this.texts = texts
+    }
     this.limited = new Set([...queues.keys(), ...keys.keys()].map(namespaceOf))
     this.hosts = new Set(hosts)
     this.queues = queues
@@ -197,6 +209,18 @@ function toScopeLimit(limit: RateLimit | null, slowStartMs: number): ScopeLimit 
     concurrentMax: maxConcurrentDispatches > 0 ? maxConcurrentDispatches : Number.POSITIVE_INFINITY,
     slowStartMs,
   }
+}
+
+export function findChangedScopes(before: LimitSummary, after: LimitSummary): Set<LimitScope> {
+  const scopes = [...before.keys(), ...after.keys()]
+  return new Set(scopes.filter((scope) => before.get(scope) !== after.get(scope)))
+}
+
+/** Returns whether the line gets a limit or its weight from one of these scopes, or could. */
+export function concernsLine(scopes: ReadonlySet<LimitScope>, line: TaskLine): boolean {
+  const { namespace, queue, host, key, concurrencyKey = key } = line
+  const own = [childKey(queue, key), childKey(queue, concurrencyKey)]
+  return [queue, keyPrefix(namespace), toHostScope(host), ...own].some((one) => scopes.has(one))
 }
 
 export function classifyScope(scope: string): ScopeType {

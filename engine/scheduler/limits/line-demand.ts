@@ -98,6 +98,10 @@ export class LineDemand implements Demand {
     return !hasRate && this.#view.scopesOfLine(this.line).length === 1
   }
 
+  noteDismissed(): void {
+    this.#knownCount = 0
+  }
+
   noteGranted(count: number): void {
     this.#knownCount = Math.max(0, this.#knownCount - count)
   }

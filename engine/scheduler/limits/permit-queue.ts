@@ -10,7 +10,7 @@ import type { Clock } from '#base/clock'
 import { Turns } from '#machine'
 import { type Line, WaitingRoom } from '../waiting/waiting-room.ts'
 import type { Ledger, Waiter } from './ledger.ts'
-import type { LimitScope } from './limit-view.ts'
+import { classifyScope, type LimitScope } from './limit-view.ts'
 import type { LineReport } from './permit-calls.ts'
 
 /** A room keeps a unit of one scope once it has been sent from scope to scope this often. */
@@ -28,15 +28,56 @@ export interface LineOwner {
   dismiss(line: QueuedLine): void
 }
 
-export interface QueuedLine extends Line, Omit<LineReport, 'count'>, Waiter {
-  count: number
+/** A million lines may wait, so each leaves to its room what it has in common with the others. */
+export class QueuedLine implements Line, Waiter {
+  readonly id: number
+  readonly priority: number
+  readonly key: string
+  readonly weight: number
+  readonly dueMs: number
+  readonly agingMs: number
   readonly owner: LineOwner
   readonly room: Room
   readonly keyScope: LimitScope | undefined
+  count: number
+  servedMs = 0
+  countInRoom = 0
+  heapIndex = -1
+  /** The position of `keyScope` among the line's scopes, or -1. */
+  readonly #keyAt: number
+
+  constructor(report: LineReport, keyAt: number, owner: LineOwner, room: Room) {
+    this.id = report.id
+    this.priority = report.priority
+    this.key = report.key
+    this.weight = report.weight
+    this.dueMs = report.dueMs
+    this.agingMs = report.agingMs
+    this.owner = owner
+    this.room = room
+    this.keyScope = report.scopes[keyAt]
+    this.count = report.count
+    this.#keyAt = keyAt
+  }
+
+  get queue(): string {
+    return this.room.queue
+  }
+
+  get scopes(): readonly LimitScope[] {
+    const { room, keyScope } = this
+    return keyScope === undefined ? room.scopes : room.scopes.toSpliced(this.#keyAt, 0, keyScope)
+  }
+
+  wake(): void {
+    this.room.lines.set(this, this.count)
+    this.room.wake()
+  }
 }
 
 interface Room extends Waiter {
   readonly name: string
+  readonly queue: string
   readonly target: string
   /** The scopes that all of its lines have. */
   readonly scopes: readonly LimitScope[]
@@ -70,35 +111,12 @@ export class PermitQueue {
 
   /** Queues a line. `servedMs` is that of the line's previous report. */
   add(report: LineReport, owner: LineOwner, servedMs: number): QueuedLine {
-    const { id, target, scopes, count, queue, priority, key, weight, dueMs, agingMs } = report
-    const keyScope = scopes.find((scope) => scope.startsWith(`${queue}/`))
-    const shared = scopes.filter((scope) => scope !== keyScope)
-    const room = this.#findOrCreateRoom(target, shared)
-    const wake = (): void => {
-      room.lines.set(line, line.count)
-      room.wake()
-    }
-    const line: QueuedLine = {
-      id,
-      target,
-      scopes,
-      count,
-      queue,
-      priority,
-      key,
-      weight,
-      dueMs,
-      agingMs,
-      owner,
-      room,
-      keyScope,
-      wake,
-      servedMs,
-      countInRoom: 0,
-      heapIndex: -1,
-    }
-    room.count += count
-    wake()
+    const keyAt = report.scopes.findIndex((scope) => classifyScope(scope) === 'KEY')
+    const shared = report.scopes.filter((_, at) => at !== keyAt)
+    const line = new QueuedLine(report, keyAt, owner, this.#findOrCreateRoom(report, shared))
+    line.servedMs = servedMs
+    line.room.count += line.count
+    if (line.keyScope === undefined || !this.#ledger.waitIfBlocked(line.keyScope, line)) line.wake()
     return line
   }
 
@@ -214,13 +232,14 @@ export class PermitQueue {
     for (const scope of room.scopes) this.#ledger.stopWaiting(scope, room)
   }
 
-  #findOrCreateRoom(target: string, scopes: readonly LimitScope[]): Room {
+  #findOrCreateRoom({ queue, target }: LineReport, scopes: readonly LimitScope[]): Room {
     const name = [target, ...scopes].join('\n')
     const known = this.#rooms.get(name)
     if (known !== undefined) return known
     const wake = (): void => void this.#open.add(room)
     const room: Room = {
       name,
+      queue,
       target,
       scopes,
       lines: new WaitingRoom(),

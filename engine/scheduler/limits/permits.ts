@@ -15,7 +15,15 @@ import type { TaskLine, WaitingTask, WaitingTasks } from '../waiting/waiting-tas
 import { AskPacer } from './ask-pacer.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import { LineDemand, type Permit } from './line-demand.ts'
-import { classifyScope, type LimitScope, type LimitView, type ScopeType } from './limit-view.ts'
+import {
+  classifyScope,
+  concernsLine,
+  findChangedScopes,
+  type LimitSummary,
+  type LimitScope,
+  type LimitView,
+  type ScopeType,
+} from './limit-view.ts'
 import {
   type Blocker,
   type PermitAnswer,
@@ -70,7 +78,7 @@ export class Permits {
   /** The scopes in which a lease has begun or ended since the last reports. */
   readonly #leaseChanges = new Set<LimitScope>()
   #lineCount = 0
-  #viewVersion = -1
+  #limits: LimitSummary | undefined
   #isReportPlanned = false
   #isStopped = false
   #expiry: Timer | undefined
@@ -229,7 +237,7 @@ export class Permits {
 
   #report(): void {
     const { view, homeOf } = this.#options
-    if (view.version !== this.#viewVersion) this.#followView()
+    if (view.summary !== this.#limits) this.#followView()
     for (const demand of this.#arrived) this.#releaseOffered(demand)
     this.#arrived.clear()
     for (const scope of this.#leaseChanges) {
@@ -243,17 +251,20 @@ export class Permits {
     return (this.#options.view.limitOf(scope)?.concurrentMax ?? Infinity) < Infinity
   }
 
-  /** Reports everything again, because the limits have changed or this leader is new. */
+  /** Reports again whatever a change of the limits concerns. A new leader reports everything. */
   #followView(): void {
     const { view, machine, homeOf } = this.#options
-    this.#viewVersion = view.version
+    const changed = this.#limits && findChangedScopes(this.#limits, view.summary)
+    this.#limits = view.summary
     machine.setLeaseScope((task) => view.hostScopeOf(task))
     const noteLease = (scope: LimitScope): void => void this.#leaseChanges.add(scope)
     machine.setLeaseListener(view.namespaces.size > 0 ? noteLease : undefined)
     for (const scope of machine.leasesByScope().keys()) noteLease(scope)
     for (const namespace of view.namespaces) this.#linkTo(homeOf(namespace))
-    for (const link of this.#links.values()) link.needsFullReport = true
+    for (const link of this.#links.values()) link.uses.touchAll()
     for (const demand of this.#demands.values()) {
+      if (changed !== undefined && !concernsLine(changed, demand.line)) continue
+      demand.link.repeat(demand)
       if (view.scopesOfLine(demand.line).length === 0) this.#leaveQueue(demand)
     }
   }
@@ -269,7 +280,6 @@ export class Permits {
       this.#waits.update(demand)
     }
     for (const demand of dismissed.flatMap((id) => link.demands.get(id) ?? [])) {
-      link.changed.add(demand)
       this.#leaveQueue(demand)
     }
     this.#planExpiry()

@@ -34,6 +34,11 @@ export class ScopeUses {
     this.#touched.add(scope)
   }
 
+  touchAll(): void {
+    // A planned permit is unknown if its scope has only now got a concurrency limit.
+    for (const scope of [...this.#known.keys(), ...this.#permits.planned.keys()]) this.touch(scope)
+  }
+
   addPermits(kind: 'unspent' | 'planned', scopes: readonly LimitScope[], change: number): void {
     const counts = this.#permits[kind]
     for (const scope of scopes) {
@@ -56,9 +61,7 @@ export class ScopeUses {
   /** Returns the uses for the next report, which the coordinator is then assumed to have. */
   takeChanges(isFull: boolean): [LimitScope, ScopeUse][] {
     if (isFull) {
-      // A planned permit is unknown if its scope has only now got a concurrency limit.
-      for (const scope of [...this.#known.keys(), ...this.#permits.planned.keys()])
-        this.touch(scope)
+      this.touchAll()
       this.#known.clear()
     }
     const changes: [LimitScope, ScopeUse][] = []
