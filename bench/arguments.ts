@@ -86,6 +86,7 @@ const comparableWithVersions = [
   'aged-removals',
   'aged-start',
   'aged-backlog',
+  'aged-campaign',
   'aged-transfer',
   'everyday',
   ...sceneNames,

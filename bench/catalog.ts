@@ -2,7 +2,7 @@
 
 import { agedMidnight } from './aged/midnight.ts'
 import { agedRemovals } from './aged/removals.ts'
-import { agedBacklog, agedStart } from './aged/restarts.ts'
+import { agedBacklog, agedCampaign, agedStart } from './aged/restarts.ts'
 import { agedSplit } from './aged/split.ts'
 import { agedTransfer } from './aged/transfer.ts'
 import { bareGrpc } from './everyday/bare-grpc.ts'
@@ -60,6 +60,7 @@ export const scenarios: readonly Scenario[] = [
   agedRemovals,
   agedStart,
   agedBacklog,
+  agedCampaign,
   agedTransfer,
   agedSplit,
 ]

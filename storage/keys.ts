@@ -505,12 +505,6 @@ export function encodeDueValue({ kind, priority, key, extra }: DueValue): Uint8A
   return bytes
 }
 
-/** Returns a due value's kind and its first extra byte. That costs far less than decoding it. */
-export function peekDueValue(bytes: Uint8Array): { kind: number; extraHead: number | undefined } {
-  const first = bytes[0] ?? 0
-  return { kind: first % hasExtra, extraHead: first < hasExtra ? undefined : bytes[4] }
-}
-
 export function decodeDueValue(bytes: Uint8Array): DueValue {
   assert(bytes.length >= 2, 'a due value has a kind and a priority')
   const buffer = asBuffer(bytes)

@@ -30,7 +30,11 @@ const numbersPerFlush = 1_024
 let samples: Promise<Samples> | undefined
 
 export async function findOrBuildStore(directory: string, shape: StoreShape): Promise<AgedStore> {
-  const folder = join(directory, `schedd-aged-${shape.history}-${shape.midnight}-${shape.backlog}`)
+  const kind = shape.isCampaign ? 'aged-campaign' : 'aged'
+  const folder = join(
+    directory,
+    `schedd-${kind}-${shape.history}-${shape.midnight}-${shape.backlog}`,
+  )
   const state = join(folder, 'state')
   // This file is written last, so it also shows that the build is complete.
   const portsFile = join(folder, 'ports.json')

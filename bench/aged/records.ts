@@ -69,7 +69,9 @@ export class ShardRecords {
     const keyCount = Math.ceil(shape.backlog / jobsPerKey)
     for (let i = first; i < shape.backlog; i += shardCount) {
       const atMs = stoppedMs - dayMs + Math.floor((dayMs * i) / shape.backlog)
-      yield this.inventJob(atMs, `customer-${randomInt(keyCount)}`)
+      const key = `customer-${randomInt(keyCount)}`
+      if (shape.isCampaign) yield this.inventJob(atMs, midnightMs, randomInt(2) ? key : undefined)
+      else yield this.inventJob(atMs, atMs, key)
     }
   }
 
@@ -108,14 +110,14 @@ export class ShardRecords {
     return { queue: webhookQueues[host % webhookQueues.length] ?? '', spec }
   }
 
-  private inventJob(atMs: number, concurrencyKey: string): RecordChange {
+  private inventJob(atMs: number, fireAtMs: number, concurrencyKey?: string): RecordChange {
     const { job } = this.samples
     const payload = Buffer.from(`{"customer":"${concurrencyKey}","file":"${this.inventToken(32)}"}`)
     const spec = encodeSpec({ ...this.jobSpec, payload })
     const extra = job.definition.extra && { ...job.definition.extra, concurrencyKey }
     return this.copyTask(job, this.inventId(), atMs, {
       ...job.definition,
-      fireAtMs: atMs,
+      fireAtMs,
       queue: backlogQueue,
       spec,
       extra,

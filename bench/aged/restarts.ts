@@ -12,7 +12,7 @@ import {
 } from '../scenario.ts'
 import { countDefault, splitScene } from '../scenarios/midnight.ts'
 import { AgedLab, agedNodeArguments } from './aged-lab.ts'
-import { backlogHandler, backlogQueue, dayMs, shardCount, stoppedMs } from './shape.ts'
+import { backlogHandler, backlogQueue, dayMs, midnightMs, shardCount, stoppedMs } from './shape.ts'
 
 const common = { isLong: true, nodeArguments: agedNodeArguments }
 
@@ -39,6 +39,30 @@ export const agedBacklog: Scenario = {
   run: runBacklog,
 }
 
+export const agedCampaign: Scenario = {
+  ...common,
+  name: 'aged-campaign',
+  summary: "the delay of jobs that are due just after another queue's million",
+  async run(lab, options) {
+    const { stored: backlog = 1_000_000 } = options
+    const shape = { history: 0, midnight: 0, backlog, isCampaign: true }
+    using aged = await AgedLab.prepare(lab, shape, options)
+    await aged.start(midnightMs - Math.min(150_000, 20_000 + backlog / 10))
+    const job = { worker: { handler: backlogHandler }, at: midnightMs + 100 }
+    await lab.newClient().batchCreateTasks(Array.from({ length: freshJobCount }, () => job))
+    const dueMs = performance.now() + job.at - Date.now()
+    const value = (await runJobs(lab, 'default', freshJobCount)) - dueMs
+    await waitUntilSorted(lab)
+    const figures: Figure[] = [
+      { name: 'longest delay in the other queue', value, unit: 'ms', bar: { atMost: 2_000 } },
+      { name: 'sorted after', value: performance.now() - dueMs, unit: 'ms' },
+      ...(await measureMemory(lab, aged)),
+    ]
+    const { count } = await lab.client.countTasks({ queues: [backlogQueue], states: ['READY'] })
+    return await buildResult(lab, figures, backlog, count)
+  },
+}
+
 /** So many jobs reach all shards, or nearly all. */
 const freshJobCount = 6 * shardCount
 const drainedMax = 50_000
@@ -55,23 +79,13 @@ async function runBacklog(lab: Lab, options: ScenarioOptions): Promise<ScenarioR
       console.log(`  ${prefix}${figure.name}: ${Math.round(figure.value)} ${figure.unit}`)
     }
   }
-  if (!options.smoke) {
-    // The nodes have never seen this backlog, as after an upgrade or a restore.
-    const firstMs = await aged.start()
-    note('first start: ', await timeStart(lab, firstMs, 'first-'))
-    await waitUntilSorted(lab)
-    note('first start: ', [
-      { name: 'sorted after', value: performance.now() - firstMs, unit: 'ms' },
-      { name: 'CPU until sorted', value: Math.max(...lab.cpuMs()), unit: 'ms' },
-      ...(await measureMemory(lab, aged)),
-    ])
-    // A node writes its profile only if it ends in order.
-    if (lab.isSampled) await Promise.all(lab.cluster.processes.map((node) => node.stop()))
-    await lab.cluster.killAll()
-  }
-  const beganMs = await aged.start(Math.max(stoppedMs, Date.now()))
+  const beganMs = await aged.start()
   note('', await timeStart(lab, beganMs))
   if (!options.smoke || lab.isSampled) await waitUntilSorted(lab)
+  note('', [
+    { name: 'sorted after', value: performance.now() - beganMs, unit: 'ms' },
+    { name: 'CPU until sorted', value: Math.max(...lab.cpuMs()), unit: 'ms' },
+  ])
   const { count } = await lab.client.countTasks({ queues: [backlogQueue], states: ['READY'] })
   note('', await measureMemory(lab, aged))
   const drained = Math.min(backlog, options.tasks ?? drainedMax)
@@ -81,6 +95,11 @@ async function runBacklog(lab: Lab, options: ScenarioOptions): Promise<ScenarioR
     { name: 'drain', value, unit: 'jobs/s' },
     { name: 'CPU of the drain', value: Math.max(...lab.cpuMs()) - cpuFromMs, unit: 'ms' },
   ])
+  const [first, second] = lab.cluster.processes
+  if (first !== undefined && second !== undefined) {
+    await first.kill()
+    note('failover: ', await timeStart(lab, performance.now(), 'later-'))
+  }
   return await buildResult(lab, figures, backlog, count)
 }
 
@@ -122,8 +141,8 @@ async function runJobs(lab: Lab, queue: string, count: number): Promise<number> 
   const handle = (): void => {
     if (--left === 0) done.resolve(performance.now())
   }
-  const { endpoints, processes } = lab.cluster
-  for (const node of processes)
+  const { endpoints } = lab.cluster
+  for (const node of lab.runningNodes.map(({ id }) => lab.cluster.process(id)))
     void node.ended().then(() => done.reject(new Error(node.lastLines())))
   const worker = new Worker({
     endpoints,

@@ -8,6 +8,8 @@ export interface StoreShape {
   readonly midnight: number
   /** Jobs that have become due in the last day. Each customer key has twenty of them. */
   readonly backlog: number
+  /** If set, those jobs are all due at midnight instead, and every other one has no key. */
+  readonly isCampaign?: boolean
 }
 
 export const shardCount = 16

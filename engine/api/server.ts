@@ -148,7 +148,8 @@ export function buildApiHandlers(node: ApiNode): Api {
   const payloadBytesMax = (): number => node.config.tasks.payloadBytesMax
   const view = new ResourceView(store)
   const shardCount = (): number => shardCountOf(node)
-  const limits = { payloadBytesMax, findFullNode: node.diskSpace.findFullNode }
+  const listFullQueues = (): readonly string[] => node.shards.backlog.fullQueues
+  const limits = { payloadBytesMax, listFullQueues, findFullNode: node.diskSpace.findFullNode }
   const context = { node, store, view, clock, random, ...limits, router, shardCount, keyring }
   const warn: Warn = (message, fields) => node.warn(message, fields)
   const guard = createAccessGuard(node, warn)

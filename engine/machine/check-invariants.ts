@@ -27,7 +27,6 @@ export function checkInvariants(state: State): void {
   state.timers.removal.checkInvariants()
   state.ready.checkInvariants()
   state.dueSchedules.checkInvariants()
-  state.order.checkInvariants()
   assert(state.timers.boundMs >= state.timers.loadedUntilMs, 'the window only grows')
   checkLeases(state)
   for (const task of state.tasks.inMemory()) checkTask(state, task)
@@ -98,7 +97,7 @@ function checkTimers(state: State): void {
   for (const row of rows.filter((one) => one !== undefined)) {
     const isLoaded = row.dueMs < state.timers.loadedUntilMs
     const turn = row.extra?.turn
-    if (turn !== undefined && (turn.isBetween || (isLoaded && !state.timers.mayBeOnDisk(row)))) {
+    if (turn !== undefined && (turn.isBetween || isLoaded)) {
       assert(state.order.has(row), 'ORDER-8: a due or retrying task is in the order', () => row)
     }
     if (!isLoaded || state.timers.mayBeOnDisk(row)) continue

@@ -43,7 +43,7 @@ export interface MachineOptions {
   readonly records: RecordReader
   readonly loader?: RecordLoader
   readonly meta: ShardMeta
-  /** Lower limits, for tests only. All replicas of a shard must use the same limits. */
+  /** Replaces some limits. Only the sizes of caches may differ between a shard's replicas. */
   readonly bounds?: Partial<Bounds>
 }
 
@@ -296,11 +296,11 @@ class ShardMachine implements Machine {
     return leader.takeTask(this.#state, key, asOfMs)
   }
 
-  releaseHeldTask(key: string, priority: number): void {
-    this.#state.ready.releaseKey(key, priority)
+  releaseHeldTask(key: string): void {
+    this.#state.ready.releaseKey(key)
   }
 
-  setUnholdListener(listener: (key: string) => void): void {
+  setUnholdListener(listener: (id: number) => void): void {
     this.#state.ready.onUnhold = listener
   }
 
@@ -325,11 +325,19 @@ class ShardMachine implements Machine {
   }
 
   wasReleased(key: string): boolean {
-    return this.#state.ready.wasReleased(key)
+    return this.releasedFrom(key) !== ''
+  }
+
+  releasedFrom(key: string): string {
+    return this.#state.ready.releasedFrom(key)
+  }
+
+  get heldIds(): Machine['heldIds'] {
+    return this.#state.ready.ids
   }
 
   setWeightOverrides(weightOf: (queue: string, key: string) => number): void {
-    this.#state.ready.weightOf = weightOf
+    this.#state.ready.storage.weightOf = weightOf
   }
 
   releaseHeld(waitList: string, limit: number, onlyLane?: number): number {
@@ -368,8 +376,8 @@ class ShardMachine implements Machine {
     behind.beginLoad(this.#state, untilMs)
   }
 
-  addLoaded(rows: readonly DueRow[]): void {
-    behind.addLoaded(this.#state, rows)
+  addLoaded(rows: readonly DueRow[], queueIds?: ReadonlyMap<number, string>): void {
+    behind.addLoaded(this.#state, rows, queueIds)
   }
 
   endLoad(): void {

@@ -79,13 +79,14 @@ export {
   qualifyOrderingKey,
   timerOfTask,
   buildInitialTask,
+  workLane,
 } from './tasks/task-rules.ts'
 export * from './qualified-name.ts'
 export * from './records/states.ts'
 export * from './dispatch/wait-list.ts'
 export { keepsPause, type PauseTerms } from './pause-rule.ts'
 export { listDependents } from './undo/cancel-marks.ts'
-export { type Head, Turns } from './dispatch/turns.ts'
+export { type Head, Rotation, Turns, type TurnTaker } from './dispatch/turns.ts'
 export { computeLatestStartMs, isTooLateToStart } from './attempts/start-limits.ts'
 export {
   chooseSkipReasonAtResume,
@@ -94,4 +95,3 @@ export {
 } from './schedules/jittered-runs.ts'
 export { buildBucketKey } from './dispatch/stored-buckets.ts'
 export * from './timers/positions.ts'
-export { dueTaskBytes, estimateDueBytes, mayWaitOnDisk } from './store/paging.ts'

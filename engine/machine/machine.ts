@@ -246,10 +246,10 @@ export interface Machine {
   holdReady(key: string, waitList: string, place?: 'byAge' | 'apart'): void
   /** Takes a held or ready task. Returns undefined if it is neither, or may not start after all. */
   takeTask(key: string, asOfMs: number): TaskRecord | undefined
-  /** Moves a task of this priority from its wait list back to the ready lanes. */
-  releaseHeldTask(key: string, priority: number): void
+  /** Moves a task from its wait list back to the ready lanes. */
+  releaseHeldTask(key: string): void
   /** Sets the function that is told of each task that leaves a wait list, for whatever reason. */
-  setUnholdListener(listener: (key: string) => void): void
+  setUnholdListener(listener: (id: number) => void): void
   /** The wait list that holds a task, if any. */
   heldAt(key: string): string | undefined
   /** The key of the task with the same ordering key that blocks this one. */
@@ -261,6 +261,10 @@ export interface Machine {
   releasedCount(waitList: string): number
   /** Whether a taken task had been released from a wait list. */
   wasReleased(key: string): boolean
+  /** Returns that wait list, or ''. */
+  releasedFrom(key: string): string
+  /** Gives each held task a small id, which it keeps until it leaves its wait list. */
+  readonly heldIds: { find(key: string): number; keyOf(id: number): string }
   /**
    * Sets the function that returns the operator's override of the weight of a fairness key in a
    * `namespace/queue`, or 0 if there is no override.
@@ -289,7 +293,8 @@ export interface Machine {
    * same turn of the event loop.
    */
   beginLoad(untilMs: number): void
-  addLoaded(rows: readonly DueRow[]): void
+  /** `queueIds` has the queues of the tasks whose timers do not name them, by number. */
+  addLoaded(rows: readonly DueRow[], queueIds?: ReadonlyMap<number, string>): void
   endLoad(): void
   readonly ahead: ReadAhead
   readonly paging: Paging

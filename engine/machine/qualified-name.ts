@@ -60,3 +60,20 @@ export class QueueNamer {
     return this.#names
   }
 }
+
+const knownQueuesMax = 16_384
+const knownQueues = new Map<string, string>()
+let lastQueue = { prefix: '/', id: '', name: '/' }
+
+/**
+ * Returns the `namespace/queue` of the task with this key. A queue's tasks get the same string
+ * object, which is stored and hashed only once for all of them.
+ */
+export function qualifyQueue(key: string, id: string): string {
+  if (id === lastQueue.id && key.startsWith(lastQueue.prefix)) return lastQueue.name
+  const name = siblingKey(key, id)
+  if (knownQueues.size === knownQueuesMax) knownQueues.clear()
+  if (!knownQueues.has(name)) knownQueues.set(name, name)
+  lastQueue = { prefix: siblingKey(key, '') || '/', id, name: knownQueues.get(name) ?? name }
+  return lastQueue.name
+}

@@ -22,7 +22,6 @@ import { LeaseIndex } from './attempts/leases.ts'
 import { isRuleActive } from './level.ts'
 import type { limits } from './limits.ts'
 import type {
-  BacklogGate,
   DueRow,
   MachineObserver,
   RecordLoader,
@@ -94,8 +93,6 @@ export interface State extends QueueState {
   transitions: TaskTransition[] | undefined
   observer: MachineObserver | undefined
   loader: RecordLoader | undefined
-  /** This is set on a leader that has a backlog on disk. */
-  gate: BacklogGate | undefined
   /**
    * The proposer's wall clock in the entry being applied. The next two fields are the entry's
    * remaining work budget.
@@ -172,16 +169,15 @@ export function createState(reader: RecordReader, meta: ShardMeta, bounds: Bound
     sessions,
     leases: new LeaseIndex(),
     timers,
-    ready: new ReadyLanes(tasks.workLane + 1),
+    ready: new ReadyLanes(),
     order: new Order(),
-    dueSchedules: new ReadyLanes(1),
+    dueSchedules: new ReadyLanes(),
     bounds,
     events: [],
     measurements: [],
     transitions: undefined,
     observer: undefined,
     loader: undefined,
-    gate: undefined,
     atMs: 0,
     expiriesLeft: 0,
     leasesLostLeft: 0,
@@ -251,11 +247,9 @@ export function changeTask(
   // If the task was held back on a wait list, the change may have removed the reason. Requeue it,
   // so that the leader decides again.
   else if (state.ready.unhold(task.key)) enqueueTask(state.ready, task)
-  // The same goes for a task that waits on disk.
-  else if (state.timers.mayBeOnDisk(timer) && !state.ready.has(task.key)) state.timers.set(timer)
   if (timer !== was) {
     state.order.remove(was)
-    setTimer(state, timer)
+    setTimer(state, task, timer)
   }
   wakeNext(state, wasOrder)
   if (order !== wasOrder) wakeNext(state, order)
@@ -281,7 +275,7 @@ export function dropLease(state: State, task: TaskRecord): void {
   state.leases.remove(task.number)
   task.lease = undefined
   state.stopped.push(task)
-  setTimer(state, state.tasks.afterChange(task))
+  setTimer(state, task, state.tasks.afterChange(task))
   mixTask(state, task)
   noteWatchedChange(state, task.key)
   wakeNext(state, tasks.qualifyOrderingKey(task))
@@ -293,7 +287,7 @@ export function extendLease(state: State, task: TaskRecord, lease: Lease): void 
   state.leases.remove(task.number)
   task.lease = lease
   state.leases.add(task)
-  setTimer(state, state.tasks.afterChange(task))
+  setTimer(state, task, state.tasks.afterChange(task))
   mixTask(state, task)
 }
 
@@ -326,7 +320,7 @@ export function amendFamily(state: State, task: TaskRecord, change: Partial<Fami
   mixTask(state, task)
   // A sweep (the gradual cancellation of children) may continue with an unchanged due time. Its
   // timer has already been popped, so it must be set again.
-  if (timer !== was || change.sweep !== undefined) setTimer(state, timer)
+  if (timer !== was || change.sweep !== undefined) setTimer(state, task, timer)
 }
 
 /** Changes only what an undo knows about the task, so it emits no event and keeps the etag. */
@@ -349,8 +343,8 @@ export function amendLineage(state: State, task: TaskRecord, lineage: Lineage): 
   mixTask(state, task)
 }
 
-function setTimer(state: State, timer: DueRow): void {
-  state.timers.set(timer)
+function setTimer(state: State, task: TaskRecord, timer: DueRow): void {
+  state.timers.set(timer, task.definition.queue)
   registerOrder(state, timer)
 }
 
@@ -399,7 +393,7 @@ export function storeTask(state: State, task: TaskRecord): void {
   state.dueCounts.track(task, 1)
   mixTask(state, task)
   noteWatchedChange(state, task.key)
-  setTimer(state, timer)
+  setTimer(state, task, timer)
 }
 
 export function removeTask(state: State, task: TaskRecord): void {

@@ -9,6 +9,7 @@ import {
   contentBytes,
   type Machine,
   isTooLateToStart,
+  isWaitList,
   namespaceOf,
   type TaskRecord,
 } from '#machine'
@@ -22,6 +23,7 @@ import type { ResourceQueues } from './limits/resource-queues.ts'
 import { externalWaitLists, pauseCondition, StartConditions } from './limits/start-conditions.ts'
 import { SlotInlet } from './limits/slot-inlet.ts'
 import { WaitTimeouts } from './wait-timeouts.ts'
+import { Overflow } from './overflow.ts'
 import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
 
 /** The maximum number of leases that one log entry grants. */
@@ -31,6 +33,11 @@ const grantsPerEntryMax = 256
  * the step blocks the event loop.
  */
 const holdsPerStepMax = 5_000
+/**
+ * If one step cannot move all tasks anyway, the node's leaders together move only this many. A task
+ * of another queue needs several steps to start, so they must be short.
+ */
+const holdsInPeakMax = 1_024
 /** A step also stops taking ready tasks once their payloads add up to this. */
 const bytesPerStepMax = 16 << 20
 /**
@@ -63,6 +70,7 @@ export class GrantPlanner {
   readonly #lanes: LaneFiller
   readonly #conditions: StartConditions
   readonly #archiveWait: ArchiveWait
+  readonly #overflow: Overflow
   readonly #waitTimeouts: WaitTimeouts
   /** The resources that attempts occupy: hosts and concurrency keys. */
   readonly #resources: readonly ResourceQueues[]
@@ -85,10 +93,12 @@ export class GrantPlanner {
     const appliedIndex = (): number => machine().appliedIndex
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
     this.#archiveWait = new ArchiveWait({ archive, appliedIndex, wakeIn })
+    this.#overflow = new Overflow(machine, limits.waiting)
     this.#conditions = new StartConditions([
       pauseCondition(holds),
       this.#archiveWait,
       externalWaitLists,
+      this.#overflow,
       ...this.#resources.map((queues) => queues.condition(machine)),
       limits.condition,
     ])
@@ -225,8 +235,12 @@ export class GrantPlanner {
   }
 
   #hold(task: TaskRecord, waitList: string): void {
-    const { limits, hosts } = this.#options
-    limits.hold(task, waitList, () => hosts.describeOpenBreaker(waitList) === '')
+    const { limits, hosts, replica } = this.#options
+    // A task whose permit has lapsed comes from the head of its line, and returns there.
+    const joinsLine =
+      isWaitList(waitList, 'limit') && replica.machine.releasedFrom(task.key) !== waitList
+    const overflow = joinsLine ? this.#overflow.divert(task) : undefined
+    limits.hold(task, overflow ?? waitList, () => hosts.describeOpenBreaker(waitList) === '')
     this.#leader.advancer.noteHeld(task)
   }
 
@@ -298,7 +312,8 @@ export class GrantPlanner {
       const { queue, extra } = task.definition
       const held =
         holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
-        this.#archiveWait.waitListFor(task, asOfMs)
+        this.#archiveWait.waitListFor(task, asOfMs) ??
+        this.#overflow.divert(task)
       this.#leader.advancer.noteHeld(task)
       if (held === undefined) work.hold(task)
       else this.#hold(task, held)
@@ -317,7 +332,7 @@ export class GrantPlanner {
       const room = Math.min(Math.floor(this.#conditions.roomAt(waitList)), holdsPerStepMax)
       if (room < 1) continue
       const released = machine.releaseHeld(waitList, room)
-      if (released === holdsPerStepMax) this.#options.wakeAt(clock.wallMs() + 1)
+      if (released === room) this.#options.wakeAt(clock.wallMs() + 1)
     }
     if (machine.waitLists().length > 0 && holds.nextEndMs !== Number.POSITIVE_INFINITY) {
       this.#options.wakeAt(holds.nextEndMs)
@@ -329,6 +344,9 @@ export class GrantPlanner {
   }
 
   #fitsStep(heldCount: number, bytes: number): boolean {
-    return heldCount < (this.#backlog.readsMax ?? holdsPerStepMax) && bytes < bytesPerStepMax
+    const { machine } = this.#options.replica
+    const isPeak = machine.readyCount + machine.uncollectedCount() > holdsPerStepMax
+    const countMax = isPeak ? holdsInPeakMax / this.#localInlet.shardCount : holdsPerStepMax
+    return heldCount < (this.#backlog.readsMax ?? countMax) && bytes < bytesPerStepMax
   }
 }

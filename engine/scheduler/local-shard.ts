@@ -84,6 +84,11 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
     replica.listen({ touched: (touched) => this.waits.touched(touched) })
   }
 
+  /** The lines that this replica has formed as a leader. */
+  get waiting(): ShardLimits['waiting'] | undefined {
+    return this.options.limiter?.waiting
+  }
+
   /** Proposes the commands, and waits until they are committed and applied on this replica. */
   write(request: WriteRequest, timeoutMs: number): Promise<WriteAnswer> {
     return new Promise((resolve, reject) => {

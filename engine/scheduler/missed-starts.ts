@@ -3,7 +3,13 @@
 // applied.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
-import { computeLatestStartMs, isTooLateToStart, type TaskRecord } from '#machine'
+import {
+  computeLatestStartMs,
+  isTooLateToStart,
+  type DueRow,
+  type TaskRecord,
+  TimingWheel,
+} from '#machine'
 import { itemBytes, type LeaderContext, type WorkPlan } from './work-plan.ts'
 
 /** Minimum time between two scans for missed start deadlines. */
@@ -15,10 +21,8 @@ const sweepFrom = 4_096
 
 export class MissedStarts {
   private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
-  /** Deadlines on the shard clock, keyed by task key. Each is removed once it has passed. */
-  private readonly deadlines = new Map<string, number>()
-  /** No deadline is earlier than this, so no scan is needed until then. */
-  private earliestMs = Infinity
+  /** Each timer fires just after a deadline on the shard clock. */
+  private readonly deadlines = new TimingWheel()
   private scanAtMs = 0
   private sweepAt = sweepFrom
 
@@ -32,12 +36,10 @@ export class MissedStarts {
     if (deadlineMs === Infinity) return
     // Nearly every retry has a deadline that is days away, and finds a worker long before it.
     if (this.deadlines.size >= this.sweepAt) {
-      for (const key of this.deadlines.keys()) {
-        if (machine.heldAt(key) === undefined) this.deadlines.delete(key)
-      }
+      this.deadlines.sweep(({ key }) => machine.heldAt(key) === undefined)
       this.sweepAt = Math.max(sweepFrom, 2 * this.deadlines.size)
     }
-    this.setDeadline(task.key, deadlineMs)
+    this.setDeadline(task.key, deadlineMs, task.number)
   }
 
   plan(asOfMs: number): WorkPlan | undefined {
@@ -45,10 +47,10 @@ export class MissedStarts {
     const nowMs = clock.monotonicMs()
     if (this.deadlines.size === 0 || nowMs < this.scanAtMs) return undefined
     this.scanAtMs = nowMs + scanIntervalMs
-    const { keys, nextMs } = this.scan(asOfMs)
-    this.earliestMs = nextMs ?? Infinity
+    const keys = this.scan(asOfMs)
+    const nextMs = this.deadlines.nextDueMs()
     if (nextMs !== undefined) {
-      wakeAt(clock.wallMs() + Math.max(scanIntervalMs, nextMs - asOfMs + 1))
+      wakeAt(clock.wallMs() + Math.max(scanIntervalMs, nextMs - asOfMs))
     }
     if (keys.length === 0) return undefined
     return {
@@ -61,32 +63,27 @@ export class MissedStarts {
     }
   }
 
-  private setDeadline(key: string, deadlineMs: number): void {
-    this.deadlines.set(key, deadlineMs)
-    this.earliestMs = Math.min(this.earliestMs, deadlineMs)
+  private setDeadline(key: string, deadlineMs: number, number = 0): void {
+    this.deadlines.insert({ dueMs: deadlineMs + 1, number, kind: 'FIRE', priority: 0, key })
   }
 
-  private scan(asOfMs: number): { readonly keys: string[]; readonly nextMs: number | undefined } {
-    if (asOfMs < this.earliestMs) return { keys: [], nextMs: this.earliestMs }
+  private scan(asOfMs: number): string[] {
     const machine = this.options.machine()
-    const keys: string[] = []
-    let loadingCount = 0
-    let nextMs: number | undefined
-    for (const [key, deadlineMs] of this.deadlines) {
-      if (deadlineMs >= asOfMs) {
-        nextMs = Math.min(nextMs ?? deadlineMs, deadlineMs)
+    const keys = new Set<string>()
+    const loading: DueRow[] = []
+    while (keys.size + loading.length < missedPerEntryMax) {
+      const row = this.deadlines.pop(asOfMs)
+      if (row === undefined) break
+      // A task that has left its wait list is noted again if it returns.
+      if (machine.heldAt(row.key) === undefined) continue
+      if (machine.ahead.requestIfOnDisk(row.key)) {
+        loading.push(row)
         continue
       }
-      if (keys.length + loadingCount === missedPerEntryMax) return { keys, nextMs: asOfMs }
-      if (machine.ahead.requestIfOnDisk(key)) {
-        loadingCount += 1
-        nextMs = asOfMs
-        continue
-      }
-      this.deadlines.delete(key)
-      const task = machine.readTask(key)
-      if (task !== undefined && isTooLateToStart(task, asOfMs, machine.level)) keys.push(key)
+      const task = machine.readTask(row.key)
+      if (task !== undefined && isTooLateToStart(task, asOfMs, machine.level)) keys.add(row.key)
     }
-    return { keys, nextMs }
+    for (const row of loading) this.deadlines.insert(row)
+    return [...keys]
   }
 }

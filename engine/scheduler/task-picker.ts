@@ -70,7 +70,7 @@ export class TaskPicker {
       if (record === undefined ? !isOnDisk : isTooLateToStart(record, asOfMs, machine.level)) {
         // The task stays on its wait list until MissedStarts ends it.
         if (record !== undefined) this.#options.starts.note(record)
-        limits.waiting.remove(task.key)
+        limits.waiting.remove(task.id)
         continue
       }
       const paused = holds.pausedScopeOf(task.key, task.line.queueId, task.line.concurrencyKey)

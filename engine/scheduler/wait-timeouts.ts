@@ -43,10 +43,9 @@ export class WaitTimeouts {
 
   /** Sets the timer for a task that begins to wait in `waitList`. */
   note(task: TaskRecord, waitList: string, asOfMs: number): void {
-    const { level, paging } = this.options.machine()
-    const sinceMs = Math.min(asOfMs, paging.findHostWaitStartMs(task))
+    const { level } = this.options.machine()
     const endMs = isWaitList(waitList, 'host')
-      ? computeWaitDeadline(task, sinceMs, level)
+      ? computeWaitDeadline(task, asOfMs, level)
       : computeLatestStartMs(task, level)
     if (endMs === Infinity) return
     this.setTimer(task, endMs + 1)

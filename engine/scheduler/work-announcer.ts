@@ -3,7 +3,7 @@
 // which it compares with those of the other shards. The same polls carry revoked leases.
 
 import { alignWait, type Timer } from '#base/clock'
-import { joinKey, type UnreadJobs } from '#machine'
+import { joinKey } from '#machine'
 import type { ShardLimits } from './limits/shard-limits.ts'
 import { findStopReason } from './stop-reasons.ts'
 import {
@@ -21,8 +21,6 @@ import type { LeaderContext } from './work-plan.ts'
 const pollsMax = 1_000
 /** New tasks are announced at once, but that tasks have left only after this time. */
 const departuresMs = 100
-/** A read may yield nothing to offer, so an offer of unread tasks is renewed after this time. */
-const unreadMs = 20
 /** A gateway that still has workers polls again within this time after an answer. */
 const nextPollWithinMs = 100
 
@@ -56,8 +54,6 @@ export class WorkAnnouncer {
   readonly #options: WorkAnnouncerOptions
   readonly #polls = new Set<Poll>()
   readonly #changes = new Map<string, QueueChanges>()
-  /** The queues whose offers of unread tasks are about to be renewed. */
-  readonly #renewing = new Set<string>()
   #polled: PolledOrder[] = []
   /** The value of the change counter up to which polled orders have been forgotten. */
   #forgottenAt = 0
@@ -145,31 +141,10 @@ export class WorkAnnouncer {
         offers.set(name, isBehind ? { ...other, count } : { ...head, count, bytes, isLimited })
       }
     }
-    const all = [...offers.values()].map((one) => ({
+    return [...offers.values()].map((one) => ({
       ...one,
       bytes: bytesByPriority[one.priority] ?? 0,
     }))
-    for (const jobs of machine().paging.listUnreadJobs(joinKey(namespace, queue))) {
-      const isWanted = !jobs.handler || handlers.length === 0 || handlers.includes(jobs.handler)
-      const last = limits.waiting.find(jobs.lastKey)
-      if (!isWanted || (last !== undefined && last.line.offeredMax <= last.line.tasks.size))
-        continue
-      if (last === undefined) this.#planRenewal(jobs.queue)
-      all.push(
-        buildUnreadOffer(jobs, limits.waiting.agingMsOf(namespace, queue), machine().clockMs),
-      )
-    }
-    return all
-  }
-
-  #planRenewal(queue: string): void {
-    if (this.#renewing.has(queue)) return
-    this.#renewing.add(queue)
-    this.#options.clock.after(unreadMs, () => {
-      this.#renewing.delete(queue)
-      const changes = this.#noteChange(queue)
-      changes.arrivedAt = changes.changedAt
-    })
   }
 
   #noteChange(queue: string): QueueChanges {
@@ -268,12 +243,4 @@ export class WorkAnnouncer {
       return stop === undefined || isKnown ? [] : [{ key, token, ...stop }]
     })
   }
-}
-
-function buildUnreadOffer(jobs: UnreadJobs, agingMs: number, clockMs: number): Offer {
-  const { queue, priority, fairnessKey, dueMs } = jobs
-  // Unknown keys keep the turn of their priority and queue, but go behind its other keys.
-  const turnMs = fairnessKey === undefined ? Number.MAX_SAFE_INTEGER : undefined
-  const head = { queue, priority, key: fairnessKey ?? '', weight: 1, turnMs, agingMs, clockMs }
-  return { ...head, dueMs: dueMs || clockMs, count: 0, bytes: 0, isLimited: false, isUnread: true }
 }

@@ -51,7 +51,7 @@ export interface Offer extends Head {
   readonly bytes: number
   /** True if that task has yet to ask for a permit, which its limits may refuse. */
   readonly isLimited: boolean
-  /** The tasks are still being read from the disk, so the count is 0 (BACKLOG-7). */
+  /** Only version 0.9.0 sends this, with a count of 0, for tasks that it is still reading. */
   readonly isUnread?: true
 }
 

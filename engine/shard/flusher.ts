@@ -13,11 +13,8 @@ import type { Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotCut } from '#raft/host/ports'
 import { keys, type StateBatch, type StateStore } from '#storage'
-import type { Backlog } from './backlog/backlog.ts'
-import type { IndexUpdate } from './backlog/index-update.ts'
 import { encodeMeta, type StateFormat, type StoredMeta } from './codec/record-codec.ts'
 import { backfillInto, chooseNextFormat } from './creation-index.ts'
-import type { DueIndexLoader } from './due-index-loader.ts'
 import type { EventLog } from './event-log.ts'
 import { FlushPolicy } from './flush-policy.ts'
 import type { FlushScheduler } from './flush-scheduler.ts'
@@ -36,8 +33,6 @@ interface Replica {
   readonly machine: Machine
   readonly rows: RowCache
   readonly events: EventLog
-  readonly backlog: Backlog
-  readonly window: DueIndexLoader
 }
 
 interface FlusherOptions {
@@ -159,31 +154,21 @@ export class Flusher {
   }
 
   async #flushNow(handle: RaftGroupHandle, onDurable: () => void): Promise<void> {
-    const preparing = this.#replica.backlog.prepareUpdate()
-    const update = preparing && (await preparing)
     const turn = this.#options.flushScheduler.begin()
     if (turn !== undefined) await turn
     const machine = this.#replica.machine
-    const flush = await this.#encodeFlush(handle, update).finally(() =>
-      this.#options.flushScheduler.end(),
-    )
+    const flush = await this.#encodeFlush(handle).finally(() => this.#options.flushScheduler.end())
     if (flush === undefined) return
     const { batch, stored, applied, changes } = flush
-    // This waits for reads, so it comes after the flush has let the node's next one begin.
-    if (update !== undefined) {
-      await update.encode(batch, { meta: stored.shard, changes }, this.#nextSlice)
-    }
     // A timer is recognized as stale only while its record is in memory, which ends with this
     // flush. Without this pass a follower would keep a timer for every task that ever ran.
-    const collects = (): boolean => !handle.isLeader || (update?.added.size ?? 0) > 0
-    while (collects() && machine.collectDue(collectPerTurnMax) === collectPerTurnMax) {
+    while (!handle.isLeader && machine.collectDue(collectPerTurnMax) === collectPerTurnMax) {
       await this.#nextSlice()
     }
     await this.#options.store.write(batch)
     this.policy.release()
     if (machine !== this.#replica.machine) return
     this.#options.onFlushed(changes)
-    if (update !== undefined) this.#replica.backlog.commit(update)
     this.#replica.rows.confirmFlush(flush.changes)
     this.#replica.events.flushed()
     this.stored = stored
@@ -193,16 +178,12 @@ export class Flusher {
   }
 
   /** Encodes the unflushed changes as a batch. Returns undefined if nothing may be written now. */
-  async #encodeFlush(
-    handle: RaftGroupHandle,
-    update: IndexUpdate | undefined,
-  ): Promise<EncodedFlush | undefined> {
+  async #encodeFlush(handle: RaftGroupHandle): Promise<EncodedFlush | undefined> {
     const machine = this.#replica.machine
     const applied = handle.appliedMeta()
     // A snapshot is being installed: the outgoing machine's changes must not overwrite it.
     if (applied === undefined) return undefined
     const set = machine.takeChanges()
-    update?.noteFirstRemoval(this.#replica.window.findFirstRemovalMs())
     assert(applied.index === set.meta.appliedIndex, 'a flush is cut between rounds', () => ({
       raft: applied.index,
       machine: set.meta.appliedIndex,

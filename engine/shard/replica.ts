@@ -7,7 +7,7 @@
 
 import { assert } from '#base/assert'
 import type { RaftGroupId, LogIndex, Term } from '#base/brand'
-import { type Clock, nextTurn } from '#base/clock'
+import type { Clock } from '#base/clock'
 import { estimateProgress, type TransferProgress } from '#base/transfer-progress'
 import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import {
@@ -19,14 +19,13 @@ import {
   type RevokedLease,
   type TaskRecord,
   type TaskTransition,
+  workLane,
 } from '#machine'
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
 import { keys, stagedChunks, type StateStore, undoLargeWrite } from '#storage'
-import { Backlog, type BacklogBudget, unlimitedBudget } from './backlog/backlog.ts'
-import { BudgetPool } from './backlog/budget-pool.ts'
-import { BacklogIndex } from './backlog/backlog-index.ts'
+import { type BacklogBudget, unlimitedBudget } from './backlog-budget.ts'
 import { decodeMeta, decodeTask, type StateFormat, type StoredMeta } from './codec/record-codec.ts'
 import { StateHashRing } from './state-hash-ring.ts'
 import { DueIndexLoader } from './due-index-loader.ts'
@@ -62,9 +61,8 @@ export interface ReplicaOptions {
   readonly tracer?: TaskTracer | undefined
   /** Returns the newest state format that a finalized upgrade allows. The default is 1. */
   readonly stateFormat?: () => StateFormat
-  /** Whoever sets this must call `backlog.tick` and `pageOnce`. By default there is no limit. */
+  /** Whoever sets this must call `pageOnce`. By default there is no limit. */
   readonly backlogBudget?: () => BacklogBudget
-  readonly budgetPool?: BudgetPool
   /** Returns whether a finalized upgrade allows staging a snapshot as chunks. */
   readonly stagesChunks?: () => boolean
 }
@@ -91,8 +89,6 @@ export class ShardReplica implements StateMachine {
   private readonly tracer: TaskTracer | undefined
   private readonly stateFormat: () => StateFormat
   private readonly backlogBudget: () => BacklogBudget
-  private readonly budgetPool: BudgetPool
-  backlog!: Backlog
   private readonly stagesChunks: (() => boolean) | undefined
   /** The progress of the snapshot that is being installed. */
   installProgress: TransferProgress | undefined
@@ -129,7 +125,6 @@ export class ShardReplica implements StateMachine {
     this.stagesChunks = options.stagesChunks
     this.stateFormat = options.stateFormat ?? (() => 1)
     this.backlogBudget = options.backlogBudget ?? (() => unlimitedBudget)
-    this.budgetPool = options.budgetPool ?? new BudgetPool()
     this.flushScheduler = options.flushScheduler ?? new FlushScheduler()
     this.background = options.background ?? new BackgroundScheduler(this.clock, this.onFatal)
     const { group, store, background, flushScheduler, stateFormat } = this
@@ -185,10 +180,10 @@ export class ShardReplica implements StateMachine {
       bytes === undefined ? { shard: emptyShardMeta, membership: bootstrap } : decodeMeta(bytes)
     this.term = this.durable.shard.appliedTerm as Term
     await this.countPayloadBytes()
-    const index = await BacklogIndex.open(this.store, this.group, this.durable.shard)
     const { store, group } = this
     const onArrival = (): void => this.onApplied()
-    this.rowCache = new RowCache({ store, group, meta: this.durable.shard, onArrival })
+    const bounds = { cleanTasksMax: this.backlogBudget().cachedTasksMax }
+    this.rowCache = new RowCache({ store, group, meta: this.durable.shard, onArrival, bounds })
     this.current = this.rowCache.machine
     this.entryLoader = new EntryLoader(this.rowCache, this.entries, this.resumeSoon)
     this.entries.onEncoded = (batch) => this.entryLoader.anticipate(batch)
@@ -204,26 +199,9 @@ export class ShardReplica implements StateMachine {
     // A restored state can be compared at once, without waiting for the next entry.
     if (appliedIndex > 0) this.stateHashes.note(appliedIndex, this.current.stateHash)
     this.eventLog = await EventLog.open(this.store, this.group, appliedIndex)
-    this.startPaging(index)
-  }
-
-  private startPaging(index: BacklogIndex): void {
-    const { store, group, clock, onFatal, machine, rows, backlogBudget: budget } = this
-    const bytesMax = (): number => budget().bytesMax
-    const measureRoom = (): number => this.backlog.measureRoom('loadedBytes')
-    this.window = new DueIndexLoader({ store, group, machine, index, clock, bytesMax, measureRoom })
-    this.backlog = new Backlog({
-      index,
-      machine,
-      clock,
-      budget,
-      pool: this.budgetPool,
-      loadingBytes: () => this.window.loadingBytes,
-      onFatal,
-      loadTasks: (taskKeys) => rows.loadTasks(taskKeys, 'soon'),
-      isLeader: () => this.handle?.isLeader === true,
-      onQueued: () => this.onApplied(),
-    })
+    const removalsMax = (): number => this.backlogBudget().removalsMax
+    const { machine, clock } = this
+    this.window = new DueIndexLoader({ store, group, machine, clock, removalsMax })
     this.treatFailureAsFatal(this.loadAhead())
   }
 
@@ -288,7 +266,6 @@ export class ShardReplica implements StateMachine {
     }
     const touched = this.current.takeTouched()
     if (touched.length > 0) for (const listener of this.listeners) listener.touched?.(touched)
-    this.backlog.follow()
     this.onApplied()
     if (this.flusher.policy.isUrgent(this.current)) {
       // Flush in a later turn, because the Raft host has to record the applied index first.
@@ -302,10 +279,6 @@ export class ShardReplica implements StateMachine {
     const { machine, window } = this
     const needed = machine.loadNeeded(batch)
     if (needed !== undefined) return window.ensure(needed)
-    if (machine.paging.lacksOrderFor(batch)) {
-      const loaded = window.ensure(machine.clockMs + 1).then(() => nextTurn(this.clock))
-      return loaded.then(() => this.backlog.demandSorting()).then(() => this.flush())
-    }
     if (window.findShortage(batch) === undefined) return undefined
     const load = async (): Promise<void> => {
       const kind = window.findShortage(batch)
@@ -319,12 +292,18 @@ export class ShardReplica implements StateMachine {
     return this.window.isSearching
   }
 
-  /** Loads some unread timers or sorts some due tasks. Returns undefined if neither is needed. */
+  /** Whether many due tasks have yet to be loaded, or to reach their lines. */
+  get isSorting(): boolean {
+    const count = this.current.uncollectedCount() + this.current.laneSize(workLane, '')
+    return this.isSearchingTimers || (this.handle?.isLeader === true && count > collectPerEntryMax)
+  }
+
+  /** Loads some unread removals. Returns undefined if none are needed. */
   pageOnce(): Promise<void> | undefined {
     const { window } = this
     if (this.handle?.appliedMeta() === undefined) return undefined
     const kind = window.choosePiece()
-    if (kind === undefined) return this.backlog.isSorting ? this.flush() : undefined
+    if (kind === undefined) return undefined
     return this.flusher.excludeFlushes(() => window.loadPiece(kind)).then(() => this.onApplied())
   }
 
@@ -367,7 +346,6 @@ export class ShardReplica implements StateMachine {
 
   async installSnapshot(meta: SnapshotMeta): Promise<void> {
     this.window.close()
-    this.backlog.close()
     this.rowCache.close()
     await this.flusher.discard()
     const startedMs = this.clock.monotonicMs()
@@ -394,7 +372,6 @@ export class ShardReplica implements StateMachine {
     await this.flusher.stop()
     this.stopped = true
     this.window.close()
-    this.backlog.close()
     this.rowCache.close()
     await this.flusher.discard()
   }

@@ -52,6 +52,7 @@ export interface RowCacheOptions {
   /** Called when records have arrived that the leader's scheduler has asked for. */
   readonly onArrival: () => void
   readonly budget?: RowBudget
+  readonly bounds?: { readonly cleanTasksMax: number }
 }
 
 export class RowCache implements RecordLoader {
@@ -85,7 +86,8 @@ export class RowCache implements RecordLoader {
         return bytes && decodeReservation(bytes)
       },
     }
-    this.machine = createMachine({ records, loader: this, meta: options.meta })
+    const { meta, bounds = {} } = options
+    this.machine = createMachine({ records, loader: this, meta, bounds })
   }
 
   get isCold(): boolean {

@@ -6,7 +6,7 @@ import { defined } from '#base/assert'
 import type { LogIndex, Term } from '#base/brand'
 import type { Prng } from '#base/prng'
 import { createPlainSchedule, fireOccurrence } from '#engine/machine/testing/plain-schedule'
-import { type BacklogBudget, unlimitedBudget } from '#engine/shard/backlog/backlog'
+import { type BacklogBudget, unlimitedBudget } from '#engine/shard/backlog-budget'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
   decodeMeta,

@@ -33,7 +33,7 @@ export interface Run {
   readonly outcomes: readonly Outcome[]
   readonly work: Work
   readonly workAtRest: Work
-  /** The largest number of due jobs that any node has in memory at the end. */
+  /** The largest number of records that any node caches at the end. */
   readonly dueInMemory: number
 }
 

@@ -1,37 +1,45 @@
 // Holds all that the budget check knows about the inside of a node: how to set its budget, and how
 // to count its work and its memory. The rest of the check uses only the API.
 
-import { type BacklogBudget, computeBacklogBudget } from '#engine/shard/backlog/backlog'
-import type { ShardReplica } from '#engine/shard/replica'
-import { dueTaskBytes } from '#machine'
+import { type BacklogBudget, computeBacklogBudget } from '#engine/shard/backlog-budget'
+import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { VirtualMachine } from '../sim/virtual-machine.ts'
 import type { Workload } from './workload.ts'
+
+const smallHeapBytes = 64 << 20
 
 export interface Work {
   /** The rows that the stores have returned, by key or in scans. */
   readonly rows: number
-  /** How often the running nodes have opened, refilled or checked a line of a backlog. */
+  /** How often the running nodes have updated or listed a line. */
   readonly lines: number
 }
 
-/** Returns the budget of a real node of whose heap a fifth holds `budgetTasks` jobs. */
+/**
+ * Returns a budget that has room for the records of `budgetTasks` jobs. The limits on listed tasks
+ * and on lines are observable by design, so queues/backlogs.test.ts tests those.
+ */
 export function computeSmallBudget({ budgetTasks, shards }: Workload): BacklogBudget {
-  return computeBacklogBudget(5 * budgetTasks * dueTaskBytes.heavy, shards)
+  const share = Math.ceil(budgetTasks / shards)
+  return {
+    ...computeBacklogBudget(smallHeapBytes, shards),
+    cachedTasksMax: share,
+    removalsMax: share,
+  }
 }
 
 export function countWork(machines: readonly VirtualMachine[]): Work {
-  const replicas = machines.flatMap(listReplicas)
+  const shards = machines.flatMap(listShards)
   return {
     rows: machines.reduce((sum, { disk }) => sum + disk.rows.returnedCount, 0),
-    lines: replicas.reduce((sum, { backlog }) => sum + backlog.lineVisitCount, 0),
+    lines: shards.reduce((sum, { waiting }) => sum + (waiting?.visitCount ?? 0), 0),
   }
 }
 
 export function countDueInMemory(node: VirtualMachine): number {
-  const sizes = listReplicas(node).map(({ machine }) => machine.paging.estimateQueuedBytes())
-  return Math.round(sizes.reduce((sum, bytes) => sum + bytes, 0) / dueTaskBytes.heavy)
+  return listShards(node).reduce((sum, one) => sum + one.replica.machine.paging.countCached(), 0)
 }
 
-function listReplicas({ process }: VirtualMachine): ShardReplica[] {
-  return Array.from(process?.node?.shards.locals.values() ?? [], ({ replica }) => replica)
+function listShards({ process }: VirtualMachine): LocalShard[] {
+  return [...(process?.node?.shards.locals.values() ?? [])]
 }

@@ -102,11 +102,13 @@ function compareCosts(
   }
   for (const unit of ['rows', 'lines'] as const) {
     const totalMax = unlimited.work[unit] + workPerTaskMax * nodes * small.outcomes.length
-    const atRestMax = unlimited.workAtRest[unit] + workAtRestMax * nodes * shards
+    // Both runs have the same lines, so polling them would not show as a difference.
+    const atRestMax =
+      (unit === 'rows' ? unlimited.workAtRest.rows : 0) + workAtRestMax * nodes * shards
     limit('work', unit, small.work[unit], totalMax)
     limit('polling', `${unit} in ${restMs / 1_000} s of rest`, small.workAtRest[unit], atRestMax)
   }
-  limit('memory', 'due jobs on one node', small.dueInMemory, budgetsMax * budgetTasks)
+  limit('memory', 'cached records on one node', small.dueInMemory, budgetsMax * budgetTasks)
   return faults
 }
 

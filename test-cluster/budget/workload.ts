@@ -9,7 +9,7 @@ import { createPrng, type Prng } from '#base/prng'
 export interface Workload {
   readonly nodes: number
   readonly shards: number
-  /** In the run with the small heap, each node's budget is enough for this many due jobs. */
+  /** In the run with the small heap, each node's budget is enough for this many records. */
   readonly budgetTasks: number
   /** Computing takes this multiple of the times in virtual-cpu.ts. By default it is free. */
   readonly cpuSlowdown?: number

@@ -47,7 +47,7 @@ export const countingMutants: readonly Mutant[] = [
     id: 'follower-keeps-stale-timers',
     rule: 'LANES-1',
     file: 'engine/shard/flusher.ts',
-    find: 'while (collects() && ',
+    find: 'while (!handle.isLeader && ',
     replace: 'while (false && ',
     effect: 'the timing wheel of a follower grows without bound',
   },

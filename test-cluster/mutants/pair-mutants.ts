@@ -31,8 +31,8 @@ export const pairMutants: readonly Mutant[] = [
     id: 'held-task-outlives-deadline',
     rule: 'LIMIT-16',
     file: 'engine/scheduler/wait-timeouts.ts',
-    find: 'computeWaitDeadline(task, sinceMs, level)\n      : computeLatestStartMs(task, level)',
-    replace: 'computeWaitDeadline(task, sinceMs, level) : Infinity',
+    find: 'computeWaitDeadline(task, asOfMs, level)\n      : computeLatestStartMs(task, level)',
+    replace: 'computeWaitDeadline(task, asOfMs, level) : Infinity',
     effect: 'a task of a paused queue expires only when the pause ends',
   },
   {

@@ -54,7 +54,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'scan-ignores-bytes',
     rule: 'S-10',
-    file: 'engine/shard/query/read-budget.ts',
+    file: 'engine/shard/read-budget.ts',
     find: 'this.bytes >= scanBytesMax * this.share',
     replace: 'false',
     effect: 'a count of large tasks stalls the node',

@@ -55,7 +55,7 @@ export const stateFormatMutants: readonly Mutant[] = [
     id: 'loader-skips-pages',
     rule: 'WHEEL-6',
     file: 'engine/shard/due-index-loader.ts',
-    find: 'scanIndex(view, range, isWanted)',
+    find: 'scanIndex(view, range)',
     replace: 'view.scan(range)',
     effect: 'tasks whose timers share a page never fire',
   },

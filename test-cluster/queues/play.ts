@@ -1,6 +1,7 @@
 // Plays a setup on a simulated cluster, and records what its users see. At the end it lifts all
 // limits and adds a worker for every handler, so that a task which never starts is a lost one.
 
+import { unlimitedBudget } from '#engine/shard/backlog-budget'
 import { defined } from '#base/assert'
 import { createPrng, type Prng } from '#base/prng'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -27,8 +28,8 @@ const timing = { tickMs: 100, electionTicks: 6, heartbeatTicks: 1 }
 const webhook = { connectionsPerOrigin: 1_000 }
 /** Attempts and polled leases outlast every run, so an expiry cannot hide a lost lease. */
 const tenMinutes = duration(600_000)
-/** In every other seed, all but the first few tasks of each line wait on disk. */
-const tinyBudget = { bytesMax: 0, frontTasksMax: 10_000, frontLengthMax: 4 }
+/** In every other seed, hardly any record is cached. */
+const tinyBudget = { ...unlimitedBudget, cachedTasksMax: 4 }
 
 export async function play(setup: Setup): Promise<History> {
   const tasks = listTasks(setup).map((task) => ({ ...task, createdMs: Infinity }))

@@ -8,7 +8,7 @@
 
 import { createPrng, type Prng } from '#base/prng'
 import type { PlacedNode } from '#engine/cluster/metadata/topology'
-import type { BacklogBudget } from '#engine/shard/backlog/backlog'
+import { type BacklogBudget, unlimitedBudget } from '#engine/shard/backlog-budget'
 import { describeWork, drawWork, type WorkPlan } from './plan-work.ts'
 import type { Manner } from './receivers.ts'
 import type { NetworkFaults } from './virtual-network.ts'
@@ -121,8 +121,9 @@ const starvedRuns = 5
 const stallRuns = 8
 /** One in this many runs has peaks. They are slow, so the quick tests' seeds have none. */
 const peakRuns = 5
-/** Two in this many runs keep their due tasks on disk. */
+/** Two in this many runs have hardly any memory for records, removals and lines. */
 const backlogRuns = 5
+const fewLines = { linesMax: 1, linesPerQueueMin: 4 }
 /**
  * One in this many runs has workers. The seed's remainder decides, so other seeds are unaffected.
  */
@@ -175,7 +176,7 @@ export function drawPlan(seed: number): SimulationPlan {
     nodes,
     backlog:
       seed % backlogRuns < 2
-        ? { bytesMax: 0, frontTasksMax: judgesTimes ? 400 : 8, frontLengthMax: 4 }
+        ? { ...unlimitedBudget, cachedTasksMax: 4, removalsMax: 0, ...(!judgesTimes && fewLines) }
         : undefined,
     shards: prng.pick([1, 1, 2, 3]),
     replicationFactor,

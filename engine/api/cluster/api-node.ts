@@ -44,7 +44,10 @@ export interface ApiNode {
   readonly metadata: MetadataGroup
   readonly resources: MetadataClient
   readonly topology: Topology
-  readonly shards: { readonly shards: ReadonlyMap<RaftGroupId, { readonly local: LocalShard }> }
+  readonly shards: {
+    readonly shards: ReadonlyMap<RaftGroupId, { readonly local: LocalShard }>
+    readonly backlog: { readonly fullQueues: readonly string[] }
+  }
   readonly keyring: Keyring
   readonly connections: ConnectionRegistry
   readonly isReady: boolean

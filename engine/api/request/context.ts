@@ -18,6 +18,8 @@ export interface ResourceContext {
   readonly payloadBytesMax?: () => number
   /** Returns a node whose disk is too full for new work, if there is one. */
   readonly findFullNode?: () => number | undefined
+  /** Returns each `namespace/queue` for whose tasks this node has no more memory (BACKLOG-3). */
+  readonly listFullQueues?: () => readonly string[]
 }
 
 /** Access to the shards, which hold tasks and schedules. */

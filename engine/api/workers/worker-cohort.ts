@@ -75,7 +75,7 @@ export class WorkerCohort {
     return { offer, undo }
   }
 
-  /** Whether the turn belongs to a task that a shard is still reading (BACKLOG-7). */
+  /** Whether the turn belongs to a task that a leader of version 0.9.0 is still reading. */
   #awaitsDisk(open: readonly KnownOffer[], offers: readonly KnownOffer[], nowMs: number): boolean {
     const mayWait = nowMs >= this.#ignoresDiskUntilMs && offers.some(isUnread)
     const next = mayWait ? this.#turns.choose([...open, ...offers.filter(isUnread)]) : undefined

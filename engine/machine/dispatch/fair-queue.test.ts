@@ -5,56 +5,30 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createPrng, type Prng } from '#base/prng'
 import { listSeeds } from '#seeds'
-import { FairQueue, type Flow, noShare, type Share } from './fair-queue.ts'
-
-/** A fair queue, with the map of waiting tasks that its owner would keep. */
-class Fixture {
-  readonly where = new Map<string, Flow>()
-  readonly line: FairQueue
-
-  constructor(weightOf: (among: string, key: string) => number = () => 0) {
-    this.line = new FairQueue('', this.where, weightOf)
-  }
-
-  add(key: string, share: Share, isFirst = false): void {
-    this.where.set(key, this.line.add(key, share, isFirst))
-  }
-
-  take(): string | undefined {
-    const key = this.line.take()
-    if (key !== undefined) this.forget(key)
-    return key
-  }
-
-  forget(key: string): void {
-    const flow = this.where.get(key)
-    assert.ok(flow !== undefined)
-    this.where.delete(key)
-    this.line.recordRemoval(flow)
-  }
-}
+import { noShare, type Share } from './fair-queue.ts'
+import { ReadyLanes } from './ready.ts'
 
 const share = (among: string, key: string, weight = 1): Share => ({ among, key, weight })
 
 test('ten tasks of one key wait for ten of the other, not for its hundred thousand', () => {
-  const fixture = new Fixture()
-  for (let at = 0; at < 100_000; at += 1) fixture.add(`a-${at}`, share('n/q', 'a'))
-  for (let at = 0; at < 10; at += 1) fixture.add(`b-${at}`, share('n/q', 'b'))
-  const first = Array.from({ length: 20 }, () => fixture.take() ?? '')
+  const lanes = new ReadyLanes()
+  for (let at = 0; at < 100_000; at += 1) lanes.add(`a-${at}`, 0, share('n/q', 'a'))
+  for (let at = 0; at < 10; at += 1) lanes.add(`b-${at}`, 0, share('n/q', 'b'))
+  const first = Array.from({ length: 20 }, () => lanes.take(0) ?? '')
   assert.equal(first.filter((key) => key.startsWith('b-')).length, 10)
-  assert.equal(fixture.take(), 'a-10')
+  assert.equal(lanes.take(0), 'a-10')
 })
 
 test('a queue with many keys gets as much as one with one, and as tasks that name none', () => {
-  const fixture = new Fixture()
+  const lanes = new ReadyLanes()
   for (let at = 0; at < 3_000; at += 1) {
-    fixture.add(`many-${at}`, share('n/many', String(at % 100)))
-    fixture.add(`one-${at}`, share('n/one', 'k'))
-    fixture.add(`none-${at}`, noShare)
+    lanes.add(`many-${at}`, 0, share('n/many', String(at % 100)))
+    lanes.add(`one-${at}`, 0, share('n/one', 'k'))
+    lanes.add(`none-${at}`, 0, noShare)
   }
   const counts = new Map<string, number>()
   for (let taken = 0; taken < 900; taken += 1) {
-    const [from = ''] = (fixture.take() ?? '').split('-')
+    const [from = ''] = (lanes.take(0) ?? '').split('-')
     counts.set(from, (counts.get(from) ?? 0) + 1)
   }
   assert.deepEqual([...counts.values()], [300, 300, 300])
@@ -62,18 +36,19 @@ test('a queue with many keys gets as much as one with one, and as tasks that nam
 
 test("an operator's weight counts more than the tasks' own, from the next task on", () => {
   let weight = 0
-  const fixture = new Fixture((among, key) => (among === 'n/q' && key === 'a' ? weight : 0))
+  const lanes = new ReadyLanes()
+  lanes.storage.weightOf = (among, key) => (among === 'n/q' && key === 'a' ? weight : 0)
   const countOfA = (): number => {
-    const taken = Array.from({ length: 40 }, () => fixture.take() ?? '')
+    const taken = Array.from({ length: 40 }, () => lanes.take(0) ?? '')
     return taken.filter((key) => key.startsWith('a')).length
   }
   for (let at = 0; at < 200; at += 1) {
-    fixture.add(`a-${at}`, share('n/q', 'a', 3))
-    fixture.add(`b-${at}`, share('n/q', 'b'))
+    lanes.add(`a-${at}`, 0, share('n/q', 'a', 3))
+    lanes.add(`b-${at}`, 0, share('n/q', 'b'))
   }
   assert.equal(countOfA(), 30)
   weight = 7
-  fixture.add('a-new', share('n/q', 'a', 3))
+  lanes.add('a-new', 0, share('n/q', 'a', 3))
   countOfA()
   assert.equal(countOfA(), 35)
 })
@@ -93,7 +68,7 @@ interface Told {
  * Runs random operations against a model that has a plain list of tasks for each key of one queue.
  */
 function play(prng: Prng): void {
-  const fixture = new Fixture()
+  const lanes = new ReadyLanes()
   const told: Told[] = Array.from({ length: prng.range(2, 6) }, (_, at) => {
     return { key: `k${at}`, weight: prng.range(1, 8), waiting: [], taken: 0 }
   })
@@ -107,22 +82,22 @@ function play(prng: Prng): void {
       const task = `${one.key}-${step}`
       if (one.waiting.length === 0) begin()
       one.waiting.push(task)
-      fixture.add(task, share('n/q', one.key, one.weight))
+      lanes.add(task, 0, share('n/q', one.key, one.weight))
     } else if (kind < 5 && one.waiting.length > 1) {
       const [gone = ''] = one.waiting.splice(prng.range(0, one.waiting.length), 1)
-      fixture.forget(gone)
+      lanes.forget(gone)
     } else {
-      takeOne(fixture, told, begin)
+      takeOne(lanes, told, begin)
     }
     assert.equal(
-      fixture.line.size,
+      lanes.size,
       told.reduce((sum, { waiting }) => sum + waiting.length, 0),
     )
   }
 }
 
-function takeOne(fixture: Fixture, told: readonly Told[], begin: () => void): void {
-  const taken = fixture.take()
+function takeOne(lanes: ReadyLanes, told: readonly Told[], begin: () => void): void {
+  const taken = lanes.take(0)
   const from = told.find(({ waiting }) => waiting[0] === taken)
   if (taken === undefined) {
     assert.ok(told.every(({ waiting }) => waiting.length === 0))
@@ -147,4 +122,16 @@ test('READY-5: keys are taken in proportion to their weights, each first in, fir
       throw new Error(`seed ${seed}`, { cause: error })
     }
   }
+})
+
+test('BACKLOG-2: keys that find no memory share one turn, and each keeps its order', () => {
+  const lanes = new ReadyLanes()
+  const add = (key: string): void => lanes.add(key, 0, share('n/q', key.charAt(0)))
+  lanes.storage.linesPerQueueMax = 1
+  for (const key of ['a1', 'b1', 'c1', 'a2']) add(key)
+  lanes.storage.linesPerQueueMax = Infinity
+  add('c2')
+  assert.equal(lanes.storage.keyCount, 2)
+  assert.equal(Array.from({ length: 5 }, () => lanes.take(0)).join(), 'a1,b1,a2,c1,c2')
+  assert.equal(lanes.storage.keyCount, 0)
 })

@@ -1,269 +1,192 @@
-// A fair queue of task keys (deficit round robin), so that one large backlog cannot starve others.
-// It has two levels. A group holds the tasks of one user queue, and groups take turns. Within a
-// group, a flow holds the tasks with one fairness key in FIFO order, and each flow is served
-// `weight` times in a row. Tasks without a fairness key share one flow, at no extra cost.
-//
-// Removal is lazy. The owner's `where` map says which keys are still waiting, and all other entries
-// are dead. A dead entry is dropped when it reaches the front, or when dead entries outnumber live
-// ones.
+// The tasks of one lane, in the order in which they leave it. Users' queues take turns, within a
+// queue the fairness keys do (turns.ts), and the tasks of one key leave in the order of arrival.
+// A task is only an id here, which is linked to its neighbours in columns that all lanes share.
 //   READY-5. While two fairness keys of a queue have waiting tasks, they are served in proportion
 //       to their weights.
 
-import { assert } from '#base/assert'
-import { Deque } from './deque.ts'
+import { assert, defined } from '#base/assert'
+import { noId, NumberColumn, setElement } from '#base/compact/columns'
+import { Rotation, type TurnTaker } from './turns.ts'
 
-/** Identifies a flow and its share of a queue's capacity. */
+/** Says with whom a task takes turns. */
 export interface Share {
-  /** The name of the flow's group, `namespace/queue`. Groups take equal turns. */
+  /** The task's `namespace/queue`, or another name under which tasks get a queue's turns. */
   readonly among: string
   readonly key: string
-  /** The number of consecutive turns that the flow gets, at least 1. */
+  /** The number of consecutive turns that the key gets, at least 1. */
   readonly weight: number
 }
 
 export const noShare: Share = { among: '', key: '', weight: 1 }
+/** Stands for all fairness keys that found no memory (BACKLOG-2). No user's key looks like it. */
+const overflowKey = '\noverflow'
 
-/** Up to this many dead entries or empty members are not worth a compaction. */
-export const deadEntriesMin = 16
-
-interface Member {
-  /** The number of waiting keys. */
-  live: number
-  /** The number of turns left before the next member is served. */
-  credit: number
+/** The tasks of one fairness key. */
+export interface KeyTasks extends TurnTaker {
+  readonly name: string
+  readonly queue: QueueTasks
   weight: number
+  firstId: number
+  lastId: number
 }
 
-class RoundRobin<M extends Member> {
-  readonly #ring = new Deque<M>()
-  #live = 0
-
-  /** Returns the member to serve next, or undefined if none has waiting keys. */
-  first(): M | undefined {
-    for (;;) {
-      const member = this.#ring.first()
-      if (member === undefined || member.live > 0) return member
-      this.#ring.shift()
-    }
-  }
-
-  /**
-   * Adds a new member. A member that has left is never added again, because its flow or group is
-   * recreated when it is needed.
-   */
-  enter(member: M, isFirst: boolean): void {
-    this.#live += 1
-    if (this.#ring.length > 2 * this.#live + deadEntriesMin)
-      this.#ring.keepOnly(({ live }) => live > 0)
-    member.credit = member.weight
-    if (isFirst) this.#ring.unshift(member)
-    else this.#ring.push(member)
-  }
-
-  /** Lists up to `limit` members in the order of their turns. */
-  listNext(limit: number): M[] {
-    const members: M[] = []
-    for (const member of this.#ring) if (member.live > 0 && members.push(member) >= limit) break
-    return members
-  }
-
-  leave(): void {
-    this.#live -= 1
-  }
-
-  /** Charges the first member for one turn. */
-  spend(member: M): void {
-    assert(this.#ring.first() === member, 'only the first member is served')
-    member.credit -= 1
-    if (member.credit > 0) return
-    member.credit = member.weight
-    if (this.#ring.length === 1) return
-    this.#ring.shift()
-    this.#ring.push(member)
-  }
-}
-
-/** The waiting task keys of one fairness key. */
-export interface Flow extends Member {
-  readonly keys: Deque<string>
-  readonly group: Group
+interface QueueTasks extends TurnTaker {
   readonly name: string
+  readonly lane: FairQueue
+  readonly keys: Map<string, KeyTasks>
+  readonly turns: Rotation<KeyTasks>
+  count: number
 }
 
-interface Group extends Member {
-  readonly flows: Map<string, Flow>
-  readonly turns: RoundRobin<Flow>
-  readonly queue: FairQueue
-  readonly name: string
+/** What all lanes of a shard share. */
+export class LaneStorage {
+  readonly previous: NumberColumn = new NumberColumn()
+  readonly next: NumberColumn = new NumberColumn()
+  /** Says where each id waits. */
+  readonly places: (KeyTasks | undefined)[] = []
+  /** The number of `KeyTasks` in all lanes. */
+  keyCount = 0
+  /** A queue that has this many keys in a lane gets no further one (BACKLOG-2). */
+  linesPerQueueMax: number = Infinity
+  /** Returns the operator's override of a fairness key's weight, or 0 if there is none. */
+  weightOf: (among: string, key: string) => number = () => 0
 }
-
-/** The flow in which each key waits now. */
-export type FlowsByKey = ReadonlyMap<string, Flow>
-
-/**
- * Returns the operator's override of a fairness key's weight, or 0 to use the task's own weight.
- */
-export type WeightOf = (among: string, key: string) => number
 
 export class FairQueue {
-  /**
-   * The name of the wait list whose held-back tasks this queue contains, or '' if it contains ready
-   * tasks.
-   */
+  /** The wait list to which the lane belongs, or '' if its tasks are ready. */
   readonly waitList: string
-  readonly #where: FlowsByKey
-  readonly #weightOf: WeightOf
-  readonly #groups = new Map<string, Group>()
-  readonly #turns = new RoundRobin<Group>()
-  #live = 0
+  size = 0
+  readonly #storage: LaneStorage
+  readonly #queues = new Map<string, QueueTasks>()
+  readonly #turns = new Rotation<QueueTasks>()
 
-  constructor(waitList: string, where: FlowsByKey, weightOf: WeightOf) {
+  constructor(waitList: string, storage: LaneStorage) {
     this.waitList = waitList
-    this.#where = where
-    this.#weightOf = weightOf
+    this.#storage = storage
   }
 
-  /** The number of waiting keys. */
-  get size(): number {
-    return this.#live
-  }
-
-  /** Returns the number of waiting keys in one group. */
   sizeOf(among: string): number {
-    return this.#groups.get(among)?.live ?? 0
+    return this.#queues.get(among)?.count ?? 0
   }
 
-  /** Adds a key to its flow. The caller must record the returned flow in `where`. */
-  add(key: string, share: Share, isFirst = false): Flow {
-    const flow = this.#findOrCreateFlow(share)
-    const { group } = flow
-    if (isFirst) flow.keys.unshift(key)
-    else flow.keys.push(key)
-    flow.live += 1
-    group.live += 1
-    this.#live += 1
-    if (flow.live === 1) group.turns.enter(flow, isFirst)
-    if (group.live === 1) this.#turns.enter(group, isFirst)
-    return flow
+  add(id: number, share: Share, isFirst = false): void {
+    const queue = this.#queues.get(share.among) ?? this.#addQueue(share.among, isFirst)
+    const place = queue.keys.get(share.key) ?? this.#addKey(queue, share.key, isFirst)
+    if (share.key !== '')
+      place.weight = this.#storage.weightOf(share.among, share.key) || share.weight
+    const { firstId, lastId } = place
+    this.#link(place, isFirst ? noId : lastId, id)
+    this.#link(place, id, isFirst ? firstId : noId)
+    setElement(this.#storage.places, id, place)
+    queue.count += 1
+    this.size += 1
   }
 
-  /** Returns the key that `take` would remove next. */
-  first(): string | undefined {
-    return this.#firstFlow()?.keys.first()
+  /** Returns the id whose turn it is, or `noId`. */
+  first(): number {
+    return this.#turns.first()?.turns.first()?.firstId ?? noId
   }
 
-  /** Returns the first key of a flow that has waiting keys. */
-  firstOf(flow: Flow): string | undefined {
-    this.#dropDeadFront(flow)
-    return flow.keys.first()
+  /** Returns the same, and counts it as a start. The caller must then remove it. */
+  takeTurn(): number {
+    const place = this.#turns.first()?.turns.first()
+    if (place === undefined) return noId
+    place.queue.turns.charge(place, place.weight)
+    this.#turns.charge(place.queue, 1)
+    return place.firstId
   }
 
-  /** Moves a waiting key to the front of its flow. Its old entry dies when it is taken. */
-  moveToFront(key: string, flow: Flow): void {
-    flow.keys.unshift(key)
-    if (hasManyDead(flow)) this.#compact(flow)
+  remove(id: number): void {
+    const { places, previous, next } = this.#storage
+    const place = defined(places[id], 'only a waiting task leaves')
+    const { queue } = place
+    places[id] = undefined
+    this.#link(place, previous.get(id), next.get(id))
+    queue.count -= 1
+    this.size -= 1
+    if (place.firstId !== noId) return
+    this.#storage.keyCount -= 1
+    queue.turns.remove(place)
+    queue.keys.delete(place.name)
+    if (queue.count > 0) return
+    this.#turns.remove(queue)
+    this.#queues.delete(queue.name)
   }
 
-  /** Guesses the next `count` keys that will be taken. It ignores the weights. */
-  listNext(count: number): string[] {
-    const groups = this.#turns.listNext(count)
-    return groups.flatMap((group) => {
-      const flows = group.turns.listNext(count / groups.length)
-      const perFlow = Math.ceil(count / groups.length / flows.length)
-      return flows.flatMap((flow) => {
-        const keys: string[] = []
-        for (const key of flow.keys) {
-          if (this.#where.get(key) === flow && keys.push(key) >= perFlow) break
-        }
-        return keys
-      })
+  /** Moves an id ahead of the others with its fairness key, which keeps its turn. */
+  moveToFront(id: number, place: KeyTasks): void {
+    this.#link(place, this.#storage.previous.get(id), this.#storage.next.get(id))
+    this.#link(place, id, place.firstId)
+    this.#link(place, noId, id)
+  }
+
+  /** Guesses the next `count` ids that will be taken. It ignores the weights. */
+  listNext(count: number): number[] {
+    const queues = this.#turns.listNext(count)
+    return queues.flatMap(({ turns }) => {
+      const places = turns.listNext(count / queues.length)
+      return places.flatMap((place) => this.#listIds(place, count / queues.length / places.length))
     })
   }
 
-  /** Takes the first key. The caller must delete it from `where`, then call `recordRemoval`. */
-  take(): string | undefined {
-    const flow = this.#firstFlow()
-    if (flow === undefined) return undefined
-    const key = flow.keys.shift()
-    flow.group.turns.spend(flow)
-    this.#turns.spend(flow.group)
-    return key
-  }
-
-  /** Accounts for a key, taken or not, that the caller has deleted from `where`. */
-  recordRemoval(flow: Flow): void {
-    const { group } = flow
-    assert(flow.live > 0, 'only a waiting key leaves', () => flow.name)
-    flow.live -= 1
-    group.live -= 1
-    this.#live -= 1
-    if (flow.live === 0) {
-      group.turns.leave()
-      group.flows.delete(flow.name)
-    } else if (hasManyDead(flow)) {
-      // On a Raft follower keys leave in the order in which they arrived, so dropping the dead
-      // entries at the front is usually enough.
-      this.#dropDeadFront(flow)
-      if (hasManyDead(flow)) this.#compact(flow)
-    }
-    if (group.live === 0) {
-      this.#turns.leave()
-      this.#groups.delete(group.name)
+  checkInvariants(): void {
+    for (const { keys, count, name } of this.#queues.values()) {
+      const linked = [...keys.values()].flatMap((place) =>
+        this.#listIds(place, Infinity).filter((id) => this.#storage.places[id] === place),
+      )
+      assert(linked.length === count, 'READY-2: a waiting task is linked in its lane', () => name)
     }
   }
 
-  #firstFlow(): Flow | undefined {
-    const flow = this.#turns.first()?.turns.first()
-    if (flow !== undefined) this.#dropDeadFront(flow)
-    return flow
+  #listIds({ firstId }: KeyTasks, limit: number): number[] {
+    const { next } = this.#storage
+    const ids: number[] = []
+    for (let id = firstId; id !== noId && ids.length < limit; id = next.get(id)) ids.push(id)
+    return ids
   }
 
-  #dropDeadFront(flow: Flow): void {
-    for (;;) {
-      const key = flow.keys.first()
-      assert(key !== undefined, 'READY-2: a waiting key has an entry', () => flow.name)
-      if (this.#where.get(key) === flow) return
-      flow.keys.shift()
-    }
+  #link(place: KeyTasks, before: number, after: number): void {
+    if (before === noId) place.firstId = after
+    else this.#storage.next.set(before, after)
+    if (after === noId) place.lastId = before
+    else this.#storage.previous.set(after, before)
   }
 
-  #findOrCreateFlow(share: Share): Flow {
-    let group = this.#groups.get(share.among)
-    if (group === undefined) {
-      const turns = new RoundRobin<Flow>()
-      group = {
-        flows: new Map(),
-        turns,
-        queue: this,
-        name: share.among,
-        live: 0,
-        credit: 0,
-        weight: 1,
-      }
-      this.#groups.set(share.among, group)
+  #addQueue(name: string, isFirst: boolean): QueueTasks {
+    const [keys, turns] = [new Map<string, KeyTasks>(), new Rotation<KeyTasks>()]
+    const queue = {
+      name,
+      lane: this,
+      keys,
+      turns,
+      count: 0,
+      turnMs: 0,
+      startCount: 0,
+      heapIndex: -1,
     }
-    let flow = group.flows.get(share.key)
-    if (flow === undefined) {
-      flow = { keys: new Deque(), group, name: share.key, live: 0, credit: 0, weight: share.weight }
-      group.flows.set(share.key, flow)
-    }
-    if (share !== noShare) {
-      flow.weight = this.#weightOf(share.among, share.key) || share.weight
-    }
-    return flow
+    this.#queues.set(name, queue)
+    this.#turns.add(queue, isFirst)
+    return queue
   }
 
-  /** Removes a flow's dead and duplicate entries. */
-  #compact(flow: Flow): void {
-    const seen = new Set<string>()
-    flow.keys.keepOnly((key) => {
-      if (this.#where.get(key) !== flow || seen.has(key)) return false
-      seen.add(key)
-      return true
-    })
+  #addKey(queue: QueueTasks, key: string, isFirst: boolean): KeyTasks {
+    // Even if there is memory again, the key may have earlier tasks in the overflow.
+    const overflow = queue.keys.get(overflowKey)
+    if (overflow !== undefined) return overflow
+    const name = queue.keys.size < this.#storage.linesPerQueueMax ? key : overflowKey
+    const place = {
+      name,
+      queue,
+      weight: 1,
+      firstId: noId,
+      lastId: noId,
+      turnMs: 0,
+      startCount: 0,
+      heapIndex: -1,
+    }
+    this.#storage.keyCount += 1
+    queue.keys.set(name, place)
+    queue.turns.add(place, isFirst)
+    return place
   }
-}
-
-function hasManyDead({ keys, live }: Flow): boolean {
-  return keys.length > 2 * live + deadEntriesMin
 }

@@ -24,7 +24,7 @@ import {
   workLane,
 } from '../tasks/task-rules.ts'
 import type { TimingWheel } from '../timers/timing-wheel.ts'
-import { buildApartGroupName, backlogWaitList } from './wait-list.ts'
+import { buildApartGroupName } from './wait-list.ts'
 
 /** Timers due within this time are checked first, so that stale ones do not wake the leader. */
 const checkAheadMs = 1_000
@@ -39,23 +39,12 @@ export function nextDueMs(state: State, withRemovals: boolean): number | undefin
   const removal = withRemovals ? nextRemovalMs(state) : Infinity
   // A task blocked by its ordering key is still due, so the clock must reach its time.
   const aside = state.order.lastDueMs > state.clockMs ? state.order.lastDueMs : Infinity
-  const onDisk = findNextOnDiskMs(state)
-  const dueMs = Math.min(fire, expiry, removal, aside, onDisk, state.sessions.earliestExpiryMs())
+  const dueMs = Math.min(fire, expiry, removal, aside, state.sessions.earliestExpiryMs())
   return dueMs === Infinity ? undefined : dueMs
 }
 
 export function nextRemovalMs(state: State): number {
   return Math.min(findNextTimerMs(state, state.timers.removal), state.timers.unreadRemovals.fromMs)
-}
-
-/** Returns the next time that the clock must reach for the sake of a task that is on disk. */
-function findNextOnDiskMs({ timers, gate, clockMs }: State): number {
-  const unreadMs = timers.unreadTasks[0]?.from.dueMs ?? 0
-  const deadlineMs = gate?.nextDeadlineMs ?? 0
-  return Math.min(
-    unreadMs > clockMs ? unreadMs : Infinity,
-    deadlineMs > clockMs ? deadlineMs : Infinity,
-  )
 }
 
 function findNextTimerMs(state: State, wheel: TimingWheel): number {
@@ -68,17 +57,12 @@ function findNextTimerMs(state: State, wheel: TimingWheel): number {
 }
 
 export function collectDue(state: State, limit: number, asOfMs = state.clockMs): number {
-  for (let collected = 0; collected < limit; collected += 1) {
-    const row = state.timers.fire.pop(asOfMs)
-    if (row === undefined) return collected
-    if (isKnownStale(state, row)) continue
-    if (row.kind === 'SCHEDULE') state.dueSchedules.add(row.key, 0)
-    else {
-      enqueueInOrder(state, withExtra(state, row), asOfMs)
-      state.ready.onCollect?.(row.key, row.dueMs)
-    }
-  }
-  return limit
+  return state.timers.fire.popByQueue(asOfMs, limit, (row, queue) => {
+    if (isKnownStale(state, row)) return
+    if (row.kind === 'SCHEDULE') return state.dueSchedules.add(row.key, 0)
+    enqueueInOrder(state, withExtra(state, row), queue, asOfMs)
+    state.ready.onCollect?.(row.key, row.dueMs)
+  })
 }
 
 /** Fills in `extra` from the record, if that is in memory. Rows written by older builds lack it. */
@@ -153,17 +137,10 @@ function takeFromLane(
       enqueueTask(state.ready, task)
     } else if (isOutOfTurn(state, task, asOfMs)) {
       holdForTurn(state, task)
-    } else if (waitsForDisk(state, task)) {
-      holdForTurn(state, task, backlogWaitList)
     } else {
       taken.push(task)
     }
   }
-}
-
-function waitsForDisk({ gate, order }: State, task: TaskRecord): boolean {
-  if (gate?.holdsBack(task) === true) return true
-  return order.unreadUntilMs > 0 && task.definition.extra?.orderingKey !== undefined
 }
 
 function isMisplaced({ definition }: TaskRecord, lane: number): boolean {
@@ -219,7 +196,6 @@ export function takeTask(state: State, key: string, asOfMs: number): TaskRecord 
   const task = state.tasks.read(key)
   if (task === undefined || !isReady(task, asOfMs)) dropHeld(state, key, task)
   else if (isOutOfTurn(state, task, asOfMs)) holdForTurn(state, task)
-  else if (waitsForDisk(state, task)) holdForTurn(state, task, backlogWaitList)
   else return task
   return undefined
 }
@@ -249,7 +225,7 @@ export function releaseHeld(
  * is harmless, because timers are checked against their records.
  */
 function restoreTaskTimer(state: State, task: TaskRecord): void {
-  if (isWaiting(task)) state.timers.set(timerOfTask(task))
+  if (isWaiting(task)) state.timers.set(timerOfTask(task), task.definition.queue)
 }
 
 export function takeDueSchedules(

@@ -1,53 +1,57 @@
-// Keeps the timers of the waiting tasks of each ordering key, sorted by scheduled time and then by
-// creation. Tasks with the same ordering key run one at a time, in this order.
+// Lists the waiting tasks of each ordering key, sorted by scheduled time and then by creation.
+// Tasks with the same ordering key run one at a time, in this order. Neither a task nor a key takes
+// any of the JavaScript heap here.
 //   ORDER-7. An attempt begins only if no task with the same key is in flight or waits ahead of it.
 //       Every replica checks this in grants.ts, whatever the leader assumed.
 //   ORDER-8. A task between two attempts is always listed here, because it is loaded at startup. A
 //       task before its first attempt is listed by the time it is due, because its timer has been
-//       loaded from disk by then, or else `findStored` sees it in the replica's backlog index. So
-//       all replicas agree about every due task.
+//       loaded from disk by then. So all replicas agree about every due task.
 
-import { assert } from '#base/assert'
+import { defined } from '#base/assert'
+import { IdPool, noId, NumberColumn, plainText, TextColumn } from '#base/compact/columns'
+import { KeyTable } from '#base/compact/key-table'
+import { SortedSets } from '#base/compact/sorted-sets'
 import type { DueRow, Turn } from '../machine.ts'
 
-type Waiting = DueRow & { readonly extra: { readonly turn: Turn } }
-
 export class Order {
-  readonly #waiting = new Map<string, Waiting[]>()
-  /** The latest due time of any task that was parked behind another. */
+  /** The latest due time of any task that was held behind another. */
   lastDueMs = 0
-  /** The number of listed tasks that are between two attempts. */
-  betweenCount = 0
-  /**
-   * Some tasks that were due before this time are neither here nor in the backlog index yet. Until
-   * this is 0 again, a leader grants no task with an ordering key, and such a grant is not applied.
-   */
-  unreadUntilMs = 0
-  /** Returns a key's first task in the backlog index, unless its timer has changed. It is due. */
-  findStored: ((among: string) => DueRow | undefined) | undefined
+  readonly #orderingKeys = new KeyTable()
+  /** The set of each ordering key's tasks, by the key's id. The other columns describe tasks. */
+  readonly #roots = new NumberColumn()
+  readonly #ids = new IdPool()
+  readonly #sets = new SortedSets()
+  readonly #taskKeys = new TextColumn(plainText)
+  readonly #dueMs = new NumberColumn(Float64Array)
+  readonly #isBetween = new NumberColumn()
+
+  get size(): number {
+    return this.#ids.size
+  }
 
   /** Inserts a task's timer. Adding the same timer again changes nothing. */
   add(row: DueRow): void {
-    if (!hasTurn(row)) return
-    const { among } = row.extra.turn
-    const rows = this.#waiting.get(among)
-    this.betweenCount += countBetween(row)
-    if (rows === undefined) {
-      this.#waiting.set(among, [row])
-      return
-    }
-    const at = findSortedIndex(rows, row)
-    const [replaced] = rows.splice(at, rows[at]?.number === row.number ? 1 : 0, row)
-    this.betweenCount -= countBetween(replaced)
+    const turn = row.extra?.turn
+    if (turn === undefined) return
+    const id = this.#find(row) || this.#insert(row, turn)
+    this.#dueMs.set(id, row.dueMs)
+    this.#isBetween.set(id, Number(turn.isBetween))
   }
 
   remove(row: DueRow): void {
-    if (!hasTurn(row)) return
-    const { among } = row.extra.turn
-    const rows = this.#waiting.get(among) ?? []
-    const at = findSortedIndex(rows, row)
-    if (rows[at]?.number === row.number) this.betweenCount -= countBetween(rows.splice(at, 1)[0])
-    if (rows.length === 0) this.#waiting.delete(among)
+    const id = this.#find(row)
+    if (id === noId) return
+    const keyId = this.#orderingKeys.find(row.extra?.turn?.among ?? '')
+    const root = this.#sets.remove(this.#roots.get(keyId), id)
+    this.#roots.set(keyId, root)
+    if (root === noId) this.#orderingKeys.delete(keyId)
+    this.#taskKeys.delete(id)
+    this.#ids.release(id)
+  }
+
+  has(row: DueRow): boolean {
+    const id = this.#find(row)
+    return id !== noId && this.#dueMs.get(id) === row.dueMs
   }
 
   /** Whether another task waits ahead of this one. */
@@ -55,72 +59,49 @@ export class Order {
     return this.findAhead(turn, number, clockMs) !== undefined
   }
 
-  /** The first task that waits ahead of this one. */
-  findAhead({ among, atMs }: Turn, number: number, clockMs: number): DueRow | undefined {
-    for (const row of this.listWaiting(among)) {
-      if (!isBefore(row, atMs, number)) return undefined
-      // A task that is not due yet may be loaded on some replicas only, so none may count it.
-      if (row.extra.turn.isBetween || row.dueMs <= clockMs) return row
+  /** Returns the key of the first task that waits ahead of this one. */
+  findAhead({ among, atMs }: Turn, number: number, clockMs: number): string | undefined {
+    for (const id of this.#list(among)) {
+      if (this.#sets.compare(id, atMs, number) >= 0) return undefined
+      if (this.#blocksOthers(id, clockMs)) return this.#taskKeys.get(id)
     }
     return undefined
   }
 
-  /** Lists the key's waiting tasks in order, up to the first that is in the backlog index. */
-  listWaiting(among: string): Iterable<Waiting> {
-    const rows = this.#waiting.get(among) ?? []
-    const stored = this.findStored?.(among)
-    return stored !== undefined && hasTurn(stored) ? listUpTo(rows, stored) : rows
-  }
-
-  has(row: DueRow): boolean {
-    if (!hasTurn(row)) return false
-    const rows = this.#waiting.get(row.extra.turn.among) ?? []
-    const found = rows[findSortedIndex(rows, row)]
-    return found?.number === row.number && found.dueMs === row.dueMs
-  }
-
-  checkInvariants(): void {
-    for (const [among, rows] of this.#waiting) {
-      assert(rows.length > 0, 'a key is known while tasks of it wait', () => among)
-      for (const [at, row] of rows.entries()) {
-        const next = rows[at + 1]
-        if (next === undefined) continue
-        const isSorted = isBefore(row, next.extra.turn.atMs, next.number)
-        assert(isSorted, 'ORDER-7: tasks of a key are in order', () => among)
-      }
+  /** Lists the keys of the waiting tasks in order, up to the first that blocks those behind it. */
+  *listUnblocked(among: string, clockMs: number): Generator<string> {
+    for (const id of this.#list(among)) {
+      yield defined(this.#taskKeys.get(id), 'a listed task has a key')
+      if (this.#blocksOthers(id, clockMs)) return
     }
   }
-}
 
-function* listUpTo(rows: readonly Waiting[], last: Waiting): Generator<Waiting> {
-  for (const row of rows) {
-    if (!isBefore(row, last.extra.turn.atMs, last.number)) break
-    yield row
+  /** A task that is not due yet may be loaded on some replicas only, so none may count it. */
+  #blocksOthers(id: number, clockMs: number): boolean {
+    return this.#isBetween.get(id) === 1 || this.#dueMs.get(id) <= clockMs
   }
-  yield last
-}
 
-function countBetween(row: Waiting | undefined): number {
-  return row?.extra.turn.isBetween === true ? 1 : 0
-}
-
-function hasTurn(row: DueRow): row is Waiting {
-  return row.extra?.turn !== undefined
-}
-
-function isBefore({ extra, number }: Waiting, atMs: number, thanNumber: number): boolean {
-  const { turn } = extra
-  return turn.atMs < atMs || (turn.atMs === atMs && number < thanNumber)
-}
-
-/** Binary search for the row's index or insertion point. */
-function findSortedIndex(rows: readonly Waiting[], { extra, number }: Waiting): number {
-  const { atMs } = extra.turn
-  let [from, until] = [0, rows.length]
-  while (from < until) {
-    const middle = (from + until) >> 1
-    if (isBefore(rows[middle] as Waiting, atMs, number)) from = middle + 1
-    else until = middle
+  *#list(among: string): Generator<number> {
+    const root = this.#rootOf(among)
+    for (let id = this.#sets.first(root); id !== noId; id = this.#sets.next(root, id)) yield id
   }
-  return from
+
+  #rootOf(among: string): number {
+    return this.#roots.get(this.#orderingKeys.find(among))
+  }
+
+  #find({ extra, number }: DueRow): number {
+    if (extra?.turn === undefined) return noId
+    const id = this.#sets.findFrom(this.#rootOf(extra.turn.among), extra.turn.atMs, number)
+    return this.#sets.numbers.get(id) === number ? id : noId
+  }
+
+  #insert({ key, number }: DueRow, { among, atMs }: Turn): number {
+    const [id, keyId] = [this.#ids.take(), this.#orderingKeys.add(among)]
+    this.#taskKeys.set(id, key)
+    this.#sets.times.set(id, atMs)
+    this.#sets.numbers.set(id, number)
+    this.#roots.set(keyId, this.#sets.insert(this.#roots.get(keyId), id))
+    return id
+  }
 }

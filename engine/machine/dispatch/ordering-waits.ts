@@ -5,7 +5,7 @@
 import type { LeaseIndex } from '../attempts/leases.ts'
 import type { DueRow } from '../machine.ts'
 import type { Order } from './ordering-keys.ts'
-import { enqueue, computeHeldPosition, computeHeldPositionFromTimer } from './queue-assignment.ts'
+import { buildShare, enqueue, computeHeldPosition } from './queue-assignment.ts'
 import type { ReadyLanes } from './ready.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { buildDueExtra, timerOfTask } from '../tasks/task-rules.ts'
@@ -51,35 +51,37 @@ export function findTaskAhead(state: QueueState, task: TaskRecord): string | und
   const turn = buildDueExtra(task)?.turn
   if (turn === undefined) return undefined
   const underWay = state.leases.firstAt(turn.among)
-  return underWay ?? state.order.findAhead(turn, task.number, state.clockMs)?.key
+  return underWay ?? state.order.findAhead(turn, task.number, state.clockMs)
 }
 
 /** Sends a due row to the ready lanes or, if it is blocked, to the wait list. */
-export function enqueueInOrder(state: QueueState, row: DueRow, asOfMs: number): void {
+export function enqueueInOrder(
+  state: QueueState,
+  row: DueRow,
+  queue: string,
+  asOfMs: number,
+): void {
   const turn = row.extra?.turn
   if (turn === undefined) {
-    enqueue(state.ready, row)
+    enqueue(state.ready, row, queue)
     return
   }
   // The timer is stale: the task has a different timer now, or none.
   if (!state.order.has(row)) return
   const isFree = state.leases.countAt(turn.among) === 0
-  if (isFree && !state.order.isBehind(turn, row.number, asOfMs)) enqueue(state.ready, row)
+  if (isFree && !state.order.isBehind(turn, row.number, asOfMs)) enqueue(state.ready, row, queue)
   else {
-    state.ready.park(row.key, orderWaitList, computeHeldPositionFromTimer(row))
+    state.ready.park(row.key, orderWaitList, {
+      lane: row.priority,
+      share: buildShare(queue, row.extra),
+    })
     state.order.lastDueMs = Math.max(state.order.lastDueMs, row.dueMs)
   }
 }
 
 /** Parks a task that the leader took from the ready queue and then found to be blocked. */
-export function holdForTurn(
-  state: QueueState,
-  task: TaskRecord,
-  waitList: string = orderWaitList,
-): void {
-  state.ready.hold(task.key, waitList, computeHeldPosition(task))
-  // The task must make way in the front of its line, which has tasks of other ordering keys too.
-  if (waitList === orderWaitList) state.ready.onLeave?.(task.key)
+export function holdForTurn(state: QueueState, task: TaskRecord): void {
+  state.ready.hold(task.key, orderWaitList, computeHeldPosition(task))
   state.order.lastDueMs = Math.max(state.order.lastDueMs, task.nextAttemptAtMs)
 }
 
@@ -89,14 +91,7 @@ export function holdForTurn(
  */
 export function wakeNext(state: QueueState, among: string | undefined): void {
   if (among === undefined || state.leases.countAt(among) > 0) return
-  for (const row of state.order.listWaiting(among)) {
-    if (state.ready.waitListOf(row.key) === orderWaitList) {
-      state.ready.unhold(row.key)
-      enqueue(state.ready, row)
-      return
-    }
-    // A task in the backlog index has no timer that would queue it.
-    if (!state.order.has(row)) enqueue(state.ready, row)
-    if (row.extra?.turn?.isBetween === true || row.dueMs <= state.clockMs) return
+  for (const key of state.order.listUnblocked(among, state.clockMs)) {
+    if (state.ready.waitListOf(key) === orderWaitList) return state.ready.releaseKey(key)
   }
 }

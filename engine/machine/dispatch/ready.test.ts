@@ -14,7 +14,7 @@ const forWorkers = waitListKey({ type: 'work', queue: 'n/q', handler: '', priori
 const position = { lane: 0, share: noShare }
 
 test('what was put back comes first again; what was settled does not come', () => {
-  const lanes = new ReadyLanes(2)
+  const lanes = new ReadyLanes()
   for (const key of ['a', 'b', 'c']) lanes.add(key, 1)
   assert.equal(lanes.take(1), 'a')
   assert.equal(lanes.take(1), 'b')
@@ -32,7 +32,7 @@ test('what was put back comes first again; what was settled does not come', () =
 })
 
 test('what waits for a worker is taken from its wait list in order', () => {
-  const lanes = new ReadyLanes(1)
+  const lanes = new ReadyLanes()
   for (const key of ['a', 'b', 'c']) lanes.add(key, 0)
   for (const key of ['a', 'b', 'c']) assert.equal(lanes.take(0), key)
   lanes.hold('a', forWorkers, position)
@@ -48,7 +48,7 @@ test('what waits for a worker is taken from its wait list in order', () => {
 
 // A follower adds due tasks and removes those that the leader grants. It never takes any itself.
 test('a follower keeps about as many entries as keys that wait (READY-3)', () => {
-  const lanes = new ReadyLanes(10)
+  const lanes = new ReadyLanes()
   const prng = createPrng(1)
   const waiting: string[] = []
   for (let number = 0; number < 200_000; number += 1) {
@@ -67,14 +67,13 @@ test('a follower keeps about as many entries as keys that wait (READY-3)', () =>
 test('lanes against a list: first in, first out, whatever was forgotten in between', () => {
   for (const seed of listSeeds(60)) {
     const prng = createPrng(seed)
-    const lanes = new ReadyLanes(1)
+    const lanes = new ReadyLanes()
     let model: string[] = []
     const out = new Set<string>()
     for (let step = 0; step < 3_000; step += 1) {
       const key = `t${prng.range(0, 500)}`
       const kind = prng.range(0, 10)
       if (kind < 4) {
-        // Use only new keys, because a key that is added again may resume its old position.
         const fresh = `t${seed}-${step}`
         lanes.add(fresh, 0)
         model.push(fresh)
@@ -101,7 +100,7 @@ test('lanes against a list: first in, first out, whatever was forgotten in betwe
 })
 
 test('READY-4: what is held waits at its place until that is released, or its record changes', () => {
-  const lanes = new ReadyLanes(2)
+  const lanes = new ReadyLanes()
   for (const key of ['a', 'b', 'c', 'd']) lanes.add(key, 1)
   const hold = (key: string, waitList: string): void => {
     assert.equal(lanes.take(1), key)
@@ -122,6 +121,6 @@ test('READY-4: what is held waits at its place until that is released, or its re
   assert.equal(lanes.unhold('c'), false)
   lanes.add('c', 1)
   assert.deepEqual([lanes.take(1), lanes.take(1), lanes.take(1)], ['d', 'a', 'c'])
-  assert.deepEqual([lanes.wasReleased('d'), lanes.wasReleased('a')], [false, true])
+  assert.deepEqual([lanes.releasedFrom('d'), lanes.releasedFrom('a')], ['', 'x'])
   lanes.checkInvariants()
 })

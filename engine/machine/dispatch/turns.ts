@@ -8,8 +8,13 @@
 //       many starts as their weight.
 //   TURN-4. Within a fairness key, the task that was due first goes first.
 //
+// Whoever owns the waiting tasks keeps their queues and keys sorted by turn, in a `Rotation`.
+// `Turns` applies the same order to heads, which come and go with each message.
+//
 // The rule reads no clock. Its time is the latest of the shards' clocks, which a majority has
 // approved, so one node's wrong clock cannot change the order.
+
+import { Heap, type HeapItem } from '#base/heap'
 
 /** Describes the first of some waiting tasks that are alike. It is sent between nodes. */
 export interface Head {
@@ -40,14 +45,72 @@ const rememberedMax = 2_000
 const tickMs = 0.001
 
 interface KeyTurn {
-  /** When the key's last turn ended. It then went behind all keys that were waiting. */
-  endedMs: number
+  /** When the key began to wait for its turn. The key that has waited longest goes first. */
+  turnMs: number
   /** The starts that the key has had in its current turn. */
   startCount: number
 }
 
+/** Counts a start. If that ends the key's turn, it waits again from `nowMs` on (TURN-3). */
+function countStart(key: KeyTurn, weight: number, nowMs: number): boolean {
+  key.startCount += 1
+  if (key.startCount < weight) return false
+  key.startCount = 0
+  key.turnMs = nowMs
+  return true
+}
+
+export interface TurnTaker extends KeyTurn, HeapItem {}
+
+const byTurn = (a: KeyTurn, b: KeyTurn): number => a.turnMs - b.turnMs
+
+/** Keeps queues, or the fairness keys of one queue, in the order of their turns. */
+export class Rotation<T extends TurnTaker> {
+  readonly #members = new Heap<T>(byTurn)
+  #latestMs = 0
+
+  first(): T | undefined {
+    return this.#members.first()
+  }
+
+  /** Adds a member behind all others, or ahead of them. */
+  add(member: T, isFirst: boolean): void {
+    const first = isFirst ? this.first() : undefined
+    this.put(member, first === undefined ? (this.#latestMs += tickMs) : first.turnMs - tickMs)
+  }
+
+  /** Adds or moves a member that has waited since `turnMs`. */
+  put(member: T, turnMs: number): void {
+    member.turnMs = turnMs
+    this.#members.put(member)
+  }
+
+  remove(member: T): void {
+    this.#members.remove(member)
+  }
+
+  /** Counts a start, and returns whether it has ended the member's turn. */
+  charge(member: T, weight: number, clockMs = 0): boolean {
+    if (!countStart(member, weight, Math.max(this.#latestMs, clockMs) + tickMs)) return false
+    this.#latestMs = member.turnMs
+    this.#members.put(member)
+    return true
+  }
+
+  /** Lists up to `limit` members in the order of their turns. */
+  listNext(limit: number): T[] {
+    const next: T[] = []
+    for (let member = this.first(); member && next.length < limit; member = this.first()) {
+      next.push(member)
+      this.remove(member)
+    }
+    for (const member of next) this.#members.put(member)
+    return next
+  }
+}
+
 interface QueueTurn {
-  endedMs: number
+  turnMs: number
   readonly keys: Map<string, KeyTurn>
 }
 
@@ -92,14 +155,11 @@ export class Turns {
   #endTurn(head: Head, heads: readonly Head[]): void {
     this.#latestMs = Math.max(this.#latestMs, findLatestMs(heads)) + tickMs
     const queues = (this.#levels[head.priority] ??= new Map())
-    const queue = remember(queues, head.queue, () => ({ endedMs: 0, keys: new Map() }))
-    queue.endedMs = this.#latestMs
+    const queue = remember(queues, head.queue, () => ({ turnMs: 0, keys: new Map() }))
+    queue.turnMs = this.#latestMs
     if (head.turnMs !== undefined) return
-    const key = remember(queue.keys, head.key, () => ({ endedMs: 0, startCount: 0 }))
-    key.startCount += 1
-    if (key.startCount < head.weight) return
-    key.startCount = 0
-    key.endedMs = this.#latestMs
+    const key = remember(queue.keys, head.key, () => ({ turnMs: 0, startCount: 0 }))
+    countStart(key, head.weight, this.#latestMs)
   }
 
   /** Returns a negative number if `a` goes before `b` (TURN-1, TURN-3 and TURN-4). */
@@ -108,7 +168,7 @@ export class Turns {
     const queueOfA = this.#levels[a.priority]?.get(a.queue)
     const queueOfB = this.#levels[b.priority]?.get(b.queue)
     return (
-      (queueOfA?.endedMs ?? 0) - (queueOfB?.endedMs ?? 0) ||
+      (queueOfA?.turnMs ?? 0) - (queueOfB?.turnMs ?? 0) ||
       findTurnMs(a, queueOfA) - findTurnMs(b, queueOfB) ||
       a.dueMs - b.dueMs
     )
@@ -117,7 +177,7 @@ export class Turns {
 
 /** Returns when the head's fairness key began to wait for its turn. */
 function findTurnMs(head: Head, queue: QueueTurn | undefined): number {
-  return head.turnMs ?? Math.max(head.dueMs, queue?.keys.get(head.key)?.endedMs ?? 0)
+  return head.turnMs ?? Math.max(head.dueMs, queue?.keys.get(head.key)?.turnMs ?? 0)
 }
 
 function findLatestMs(heads: readonly Head[]): number {
@@ -143,7 +203,7 @@ function findAged<H extends Head>(heads: readonly H[]): H[] {
 }
 
 /** Finds or creates an entry. A full map first forgets the half whose turns are longest ago. */
-function remember<T extends { endedMs: number }>(
+function remember<T extends { turnMs: number }>(
   turns: Map<string, T>,
   name: string,
   create: () => T,
@@ -151,7 +211,7 @@ function remember<T extends { endedMs: number }>(
   const known = turns.get(name)
   if (known !== undefined) return known
   if (turns.size >= rememberedMax) {
-    const byAge = [...turns].sort(([, a], [, b]) => a.endedMs - b.endedMs)
+    const byAge = [...turns].sort(([, a], [, b]) => a.turnMs - b.turnMs)
     for (const [old] of byAge.slice(0, rememberedMax / 2)) turns.delete(old)
   }
   const created = create()

@@ -17,7 +17,7 @@ const lists: { readonly [T in WaitList['type']]: readonly (WaitList & { type: T 
   host: [{ type: 'host', queue: 'n/q', breaker: 'n/a.example:80' }],
   throttle: [{ type: 'throttle', queue: 'n/q', breaker: 'n/q/a/b|c' }],
   work: ['', 'send'].map((handler) => ({ type: 'work', queue: 'n/q', handler, priority: 9 })),
-  backlog: [{ type: 'backlog' }],
+  overflow: [{ type: 'overflow', scope: 'n/q' }],
   order: [{ type: 'order' }],
   archive: [{ type: 'archive', untilMs: 1_800_000_000_250 }],
 }

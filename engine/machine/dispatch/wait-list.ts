@@ -15,8 +15,8 @@ export type WaitList =
   | WorkerWaitList
   /** An earlier task with the same ordering key has not ended. */
   | { readonly type: 'order' }
-  /** Earlier tasks of the same kind wait on disk (BACKLOG-5). */
-  | { readonly type: 'backlog' }
+  /** The node has no memory for more lines of the queue `scope` (BACKLOG-2). */
+  | { readonly type: 'overflow'; readonly scope: string }
   /** A change of the task has not been written to the backup's log archive yet (ARCHIVE-11). */
   | { readonly type: 'archive'; readonly untilMs: number }
 
@@ -45,12 +45,11 @@ const prefixes: Readonly<Record<Exclude<WaitListType, 'pause'>, string>> = {
   throttle: 'throttle|',
   work: 'work|',
   order: 'order|',
-  backlog: 'backlog|',
+  overflow: 'overflow|',
   archive: 'archive|',
 }
 const prefixedTypes = Object.keys(prefixes) as (keyof typeof prefixes)[]
 
-export const backlogWaitList: string = prefixes.backlog
 export const orderWaitList: string = prefixes.order
 
 export function waitListKey(list: WaitList): string {
@@ -58,14 +57,14 @@ export function waitListKey(list: WaitList): string {
     case 'pause':
       return list.scope
     case 'limit':
-      return prefixes.limit + list.scope
+    case 'overflow':
+      return prefixes[list.type] + list.scope
     case 'host':
     case 'throttle':
       return `${prefixes[list.type]}${list.queue}/${list.breaker}${formatRoute(list)}`
     case 'work':
       return `${prefixes.work}${list.queue}/${list.handler}/${list.priority}`
     case 'order':
-    case 'backlog':
       return prefixes[list.type]
     case 'archive':
       return prefixes.archive + list.untilMs
@@ -83,6 +82,7 @@ export function parseWaitList(key: string): WaitList {
   const queueEnd = rest.indexOf('/', rest.indexOf('/') + 1)
   switch (type) {
     case 'limit':
+    case 'overflow':
       return { type, scope: rest }
     case 'host': {
       const [breaker = '', route] = rest.slice(queueEnd + 1).split('\n')
@@ -98,7 +98,6 @@ export function parseWaitList(key: string): WaitList {
       return { type, queue: rest.slice(0, queueEnd), handler, priority }
     }
     case 'order':
-    case 'backlog':
       return { type }
     case 'archive':
       return { type, untilMs: Number(rest) }

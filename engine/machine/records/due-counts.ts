@@ -1,8 +1,7 @@
 // Counts a shard's due tasks by queue. A task becomes due by the clock alone, without a change to
 // its record, so the counts cover only the due times before `untilMs`. Whoever needs newer counts
 // moves that bound, and adds the tasks that it has passed (engine/shard/query/due-counter.ts). A
-// replica that nobody asks therefore counts nothing. The counts are not replicated. A backlog
-// index stores its own, which save that scan for the tasks that it lists.
+// replica that nobody asks therefore counts nothing. The counts are not replicated.
 //   COUNT-2. Once those tasks have been added, every READY task that was due before `untilMs` is
 //       counted once, under its queue, stored state and due time as they are now.
 
@@ -99,29 +98,6 @@ export class DueCounts {
   /** Returns the counts of every `namespace/queue` that has due tasks. */
   readAll(): Map<string, DueOfQueue> {
     return new Map(Array.from(this.#byQueue.keys(), (queue) => [queue, this.read(queue)]))
-  }
-
-  /** Returns all that is known of a queue, in the form that `restore` takes. */
-  save(queue: string): number[] | undefined {
-    const counter = this.#byQueue.get(queue)
-    if (counter === undefined) return undefined
-    const saved = [counter.pending, counter.retrying, counter.roundedUntilMs, counter.stepMs]
-    for (const { dueMs, count } of listTimes(counter)) saved.push(dueMs, count)
-    return saved
-  }
-
-  restore(queue: string, saved: readonly number[]): void {
-    const [pending = 0, retrying = 0, roundedUntilMs = 0, stepMs = 1] = saved
-    const counter = { pending, retrying, spans: new Map(), timeCount: 0, roundedUntilMs, stepMs }
-    for (let at = 4; at < saved.length; at += 2)
-      countTime(counter, saved[at] ?? 0, saved[at + 1] ?? 0)
-    this.#byQueue.set(queue, counter)
-  }
-
-  replaceWith(other: DueCounts, untilMs: number): void {
-    this.clear()
-    this.untilMs = untilMs
-    for (const queue of other.#byQueue.keys()) this.restore(queue, other.save(queue) ?? [])
   }
 
   clear(): void {

@@ -103,6 +103,10 @@ export class Overlay<
     return this.#dirty.length
   }
 
+  get cleanCount(): number {
+    return this.#clean.size
+  }
+
   get dirtyBytes(): number {
     return this.#dirtyBytes
   }
@@ -299,11 +303,6 @@ export class Overlay<
 
   listChanged(): readonly { readonly key: string; readonly record: R | undefined }[] {
     return this.#dirty.concat(this.#frozen?.filter(({ dirty }) => dirty === undefined) ?? [])
-  }
-
-  /** Returns the changes that the next flush will take. */
-  listDirty(): Change<R, P, T>[] {
-    return this.#dirty.flatMap(({ dirty }) => dirty ?? [])
   }
 
   /** Returns every record in memory, for invariant checks. */

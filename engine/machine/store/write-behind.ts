@@ -52,7 +52,7 @@ export function beginLoad(state: State, untilMs: number): void {
   state.flushedDuringLoad = new Set()
   for (const task of state.tasks.changedRecords()) {
     const timer = timerOfTask(task)
-    state.timers.load(timer)
+    state.timers.load(timer, task.definition.queue)
     registerOrder(state, timer)
   }
   for (const schedule of state.schedules.changedRecords()) {
@@ -65,10 +65,14 @@ export function beginLoad(state: State, untilMs: number): void {
   }
 }
 
-export function addLoaded(state: State, rows: readonly DueRow[]): void {
+export function addLoaded(
+  state: State,
+  rows: readonly DueRow[],
+  queueIds?: ReadonlyMap<number, string>,
+): void {
   for (const row of rows) {
     if (isContradicted(state, row)) continue
-    state.timers.load(row)
+    state.timers.load(row, queueIds?.get(row.number))
     if (row.extra?.turn === undefined) continue
     if (state.flushedDuringLoad?.has(row.key) === false) {
       registerOrder(state, row)

@@ -1,6 +1,6 @@
 // Positions in the due index, which orders timers by due time and then by their record's number.
 
-export interface DuePosition {
+interface DuePosition {
   readonly dueMs: number
   readonly number: number
 }
@@ -11,9 +11,7 @@ export interface UnreadSpan {
   untilMs: number
 }
 
-export const firstPosition: DuePosition = { dueMs: 0, number: 0 }
-
-export function comparePositions(a: DuePosition, b: DuePosition): number {
+function comparePositions(a: DuePosition, b: DuePosition): number {
   return a.dueMs - b.dueMs || a.number - b.number
 }
 

@@ -4,12 +4,12 @@
 // handled when a log entry advances the clock: `removal` holds the RETENTION timers, which may be
 // postponed, and `expiry` holds the rest.
 //   WHEEL-6. Every record's timer that is due before `boundMs` is in a wheel or was popped, except
-//       for rows that a load in progress has not delivered yet, and those that were left on disk
+//       for rows that a load in progress has not delivered yet, and removals that were left on disk
 //       to save memory (`mayBeOnDisk`).
 
 import { assert } from '#base/assert'
 import type { DueRow } from '../machine.ts'
-import { comparePositions, type DuePosition, firstPosition, type UnreadSpan } from './positions.ts'
+import { qualifyQueue } from '../qualified-name.ts'
 import { TimingWheel } from './timing-wheel.ts'
 import { UnreadRemovals } from './unread-removals.ts'
 
@@ -17,12 +17,8 @@ export class Timers {
   readonly fire: TimingWheel = new TimingWheel()
   readonly expiry: TimingWheel = new TimingWheel()
   readonly removal: TimingWheel = new TimingWheel()
-  /** The parts of the window whose FIRE timers have not been loaded, in order. */
-  readonly unreadTasks: UnreadSpan[] = []
   readonly unreadRemovals: UnreadRemovals = new UnreadRemovals()
   readonly unreadReservations: UnreadRemovals = new UnreadRemovals()
-  /** The due tasks before this position are listed in the replica's backlog index. */
-  frontier: DuePosition = firstPosition
   #loadedUntilMs = 0
   #boundMs = 0
   readonly #sweepFrom: number
@@ -46,9 +42,9 @@ export class Timers {
   }
 
   /** Adds a record's new timer, if it is due within the window. */
-  set(row: DueRow): void {
+  set(row: DueRow, queueId?: string): void {
     this.forgetRemoval(row.number)
-    if (row.dueMs < this.#boundMs) this.#wheelOf(row).insert(row)
+    if (row.dueMs < this.#boundMs) this.#insert(row, queueId)
   }
 
   /** Notes that a record's earlier timer is no longer valid (WHEEL-8). */
@@ -60,10 +56,7 @@ export class Timers {
   /** Whether a timer within the window may have been left on disk. */
   mayBeOnDisk(row: DueRow): boolean {
     if (row.kind === 'RETENTION') return row.dueMs >= this.unreadRemovals.fromMs
-    if (row.kind === 'RESERVATION') return row.dueMs >= this.unreadReservations.fromMs
-    if (row.kind !== 'FIRE') return false
-    const unreadMs = this.unreadTasks[0]?.from.dueMs ?? Infinity
-    return row.dueMs >= unreadMs || comparePositions(row, this.frontier) < 0
+    return row.kind === 'RESERVATION' && row.dueMs >= this.unreadReservations.fromMs
   }
 
   beginLoad(untilMs: number): void {
@@ -73,13 +66,14 @@ export class Timers {
   }
 
   /** Adds a timer that lies in the part of the window which is being loaded. */
-  load(row: DueRow): void {
-    if (row.dueMs >= this.#loadedUntilMs && row.dueMs < this.#boundMs)
-      this.#wheelOf(row).insert(row)
+  load(row: DueRow, queueId = row.extra?.queue): void {
+    if (row.dueMs >= this.#loadedUntilMs && row.dueMs < this.#boundMs) this.#insert(row, queueId)
   }
 
   endLoad(): void {
     this.#loadedUntilMs = this.#boundMs
+    // Loaded timers are not stale, and sweeping a million of them would block the node.
+    this.#sweepAt.set(this.fire, Math.max(2 * this.fire.size, this.#sweepFrom))
   }
 
   /**
@@ -88,7 +82,7 @@ export class Timers {
    */
   sweep(isStale: (row: DueRow) => boolean): void {
     for (const [wheel, size] of this.#sweepAt) {
-      if (wheel.size <= size) continue
+      if (wheel.size <= size || this.#loadedUntilMs < this.#boundMs) continue
       wheel.sweep(isStale)
       this.#sweepAt.set(wheel, Math.max(2 * wheel.size, this.#sweepFrom))
     }
@@ -106,6 +100,11 @@ export class Timers {
     const other = this.expiry.peek(clockMs) ?? removal
     const isOtherFirst = (other.dueMs - removal.dueMs || other.number - removal.number) < 0
     return (isOtherFirst ? this.expiry : this.removal).pop(clockMs)
+  }
+
+  #insert(row: DueRow, queueId: string | undefined): void {
+    const hasQueue = row.kind === 'FIRE' && queueId !== undefined
+    this.#wheelOf(row).insert(row, hasQueue ? qualifyQueue(row.key, queueId) : '')
   }
 
   #wheelOf(row: DueRow): TimingWheel {

@@ -1,5 +1,5 @@
 // Hierarchical timing wheel for the timers of the near future, stored in one flat array at 24 bytes
-// and a key reference each. Cancellation is lazy: a stale timer stays until it is popped or swept,
+// each, plus their keys. Cancellation is lazy: a stale timer stays until it is popped or swept,
 // and the caller checks each popped timer against its record.
 //
 //   level 0    256 slots of     1 ms     A timer sits on the level of the highest digit in
@@ -8,22 +8,19 @@
 //   level 3     64 slots of    17 min    holds what is next. `base` is the first millisecond that
 //   overflow    beyond this block        was not gathered yet.
 //
-//   WHEEL-2. A timer is in exactly one place: a slot, the run, the late heap or the free list. The
-//       run holds the timers of the millisecond that was last gathered (taken out of its slot), and
-//       the late heap holds those that were inserted with a due time before `base`.
+//   WHEEL-2. A timer is in exactly one place: a slot, the run, the late heap, its queue's due
+//       timers or the free list. The run holds the timers of the millisecond that was last gathered
+//       (taken out of its slot), and the late heap those inserted with a due time before `base`.
 //   WHEEL-3. pop(clockMs) never yields a timer due after clockMs.
 //   WHEEL-5. Timers are popped in the order (dueMs, number), whatever the order of insertion.
 
 import { assert } from '#base/assert'
+import { plainText, TextColumn, type TextCodec } from '#base/compact/columns'
 import { type DueExtra, type DueRow, type TimerKind, timerKinds } from '../machine.ts'
-import { workLane } from '../tasks/task-rules.ts'
 import { TimerHeap } from './timer-heap.ts'
 
-/**
- * A wheel holds at most 16 million timers (400 MB). Loading only the near future keeps it far
- * below.
- */
-const timersMax = 2 ** 24
+/** A JavaScript array cannot list many more timers than these 67 million. */
+const timersMax = 2 ** 26
 const timersAtStart = 1_024
 const blockMs = 2 ** 26
 const levelStart = [0, 256, 320, 384] as const
@@ -34,27 +31,36 @@ const wordCount = 14
 
 const none = -1
 
-/** Whether the timer's task is for a worker or has a key. It then needs more memory once due. */
-export function isHeavyTimer({ priority, extra }: DueRow): boolean {
-  return priority === workLane || extra !== undefined
+const extraAsText: TextCodec<DueExtra> = {
+  stringify: ({ queue, fairnessKey, weight, turn }) =>
+    JSON.stringify(turn ? [queue, fairnessKey, weight, turn] : [queue, fairnessKey, weight]),
+  parse(text) {
+    const [queue, fairnessKey, weight, turn] = JSON.parse(text)
+    return turn ? { queue, fairnessKey, weight, turn } : { queue, fairnessKey, weight }
+  },
 }
 
+/** One call of `popByQueue` sorts at most this many timers, which takes a few milliseconds. */
+const sortedPerCallMax = 200_000
+
 export class TimingWheel {
-  /** The number of timers for which `isHeavyTimer` holds. */
-  heavyCount = 0
   /**
    * Each timer takes 24 consecutive bytes, because its fields are used together. The first 16 are
    * two doubles: the due time and the record's number.
    */
   #times = new Float64Array(timersAtStart * 3)
   /**
-   * A view of the same buffer for each timer's last 8 bytes: the next entry of the free list, and
+   * A view of the same buffer for each timer's last 8 bytes: the next entry of its list, and
    * the kind (three low bits) combined with the priority.
    */
   #links = new Int32Array(this.#times.buffer)
-  #key: string[] = []
-  /** The `extra` of each timer that has one. Few timers do, so this is a map. */
-  readonly #extra = new Map<number, DueExtra>()
+  readonly #key = new TextColumn(plainText)
+  readonly #extra = new TextColumn(extraAsText)
+  /** The `namespace/queue` of each timer's task, or ''. It is undefined if the timer is free. */
+  readonly #queue: (string | undefined)[] = []
+  /** The due timers that `popByQueue` has sorted, as one linked list for each queue. */
+  readonly #dueByQueue = new Map<string, { first: number; last: number }>()
+  #sortedCount = 0
   #free: number = none
   #used = 0
   #count = 0
@@ -84,18 +90,18 @@ export class TimingWheel {
    * The number of timers that an earlier peek or pop found due and that have not been popped yet.
    */
   get dueCount(): number {
-    return this.#run.length - this.#runHead + this.#late.all().length
+    return this.#run.length - this.#runHead + this.#late.all().length + this.#sortedCount
   }
 
-  insert(row: DueRow): void {
+  insert(row: DueRow, queue = ''): void {
     const { dueMs } = row
     assert(Number.isSafeInteger(dueMs) && dueMs >= 0, 'a due time is a timestamp', () => row)
     const timer = this.#allocate()
     this.#times[timer * 3] = dueMs
     this.#times[timer * 3 + 1] = row.number
     this.#links[timer * 6 + 5] = (row.priority << 3) | timerKinds.indexOf(row.kind)
-    this.#key[timer] = row.key
-    if (isHeavyTimer(row)) this.heavyCount += 1
+    this.#key.set(timer, row.key)
+    this.#queue[timer] = queue
     if (row.extra !== undefined) this.#extra.set(timer, row.extra)
     this.#place(timer)
   }
@@ -116,13 +122,40 @@ export class TimingWheel {
 
   /** Removes and returns the next timer if it is due by `clockMs`. */
   pop(clockMs: number): DueRow | undefined {
-    const timer = this.#gather(clockMs)
+    const timer = this.#takeNext(clockMs)
     if (timer === none) return undefined
     const row = this.#buildRow(timer)
-    if (timer === this.#run[this.#runHead]) this.#runHead += 1
-    else this.#late.pop()
     this.#release(timer)
     return row
+  }
+
+  /**
+   * Pops up to `limit` due timers, and returns how many. Each queue gets an equal part of them, in
+   * its own order, so a million timers of one queue do not hide the next timer of another. The due
+   * timers that it leaves are no longer seen by `peek` and `pop`.
+   */
+  popByQueue(clockMs: number, limit: number, visit: (row: DueRow, queue: string) => void): number {
+    let count = 0
+    this.#sortByQueue(clockMs, Math.max(limit, sortedPerCallMax))
+    const part = Math.ceil(limit / this.#dueByQueue.size)
+    // A queue that is set again moves to the end of the map, where this loop meets it once more.
+    for (const [queue, list] of this.#dueByQueue) {
+      if (count >= limit) break
+      for (
+        const until = Math.min(limit, count + part);
+        count < until && list.first !== none;
+        count += 1
+      ) {
+        const timer = list.first
+        list.first = this.#nextOf(timer)
+        visit(this.#buildRow(timer), queue)
+        this.#release(timer)
+      }
+      this.#dueByQueue.delete(queue)
+      if (list.first !== none) this.#dueByQueue.set(queue, list)
+    }
+    this.#sortedCount -= count
+    return count
   }
 
   /** Drops every timer for which `isStale` returns true. This visits all timers. */
@@ -132,6 +165,8 @@ export class TimingWheel {
     this.#run = []
     this.#runHead = 0
     this.#late.clear()
+    this.#dueByQueue.clear()
+    this.#sortedCount = 0
     for (const timer of all) {
       if (isStale(this.#buildRow(timer))) this.#release(timer)
       else this.#place(timer)
@@ -145,7 +180,8 @@ export class TimingWheel {
   *between(fromMs: number, untilMs: number): Generator<DueRow, void> {
     for (let timer = 0; timer < this.#used && this.#count > 0; timer += 1) {
       const dueMs = this.#dueOf(timer)
-      if (dueMs >= fromMs && dueMs < untilMs && this.#key[timer] !== '') yield this.#buildRow(timer)
+      if (dueMs >= fromMs && dueMs < untilMs && this.#queue[timer] !== undefined)
+        yield this.#buildRow(timer)
     }
   }
 
@@ -264,6 +300,29 @@ export class TimingWheel {
 
   // ---- finding the next timer
 
+  #sortByQueue(clockMs: number, limit: number): void {
+    for (let count = 0; count < limit; count += 1) {
+      const timer = this.#takeNext(clockMs)
+      if (timer === none) return
+      const queue = this.#queue[timer] as string
+      const list = this.#dueByQueue.get(queue)
+      this.#sortedCount += 1
+      this.#setNext(timer, none)
+      if (list === undefined) this.#dueByQueue.set(queue, { first: timer, last: timer })
+      else {
+        this.#setNext(list.last, timer)
+        list.last = timer
+      }
+    }
+  }
+
+  #takeNext(clockMs: number): number {
+    const timer = this.#gather(clockMs)
+    if (timer === this.#run[this.#runHead]) this.#runHead += 1
+    else if (timer !== none) this.#late.pop()
+    return timer
+  }
+
   /**
    * Returns the first timer that is due by `untilMs`, moving it from its slot to the run if
    * necessary.
@@ -339,9 +398,9 @@ export class TimingWheel {
       number: this.#numberOf(timer),
       kind: timerKinds[meta & 7] as TimerKind,
       priority: meta >> 3,
-      key: this.#key[timer] as string,
+      key: this.#key.get(timer) as string,
     }
-    const extra = this.#extra.size === 0 ? undefined : this.#extra.get(timer)
+    const extra = this.#extra.get(timer)
     return extra === undefined ? row : { ...row, extra }
   }
 
@@ -358,9 +417,9 @@ export class TimingWheel {
   }
 
   #release(timer: number): void {
-    this.#key[timer] = ''
-    const hadExtra = this.#extra.size > 0 && this.#extra.delete(timer)
-    if (hadExtra || (this.#links[timer * 6 + 5] as number) >> 3 === workLane) this.heavyCount -= 1
+    this.#key.delete(timer)
+    this.#extra.delete(timer)
+    this.#queue[timer] = undefined
     this.#setNext(timer, this.#free)
     this.#free = timer
     this.#count -= 1
@@ -376,6 +435,10 @@ export class TimingWheel {
   }
 
   #listAllTimers(): number[] {
-    return this.#run.slice(this.#runHead).concat(this.#late.all(), ...this.#slots)
+    const sorted: number[] = []
+    for (const { first } of this.#dueByQueue.values()) {
+      for (let timer = first; timer !== none; timer = this.#nextOf(timer)) sorted.push(timer)
+    }
+    return sorted.concat(this.#run.slice(this.#runHead), this.#late.all(), ...this.#slots)
   }
 }

@@ -3,6 +3,8 @@
 // the tests in test-cluster/monitoring keep that list complete.
 
 import { X509Certificate } from 'node:crypto'
+import type { Machine } from '#machine'
+import type { ShardSet } from '../replicas/shard-set.ts'
 import type { Refusals } from '#engine/api/access/refusals'
 import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import type { TlsMaterial } from '#engine/cluster/tls/node-certificate'
@@ -117,17 +119,7 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
     'Due tasks that wait for an executor, in the shards led here',
     ready,
   )
-  const backlogs = Array.from(shards.locals.values(), ({ replica }) => replica.backlog)
-  page.gauge(
-    'schedd_backlog_disk_tasks',
-    'Due tasks that wait on disk, in all replicas on this node',
-    backlogs.reduce((total, { taskCount }) => total + taskCount, 0),
-  )
-  page.gauge(
-    'schedd_backlog_sorting_shards',
-    'Replicas on this node that are moving due tasks to disk',
-    backlogs.filter(({ isSorting }) => isSorting).length,
-  )
+  addBacklog(page, shards)
   page.gauge('schedd_leases', 'Attempts under way, in the shards led here', leases)
   page.gauge(
     'schedd_leases_elsewhere',
@@ -238,4 +230,25 @@ function tryCertificate(pem: string): X509Certificate[] {
   } catch {
     return []
   }
+}
+
+function addBacklog(page: MetricsPage, { locals, backlog }: ShardSet): void {
+  const replicas = Array.from(locals.values(), ({ replica }) => replica)
+  const countOnDisk = ({ paging, dirtyCount }: Machine): number =>
+    Math.max(0, paging.countDue() - paging.countCached() - dirtyCount)
+  page.gauge(
+    'schedd_backlog_disk_tasks',
+    'Due tasks whose records wait on disk, in all replicas on this node',
+    replicas.reduce((total, { machine }) => total + countOnDisk(machine), 0),
+  )
+  page.gauge(
+    'schedd_backlog_sorting_shards',
+    'Replicas on this node that are loading due tasks, or sorting many jobs into lines',
+    replicas.filter(({ isSorting }) => isSorting).length,
+  )
+  page.gauge(
+    'schedd_backlog_usage_ratio',
+    "Share in use of this node's memory for waiting tasks, and for their lines",
+    Object.entries(backlog.usage).map(([kind, share]) => [{ kind }, share]),
+  )
 }

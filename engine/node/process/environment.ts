@@ -23,7 +23,8 @@ import { computeIdleBudget } from '#engine/delivery/webhook/idle-budget'
 import { WebhookThread } from '#engine/delivery/webhook/webhook-thread'
 import type { NodeConfig } from '#engine/kernel/config'
 import { readHeapBytes } from '#engine/kernel/heap-size'
-import { type BacklogBudget, computeBacklogBudget } from '#engine/shard/backlog/backlog'
+import { seedKeyTables } from '#base/compact/key-table'
+import { type BacklogBudget, computeBacklogBudget } from '#engine/shard/backlog-budget'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { LogStore } from '#raft/host/ports'
 import {
@@ -82,7 +83,7 @@ export interface NodeEnvironment {
   watchEventLoop?(): () => number
   /** If this is absent, memory never runs short. */
   readonly measureMemory?: () => Promise<MemoryUse[]>
-  /** Returns the memory for the due tasks of each replica. If it is absent, there is no limit. */
+  /** Returns the memory for the node's waiting tasks. If it is absent, there is no limit. */
   backlogBudget?(replicaCount: number): BacklogBudget
   openDirectory(request: DataDirectoryRequest): DataDirectory
   openState(directory: DataDirectory): Promise<StateStore>
@@ -113,6 +114,7 @@ export interface NodeEnvironment {
 }
 
 const heapBytes = readHeapBytes()
+seedKeyTables(randomInt(2 ** 31))
 
 export const realEnvironment: NodeEnvironment = {
   clock: systemClock,

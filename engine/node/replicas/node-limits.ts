@@ -120,7 +120,6 @@ export class NodeLimits {
         return untilMs <= nowMs ? 0 : this.#options.clock.wallMs() + Math.ceil(untilMs - nowMs)
       },
       limitWaitOf: (key) => limits.permits?.findWait(limits.waiting.find(key)?.line),
-      limitsVersion: () => this.view.version,
       limitWaits: (queue) => limits.permits?.listWaits(queue) ?? [],
       connectionsAt: (host) => this.connections.describeUse(host),
       hostReasonAt: (host, route) => hosts.reasonAt(host, route),

@@ -4,7 +4,6 @@
 
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { readHeapBytes } from '#engine/kernel/heap-size'
-import { createWaitSource } from '#engine/scheduler/backlog/task-hold'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import { Prefetcher, prefetchLimits, type PrefetchObserver } from '#engine/scheduler/prefetcher'
 import { preparedStepsOf } from '#engine/scheduler/schedules/prepared-steps'
@@ -13,6 +12,7 @@ import { creationIndexFormat, lacksEntries } from '#engine/shard/creation-index'
 import { DueRowReader } from '#engine/shard/due-row-reader'
 import { flushRecordsMax } from '#engine/shard/flush-policy'
 import { rowBudgetOf } from '#engine/shard/row-budget'
+import { backlogRange } from '#storage'
 import type { NodeContext } from './node-context.ts'
 
 type Node = Pick<NodeContext, 'background' | 'clock' | 'stateFormat'>
@@ -33,18 +33,9 @@ export function createLoadJob({ background }: Node, shards: Shards): BackgroundJ
   return { name: 'load timing wheels', run }
 }
 
-/** Creates the jobs that keep due tasks and timers within their memory (shard/backlog/). */
-export function createBacklogJobs(
-  { background, clock }: Node,
-  shards: ReadonlyMap<unknown, Pick<LocalShard, 'replica' | 'reasons'>>,
-): BackgroundJob[] {
-  const check = (): void => {
-    for (const { replica, reasons } of shards.values()) {
-      const isPeak = (): boolean => background.load.defers('interruptible')
-      replica.backlog.tick(createWaitSource(replica.machine, reasons, clock), isPeak)
-    }
-  }
-  const page = async (): Promise<void> => {
+/** Creates the job that loads the removals which did not fit into memory at once (WHEEL-8). */
+export function createRemovalJob({ background }: Node, shards: Shards): BackgroundJob {
+  const run = async (): Promise<void> => {
     while (!background.isStopped) {
       const steps = [...shards.values()].flatMap(({ replica }) => replica.pageOnce() ?? [])
       if (steps.length === 0) return
@@ -52,10 +43,27 @@ export function createBacklogJobs(
       await background.nextUrgentSlice()
     }
   }
-  return [
-    { name: 'check backlogs', run: check },
-    { name: 'page backlogs', run: page },
-  ]
+  return { name: 'load removals', run }
+}
+
+/** Creates the job that deletes the backlog index of version 0.9.0, first row first. */
+export function createOldIndexJob(
+  { background, store }: Pick<NodeContext, 'background' | 'store'>,
+  shards: Shards,
+): BackgroundJob {
+  const run = async (): Promise<void> => {
+    for (const { replica } of shards.values()) {
+      if (background.isStopped) return
+      for await (const rows of store.scan({ ...backlogRange(replica.group), isWhole: true })) {
+        await background.nextSlice()
+        if (background.isStopped) return
+        const batch = store.batch()
+        for (const { key } of rows) batch.del(key)
+        await store.write(batch)
+      }
+    }
+  }
+  return { name: 'delete the old backlog index', everyMs: 86_400_000, waitsForPeak: true, run }
 }
 
 export function createFlushJobs({ background }: Node, shards: Shards): BackgroundJob[] {

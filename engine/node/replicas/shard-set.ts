@@ -15,8 +15,7 @@ import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { Prefetcher } from '#engine/scheduler/prefetcher'
 import { ScheduleCache, createTimeSources } from '#engine/scheduler/schedules/schedule-times'
 import { UpcomingHosts } from '#engine/scheduler/upcoming-hosts'
-import { unlimitedBudget } from '#engine/shard/backlog/backlog'
-import { BudgetPool } from '#engine/shard/backlog/budget-pool'
+import { type BacklogBudget, unlimitedBudget } from '#engine/shard/backlog-budget'
 import { FlushScheduler } from '#engine/shard/flush-scheduler'
 import { asMembership } from '#engine/shard/flusher'
 import { ShardReplica } from '#engine/shard/replica'
@@ -29,12 +28,13 @@ import { NodeLimits } from './node-limits.ts'
 import { NodeExecutor } from '../dispatch/node-executor.ts'
 import {
   createBackfillJob,
-  createBacklogJobs,
   createCatchUpJob,
   createDueRowReader,
   createFlushJobs,
   createLoadJob,
+  createOldIndexJob,
   createPrefetcher,
+  createRemovalJob,
 } from './replica-jobs.ts'
 import type { RunningMember } from './replica-manager.ts'
 import { SlowStart } from '../dispatch/slow-start.ts'
@@ -42,6 +42,7 @@ import { WorkStealer } from '../dispatch/work-stealer.ts'
 import { DispatchLoop } from '../dispatch/dispatch-loop.ts'
 import { LeaseUpkeep, type RunningShard } from './lease-upkeep.ts'
 import { assembleShard } from './assemble-shard.ts'
+import { BacklogWatch } from './backlog-watch.ts'
 
 export interface NodeParts extends NodeContext {
   readonly shards: ShardSet
@@ -63,9 +64,9 @@ export class ShardSet {
   readonly executing: NodeExecutor
   readonly stealer: WorkStealer
   readonly counters: TaskCounters
+  readonly backlog: BacklogWatch
   readonly history: NodeHistory
   private readonly flushScheduler = new FlushScheduler()
-  private readonly budgetPool = new BudgetPool(() => this.countReplicas())
 
   constructor(node: NodeContext) {
     this.node = node
@@ -75,6 +76,8 @@ export class ShardSet {
       onRoom: () => this.dispatch.onRoom(),
     })
     const { clock, quorumBoundedClock } = node
+    const budget = this.computeBacklogBudget
+    this.backlog = new BacklogWatch({ clock, warn: node.warn, shards: this.locals, budget })
     const file = node.environment.historyFile?.(node.files)
     this.history = NodeHistory.open({ clock: quorumBoundedClock, file, warn: node.warn })
     // The table is read lazily, because the metadata group starts later.
@@ -181,18 +184,16 @@ export class ShardSet {
       onFatal,
       flushScheduler,
       stateFormat,
-      backlogBudget: () =>
-        node.environment.backlogBudget?.(this.countReplicas()) ?? unlimitedBudget,
-      budgetPool: this.budgetPool,
+      backlogBudget: this.computeBacklogBudget,
       stagesChunks: () => node.allows('stagedChunks'),
     }
     return ShardReplica.open({ ...parts, background, tracer: node.environment.tracer })
   }
 
-  private countReplicas(): number {
-    const { topology, self } = this.node
+  private readonly computeBacklogBudget = (): BacklogBudget => {
+    const { topology, self, environment } = this.node
     const placedCount = topology.placement.filter((nodes) => nodes.includes(self)).length
-    return Math.max(placedCount, this.locals.size)
+    return environment.backlogBudget?.(Math.max(placedCount, this.locals.size)) ?? unlimitedBudget
   }
 
   readonly agingMsOf = (namespace: string, queue: string): number =>
@@ -290,7 +291,9 @@ export class ShardSet {
       createLoadJob(node, locals),
       createDueRowReader(this.node, this.locals),
       this.prefetcher,
-      ...createBacklogJobs(node, locals),
+      this.backlog,
+      createRemovalJob(node, locals),
+      createOldIndexJob(node, locals),
       ...createFlushJobs(node, locals),
       createCatchUpJob(node, locals),
       createBackfillJob(node, locals),

@@ -277,11 +277,10 @@ function trackEvent(
 /** Counts the tasks that wait for a worker, by `namespace/queue` and handler. */
 function countWaitingByHandler(machine: Machine): Map<string, [string, number][]> {
   const found = new Map<string, [string, number][]>()
-  const counts = machine.paging.countWaiting()
   for (const { key, queue, handler } of parseWorkerWaitLists(machine.waitLists())) {
     const handlers = found.get(queue) ?? []
     found.set(queue, handlers)
-    handlers.push([handler, counts.get(key) ?? 0])
+    handlers.push([handler, machine.heldCount(key)])
   }
   return found
 }

@@ -1,14 +1,11 @@
 // Explains why a due task has not started. The shard's leader keeps such tasks in wait lists, one
 // for each pause, limit, host and so on, and the reason (a "hold") is derived from the list's name.
 
-import type { Clock } from '#base/clock'
 import { clusterScope } from '#engine/catalog/holds'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
 import type { ConnectionUse } from '#engine/delivery/host-connections'
-import type { WaitSource } from '#engine/shard/backlog/feeder'
 import { hostOfTask } from '#engine/shard/task-host'
 import {
-  isWaitList,
   joinKey,
   type Machine,
   parseWaitList,
@@ -34,8 +31,6 @@ export interface WaitReasons {
   readonly limitWaitOf: (key: string) => LimitWait | undefined
   /** Counts the tasks that such limits hold back, optionally in one `namespace/queue`. */
   readonly limitWaits: (queue?: string) => readonly WaitCount[]
-  /** Returns a number that changes whenever a limit does. */
-  readonly limitsVersion?: () => number
   /** Returns the wall-clock time until which `namespace/queue/key` is throttled, or 0. */
   readonly throttledUntilMs: (key: string) => number
   /** Returns why tasks wait for `namespace/host`. */
@@ -70,8 +65,6 @@ export function toLimitReason({ type, kind }: Pick<WaitCount, 'type' | 'kind'>):
  * Returns undefined for the tasks that wait for permits, whose reasons differ from line to line.
  */
 export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason | undefined {
-  // A backlog asks this for thousands of lines each second, so the usual case is not parsed.
-  if (isWaitList(waitList, 'work')) return 'NO_WORKER'
   const list = parseWaitList(waitList)
   switch (list.type) {
     case 'order':
@@ -91,7 +84,7 @@ export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason
       return what === 'QUEUE' ? 'QUEUE_PAUSED' : 'KEY_PAUSED'
     }
     case 'limit':
-    case 'backlog':
+    case 'overflow':
       return undefined
   }
 }
@@ -103,15 +96,10 @@ export function countHeldByReason(machine: Machine, reasons: WaitReasons): Map<H
     if (reason !== undefined) found.set(reason, (found.get(reason) ?? 0) + count)
   }
   for (const list of machine.waitLists()) add(toHoldReason(list, reasons), machine.heldCount(list))
-  const behindCount = machine.paging.countBehindHeads()
-  if (behindCount > 0) add('ORDERING', behindCount)
   for (const wait of reasons.limitWaits()) {
     add(toLimitReason(wait), wait.count)
     // Tasks for workers stay on their wait list while a limit holds them back.
     if (wait.isForWorkers) add('NO_WORKER', -wait.count)
-  }
-  for (const { proxy, count } of machine.paging.listHidden()) {
-    add(findReason(machine, proxy, reasons), count)
   }
   return found
 }
@@ -121,32 +109,6 @@ function findReason(machine: Machine, key: string, reasons: WaitReasons): HoldRe
   if (limit !== undefined) return toLimitReason(limit)
   const waitList = machine.heldAt(key)
   return waitList === undefined ? undefined : toHoldReason(waitList, reasons)
-}
-
-/** Tells a backlog on disk why, and for how long, the first tasks of its lines wait. */
-export function createWaitSource(machine: Machine, reasons: WaitReasons, clock: Clock): WaitSource {
-  return {
-    get limitsVersion() {
-      return reasons.limitsVersion?.() ?? 0
-    },
-    classify: (key) => classifyWait(machine, key, reasons),
-    findWaitMs(key) {
-      const list = parseWaitList(machine.heldAt(key) ?? '')
-      if (list.type !== 'throttle') return reasons.limitWaitOf(key)?.waitMs ?? 0
-      return Math.max(0, reasons.throttledUntilMs(list.breaker) - clock.wallMs())
-    },
-  }
-}
-
-function classifyWait(
-  machine: Machine,
-  key: string,
-  reasons: WaitReasons,
-): 'LINE' | 'HOST' | undefined {
-  const reason = findReason(machine, key, reasons) ?? ''
-  if (reason.startsWith('KEY_')) return 'LINE'
-  if (!reason.startsWith('HOST_') && reason !== 'CIRCUIT_OPEN') return undefined
-  return 'route' in parseWaitList(machine.heldAt(key) ?? '') ? 'LINE' : 'HOST'
 }
 
 /** Classifies `namespace/`, `namespace/queue`, `namespace/queue/key` and `namespace//host`. */
@@ -177,9 +139,7 @@ export function findHold(
   reasons: WaitReasons,
 ): TaskHold | undefined {
   if (machine.stateOf(task) !== 'READY') return undefined
-  const isOnDisk = !machine.paging.isQueued(task.key)
-  if (isOnDisk && machine.findOrderBlocker(task) !== undefined) return { reason: 'ORDERING' }
-  const reason = findReason(machine, machine.paging.findProxy(task), reasons)
+  const reason = findReason(machine, task.key, reasons)
   // Check the host even for a task in no wait list, because most of a busy host's backlog has not
   // been moved to its list yet.
   if (reason === undefined || reason === 'HOST_BUSY') {
@@ -198,7 +158,7 @@ export function findHoldWithDetails(
 ): TaskHold | undefined {
   const hold = findHold(machine, task, reasons)
   if (hold?.reason === 'ORDERING') return { ...hold, ahead: findTaskAhead(machine, task) }
-  const list = parseWaitList(machine.heldAt(machine.paging.findProxy(task)) ?? '')
+  const list = parseWaitList(machine.heldAt(task.key) ?? '')
   if (hold === undefined || list.type !== 'host') return hold
   return {
     ...hold,

@@ -5,7 +5,7 @@
 import { defined } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { indexTermOf } from '#engine/shard/index-terms'
-import { readFromView } from '#engine/shard/query/loaded-pages'
+import { readFromView } from '#engine/shard/loaded-pages'
 import { siblingKey, splitKey, timerKinds } from '#machine'
 import { keys, type ReadView, scanIndex, scannedRowMs, visitDueEntries } from '#storage'
 import { type Pacer, workCosts } from './pacer.ts'

@@ -58,16 +58,7 @@ export class LaneTurns {
         if (lane !== seen) return true
       }
     }
-    return seen !== undefined && this.#findUnreadLane(seen) > seen
-  }
-
-  /** Returns the highest lane whose tasks are on their way from the disk, or else `lowest`. */
-  #findUnreadLane(lowest: number): number {
-    let lane = lowest
-    for (const { shard, waitList } of this.inlets) {
-      if (shard.canGrant()) lane = shard.machine().paging.findUnreadPriority(waitList, lane)
-    }
-    return lane
+    return false
   }
 
   /** Counts the waiting tasks that go before a task which is about to join the inlet `own`. */
@@ -140,17 +131,15 @@ export class LaneTurns {
       else left.delete(lane)
       return count > 0
     }
-    const unreadLane = this.#findUnreadLane(Math.min(...left.keys()))
     // A ticket lapses if its task has gone, or if a more urgent task has arrived since.
     const valid = this.#tickets.filter(claim)
-    const top = Math.max(unreadLane, ...left.keys())
+    const top = Math.max(...left.keys())
     this.#tickets = []
     for (const ticket of valid) {
       if (ticket.isAged || ticket.lane >= top) this.#tickets.push(ticket)
       else left.set(ticket.lane, (left.get(ticket.lane) ?? 0) + 1)
     }
-    // The remaining room is kept for the tasks that are being read (BACKLOG-7).
-    while (this.#tickets.length < room && Math.max(...left.keys()) >= unreadLane) {
+    while (this.#tickets.length < room && left.size > 0) {
       const ticket = this.#chooseTicket([...left.keys()], nowMs)
       claim(ticket)
       this.#tickets.push(ticket)

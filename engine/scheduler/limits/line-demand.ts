@@ -19,7 +19,7 @@ export class LineDemand implements Demand {
   readonly id: number
   readonly line: TaskLine
   readonly link: CoordinatorLink<LineDemand>
-  /** The permits that wait for a worker, or for their tasks to be read from the disk. */
+  /** The permits that wait for a worker. */
   readonly offered: Permit[] = []
   /** True if all tasks of the line want permits, and not only those that are asking. */
   isQueued: boolean
@@ -61,9 +61,7 @@ export class LineDemand implements Demand {
 
   /** The number of permits that the line wants. */
   get count(): number {
-    const { tasks, comingCount } = this.line
-    const lackingCount = Math.max(0, tasks.size + comingCount - this.offered.length)
-    return (this.#asking?.size ?? 0) + (this.isQueued ? lackingCount : 0)
+    return (this.#asking?.size ?? 0) + this.queuedCount
   }
 
   get hasChanged(): boolean {

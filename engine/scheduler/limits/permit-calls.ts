@@ -26,8 +26,6 @@ export const permitLimits = {
   validMs: 2_000,
   /** A permit waits at least this long for a worker. */
   offeredMs: 100,
-  /** It waits this much longer if its task has yet to be read from the disk. */
-  unreadMs: 300,
   /** A worker's free slot waits this long for the coordinator's answer. */
   askMs: 500,
 } as const

@@ -1,7 +1,5 @@
 // Gets the permits that a shard's limited tasks need, and gives back those that it cannot spend.
 //   LIMIT-4. A task in a limited scope starts only with a permit for exactly its scopes.
-//   LIMIT-23. A line that queues also asks for its tasks on disk, and keeps their permits while
-//       they are read. Otherwise the rest of a large burst would go to less urgent lines.
 //
 // A line of webhooks or messages always queues at the coordinator, and each permit makes one of its
 // tasks ready again. A line for workers asks only once a worker wants one of its tasks, so tasks
@@ -73,8 +71,6 @@ export class Permits {
   readonly #byTask = new Map<string, Permit>()
   /** The permits whose leases are in the log entry in flight. */
   #planned: Permit[] = []
-  /** The lines of webhooks or messages in which tasks have arrived for waiting permits. */
-  readonly #arrived = new Set<LineDemand>()
   /** The scopes in which a lease has begun or ended since the last reports. */
   readonly #leaseChanges = new Set<LimitScope>()
   #lineCount = 0
@@ -96,7 +92,6 @@ export class Permits {
     for (const link of this.#links.values()) link.stop()
     for (const line of this.#demands.keys()) {
       line.offeredMax = Infinity
-      line.comingCount = 0
       this.#options.waiting.update(line)
     }
   }
@@ -106,11 +101,6 @@ export class Permits {
     if (this.#isStopped) return
     const demand = line.handler === undefined ? this.#demandOf(line) : this.#demands.get(line)
     if (demand === undefined) return
-    const first = line.tasks.first()
-    if (first !== undefined && demand.isQueued) {
-      line.comingCount = this.#options.machine.paging.countComing(first.key)
-      if (line.handler === undefined && demand.offered.length > 0) this.#arrived.add(demand)
-    }
     this.#waits.update(demand)
     if (demand.hasChanged) demand.link.changed.add(demand)
     if (demand.isOver) {
@@ -238,8 +228,6 @@ export class Permits {
   #report(): void {
     const { view, homeOf } = this.#options
     if (view.summary !== this.#limits) this.#followView()
-    for (const demand of this.#arrived) this.#releaseOffered(demand)
-    this.#arrived.clear()
     for (const scope of this.#leaseChanges) {
       if (this.#hasSlots(scope)) this.#linkTo(homeOf(namespaceOf(scope))).uses.touch(scope)
     }
@@ -292,13 +280,12 @@ export class Permits {
     refund(link, scopes, count - neededCount)
     if (demand === undefined) return
     demand.noteGranted(count)
-    const { offeredMs, unreadMs, validMs } = permitLimits
+    const { offeredMs, validMs } = permitLimits
     // A permit waits longer if the nodes are slow, or if its lapse would dismiss many lines.
     const waitMs = offeredMs + 4 * link.roundTripMs + link.demands.size
     const nowMs = clock.monotonicMs()
     for (let i = 0; i < neededCount; i += 1) {
-      const isForUnread = demand.offered.length >= demand.line.tasks.size
-      const untilMs = nowMs + Math.min(waitMs + (isForUnread ? unreadMs : 0), validMs)
+      const untilMs = nowMs + Math.min(waitMs, validMs)
       const permit: Permit = { demand, scopes, untilMs, key: undefined }
       const asking = demand.firstAsking
       this.#unspent.add(permit)
@@ -376,7 +363,6 @@ export class Permits {
    */
   #leaveQueue(demand: LineDemand): void {
     const { line, offered } = demand
-    line.comingCount = 0
     for (const permit of offered.splice(0)) this.#giveBack(permit)
     if (line.handler === undefined) return this.#options.waiting.update(line)
     demand.isQueued = false

@@ -493,31 +493,30 @@ export class ResourceQueues {
   /** Lists the hosts that tasks of `queue` (`namespace/queue`) wait for. */
   listHostDelays(machine: Machine, queue: string, wallMs: number): HostDelay[] {
     const nowMs = this.monotonicMs()
-    const delays = [...machine.paging.countWaiting()].flatMap(
-      ([waitList, waiting]): HostDelay[] => {
-        const list = this.parseOwnWaitList(waitList)
-        if (list?.queue !== queue) return []
-        const host = list.breaker
-        const wait = this.breakers.explainWait(host, nowMs, list.route)
-        if (wait === undefined) return []
-        const { reason, untilMs, sinceMs } = wait
-        const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
-        const openedMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
-        return [{ host, reason, nextTryMs, waiting, sinceMs: openedMs }]
-      },
-    )
+    const delays = machine.waitLists().flatMap((waitList): HostDelay[] => {
+      const list = this.parseOwnWaitList(waitList)
+      if (list?.queue !== queue) return []
+      const host = list.breaker
+      const wait = this.breakers.explainWait(host, nowMs, list.route)
+      if (wait === undefined) return []
+      const { reason, untilMs, sinceMs } = wait
+      const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
+      const openedMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
+      return [{ host, reason, nextTryMs, waiting: machine.heldCount(waitList), sinceMs: openedMs }]
+    })
     return mergeHostDelays(delays)
   }
 
   /** Returns statistics for a namespace's hosts that had recent attempts or have waiting tasks. */
   listReceivers(machine: Machine, namespace: string, wallMs: number): ReceiverStats[] {
     const nowMs = this.monotonicMs()
-    const waitedFor = [...machine.paging.countWaiting()].flatMap(([waitList, waitingCount]) => {
+    const waitedFor = machine.waitLists().flatMap((waitList) => {
       const list = this.parseOwnWaitList(waitList)
       if (list === undefined || namespaceOf(list.queue) !== namespace) return []
       const { breaker: host, route = '' } = list
       const isSlow = this.breakers.isSlowerThanRest(host, nowMs, route)
       const slowRoutes = isSlow ? [describeRoute(route)].filter((name) => name !== '') : []
+      const waitingCount = machine.heldCount(waitList)
       return [{ ...emptyReceiverStats(idOf(host)), waitingCount, slowRoutes }]
     })
     const open = new Map(this.breakers.openHosts(nowMs).map(({ host, wait }) => [host, wait]))

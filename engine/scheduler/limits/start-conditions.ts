@@ -63,7 +63,7 @@ export function pauseCondition(holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>): 
  * releases `work` lists, and the state machine releases those of ordering keys.
  */
 export const externalWaitLists: StartCondition = {
-  types: ['work', 'order', 'backlog'],
+  types: ['work', 'order'],
   waitListFor: () => undefined,
   roomAt: () => 0,
 }

@@ -6,12 +6,10 @@
 
 import { defined } from '#base/assert'
 import { Heap, type HeapItem } from '#base/heap'
-import type { Head } from '#machine'
+import { type Head, Rotation, type TurnTaker } from '#machine'
 
 /** If more fairness keys of one priority wait in a room, a single head stands for all of them. */
 export const namedKeysMax = 32
-/** Keeps apart the turns that end within one millisecond. */
-const tickMs = 0.001
 
 export interface Line extends HeapItem, Omit<Head, 'clockMs' | 'turnMs'> {
   /** The number of tasks with which the line waits in its room. Only the room changes it. */
@@ -28,19 +26,15 @@ export interface RoomHead<L> extends Head {
 }
 
 /** The lines of one priority and fairness key. */
-interface Flow<L extends Line> extends HeapItem {
+interface Flow<L extends Line> extends TurnTaker {
   readonly lines: Heap<L>
   count: number
   servedMs: number
-  /** When the key began to wait for its turn. */
-  turnMs: number
-  /** The starts that the key has had in its current turn. */
-  startCount: number
 }
 
 interface Level<L extends Line> {
   readonly flows: Map<string, Flow<L>>
-  readonly byTurn: Heap<Flow<L>>
+  readonly byTurn: Rotation<Flow<L>>
   count: number
 }
 
@@ -48,7 +42,6 @@ const byDueTime = (a: Line, b: Line): number => a.dueMs - b.dueMs
 
 export class WaitingRoom<L extends Line> {
   readonly #levels = new Map<number, Level<L>>()
-  #latestMs = 0
 
   get isEmpty(): boolean {
     return this.#levels.size === 0
@@ -72,21 +65,17 @@ export class WaitingRoom<L extends Line> {
       return
     }
     flow.servedMs = Math.max(flow.servedMs, line.servedMs)
-    flow.turnMs = Math.max(flow.servedMs, first.dueMs)
-    level.byTurn.put(flow)
+    level.byTurn.put(flow, Math.max(flow.servedMs, first.dueMs))
   }
 
   /**
    * Counts a start towards the turn of the line's key. Call `set` with the new count afterwards.
    */
   charge(line: L, clockMs: number): void {
-    const flow = this.#levels.get(line.priority)?.flows.get(line.key)
-    if (flow === undefined) return
-    flow.startCount += 1
-    if (flow.startCount < line.weight) return
-    flow.startCount = 0
-    this.#latestMs = Math.max(this.#latestMs, clockMs, line.dueMs) + tickMs
-    line.servedMs = this.#latestMs
+    const level = this.#levels.get(line.priority)
+    const flow = level?.flows.get(line.key)
+    const nowMs = Math.max(clockMs, line.dueMs)
+    if (flow && level?.byTurn.charge(flow, line.weight, nowMs)) line.servedMs = flow.turnMs
   }
 
   listHeads(clockMs: number): RoomHead<L>[] {
@@ -107,14 +96,14 @@ export class WaitingRoom<L extends Line> {
   }
 
   listLines(): L[] {
-    const flows = [...this.#levels.values()].flatMap(({ byTurn }) => byTurn.list())
+    const flows = [...this.#levels.values()].flatMap((level) => [...level.flows.values()])
     return flows.flatMap(({ lines }) => lines.list())
   }
 
   #findOrCreateLevel(priority: number): Level<L> {
     let level = this.#levels.get(priority)
     if (level === undefined) {
-      level = { flows: new Map(), byTurn: new Heap((a, b) => a.turnMs - b.turnMs), count: 0 }
+      level = { flows: new Map(), byTurn: new Rotation(), count: 0 }
       this.#levels.set(priority, level)
     }
     return level

@@ -1,20 +1,24 @@
 // Keeps a shard's due tasks in order while they wait for a worker or a limit. The state machine
 // holds them on its wait lists, and says when one leaves. This index sorts them into lines
 // (waiting-room.ts), so that the leader can describe and choose them without reading their records.
+// Only a line is an object. Its tasks are rows of columns, under their ids in the machine.
 
-import { Heap, type HeapItem } from '#base/heap'
+import { noId, NumberColumn, setElement } from '#base/compact/columns'
+import { SortedSets } from '#base/compact/sorted-sets'
 import { hostOfTask } from '#engine/shard/task-host'
 import {
   buildDueExtra,
   contentBytes,
   type Machine,
   namespaceOf,
-  siblingKey,
+  qualifyQueue,
   type TaskRecord,
 } from '#machine'
 import { type Line, WaitingRoom } from './waiting-room.ts'
 
-export interface WaitingTask extends HeapItem {
+/** Describes a task. While the task is reserved, it is always described by the same object. */
+export interface WaitingTask {
+  readonly id: number
   readonly key: string
   readonly number: number
   readonly dueMs: number
@@ -29,8 +33,52 @@ export interface WaitingTasksOptions {
   readonly weightOf: (queue: string, key: string) => number
 }
 
-const byDueTime = (a: WaitingTask, b: WaitingTask): number =>
-  a.dueMs - b.dueMs || a.number - b.number
+/** The fields of all tasks in a shard's lines. */
+class TaskColumns {
+  readonly sets: SortedSets = new SortedSets()
+  readonly bytes: NumberColumn = new NumberColumn()
+  readonly lines: (TaskLine | undefined)[] = []
+  ids: Machine['heldIds'] | undefined
+
+  describe(id: number): WaitingTask | undefined {
+    const { sets, ids } = this
+    const line = this.lines[id]
+    if (line === undefined || ids === undefined) return undefined
+    const [number, dueMs] = [sets.numbers.get(id), sets.times.get(id)]
+    return { id, key: ids.keyOf(id), number, dueMs, bytes: this.bytes.get(id), line }
+  }
+}
+
+/** The tasks of a line that are not reserved, by due time and then in order of creation. */
+class SortedTasks {
+  size = 0
+  firstId: number = noId
+  #root = noId
+  readonly #columns: TaskColumns
+
+  constructor(columns: TaskColumns) {
+    this.#columns = columns
+  }
+
+  first(): WaitingTask | undefined {
+    return this.#columns.describe(this.firstId)
+  }
+
+  add(id: number): void {
+    this.#setRoot(this.#columns.sets.insert(this.#root, id))
+    this.size += 1
+  }
+
+  remove(id: number): void {
+    this.#setRoot(this.#columns.sets.remove(this.#root, id))
+    this.size -= 1
+  }
+
+  #setRoot(root: number): void {
+    this.#root = root
+    this.firstId = this.#columns.sets.first(root)
+  }
+}
 
 /** The waiting tasks that have the same queue, target, priority, fairness and concurrency key. */
 export class TaskLine implements Line {
@@ -45,32 +93,26 @@ export class TaskLine implements Line {
   readonly priority: number
   readonly key: string
   readonly concurrencyKey: string | undefined
-  readonly tasks: Heap<WaitingTask> = new Heap(byDueTime)
+  readonly tasks: SortedTasks
   /** The number of its tasks, including those that are reserved for a worker. */
   memberCount = 0
-  /** The number of further tasks on disk, while the line queues for permits (LIMIT-23). */
-  comingCount = 0
   /** How many tasks the line's limits let it offer to workers. */
   offeredMax: number = Number.POSITIVE_INFINITY
   /** The fairness weight that the newest task asked for. */
   ownWeight = 1
-  /**
-   * When the line came back from the disk for another turn, or 0. It waits from then on. By their
-   * due times alone, the lines of an old backlog would always pass those of newer customers.
-   */
-  returnedMs = 0
   dueMs = 0
   countInRoom = 0
   servedMs = 0
   heapIndex = -1
   readonly #options: WaitingTasksOptions
 
-  constructor(name: string, task: TaskRecord, options: WaitingTasksOptions) {
+  constructor(name: string, task: TaskRecord, columns: TaskColumns, options: WaitingTasksOptions) {
     const { queue, priority, extra } = task.definition
     this.name = name
+    this.tasks = new SortedTasks(columns)
     this.namespace = namespaceOf(task.key)
     this.queueId = queue
-    this.queue = siblingKey(task.key, queue)
+    this.queue = qualifyQueue(task.key, queue)
     this.handler = extra?.handler
     this.host = this.handler === undefined ? hostOfTask(task) : ''
     this.priority = priority
@@ -80,7 +122,7 @@ export class TaskLine implements Line {
   }
 
   get isEmpty(): boolean {
-    return this.memberCount + this.comingCount === 0
+    return this.memberCount === 0
   }
 
   get weight(): number {
@@ -98,8 +140,12 @@ type LineListener = (line: TaskLine, offeredChange: number) => void
 const withdrawnKeptMax = 64
 
 export class WaitingTasks {
+  /** How often a line was updated or listed. Tests detect polling by this count. */
+  visitCount = 0
   readonly #options: WaitingTasksOptions
-  readonly #tasks = new Map<string, WaitingTask>()
+  readonly #columns = new TaskColumns()
+  readonly #reserved = new Map<number, WaitingTask>()
+  readonly #lineCounts = new Map<string, number>()
   readonly #lines = new Map<string, TaskLine>()
   /** The lines that workers can take from, by `namespace/queue` and handler. */
   readonly #rooms = new Map<string, Map<string, WaitingRoom<TaskLine>>>()
@@ -121,16 +167,19 @@ export class WaitingTasks {
     const machine = this.#options.machine()
     if (machine === this.#machine) return
     this.#machine = machine
-    for (const key of this.#tasks.keys()) this.remove(key)
-    machine.setUnholdListener((key) => this.remove(key))
+    for (const id of this.#columns.lines.keys()) this.remove(id)
+    this.#columns.ids = machine.heldIds
+    machine.setUnholdListener((id) => this.remove(id))
   }
 
-  agingMsOf(namespace: string, queue: string): number {
-    return this.#options.agingMsOf(namespace, queue)
+  /** Counts the lines of one `namespace/queue`, or of all. */
+  countLines(queue?: string): number {
+    return queue === undefined ? this.#lines.size : (this.#lineCounts.get(queue) ?? 0)
   }
 
   find(key: string): WaitingTask | undefined {
-    return this.#tasks.get(key)
+    const id = this.#columns.ids?.find(key) ?? noId
+    return this.#reserved.get(id) ?? this.#columns.describe(id)
   }
 
   /** Returns whether an offered task with this due time has just been cancelled or changed. */
@@ -139,6 +188,7 @@ export class WaitingTasks {
   }
 
   listLines(): Iterable<TaskLine> {
+    this.visitCount += this.#lines.size
     return this.#lines.values()
   }
 
@@ -164,15 +214,20 @@ export class WaitingTasks {
     const target = extra?.handler ?? [hostOfTask(task)]
     const parts = [namespaceOf(key), queue, target, priority, fairnessKey, extra?.concurrencyKey]
     const name = JSON.stringify(parts)
-    const line = this.#lines.get(name) ?? new TaskLine(name, task, this.#options)
-    if (line.memberCount === 0) this.#lines.set(name, line)
+    this.followMachine()
+    const line = this.#lines.get(name) ?? this.#addLine(name, task)
     line.memberCount += 1
     line.ownWeight = weight
-    line.returnedMs = this.#options.machine().paging.turnMsOf(key)
-    const waiting = { key, number, dueMs, bytes: contentBytes(task), line, heapIndex: -1 }
-    this.#options.machine().holdReady(key, waitList)
-    this.#tasks.set(key, waiting)
-    this.putBack(waiting)
+    const machine = this.#options.machine()
+    machine.holdReady(key, waitList)
+    const id = machine.heldIds.find(key)
+    const { sets, bytes, lines } = this.#columns
+    sets.times.set(id, dueMs)
+    sets.numbers.set(id, number)
+    bytes.set(id, contentBytes(task))
+    setElement(lines, id, line)
+    line.tasks.add(id)
+    this.update(line)
   }
 
   /**
@@ -183,43 +238,61 @@ export class WaitingTasks {
     const { line } = task
     const room = this.#rooms.get(inTurn.queue)?.get(inTurn.handler ?? '')
     room?.charge(inTurn, this.#options.machine().clockMs)
-    line.tasks.remove(task)
+    line.tasks.remove(task.id)
+    this.#reserved.set(task.id, task)
     this.update(line)
     if (inTurn !== line) this.update(inTurn)
   }
 
   /** Returns a reserved task to its place, unless it has left its wait list meanwhile. */
   putBack(task: WaitingTask): void {
-    if (this.#tasks.get(task.key) !== task) return
-    task.line.tasks.put(task)
+    if (this.#reserved.get(task.id) !== task) return
+    this.#reserved.delete(task.id)
+    task.line.tasks.add(task.id)
     this.update(task.line)
   }
 
   /** Moves the line's first task back to the ready lanes, and returns its key. */
   releaseFirst(line: TaskLine): string | undefined {
     const key = line.tasks.first()?.key
-    if (key !== undefined) this.#options.machine().releaseHeldTask(key, line.priority)
+    if (key !== undefined) this.#options.machine().releaseHeldTask(key)
     return key
   }
 
-  remove(key: string): void {
-    const task = this.#tasks.get(key)
-    if (task === undefined) return
-    const { line } = task
-    if (line.countInRoom > 0 && line.tasks.first() === task) this.#withdrawnMs.push(task.dueMs)
+  remove(id: number): void {
+    const { lines, sets } = this.#columns
+    const line = lines[id]
+    if (line === undefined) return
+    if (line.countInRoom > 0 && line.tasks.firstId === id)
+      this.#withdrawnMs.push(sets.times.get(id))
     if (this.#withdrawnMs.length > withdrawnKeptMax) this.#withdrawnMs.shift()
-    this.#tasks.delete(key)
-    line.tasks.remove(task)
+    lines[id] = undefined
+    if (!this.#reserved.delete(id)) line.tasks.remove(id)
     line.memberCount -= 1
+    if (line.isEmpty) this.#dropLine(line)
     this.update(line)
+  }
+
+  #addLine(name: string, task: TaskRecord): TaskLine {
+    const line = new TaskLine(name, task, this.#columns, this.#options)
+    this.#lines.set(name, line)
+    this.#lineCounts.set(line.queue, this.countLines(line.queue) + 1)
+    return line
+  }
+
+  #dropLine({ name, queue }: TaskLine): void {
+    const count = this.countLines(queue) - 1
+    this.#lines.delete(name)
+    if (count > 0) this.#lineCounts.set(queue, count)
+    else this.#lineCounts.delete(queue)
   }
 
   /** Brings the line's room up to date, and tells the listeners that the line has changed. */
   update(line: TaskLine): void {
     const { queue, handler, tasks, countInRoom } = line
     const count = Math.min(tasks.size, line.offeredMax)
-    line.dueMs = Math.max(tasks.first()?.dueMs ?? line.dueMs, line.returnedMs)
-    if (line.isEmpty && this.#lines.get(line.name) === line) this.#lines.delete(line.name)
+    this.visitCount += 1
+    if (tasks.size > 0) line.dueMs = this.#columns.sets.times.get(tasks.firstId)
     if (handler !== undefined && count + countInRoom > 0) {
       const rooms = this.#rooms.get(queue) ?? new Map<string, WaitingRoom<TaskLine>>()
       const room = rooms.get(handler) ?? new WaitingRoom<TaskLine>()

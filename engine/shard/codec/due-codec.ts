@@ -32,15 +32,6 @@ export function encodeDueHead(row: DueRow): Uint8Array {
   return (heads[row.priority] ??= new Uint8Array(encodeDueValue({ ...row, key: '' })))
 }
 
-/** Tells, without decoding it, whether a value is a FIRE timer that has no ordering key. */
-export function isUnorderedFire(value: Uint8Array): boolean {
-  const { kind, extraHead = arrayOfThree } = keys.peekDueValue(value)
-  return timerKinds[kind] === 'FIRE' && extraHead === arrayOfThree
-}
-
-/** MessagePack begins `dueExtra` with this byte if it lacks its last field. */
-const arrayOfThree = 0x93
-
 export function decodeDueRow(row: Row): DueRow {
   const at = keys.parseKey(row.key)
   assert(at?.type === 'due', 'a row of the due index has a due key')

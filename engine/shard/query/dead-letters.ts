@@ -5,7 +5,7 @@ import { keys, scanIndex } from '#storage'
 import { deadQueueHash } from '../dead-letter-index.ts'
 import { TaskPage, type TaskQuery, type TaskSource } from './task-scan.ts'
 import type { WaitForFlush } from './task-search.ts'
-import { decodeTaskKey, withTasksLoaded } from './loaded-pages.ts'
+import { decodeTaskKey, withTasksLoaded } from '../loaded-pages.ts'
 
 /** A position among a shard's dead letters: later ends come first, then lower numbers. */
 export interface DeadCursor {

@@ -5,13 +5,11 @@
 
 import type { Clock } from '#base/clock'
 import type { ScanRest } from '#engine/kernel/load/scan-budget'
-import { namespaceOf, type TaskRecord, timerKinds } from '#machine'
+import { qualifyQueue, type TaskRecord, timerKinds } from '#machine'
 import { keys, scannedRowMs, visitDueEntries } from '#storage'
-import { countByQueue, type DueTimer } from './due-queues.ts'
+import { type DueTimer, findQueues, type QueueSearch, timersPerSearch } from '../due-queues.ts'
 import type { TaskSource } from './task-scan.ts'
 
-/** About this many timers are kept in memory until their queues are looked up together. */
-const batchSize = 32_000
 /** One read is decoded in one turn of the event loop. This is a few thousand timers. */
 const bytesPerRead = 64 << 10
 const fireKind = timerKinds.indexOf('FIRE')
@@ -77,7 +75,6 @@ export class DueCounter {
     // they are the state at that moment, and the machine accounts for every later change.
     const view = store.view()
     const unflushed = machine.listDirtyTasks()
-    const queues = Map.groupBy(machine.counts(), ({ namespace }) => namespace)
     dueCounts.untilMs = span.untilMs
     dueCounts.changedInScan = new Set()
     for (const { record: task } of unflushed) {
@@ -96,21 +93,24 @@ export class DueCounter {
       dueCounts.isUnchangedInScan(number) && cache?.isAtHand('task', key) === true
         ? machine.peekTask(key)
         : undefined
-    const context = { view, group, dueCounts, readMemory, clock: this.#clock }
-    const countBatch = async (): Promise<void> => {
-      const byNamespace = Map.groupBy(batch.splice(0), ({ key }) => namespaceOf(key))
-      for (const [namespace, timers] of byNamespace) {
-        await countByQueue(context, timers, queues.get(namespace) ?? [])
-      }
+    const search: QueueSearch = {
+      view,
+      group,
+      store,
+      readMemory,
+      clock: this.#clock,
+      queues: machine.counts(),
+      findsRetries: true,
+      note: ({ key, dueMs }, id, isRetry) =>
+        dueCounts.adjust(qualifyQueue(key, id), dueMs, isRetry, 1),
     }
-    // A scan of a backlog that is still being sorted is long, and must not hold up that work.
-    const priority = machine.paging.unreadTasks.length > 0 ? 'scan' : 'urgent'
-    const range = { ...keys.dueRange(group, span), bytesPerRead, priority } as const
+    const countBatch = (): Promise<void> => findQueues(search, batch.splice(0))
+    const range = { ...keys.dueRange(group, span), bytesPerRead, priority: 'urgent' } as const
     const rest = this.#beginScan?.()
     try {
       for await (const rows of view.scan(range)) {
         for (const row of rows) visitDueEntries(row, collect)
-        if (batch.length >= batchSize) await countBatch()
+        if (batch.length >= timersPerSearch) await countBatch()
         if (this.#callerCount === 0) await this.#awaitRest(rest?.(rows.length * scannedRowMs))
       }
       await countBatch()

@@ -22,8 +22,8 @@ import { createTaskMatcher, type TaskFilter } from './task-filter.ts'
 import type { TaskSource } from './task-scan.ts'
 import type { WaitForFlush } from './task-search.ts'
 import { readEntriesBefore, numberCeiling } from './term-entries.ts'
-import { ReadBudget } from './read-budget.ts'
-import { loadEntries } from './loaded-pages.ts'
+import { ReadBudget } from '../read-budget.ts'
+import { loadEntries } from '../loaded-pages.ts'
 
 /** The maximum number of groups in one answer. The smallest groups are left out. */
 export const failureGroupsMax = 200

@@ -8,8 +8,8 @@ import { decodeDueRow } from '../codec/due-codec.ts'
 import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
 import type { TaskSource } from './task-scan.ts'
 import { type IndexEntry, numberCeiling, readEntriesBefore } from './term-entries.ts'
-import { ReadBudget } from './read-budget.ts'
-import { withTasksLoaded } from './loaded-pages.ts'
+import { ReadBudget } from '../read-budget.ts'
+import { withTasksLoaded } from '../loaded-pages.ts'
 
 /** The number of records that are read in one turn of the event loop. */
 const readSizeMax = 250

@@ -18,7 +18,7 @@ import {
 } from './task-scan.ts'
 import { searchTasks, type WaitForFlush } from './task-search.ts'
 import { readEntriesBefore, type IndexEntry, numberCeiling } from './term-entries.ts'
-import { loadEntries } from './loaded-pages.ts'
+import { loadEntries } from '../loaded-pages.ts'
 
 /**
  * A task's creation time is its leader's wall clock, so times ascend with numbers except around a

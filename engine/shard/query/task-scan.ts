@@ -8,7 +8,7 @@ import { decodeTask } from '../codec/record-codec.ts'
 import type { TaskSource } from '../state-rows.ts'
 import { recordBytes } from './record-bytes.ts'
 import { createTaskMatcher, type TaskFilter } from './task-filter.ts'
-import { ReadBudget } from './read-budget.ts'
+import { ReadBudget } from '../read-budget.ts'
 
 export type { TaskSource }
 

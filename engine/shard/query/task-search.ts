@@ -18,7 +18,7 @@ import {
   type TaskSource,
 } from './task-scan.ts'
 import { numberCeiling } from './term-entries.ts'
-import { decodeTaskKey, loadEntries, withTasksLoaded } from './loaded-pages.ts'
+import { decodeTaskKey, loadEntries, withTasksLoaded } from '../loaded-pages.ts'
 
 /**
  * Waits until the indexes, which cover only flushed records, are recent enough. For a first page,

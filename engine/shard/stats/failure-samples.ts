@@ -11,7 +11,7 @@ import { readEntriesBefore, numberCeiling } from '../query/term-entries.ts'
 import { lastFailure } from '../task-view.ts'
 import { hasFailedWaiting, namespaceOf, siblingKey, splitKey, type TaskRecord } from '#machine'
 import { keys, scanIndex } from '#storage'
-import { decodeTaskKey, loadEntries, withTasksLoaded } from '../query/loaded-pages.ts'
+import { decodeTaskKey, loadEntries, withTasksLoaded } from '../loaded-pages.ts'
 
 export const sampleLimits = {
   /** The maximum number of queues that one refresh reads. The oldest samples are renewed first. */

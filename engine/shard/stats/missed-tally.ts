@@ -14,7 +14,7 @@ import {
   type TaskRecord,
   taskStates,
 } from '#machine'
-import { loadEntries } from '../query/loaded-pages.ts'
+import { loadEntries } from '../loaded-pages.ts'
 
 const hourMs = 3_600_000
 

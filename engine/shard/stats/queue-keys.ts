@@ -5,8 +5,8 @@ import { indexTermOf } from '../index-terms.ts'
 import type { TaskSource } from '../query/task-scan.ts'
 import { keyPrefix } from '#machine'
 import { keys, scanIndex } from '#storage'
-import { ReadBudget } from '../query/read-budget.ts'
-import { decodeTaskKey, withTasksLoaded } from '../query/loaded-pages.ts'
+import { ReadBudget } from '../read-budget.ts'
+import { decodeTaskKey, withTasksLoaded } from '../loaded-pages.ts'
 
 /** The maximum number of tasks scanned per shard. Beyond it, the result is marked incomplete. */
 export const keyedTasksMax = 50_000

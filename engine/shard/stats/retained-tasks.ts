@@ -26,7 +26,7 @@ import {
 } from '#machine'
 import { apiLimits } from '#proto'
 import { keys, scanIndex } from '#storage'
-import { decodeTaskKey, withTasksLoaded } from '../query/loaded-pages.ts'
+import { decodeTaskKey, withTasksLoaded } from '../loaded-pages.ts'
 
 export const retainedLimits = {
   /** The maximum number of scopes that a shard lists in one response. */

@@ -1,33 +1,24 @@
-// Tests replicas whose due tasks and removals exceed their memory. A failure means that a backlog
-// fills the heap, that a task on disk never starts or starts out of turn, or that replicas diverge.
+// Tests replicas that have little memory for records and removals. A failure means that a backlog
+// hides other queues, that a task never starts or starts out of turn, or that replicas diverge.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import { createPrng } from '#base/prng'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
-import {
-  type Command,
-  DueCounts,
-  dueTaskBytes,
-  plainDefinition,
-  type TaskDefinition,
-} from '#machine'
+import { type Command, DueCounts, plainDefinition, type TaskDefinition } from '#machine'
 import type { Entry } from '#raft/core'
 import { listSeeds } from '#seeds'
-import { DueCounter } from '../query/due-counter.ts'
-import { unlimitedBudget } from './backlog.ts'
-import type { WaitSource } from './feeder.ts'
+import { DueCounter } from './query/due-counter.ts'
+import { unlimitedBudget } from './backlog-budget.ts'
 
-const tinyBudget = { bytesMax: 0, frontTasksMax: 40, frontLengthMax: 8 }
+const tinyBudget = { ...unlimitedBudget, cachedTasksMax: 4, removalsMax: 0 }
 
 /** A replica with a tiny budget, and its log. */
 class Shard {
   readonly log: Entry[] = []
   readonly driven: DrivenReplica
-  readonly waits: WaitSource = { classify: () => undefined, findWaitMs: () => 0, limitsVersion: 0 }
 
   constructor(driven: DrivenReplica) {
     this.driven = driven
@@ -67,10 +58,7 @@ class Shard {
     const { replica, fatal } = this.driven
     await replica.loadAhead()
     replica.machine.collectDue(Infinity)
-    replica.backlog.tick(this.waits, () => false)
-    await replica.backlog.clearing
     for (let step = replica.pageOnce(); step !== undefined; step = replica.pageOnce()) await step
-    while (replica.backlog.isFeeding && fatal.length === 0) await setImmediate()
     assert.deepEqual(fatal, [])
   }
 
@@ -119,113 +107,30 @@ function grant(keys: readonly string[]): Command[] {
   ]
 }
 
-test('a follower keeps no due task in memory, and a leader only the front', async (t) => {
+test("a queue's peak does not hide the next task of another, also after a restart", async (t) => {
   const shard = await openShard(t)
-  const keys = await shard.create('old', 100)
-  const urgent = await shard.create('urgent', 20, () => ({ priority: 9 }))
-  await shard.settle()
-  assert.equal(shard.machine.readyCount, 0)
-  await shard.driven.restart()
-  assert.equal(shard.driven.replica.backlog.taskCount, 120)
-  assert.equal(shard.machine.dueCounts.read('default/default').pending, 120, 'without a scan')
-  await shard.driven.replica.loadAhead()
-  assert.deepEqual(shard.machine.paging.unreadTasks, [], 'a start skips what is sorted')
-  shard.driven.isLeader = true
-  await shard.settle()
-  assert.equal(shard.machine.readyCount, 2 * tinyBudget.frontLengthMax)
-  shard.driven.backlogBudget = { ...tinyBudget, bytesMax: Infinity }
-  const fresh = await shard.create('fresh', 5)
-  assert.deepEqual(await shard.drain(), [...urgent, ...keys, ...fresh])
-  assert.equal(shard.driven.replica.backlog.taskCount, 0)
-})
-
-test('too many customers for memory take turns in order of arrival, by their weights', async (t) => {
-  const shard = await openShard(t)
-  await shard.create('big', 50, () => ofCustomer('big', 3))
-  const small = await shard.create('small', 60, (at) => ofCustomer(`small-${at}`))
-  await shard.settle()
-  const order = await shard.drain()
-  assert.equal(order.length, 110)
-  const lastSmall = order.findLastIndex((key) => small.includes(key))
-  assert.ok(lastSmall >= 62 && lastSmall < 70, `the last small customer was number ${lastSmall}`)
-  assert.deepEqual(
-    order.filter((key) => small.includes(key)),
-    small,
-  )
-})
-
-test('a key behind many blocked ones is found soon, and stays while its tasks start', async (t) => {
-  const shard = await openShard(t)
-  shard.driven.backlogBudget = { ...tinyBudget, frontTasksMax: 2_000 }
-  shard.waits.classify = () => 'LINE'
-  await shard.create('blocked', 1_200, (at) => ofCustomer(`c${at}`))
-  const keys = await shard.create('busy', 12, () => ofCustomer('busy'))
-  await shard.settle()
-  shard.driven.isLeader = true
-  const passSeconds = async (count: number): Promise<void> => {
-    for (let at = 0; at < count; at += 1) await shard.apply([], 1_000).then(() => shard.settle())
-  }
-  await passSeconds(5)
-  for (const key of keys) {
-    assert.ok(shard.machine.paging.isQueued(key), key)
-    await shard.apply([cancel(key)])
-    await passSeconds(3)
+  const fireAtMs = shard.driven.clock.wallMs() + 1_000
+  const peak = await shard.create('peak', 3_000, () => ({ queue: 'campaign', fireAtMs }))
+  const [other] = await shard.create('other', 1, () => ({ queue: 'mail', fireAtMs: fireAtMs + 1 }))
+  for (let run = 0; run < 2; run += 1) {
+    await shard.driven.replica.loadAhead()
+    shard.machine.collectDue(10, fireAtMs + 1)
+    const taken = shard.machine.takeReady(3, fireAtMs + 1).map(({ key }) => key)
+    assert.deepEqual(taken, [peak[0], other, peak[1]])
+    await shard.driven.replica.flush()
+    await shard.driven.restart()
   }
 })
 
-test('a fresh task does not pass those that were parked behind a backlog', async (t) => {
-  const shard = await openShard(t)
-  const old = await shard.create('old', 10)
-  await shard.settle()
-  shard.driven.isLeader = true
-  shard.driven.backlogBudget = { ...tinyBudget, bytesMax: Infinity }
-  await shard.settle()
-  const parked = await shard.create('parked', 300)
-  await shard.settle()
-  const front = shard.machine.takeReady(Infinity).map(({ key }) => key)
-  const fresh = await shard.create('fresh', 1)
-  await shard.settle()
-  await shard.apply(front.map(cancel), 0)
-  assert.deepEqual([...front, ...(await shard.drain())], [...old, ...parked, ...fresh])
-})
-
-test('changes that are made during a sort are counted and queued', async (t) => {
-  const shard = await openShard(t)
-  const keys = await shard.create('old', 200)
-  const sorting = shard.settle()
-  while (shard.driven.replica.backlog.taskCount === 0 && keys.length > 1) {
-    await shard.apply(keys.splice(0, 1).map(cancel), 0)
-    await setImmediate()
-  }
-  await sorting
-  assert.equal(shard.machine.dueCounts.read('default/default').pending, keys.length)
-  assert.deepEqual(await shard.drain(), keys)
-})
-
-test('the due counts of a backlog stay exact in bounded memory', () => {
+test('the due counts of a backlog stay exact while their times are rounded', () => {
   const counts = new DueCounts()
   for (let at = 0; at < 30_000; at += 1) counts.adjust('q', 100 * at, false, 1)
-  assert.ok((counts.save('q')?.length ?? 0) < 5_000)
   for (let at = 0; at < 10_000; at += 1) counts.adjust('q', 100 * at, false, -1)
   const { pending, oldestMs } = counts.read('q')
   assert.equal(pending, 20_000)
-  assert.ok(oldestMs <= 1_000_000 && oldestMs >= 994_000, `${oldestMs}`)
+  assert.ok(oldestMs < 1_000_000 && oldestMs >= 994_000, `${oldestMs}`)
   for (let at = 10_000; at < 30_000; at += 1) counts.adjust('q', 100 * at, false, -1)
-  assert.equal(counts.save('q'), undefined)
-})
-
-test('an index is rebuilt if the state has changed without it, as in a rollback', async (t) => {
-  const shard = await openShard(t)
-  const keys = await shard.create('old', 40)
-  await shard.settle()
-  shard.driven.replica.backlog.close()
-  await shard.apply(keys.splice(0, 10).map(cancel))
-  const earlier = await shard.create('earlier', 5, () => ({ fireAtMs: 1 }))
-  await shard.driven.replica.flush()
-  await shard.driven.restart()
-  await shard.settle()
-  assert.equal(shard.driven.replica.backlog.taskCount, 35)
-  assert.deepEqual(await shard.drain(), [...earlier, ...keys])
+  assert.equal(counts.readAll().size, 0)
 })
 
 test('overdue removals load in pieces, and every replica removes the same tasks', async (t) => {
@@ -239,7 +144,6 @@ test('overdue removals load in pieces, and every replica removes the same tasks'
   assert.ok(shard.machine.paging.removalWheels.RETENTION.size < 2_000)
   await shard.create('due', 1)
   await shard.settle()
-  // The frontier has now passed the removals that are left.
   await driven.restart()
   for (let count = 0; count < 5; count += 1) await shard.apply([])
   assert.equal(shard.machine.taskCount, 1)
@@ -280,7 +184,7 @@ test('overdue reservations load in pieces, and every replica removes the same on
   assert.equal(driven.stateHash, whole.stateHash)
 })
 
-test('tasks with ordering keys wait on disk, and no replica grants one out of turn', async (t) => {
+test("no replica grants a task out of its ordering key's turn", async (t) => {
   const shard = await openShard(t)
   const createEverySecondMs = (name: string, fromMs: number): Promise<string[]> =>
     shard.create(name, 200, (at) => ({ ...inOrder('long'), fireAtMs: fromMs + 2 * at }))
@@ -289,7 +193,6 @@ test('tasks with ordering keys wait on disk, and no replica grants one out of tu
   await shard.settle()
   const even = await createEverySecondMs('even', 1_000)
   await shard.settle()
-  assert.deepEqual([shard.machine.readyCount, shard.machine.waitLists()], [0, []])
   const long = even.flatMap((key, at) => [key, odd[at] ?? ''])
   const other = await openShard(t, shard.driven.clock)
   await other.driven.install(shard.driven)
@@ -301,58 +204,10 @@ test('tasks with ordering keys wait on disk, and no replica grants one out of tu
   )
   await other.driven.follow(shard.log)
   assert.equal(other.driven.stateHash, shard.driven.stateHash)
-  assert.equal(other.driven.replica.backlog.taskCount, 460, 'a new replica sorts before a grant')
   assert.deepEqual(await shard.drain(), short)
   await shard.apply(long.splice(0, 1).map(cancel))
   await shard.apply([], 3_600_000)
   assert.deepEqual(await shard.drain(), long)
-  assert.equal(shard.driven.replica.backlog.taskCount, 0)
-})
-
-test('a leader that has yet to sort its ordering keys starts only other tasks', async (t) => {
-  const shard = await openShard(t)
-  const old = await shard.create('old', 20, () => inOrder('k'))
-  await shard.driven.replica.flush()
-  await shard.driven.restart()
-  shard.driven.isLeader = true
-  const fresh = await shard.create('fresh', 1, () => inOrder('k'))
-  const free = await shard.create('free', 1, () => inOrder('other'))
-  const plain = await shard.create('plain', 1)
-  assert.deepEqual(
-    shard.machine.takeReady(Infinity).map(({ key }) => key),
-    plain,
-  )
-  await shard.apply(grant(plain))
-  assert.equal(shard.driven.replica.backlog.taskCount, 0, 'the grant did not wait for the sort')
-  const order = await shard.drain()
-  assert.equal(order.length, 22)
-  assert.deepEqual(
-    order.filter((key) => !free.includes(key)),
-    [...old, ...fresh],
-  )
-})
-
-test('a start counts overdue tasks with and without ordering keys against one budget', async (t) => {
-  const shard = await openShard(t)
-  shard.driven.backlogBudget = { ...tinyBudget, bytesMax: 12 * dueTaskBytes.heavy }
-  await shard.create('old', 20, (at) => (at < 10 ? ofCustomer('c') : inOrder('k')))
-  await shard.driven.replica.flush()
-  await shard.driven.restart()
-  await shard.driven.replica.loadAhead()
-  assert.equal(shard.machine.paging.fireWheel.size, 10)
-  assert.equal((await shard.drain()).length, 20)
-})
-
-test('an old task that joins a line goes ahead of its full front', async (t) => {
-  const shard = await openShard(t)
-  shard.driven.isLeader = true
-  const later = await shard.create('later', 20)
-  await shard.settle()
-  for (const { key } of shard.machine.takeReady(Infinity)) shard.machine.holdReady(key, 'default/')
-  const old = await shard.create('old', 1, () => ({ fireAtMs: 1 }))
-  await shard.driven.replica.flush()
-  shard.machine.releaseHeld('default/', Infinity)
-  assert.deepEqual(await shard.drain(), [...old, ...later])
 })
 
 test('no task is stranded by changes, crashes, snapshots and changes of leader', async (t) => {
@@ -407,18 +262,6 @@ test('no task is stranded by changes, crashes, snapshots and changes of leader',
     // Only the tasks behind an attempt or a retry with their ordering key are left.
     await shard.apply(keys.map(cancel), 0)
     await driven.replica.flush()
-    assert.equal(driven.replica.backlog.taskCount, 0, `seed ${seed}`)
+    assert.equal(shard.machine.paging.countDue(), 0, `seed ${seed}`)
   }
-})
-
-test('a replica with a small budget sorts its backlog in small pieces', async (t) => {
-  const shard = await openShard(t)
-  const { replica } = shard.driven
-  await shard.create('job', 600)
-  await replica.flush()
-  await replica.backlog.demandSorting()
-  await replica.flush()
-  assert.equal(replica.backlog.taskCount, 128)
-  await shard.settle()
-  assert.equal(replica.backlog.taskCount, 600)
 })

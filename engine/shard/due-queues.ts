@@ -1,24 +1,25 @@
-// Adds timers from the due index to the counts of their queues. A timer names neither its task's
-// queue nor whether it is a retry. The secondary index knows both, so a large backlog is counted
+// Finds the queues of timers from the due index. Most timers name neither their task's queue nor
+// whether it is a retry. The secondary index knows both, so a large backlog is loaded and counted
 // without reading its records and their payloads.
 
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, nextTurn } from '#base/clock'
 import {
   countedStates,
-  type DueCounts,
-  joinKey,
+  namespaceOf,
   type QueueCounts,
   type TaskRecord,
   type TaskState,
 } from '#machine'
 import { indexBlockSize, keys, type ReadView, visitTermEntries } from '#storage'
-import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
+import { indexTermOf, isQueueIndexed } from './index-terms.ts'
 import { ReadBudget } from './read-budget.ts'
 import { readFromView } from './loaded-pages.ts'
 
 /** The costs of reading a record and of beginning a scan, as multiples of one index entry. */
-const costs = { record: 30, scan: 1_000 } as const
+const costs = { record: 30, coldRecord: 300, scan: 1_000 } as const
+/** About this many timers are kept in memory until their queues are looked up together. */
+export const timersPerSearch = 32_000
 const recordsPerTurn = 200
 /** One read of the index is decoded in one turn of the event loop. */
 const bytesPerRead = 128 << 10
@@ -31,18 +32,29 @@ export interface DueTimer {
   readonly dueMs: number
 }
 
-interface ScanContext {
+export interface QueueSearch {
   readonly view: ReadView
   readonly group: RaftGroupId
-  readonly dueCounts: DueCounts
+  readonly store: { readonly isCold: boolean }
+  /** The shard's counters from when the view was opened. */
+  readonly queues: readonly QueueCounts[]
+  /** Unless this is set, a retry may be noted as a first attempt. */
+  readonly findsRetries?: boolean
+  readonly note: (timer: DueTimer, queueId: string, isRetry: boolean) => void
   /** Returns the task as the view has it, if it is in memory. */
-  readonly readMemory: (timer: DueTimer) => TaskRecord | undefined
+  readonly readMemory?: (timer: DueTimer) => TaskRecord | undefined
   readonly clock: Clock
 }
 
-/** Counts timers of one namespace. `queues` are its counters from when the view was opened. */
-export async function countByQueue(
-  context: ScanContext,
+export async function findQueues(context: QueueSearch, timers: readonly DueTimer[]): Promise<void> {
+  const queues = Map.groupBy(context.queues, ({ namespace }) => namespace)
+  for (const [namespace, some] of Map.groupBy(timers, ({ key }) => namespaceOf(key))) {
+    await searchNamespace(context, some, queues.get(namespace) ?? [])
+  }
+}
+
+async function searchNamespace(
+  context: QueueSearch,
   timers: readonly DueTimer[],
   queues: readonly QueueCounts[],
 ): Promise<void> {
@@ -57,54 +69,55 @@ export async function countByQueue(
   const { namespace } = remainder
   const from = timers.reduce((lowest, { number }) => Math.min(lowest, number), Infinity)
   const until = timers.reduce((highest, { number }) => Math.max(highest, number + 1), 0)
-  const retryCount = sumCounts(queues, ['RETRYING'])
+  const retryCount = context.findsRetries ? sumCounts(queues, ['RETRYING']) : 0
   const entriesMax = Math.min(until - from, sumCounts(listed, countedStates) + retryCount)
   // A few timers that are spread over many stored tasks or queues are cheaper to read one by one.
-  const areFew = timers.length * costs.record < entriesMax + listed.length * costs.scan
+  const recordCost = context.store.isCold ? costs.coldRecord : costs.record
+  const areFew = timers.length * recordCost < entriesMax + listed.length * costs.scan
   const left = areFew
-    ? await countFromRecords(context, await countFromMemory(context, timers))
+    ? await noteFromRecords(context, await noteFromMemory(context, timers))
     : timers
   if (left.length === 0) return
 
   const range = { from, until, wanted: new Set(entriesMax > 0 ? left.map((t) => t.number) : []) }
   const queueByNumber = new Map<number, string>()
   for (const { queue } of listed) {
-    const name = joinKey(namespace, queue)
     const members = await findMembers(context, indexTermOf.queue(namespace, queue), range)
-    for (const number of members) queueByNumber.set(number, name)
+    for (const number of members) queueByNumber.set(number, queue)
   }
   const retryTerm = indexTermOf.state(namespace, 'RETRYING')
   const retries = new Set(retryCount > 0 ? await findMembers(context, retryTerm, range) : [])
-  const otherwise = joinKey(namespace, remainder.queue)
-  for (const { number, dueMs } of left) {
-    context.dueCounts.adjust(queueByNumber.get(number) ?? otherwise, dueMs, retries.has(number), 1)
+  for (const timer of left) {
+    const { number } = timer
+    context.note(timer, queueByNumber.get(number) ?? remainder.queue, retries.has(number))
   }
 }
 
-/** Counts the tasks that have been read ahead, as most of a peak's have, and returns the others. */
-async function countFromMemory(
-  { dueCounts, readMemory, clock }: ScanContext,
+/** Notes the tasks that have been read ahead, as most of a peak's have, and returns the others. */
+async function noteFromMemory(
+  { note, readMemory, clock }: QueueSearch,
   timers: readonly DueTimer[],
 ): Promise<DueTimer[]> {
   const left: DueTimer[] = []
   for (const [at, timer] of timers.entries()) {
-    const task = readMemory(timer)
+    const task = readMemory?.(timer)
     if (task === undefined) left.push(timer)
-    else dueCounts.track(task, 1)
+    else note(timer, task.definition.queue, task.state === 'RETRYING')
     if ((at + 1) % recordsPerTurn === 0) await nextTurn(clock)
   }
   return left
 }
 
-/** Returns the timers that are still to be counted, because the records turned out to be large. */
-async function countFromRecords(
-  { view, group, dueCounts, clock }: ScanContext,
+/** Returns the timers that are still to be noted, because the records turned out to be large. */
+async function noteFromRecords(
+  { view, group, note, clock }: QueueSearch,
   timers: readonly DueTimer[],
 ): Promise<readonly DueTimer[]> {
   const budget = new ReadBudget(recordsShare)
   let count = 0
-  for await (const [, task] of readFromView(view, group, timers)) {
-    if (task !== undefined) dueCounts.track(budget.charge(task), 1)
+  for await (const [timer, task] of readFromView(view, group, timers)) {
+    if (task !== undefined)
+      note(timer, budget.charge(task).definition.queue, task.state === 'RETRYING')
     count += 1
     if (budget.isSpent) return timers.slice(count)
     if (count % recordsPerTurn === 0) await nextTurn(clock)
@@ -114,7 +127,7 @@ async function countFromRecords(
 
 /** Returns those of the wanted task numbers that the index lists under a term. */
 async function findMembers(
-  { view, group }: ScanContext,
+  { view, group }: QueueSearch,
   term: number,
   range: { readonly from: number; readonly until: number; readonly wanted: ReadonlySet<number> },
 ): Promise<number[]> {

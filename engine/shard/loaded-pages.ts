@@ -4,8 +4,8 @@
 import type { RaftGroupId } from '#base/brand'
 import type { TaskRecord } from '#machine'
 import { keys, type ReadView, type Row, splitIntoReads } from '#storage'
-import { decodeTask } from '../codec/record-codec.ts'
-import type { TaskSource } from '../state-rows.ts'
+import { decodeTask } from './codec/record-codec.ts'
+import type { TaskSource } from './state-rows.ts'
 
 const portionSize = 32
 

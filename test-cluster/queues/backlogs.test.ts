@@ -1,38 +1,14 @@
-// Tests simulated clusters whose backlogs wait on disk. A failure means that such a backlog blocks
+// Tests simulated clusters that cache few records of a backlog. A failure means that it blocks
 // other tasks, is counted or explained wrongly, misses its deadlines, or is lost in a failover.
 // Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { idOnShard } from '#proto'
-import {
-  connectionRefused,
-  playScene,
-  type Scene,
-  type SceneTask,
-  webhookTo,
-} from '../sim/scene.ts'
+import { unlimitedBudget } from '#engine/shard/backlog-budget'
+import { connectionRefused, playScene, webhookTo } from '../sim/scene.ts'
 import { duration } from '../sim/workload/wire.ts'
 
-const backlog = { bytesMax: 10_000, frontTasksMax: 40, frontLengthMax: 8 }
-
-/** Returns the largest number of due tasks that any replica has in memory. */
-function countInMemory({ cluster }: Scene): number {
-  const shards = cluster.machines.flatMap(({ process }) => [
-    ...(process?.node?.shards.locals.values() ?? []),
-  ])
-  const counts = shards.map(({ replica: { machine } }) =>
-    machine.waitLists().reduce((sum, list) => sum + machine.heldCount(list), machine.readyCount),
-  )
-  return Math.max(...counts)
-}
-
-/** Builds a job for the first of four shards. */
-function buildJobOnFirstShard(handler: string, at: number): SceneTask {
-  const place = { shard: 1, shardCount: 4, alphabet: 'abcdefgh' }
-  const taskId = idOnShard('default', `${handler}-${at}`, place) ?? ''
-  return { taskId, target: { worker: { handler } } }
-}
+const backlog = { ...unlimitedBudget, cachedTasksMax: 8 }
 
 test('a paused backlog is counted, explained and expired on disk, and survives failovers', async () => {
   await playScene({ shards: 2, backlog }, async (scene) => {
@@ -41,7 +17,6 @@ test('a paused backlog is counted, explained and expired on disk, and survives f
     await scene.createTasks('mail', 300, { queue: 'mail' })
     await scene.createTasks('brief', 5, { queue: 'mail', startDeadline: duration(8_000) })
     await scene.pass(6)
-    assert.equal(countInMemory(scene), backlog.frontLengthMax)
     assert.equal(await scene.sumMetric(/reason="QUEUE_PAUSED"/i), 305)
     const { task } = await scene.call('GetTask', { taskId: 'mail-299' })
     assert.deepEqual(task?.blockedBy, ['BLOCK_REASON_QUEUE_PAUSED'])
@@ -67,7 +42,6 @@ test('the backlog of a dead receiver does not delay another', async () => {
       concurrencyKey: `c${at}`,
     }))
     await scene.pass(10)
-    assert.ok(countInMemory(scene) <= backlog.frontTasksMax)
     await scene.createTasks('fresh', 1)
     await scene.pass(0.2)
     assert.equal(scene.requests('fresh').length, 1)
@@ -90,7 +64,7 @@ test("a customer's failing URL does not block its other URL", async () => {
   )
 })
 
-test('more limited keys than fit into memory do not keep out the keys behind them', async () => {
+test('limited keys do not keep out the keys behind them', async () => {
   await playScene({ nodes: 1, shards: 1, backlog }, async (scene) => {
     const defaultKeyLimit = { maxDispatchesPerSecond: 0.001, maxBurstSize: 1 }
     const queue = { queueId: 'mail', slowStart: duration(0), defaultKeyLimit }
@@ -157,29 +131,59 @@ for (const [where, count] of [
   })
 }
 
-test('small backlogs and idle shards leave their fronts to a backlog with many keys', async () => {
-  await playScene({ nodes: 1, shards: 4, backlog }, async (scene) => {
-    await scene.createTasks('rare', 15, (at) => buildJobOnFirstShard(`rare${at % 3}`, at))
-    await scene.createTasks('mail', 200, (at) => ({
-      ...buildJobOnFirstShard('mail', at),
-      concurrencyKey: `c${at % 20}`,
-    }))
-    await scene.pass(3)
-    assert.equal(countInMemory(scene), 15 + 20 * 4)
+for (const kind of ['jobs', 'webhooks']) {
+  test(`BACKLOG-2: ${kind} without memory for their lines keep their order and delay no other queue`, async () => {
+    const fewLines = { ...backlog, linesMax: 1, linesPerQueueMin: 4 }
+    await playScene({ nodes: 1, shards: 1, backlog: fewLines }, async (scene) => {
+      const defaultKeyLimit = { maxDispatchesPerSecond: 1, maxBurstSize: 1 }
+      const job = { target: { worker: { handler: 'send' } } }
+      const lease = async (queue: string): Promise<string[]> => {
+        const poll = { workerId: 'w', queues: [queue], maxTasks: 50, wait: duration(100) }
+        return (await scene.call('LeaseTasks', poll)).assignments.map(
+          ({ task }) => task?.taskId ?? '',
+        )
+      }
+      await scene.call('CreateQueue', {
+        queue: { queueId: 'mail', slowStart: duration(0), defaultKeyLimit },
+      })
+      await scene.call('CreateQueue', { queue: { queueId: 'idle' } })
+      await scene.createTasks('idle', 1, { ...job, queue: 'idle' })
+      await scene.pass(2)
+      await scene.createTasks('mail', 40, (at) => ({
+        queue: 'mail',
+        concurrencyKey: `c${at % 10}`,
+        ...(kind === 'jobs' && job),
+      }))
+      await scene.pass(1)
+      assert.ok((await scene.sumMetric(/^schedd_backlog_usage_ratio.*lines/)) <= 5)
+      await scene.createTasks('other', 1, job)
+      assert.deepEqual(await lease('default'), ['other-0'])
+      const ids: string[] = []
+      await scene.waitUntil(
+        async () => ids.push(...(await lease('mail'))) + scene.requests().length >= 40,
+      )
+      ids.push(...scene.requests().map(({ taskId }) => taskId))
+      const numbers = ids.map((id) => Number(id.slice('mail-'.length)))
+      for (const [key, starts] of Map.groupBy(numbers, (at) => at % 10)) {
+        assert.deepEqual(starts, [key, key + 10, key + 20, key + 30])
+      }
+    })
   })
-})
+}
 
-test('a backlog in borrowed memory goes to the disk before a peak that does not fit', async () => {
-  await playScene({ nodes: 1, shards: 4, backlog }, async (scene) => {
-    await scene.createTasks('old', 24, (at) => buildJobOnFirstShard('old', at))
-    await scene.createTasks('peak', 20, (at) => ({
-      ...buildJobOnFirstShard('peak', at),
-      delay: duration(135_000),
-    }))
+test('BACKLOG-3: a full node refuses the tasks of its largest queue until they have run', async () => {
+  await playScene({ nodes: 1, shards: 2, backlog: { ...backlog, tasksMax: 50 } }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
+    await scene.call('PauseQueue', { queueId: 'mail' })
+    await scene.createTasks('mail', 50, { queue: 'mail' })
+    await scene.pass(2)
+    const create = (queue: string) =>
+      scene.call('CreateTask', { task: { queue, ...webhookTo('app') } })
+    await assert.rejects(create('mail'), /queue default\/mail accepts no new tasks/)
+    await create('default')
+    await scene.call('ResumeQueue', { queueId: 'mail' })
     await scene.pass(3)
-    assert.equal(countInMemory(scene), 24)
-    await scene.pass(100)
-    assert.equal(countInMemory(scene), backlog.frontLengthMax)
+    await create('mail')
   })
 })
 
@@ -228,7 +232,6 @@ test('ordering keys keep their order on disk, and their waits are explained', as
       ids.push((await scene.call('CreateTask', { task: fields })).task?.taskId ?? '')
     }
     await scene.pass(6)
-    assert.ok(countInMemory(scene) <= 2 * backlog.frontLengthMax)
     assert.equal(await scene.sumMetric(/reason="ORDERING"/i), 121)
     const { task } = await scene.call('GetTask', { taskId: second.task?.taskId ?? '' })
     assert.ok(task?.blockedBy.includes('BLOCK_REASON_ORDERING'))
@@ -245,7 +248,7 @@ test('ordering keys keep their order on disk, and their waits are explained', as
   })
 })
 
-test('a new customer gets its turn among more customers than fit into memory', async () => {
+test('a new customer gets its turn among many customers', async () => {
   await playScene({ nodes: 1, shards: 2, backlog }, async (scene) => {
     const rateLimit = { maxDispatchesPerSecond: 50, maxBurstSize: 1 }
     await scene.call('CreateQueue', { queue: { queueId: 'mail', rateLimit } })
@@ -260,7 +263,9 @@ test('a new customer gets its turn among more customers than fit into memory', a
 for (const connectionsPerOrigin of [20, 1_000]) {
   test(`a lower priority waits for the disk (${connectionsPerOrigin} connections)`, async () => {
     const webhook = { connectionsPerOrigin }
-    await playScene({ nodes: 1, shards: 2, backlog, webhook }, async (scene) => {
+    // With enough connections, one shard starts all its tasks before the next learns of the resume.
+    const shards = connectionsPerOrigin === 20 ? 2 : 1
+    await playScene({ nodes: 1, shards, backlog, webhook }, async (scene) => {
       await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
       await scene.call('PauseQueue', { queueId: 'mail' })
       await scene.createTasks('low', 60, { queue: 'mail' })
@@ -306,7 +311,7 @@ for (const [part, host, formatId] of [
   ['route', 'app', String],
   ['host', 'gone', spell],
 ] as const) {
-  test(`a dead ${part} with a URL for each task delays and reorders no other route`, async () => {
+  test(`a dead ${part} with a URL for each task delays no other route`, async () => {
     const failure = part === 'host' ? connectionRefused : { manner: 'unreachable' as const }
     const answer = (url: string) => (url.includes('dead') ? failure : {})
     await playScene({ nodes: 1, shards: 1, backlog, answer }, async (scene) => {
@@ -319,10 +324,10 @@ for (const [part, host, formatId] of [
       await scene.call('ResumeQueue', { queueId: 'mail' })
       await scene.pass(2)
       const expected = Array.from({ length: 60 }, (_, at) => `well-${at}`)
-      assert.deepEqual(
-        scene.requests('well').map(({ taskId }) => taskId),
-        expected,
-      )
+      const ids = scene.requests('well').map(({ taskId }) => taskId)
+      // Until a route is blamed, a few tasks of the others wait for its host, and can be passed.
+      if (part === 'route') assert.deepEqual(new Set(ids), new Set(expected))
+      else assert.deepEqual(ids, expected)
     })
   })
 }

@@ -1,0 +1,41 @@
+// Says how much memory a node gives to its waiting tasks. Each task that is due, or soon due, is
+// listed in memory by its key, outside the JavaScript heap. Its record stays on disk.
+//   BACKLOG-1. Which records are cached changes neither the order nor the outcome of any task.
+//   BACKLOG-2. Once a node has `linesMax` lines, a queue with many lines gets no further one. Its
+//       other tasks wait in order of arrival until lines have emptied. Other queues are unaffected.
+//   BACKLOG-3. Once a node lists `tasksMax` tasks, it refuses new ones for the largest queues.
+
+import { limits } from '#machine'
+
+export interface BacklogBudget {
+  readonly tasksMax: number
+  readonly linesMax: number
+  /** A queue may have this many lines in each shard, however many the node has. */
+  readonly linesPerQueueMin: number
+  /** The number of decoded tasks that each replica caches. */
+  readonly cachedTasksMax: number
+  /** The number of removals of one kind that each replica loads ahead (WHEEL-8). */
+  readonly removalsMax: number
+}
+
+export const unlimitedBudget: BacklogBudget = {
+  tasksMax: Infinity,
+  linesMax: Infinity,
+  linesPerQueueMin: 256,
+  cachedTasksMax: limits.cleanTasksMax,
+  removalsMax: Infinity,
+}
+
+/** The memory that one of each takes. A line's includes what a limit needs to hold it back. */
+const bytesOf = { task: 200, line: 2_000, removal: 400 } as const
+/** A line takes as much heap as this many fairness keys in a lane. */
+export const keysPerLine = 8
+
+export function computeBacklogBudget(heapBytes: number, replicaCount: number): BacklogBudget {
+  return {
+    ...unlimitedBudget,
+    tasksMax: Math.floor(heapBytes / bytesOf.task),
+    linesMax: Math.floor(heapBytes / 2 / bytesOf.line),
+    removalsMax: heapBytes / 5 / Math.max(1, replicaCount) / bytesOf.removal,
+  }
+}
