@@ -1,5 +1,5 @@
 // Lets new tasks pass the backlog that a new leader inherits. Wait lists are not replicated, so the
-// leader finds all due tasks in one queue, and has to read each to learn what it waits for. That
+// leader finds all due tasks in the lanes, and has to read each to learn what it waits for. That
 // takes seconds for a large backlog. Meanwhile, a task that falls due is moved ahead, unless the
 // backlog is known to hold its "kind": tasks with the same queue, host and priority.
 //   LEADER-30. A new task passes inherited tasks of its kind only if none of them has been read.

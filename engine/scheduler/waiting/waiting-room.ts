@@ -26,15 +26,15 @@ export interface RoomHead<L> extends Head {
 }
 
 /** The lines of one priority and fairness key. */
-interface Flow<L extends Line> extends TurnTaker {
+interface KeyLines<L extends Line> extends TurnTaker {
   readonly lines: Heap<L>
   count: number
   servedMs: number
 }
 
 interface Level<L extends Line> {
-  readonly flows: Map<string, Flow<L>>
-  readonly byTurn: Rotation<Flow<L>>
+  readonly keys: Map<string, KeyLines<L>>
+  readonly byTurn: Rotation<KeyLines<L>>
   count: number
 }
 
@@ -51,21 +51,21 @@ export class WaitingRoom<L extends Line> {
   set(line: L, count: number): void {
     if (count === 0 && line.countInRoom === 0) return
     const level = this.#findOrCreateLevel(line.priority)
-    const flow = findOrCreateFlow(level, line.key)
+    const ofKey = findOrCreateKey(level, line.key)
     level.count += count - line.countInRoom
-    flow.count += count - line.countInRoom
+    ofKey.count += count - line.countInRoom
     line.countInRoom = count
-    if (count > 0) flow.lines.put(line)
-    else flow.lines.remove(line)
-    const first = flow.lines.first()
+    if (count > 0) ofKey.lines.put(line)
+    else ofKey.lines.remove(line)
+    const first = ofKey.lines.first()
     if (first === undefined) {
-      level.byTurn.remove(flow)
-      level.flows.delete(line.key)
+      level.byTurn.remove(ofKey)
+      level.keys.delete(line.key)
       if (level.count === 0) this.#levels.delete(line.priority)
       return
     }
-    flow.servedMs = Math.max(flow.servedMs, line.servedMs)
-    level.byTurn.put(flow, Math.max(flow.servedMs, first.dueMs))
+    ofKey.servedMs = Math.max(ofKey.servedMs, line.servedMs)
+    level.byTurn.put(ofKey, Math.max(ofKey.servedMs, first.dueMs))
   }
 
   /**
@@ -73,16 +73,16 @@ export class WaitingRoom<L extends Line> {
    */
   charge(line: L, clockMs: number): void {
     const level = this.#levels.get(line.priority)
-    const flow = level?.flows.get(line.key)
+    const ofKey = level?.keys.get(line.key)
     const nowMs = Math.max(clockMs, line.dueMs)
-    if (flow && level?.byTurn.charge(flow, line.weight, nowMs)) line.servedMs = flow.turnMs
+    if (ofKey && level?.byTurn.charge(ofKey, line.weight, nowMs)) line.servedMs = ofKey.turnMs
   }
 
   listHeads(clockMs: number): RoomHead<L>[] {
     const heads: RoomHead<L>[] = []
     for (const level of this.#levels.values()) {
-      if (level.flows.size > namedKeysMax) heads.push(describeLevel(level, clockMs))
-      else for (const flow of level.flows.values()) heads.push(describeFlow(flow, clockMs))
+      if (level.keys.size > namedKeysMax) heads.push(describeLevel(level, clockMs))
+      else for (const ofKey of level.keys.values()) heads.push(describeKey(ofKey, clockMs))
     }
     return heads
   }
@@ -91,42 +91,42 @@ export class WaitingRoom<L extends Line> {
   findHead(priority: number, key: string | undefined, clockMs: number): RoomHead<L> | undefined {
     const level = this.#levels.get(priority)
     if (key === undefined) return level && describeLevel(level, clockMs)
-    const flow = level?.flows.get(key)
-    return flow && describeFlow(flow, clockMs)
+    const ofKey = level?.keys.get(key)
+    return ofKey && describeKey(ofKey, clockMs)
   }
 
   listLines(): L[] {
-    const flows = [...this.#levels.values()].flatMap((level) => [...level.flows.values()])
-    return flows.flatMap(({ lines }) => lines.list())
+    const keys = [...this.#levels.values()].flatMap((level) => [...level.keys.values()])
+    return keys.flatMap(({ lines }) => lines.list())
   }
 
   #findOrCreateLevel(priority: number): Level<L> {
     let level = this.#levels.get(priority)
     if (level === undefined) {
-      level = { flows: new Map(), byTurn: new Rotation(), count: 0 }
+      level = { keys: new Map(), byTurn: new Rotation(), count: 0 }
       this.#levels.set(priority, level)
     }
     return level
   }
 }
 
-function findOrCreateFlow<L extends Line>({ flows }: Level<L>, key: string): Flow<L> {
-  let flow = flows.get(key)
-  if (flow === undefined) {
+function findOrCreateKey<L extends Line>({ keys }: Level<L>, key: string): KeyLines<L> {
+  let ofKey = keys.get(key)
+  if (ofKey === undefined) {
     const lines = new Heap<L>(byDueTime)
-    flow = { lines, count: 0, servedMs: 0, turnMs: 0, startCount: 0, heapIndex: -1 }
-    flows.set(key, flow)
+    ofKey = { lines, count: 0, servedMs: 0, turnMs: 0, startCount: 0, heapIndex: -1 }
+    keys.set(key, ofKey)
   }
-  return flow
+  return ofKey
 }
 
-function describeFlow<L extends Line>({ lines, count }: Flow<L>, clockMs: number): RoomHead<L> {
-  const line = defined(lines.first(), 'an empty flow is removed')
+function describeKey<L extends Line>({ lines, count }: KeyLines<L>, clockMs: number): RoomHead<L> {
+  const line = defined(lines.first(), 'a key without lines is removed')
   const { queue, priority, key, weight, dueMs, agingMs } = line
   return { queue, priority, key, weight, dueMs, turnMs: undefined, agingMs, clockMs, count, line }
 }
 
 function describeLevel<L extends Line>({ byTurn, count }: Level<L>, clockMs: number): RoomHead<L> {
-  const flow = defined(byTurn.first(), 'an empty level is removed')
-  return { ...describeFlow(flow, clockMs), turnMs: flow.turnMs, count }
+  const ofKey = defined(byTurn.first(), 'an empty level is removed')
+  return { ...describeKey(ofKey, clockMs), turnMs: ofKey.turnMs, count }
 }
