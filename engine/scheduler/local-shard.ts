@@ -14,7 +14,7 @@ import { readTaskOrBufferedRun, type RecordReader } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { ShardLimits } from './limits/shard-limits.ts'
 import type { Proposer } from './proposer.ts'
-import { findHoldWithDetails, findHold, type WaitReasons } from './backlog/task-hold.ts'
+import { findHoldWithDetails, findHold, type WaitReasons } from './reports/task-hold.ts'
 import type {
   AnswerOf,
   ReadRequest,

@@ -17,10 +17,10 @@ import type { ForecastQuery, ShardForecast } from './forecast/shard-forecast.ts'
 import type { LimitCalls } from './limits/shard-limits.ts'
 import type { ReceiverStats } from './limits/receiver-stats.ts'
 import type { QueueKeys, QueueKeysQuery } from '#engine/shard/stats/queue-keys'
-import type { QueueStatsQuery, ShardQueueStats } from './backlog/queue-stats.ts'
+import type { QueueStatsQuery, ShardQueueStats } from './reports/queue-stats.ts'
 import type { RetainedRequest, RetainedTasks } from '#engine/shard/stats/retained-tasks'
-import type { ConditionsQuery, ShardConditions } from './backlog/shard-conditions.ts'
-import type { TaskHold } from './backlog/task-hold.ts'
+import type { ConditionsQuery, ShardConditions } from './reports/shard-conditions.ts'
+import type { TaskHold } from './reports/task-hold.ts'
 import type { StealAnswer, StealRequest } from './steal-calls.ts'
 import type {
   AwaitWorkAnswer,

@@ -29,7 +29,7 @@ import {
 import type { LimitView } from './limits/limit-view.ts'
 import type { TimeSources } from './schedules/schedule-times.ts'
 import { countQueueKeys, type QueueKeys } from '#engine/shard/stats/queue-keys'
-import { computeShardQueueStats, type ShardQueueStats } from './backlog/queue-stats.ts'
+import { computeShardQueueStats, type ShardQueueStats } from './reports/queue-stats.ts'
 import {
   type RetainedRequest,
   RetainedScan,
@@ -39,13 +39,13 @@ import {
   ConditionReader,
   type ConditionsQuery,
   type ShardConditions,
-} from './backlog/shard-conditions.ts'
+} from './reports/shard-conditions.ts'
 import {
   countHeldByReason,
   receiversWithLimits,
   type HoldReason,
   type WaitReasons,
-} from './backlog/task-hold.ts'
+} from './reports/task-hold.ts'
 import type {
   AnswerOf,
   DeadLetterAnswer,

@@ -11,7 +11,7 @@
 
 import type { AttemptReport } from '#engine/delivery/attempt'
 import { ageBeginsMs, hasEnded, siblingKey, type TaskRecord } from '#machine'
-import type { UnreadableCount } from './backlog/shard-conditions.ts'
+import type { UnreadableCount } from './reports/shard-conditions.ts'
 import type { WorkerVersions } from './work-calls.ts'
 
 export const unreadableLimits = {

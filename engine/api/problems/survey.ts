@@ -15,8 +15,8 @@ import type {
   QueueDetails,
   ShardConditions,
   UnreadableCount,
-} from '#engine/scheduler/backlog/shard-conditions'
-import type { HoldReason } from '#engine/scheduler/backlog/task-hold'
+} from '#engine/scheduler/reports/shard-conditions'
+import type { HoldReason } from '#engine/scheduler/reports/task-hold'
 import { type QualifiedName, splitKey } from '#machine'
 import type { ShardContext } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'

@@ -13,7 +13,7 @@ import {
   hostReasons,
   type TaskAhead,
   type TaskHold,
-} from '#engine/scheduler/backlog/task-hold'
+} from '#engine/scheduler/reports/task-hold'
 import { executorName, visibleState } from '#engine/shard/task-output'
 import {
   isContentInDoubt,

@@ -10,7 +10,7 @@ import type { LaneTurns } from '#engine/scheduler/limits/lane-turns'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
 import { ShardLimits } from '#engine/scheduler/limits/shard-limits'
 import { concurrencyKeys, ResourceQueues } from '#engine/scheduler/limits/resource-queues'
-import type { WaitReasons } from '#engine/scheduler/backlog/task-hold'
+import type { WaitReasons } from '#engine/scheduler/reports/task-hold'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { NodeContext } from './node-context.ts'
 
