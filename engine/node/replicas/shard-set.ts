@@ -193,7 +193,11 @@ export class ShardSet {
   private readonly computeBacklogBudget = (): BacklogBudget => {
     const { topology, self, environment } = this.node
     const placedCount = topology.placement.filter((nodes) => nodes.includes(self)).length
-    return environment.backlogBudget?.(Math.max(placedCount, this.locals.size)) ?? unlimitedBudget
+    const count = Math.max(placedCount, this.locals.size)
+    const budget = environment.backlogBudget?.(count) ?? unlimitedBudget
+    // One coordinator may hold the limited lines of all nodes, and has memory for those of three.
+    const nodeCount = new Set(topology.placement.flat()).size
+    return { ...budget, linesMax: budget.linesMax / Math.max(1, nodeCount / 3) }
   }
 
   readonly agingMsOf = (namespace: string, queue: string): number =>
