@@ -24,7 +24,10 @@ test('a backlog on the disk of 0.9.0 keeps its order in an upgrade and a rollbac
   const client = new SchedulerClient({ endpoints: cluster.endpoints, deadlineMs: eventMsMax })
   t.after(() => client.close())
   const job = { worker: { handler: 'send' }, orderingKey: 'account' }
-  const jobs = Array.from({ length: jobCount }, (_, at) => ({ ...job, at: Date.now() - 60_000 + at }))
+  const jobs = Array.from({ length: jobCount }, (_, at) => ({
+    ...job,
+    at: Date.now() - 60_000 + at,
+  }))
   const ids = (await client.batchCreateTasks(jobs)).map(({ taskId }) => taskId)
   const patiently = { timeoutMs: eventMsMax }
   const isOnDisk = async () => {
