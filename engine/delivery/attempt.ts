@@ -55,6 +55,8 @@ export interface StoredWebhookAttempt extends WebhookAttempt {
 export interface ExpectedWebhook
   extends Pick<AttemptBase, 'namespace' | 'timeoutMs' | 'isRepeatable' | 'connectionsMax'> {
   readonly webhook: Pick<WebhookRequest, 'url' | 'credential' | 'signingSecret' | 'unsigned'>
+  /** The time until it is due. The default is 0. */
+  readonly dueInMs?: number
 }
 
 export interface MessageAttempt extends AttemptBase {

@@ -117,7 +117,7 @@ export class UpcomingHosts {
     for (const { host, second } of pending.slice(0, Math.min(urgentCount, hostsPerRound))) {
       host.preparedSecond = second
       const webhook = this.#findWebhook(host, second)
-      if (webhook !== undefined) webhooks.push(webhook)
+      if (webhook !== undefined) webhooks.push({ ...webhook, dueInMs: second * 1_000 - nowMs })
     }
     if (webhooks.length > 0) this.#options.connectAhead(webhooks)
   }

@@ -3,7 +3,8 @@
 //   REUSE-5. An aged connection is tested before it carries a request. Only the first word is
 //       written, such as "POST ". If the connection then closes, or TCP gets no acknowledgement,
 //       the attempt goes back to its queue, certainly unsent. A receiver that still has the
-//       connection stops its idle timer, which therefore cannot cross the request.
+//       connection stops its idle timer, which therefore cannot cross the request. Its deadline for
+//       reading the request can, so an answer that looks like that does not end the retries.
 
 import type { Socket } from 'node:net'
 import { type buildConnector, Client } from 'undici'
@@ -25,6 +26,8 @@ const testMsMin = 100
 const testMsMax = 1_000
 /** Systems hold an acknowledgement back for up to this long, hoping to send it with data. */
 const delayedAckMsMax = 200
+/** A new connection is quicker than waiting longer for a server's deadline to pass. */
+const deadlineWaitMsMax = 500
 /**
  * The limit is generous because exceeding it hides the response's status, so that finished work
  * would be repeated.
@@ -144,6 +147,7 @@ export class Connection implements Carrier {
     if (this.#isProbing) this.#socket?.setKeepAlive(true, probeAfterMs)
     this.#isProbing = false
     this.idleSinceMs = Infinity
+    delivery.followsTest = needsTest
     if (needsTest) this.#sendAfterTest(delivery)
     else this.#dispatch(delivery, nowMs)
   }
@@ -162,8 +166,10 @@ export class Connection implements Carrier {
     const decide = (hasPassed: boolean): void => {
       const nowMs = clock.monotonicMs()
       const isUsable = socket.writable && !this.isRetired && !delivery.isReported
-      if (!isUsable || (!hasPassed && isLastCheck)) onUnsent(delivery)
-      else if (!hasPassed || this.#early?.isNearDeadline(nowMs, 1.5 * this.testMs)) check()
+      const isNearDeadline = this.#early?.isNearDeadline(nowMs, 1.5 * this.testMs) === true
+      const isOverdue = isNearDeadline && systemClock.monotonicMs() >= untilMs + deadlineWaitMsMax
+      if (!isUsable || isOverdue || (!hasPassed && isLastCheck)) onUnsent(delivery)
+      else if (!hasPassed || isNearDeadline) check()
       else this.#dispatch(delivery, nowMs)
     }
     setTimeout(check, this.testMs).unref()

@@ -93,19 +93,24 @@ export class Connections {
     this.serve(origin, nowMs)
   }
 
-  /** Opens one connection for a webhook that is due soon, unless its origin has one (REUSE-6). */
+  /**
+   * Opens one connection for a webhook that is due soon, unless its origin will still have one
+   * (REUSE-6). If there is a peak every minute, those of the last peak expire just too early.
+   */
   connectAhead(user: PoolUser): void {
     const { clock, policy, idleMax } = this.options
     const name = computePoolName(user)
     const askedMs = clock.monotonicMs()
-    if (this.origins.has(name) || this.handshakes.earlyCount >= idleMax) return
+    const expiringBeforeMs = askedMs + (user.attempt.dueInMs ?? 0) - reuseLimits.agedIdleMsMax
+    const isNeeded = (): boolean => this.origins.get(name)?.isUnusedSince(expiringBeforeMs) ?? true
+    if (!isNeeded() || this.handshakes.earlyCount >= idleMax) return
     policy.recordColdOrigin(name, askedMs)
     this.handshakes.addEarly(() => {
       const nowMs = clock.monotonicMs()
       const isUseful =
         nowMs - askedMs < earlyWaitMsMax &&
         this.openCount < idleMax &&
-        !this.origins.has(name) &&
+        isNeeded() &&
         policy.allowsAged(name, user.attempt, nowMs)
       if (isUseful) this.openEarly(new Origin(name, user.destination, nowMs), nowMs)
       return isUseful
@@ -274,8 +279,10 @@ export class Connections {
     return true
   }
 
-  /** Opens an origin's first connection without an attempt. A failure is reported to nobody. */
+  /** Gives an origin one new connection in place of its idle ones. A failure is not reported. */
   private openEarly(origin: Origin, nowMs: number): void {
+    const old = this.origins.get(origin.name)
+    if (old) for (const idle of old.connections) this.close(old, idle)
     this.origins.set(origin.name, origin)
     const connection = this.addConnection(origin, true, nowMs)
     connection.openEarly((isOpen) => {

@@ -20,6 +20,7 @@ import {
   type AnswerHeaders,
   contentTypeOf,
   classifyResponse,
+  mayBeReadTimeout,
   reportWithinMs,
   retryAfterMs,
   snoozeMs,
@@ -73,7 +74,9 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   previous: Delivery | undefined
   next: Delivery | undefined
   queuedMs = 0
-  /** Whether the request was sent, and then timed out or lost its connection without a response. */
+  /** Whether the request's first word went ahead to test the connection (REUSE-5). */
+  followsTest = false
+  /** Whether the request was sent, and got no response or one that suggests it was not read. */
   wasLost = false
   /**
    * The current deadline on the monotonic clock. It first limits the wait for a connection, and
@@ -294,7 +297,11 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
 
   private finishByStatus(): void {
     const { status, headers } = this
-    const outcome = classifyResponse(status, headers)
+    // Connecting ahead and testing use up some of the time that a server allows for a request. A
+    // valid task must not become a dead letter because of that.
+    this.wasLost =
+      this.followsTest && this.attempt.isRepeatable === true && mayBeReadTimeout(status, headers)
+    const outcome = this.wasLost ? 'FAILED_RETRYABLE' : classifyResponse(status, headers)
     const withinMs = reportWithinMs(status, headers)
     if (withinMs !== 0) this.finishAccepted(withinMs)
     else if (outcome === 'SUCCEEDED') {

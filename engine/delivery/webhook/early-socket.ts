@@ -6,8 +6,10 @@ import type { buildConnector } from 'undici'
 import { makeParserLenient } from './lenient-parser.ts'
 import { reuseLimits } from './reuse-policy.ts'
 
-/** The time that servers allow for a first request is nearly always a multiple of this. */
+/** The time that servers allow for a first request is usually a multiple of this. */
 const deadlineStepMs = 5_000
+/** These shorter times are common too. */
+const shortDeadlinesMs = [2_000, 3_000]
 
 export class EarlySocket {
   readonly #socket: Socket
@@ -31,7 +33,7 @@ export class EarlySocket {
   isNearDeadline(nowMs: number, marginMs: number): boolean {
     const ageMs = nowMs - this.#openedMs
     const deadlineMs = Math.max(1, Math.round(ageMs / deadlineStepMs)) * deadlineStepMs
-    return Math.abs(ageMs - deadlineMs) < marginMs
+    return [...shortDeadlinesMs, deadlineMs].some((atMs) => Math.abs(ageMs - atMs) < marginMs)
   }
 
   handOver(callback: buildConnector.Callback): void {

@@ -54,6 +54,15 @@ export class Origin {
     return this.plannedCount === this.idle.length && (this.idle.at(-1)?.isAged(nowMs) ?? true)
   }
 
+  /** Returns whether no attempt waits, and all connections have been idle since that time. */
+  isUnusedSince(sinceMs: number): boolean {
+    return (
+      this.first === undefined &&
+      this.plannedCount === this.idle.length &&
+      this.idle.every(({ idleSinceMs }) => idleSinceMs <= sinceMs)
+    )
+  }
+
   enqueue(delivery: Delivery, nowMs: number): void {
     delivery.queuedMs = nowMs
     delivery.previous = this.#last

@@ -20,6 +20,18 @@ export function classifyResponse(status: number, headers: AnswerHeaders): Outcom
   return isRetryable(status) ? 'FAILED_RETRYABLE' : 'FAILED_PERMANENT'
 }
 
+/**
+ * Returns whether a server may have given up reading the request. Go's server then answers 400
+ * rather than 408, and so do most handlers that cannot read their body.
+ */
+export function mayBeReadTimeout(status: number, headers: AnswerHeaders): boolean {
+  return (
+    (status === 400 || status === 408) &&
+    firstHeaderValue(headers['connection'])?.toLowerCase() === 'close' &&
+    !isMarkedNonRetryable(headers)
+  )
+}
+
 /** Returns whether the receiver asks not to be retried. */
 function isMarkedNonRetryable(headers: AnswerHeaders): boolean {
   return firstHeaderValue(headers['webhook-nonretryable'])?.trim().toLowerCase() === 'true'

@@ -165,18 +165,43 @@ test('a connection that is opened ahead stays silent until its attempts start (R
 })
 
 test('a receiver that gives up on an early connection costs no attempt', async (t) => {
-  for (const how of ['408', 'dropped', 'at its deadline', 'muted']) {
+  for (const how of ['408', 'dropped', 2_990, 9_990, 'muted']) {
     const { scene, send, accepted, connectAhead } = await setUp(t)
     const socket = await connectAhead()
     if (how === '408') socket.write('HTTP/1.1 408 Timeout\r\ncontent-length: 0\r\n\r\n')
     else if (how === 'dropped') scene.dropped = [socket]
     else scene.muted = [socket]
-    if (how === 'at its deadline') {
-      scene.nowMs = 9_990
-      socket.once('data', () => setTimeout(() => socket.destroy(), 400))
+    if (typeof how === 'number') {
+      scene.nowMs = how
+      // The other socket stays open, and the node stops waiting for its deadline.
+      if (how === 9_990) socket.once('data', () => setTimeout(() => socket.destroy(), 400))
     }
-    assert.deepEqual([await send(1, { isRepeatable: how !== 'muted' }), accepted()], ['ok', 2], how)
+    const result = await send(1, { isRepeatable: how !== 'muted' })
+    assert.deepEqual([result, accepted()], ['ok', 2], String(how))
   }
+})
+
+test('a 400 that our own slowness may have caused is retried once (REUSE-5)', async (t) => {
+  for (const [headers, outcome] of [
+    ['connection: close', /^FAILED_RETRYABLE/],
+    ['connection: keep-alive', /^FAILED_PERMANENT/],
+    ['connection: close\r\nwebhook-nonretryable: true', /^FAILED_PERMANENT/],
+  ] as const) {
+    const { scene, send, connectAhead } = await setUp(t)
+    scene.answer = (socket) => socket.write(ok(`${headers}\r\n`).replace('200 OK', '400 Bad'))
+    await connectAhead()
+    assert.match(await send(), outcome)
+    assert.match(await send(), /^FAILED_PERMANENT/)
+  }
+})
+
+test('a connection that would expire before the next peak is replaced ahead of it', async (t) => {
+  const { scene, executor, send, accepted, url } = await setUp(t)
+  await send()
+  scene.nowMs += 50_000
+  executor.connectAhead([{ ...buildAttempt(url, { isRepeatable: true }), dueInMs: 10_000 }])
+  await until(() => scene.sockets.length === 2)
+  assert.deepEqual([await send(), accepted(), executor.connectionCount], ['ok', 2, 1])
 })
 
 test('connecting ahead keeps to the guard and the budget (EGRESS-1, DELIVERY-4)', async (t) => {
