@@ -1,6 +1,7 @@
 // Restarts killed nodes that have an aged store or a large backlog, and measures how soon they work
 // again and how much memory they keep.
 
+import { assert } from '#base/assert'
 import { Worker } from '#sdk'
 import type { Figure } from '../distribution.ts'
 import { type Lab, pause } from '../lab.ts'
@@ -51,11 +52,18 @@ export const agedCampaign: Scenario = {
     const job = { worker: { handler: backlogHandler }, at: midnightMs + 100 }
     await lab.newClient().batchCreateTasks(Array.from({ length: freshJobCount }, () => job))
     const dueMs = performance.now() + job.at - Date.now()
-    const value = (await runJobs(lab, 'default', freshJobCount)) - dueMs
+    assert(dueMs > performance.now(), 'the nodes have started before midnight')
+    const [startedMs, cpuFromMs] = await Promise.all([
+      runJobs(lab, 'default', freshJobCount),
+      pause(dueMs - performance.now()).then(() => Math.max(...lab.cpuMs())),
+    ])
+    const [value, cpuMs] = [startedMs - dueMs, Math.max(...lab.cpuMs()) - cpuFromMs]
     await waitUntilSorted(lab)
     const figures: Figure[] = [
       { name: 'longest delay in the other queue', value, unit: 'ms', bar: { atMost: 2_000 } },
+      { name: 'CPU until then', value: cpuMs, unit: 'ms' },
       { name: 'sorted after', value: performance.now() - dueMs, unit: 'ms' },
+      { name: 'CPU until sorted', value: Math.max(...lab.cpuMs()) - cpuFromMs, unit: 'ms' },
       ...(await measureMemory(lab, aged)),
     ]
     const { count } = await lab.client.countTasks({ queues: [backlogQueue], states: ['READY'] })

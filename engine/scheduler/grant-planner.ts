@@ -34,10 +34,12 @@ const grantsPerEntryMax = 256
  */
 const holdsPerStepMax = 5_000
 /**
- * If one step cannot move all tasks anyway, the node's leaders together move only this many. A task
- * of another queue needs several steps to start, so they must be short.
+ * Once `peakFrom` tasks are ready on a node, its leaders together move only this many in a step. A
+ * task of another queue needs several steps to start, so they must be short. Jobs are moved up to
+ * three times in a step.
  */
-const holdsInPeakMax = 1_024
+const holdsInPeakMax = { jobs: 256, others: 4_096 } as const
+const peakFrom = 16_384
 /** A step also stops taking ready tasks once their payloads add up to this. */
 const bytesPerStepMax = 16 << 20
 /**
@@ -60,6 +62,7 @@ interface Leader {
 export class GrantPlanner {
   /** True if this step found ready tasks, but other shards had taken all executor slots. */
   isWaitingItsTurn = false
+  #isPeak = false
   readonly #options: LeaderSchedulerOptions
   readonly #leader: Leader
   readonly #contender: Contender
@@ -260,7 +263,7 @@ export class GrantPlanner {
     let bytes = 0
     while (
       taken.length < slots &&
-      this.#fitsStep(examined - taken.length, bytes) &&
+      this.#fitsStep('others', examined - taken.length, bytes) &&
       !isOverBudget()
     ) {
       const count = Math.min(
@@ -304,7 +307,7 @@ export class GrantPlanner {
   #routeWorkerTasks(asOfMs: number): void {
     const { machine } = this.#options.replica
     const { work, holds, clock } = this.#options
-    for (let count = 0, bytes = 0; this.#fitsStep(count, bytes); count += 1) {
+    for (let count = 0, bytes = 0; this.#fitsStep('jobs', count, bytes); count += 1) {
       const [task] = machine.takeWork(1, asOfMs)
       if (task === undefined) return
       bytes += contentBytes(task)
@@ -343,10 +346,13 @@ export class GrantPlanner {
       this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
   }
 
-  #fitsStep(heldCount: number, bytes: number): boolean {
+  #fitsStep(kind: 'jobs' | 'others', heldCount: number, bytes: number): boolean {
     const { machine } = this.#options.replica
-    const isPeak = machine.readyCount + machine.uncollectedCount() > holdsPerStepMax
-    const countMax = isPeak ? holdsInPeakMax / this.#localInlet.shardCount : holdsPerStepMax
+    const { shardCount } = this.#localInlet
+    const dueCount = machine.readyCount + machine.uncollectedCount()
+    if (dueCount > Math.min(holdsPerStepMax, peakFrom / shardCount)) this.#isPeak = true
+    else if (dueCount <= holdsInPeakMax.jobs / shardCount) this.#isPeak = false
+    const countMax = this.#isPeak ? holdsInPeakMax[kind] / shardCount : holdsPerStepMax
     return heldCount < (this.#backlog.readsMax ?? countMax) && bytes < bytesPerStepMax
   }
 }

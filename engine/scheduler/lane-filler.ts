@@ -8,6 +8,7 @@ import type { LeaderContext } from './work-plan.ts'
 
 /** The number of timers moved in one batch, which takes about half a millisecond. */
 const collectMax = 500
+const collectMin = 32
 
 interface LaneFillerOptions extends Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'> {
   readonly background: BackgroundScheduler
@@ -26,9 +27,9 @@ export class LaneFiller {
   fill(asOfMs: number): void {
     const { background, machine, clock, isActive, wakeAt } = this.options
     // The scheduler calls this at every step. If a batch is already scheduled and enough tasks are
-    // ready, leave the work to that batch.
-    if (this.isFilling && machine().readyCount >= collectMax) return
-    if (machine().collectDue(collectMax, asOfMs) < collectMax || this.isFilling) return
+    // ready, the step collects only a few, among which are those of any queue that has just joined.
+    const limit = this.isFilling && machine().readyCount >= collectMax ? collectMin : collectMax
+    if (machine().collectDue(limit, asOfMs) < collectMax || this.isFilling) return
     this.isFilling = true
     void background.nextUrgentSlice().then(() => {
       this.isFilling = false
