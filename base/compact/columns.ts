@@ -55,7 +55,6 @@ export class IdPool {
   }
 }
 
-/** The values of the first page stay on the heap, so a small column never encodes anything. */
 const idsPerPage = 1_024
 
 export interface TextCodec<T> {
@@ -68,28 +67,31 @@ export const plainText: TextCodec<string> = { stringify: (text) => text, parse: 
 /** Stores values as text, in pages that are freed once they are empty. */
 export class TextColumn<T> {
   readonly #codec: TextCodec<T>
-  readonly #firstPage: (T | undefined)[] = []
+  readonly #plainCount: number
+  readonly #plain: (T | undefined)[] = []
   readonly #pages: (TextPage | undefined)[] = []
 
-  constructor(codec: TextCodec<T>) {
+  /** The values of the first `plainCount` ids stay on the heap, which saves encoding them. */
+  constructor(codec: TextCodec<T>, plainCount: number = 2 * idsPerPage) {
+    this.#plainCount = plainCount
     this.#codec = codec
   }
 
   get(id: number): T | undefined {
-    if (id < idsPerPage) return this.#firstPage[id]
+    if (id < this.#plainCount) return this.#plain[id]
     const text = this.#pages[Math.floor(id / idsPerPage)]?.get(id % idsPerPage)
     return text === undefined ? undefined : this.#codec.parse(text)
   }
 
   /** The id must not have a value. */
   set(id: number, value: T): void {
-    if (id < idsPerPage) return setElement(this.#firstPage, id, value)
+    if (id < this.#plainCount) return setElement(this.#plain, id, value)
     const page = (this.#pages[Math.floor(id / idsPerPage)] ??= new TextPage())
     page.set(id % idsPerPage, this.#codec.stringify(value))
   }
 
   delete(id: number): void {
-    if (id < this.#firstPage.length) this.#firstPage[id] = undefined
+    if (id < this.#plain.length) this.#plain[id] = undefined
     const at = Math.floor(id / idsPerPage)
     const page = this.#pages[at]
     page?.delete(id % idsPerPage)

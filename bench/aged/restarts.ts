@@ -103,12 +103,14 @@ async function runBacklog(lab: Lab, options: ScenarioOptions): Promise<ScenarioR
     { name: 'drain', value, unit: 'jobs/s' },
     { name: 'CPU of the drain', value: Math.max(...lab.cpuMs()) - cpuFromMs, unit: 'ms' },
   ])
+  // The costs are read from all nodes, so none may have been killed yet.
+  const result = await buildResult(lab, figures, backlog, count)
   const [first, second] = lab.cluster.processes
   if (first !== undefined && second !== undefined) {
     await first.kill()
     note('failover: ', await timeStart(lab, performance.now(), 'later-'))
   }
-  return await buildResult(lab, figures, backlog, count)
+  return { ...result, figures }
 }
 
 /** The use of the CPU cannot tell this, because a busy machine makes a node look idle. */

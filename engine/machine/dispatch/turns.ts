@@ -91,6 +91,8 @@ export class Rotation<T extends TurnTaker> {
 
   /** Counts a start, and returns whether it has ended the member's turn. */
   charge(member: T, weight: number, clockMs = 0): boolean {
+    // A member that is alone has nobody to go behind, unless its owner keeps the time.
+    if (clockMs === 0 && weight === 1 && this.#members.size === 1) return true
     if (!countStart(member, weight, Math.max(this.#latestMs, clockMs) + tickMs)) return false
     this.#latestMs = member.turnMs
     this.#members.put(member)

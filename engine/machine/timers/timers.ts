@@ -15,8 +15,8 @@ import { UnreadRemovals } from './unread-removals.ts'
 
 export class Timers {
   readonly fire: TimingWheel = new TimingWheel()
-  readonly expiry: TimingWheel = new TimingWheel()
-  readonly removal: TimingWheel = new TimingWheel()
+  readonly expiry: TimingWheel = new TimingWheel({ isBounded: true })
+  readonly removal: TimingWheel = new TimingWheel({ isBounded: true })
   readonly unreadRemovals: UnreadRemovals = new UnreadRemovals()
   readonly unreadReservations: UnreadRemovals = new UnreadRemovals()
   #loadedUntilMs = 0

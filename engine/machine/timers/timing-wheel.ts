@@ -54,7 +54,7 @@ export class TimingWheel {
    * the kind (three low bits) combined with the priority.
    */
   #links = new Int32Array(this.#times.buffer)
-  readonly #key = new TextColumn(plainText)
+  readonly #key: TextColumn<string>
   readonly #extra = new TextColumn(extraAsText)
   /** The `namespace/queue` of each timer's task, or ''. It is undefined if the timer is free. */
   readonly #queue: (string | undefined)[] = []
@@ -81,6 +81,11 @@ export class TimingWheel {
   #runHead = 0
   /** The timers that were inserted with a due time before `base`. */
   readonly #late = new TimerHeap((a, b) => this.#isBefore(a, b))
+
+  /** A wheel whose size is bounded can keep all its keys on the heap, which is faster. */
+  constructor({ isBounded = false } = {}) {
+    this.#key = new TextColumn(plainText, isBounded ? Infinity : undefined)
+  }
 
   get size(): number {
     return this.#count
@@ -137,6 +142,7 @@ export class TimingWheel {
   popByQueue(clockMs: number, limit: number, visit: (row: DueRow, queue: string) => void): number {
     let count = 0
     this.#sortByQueue(clockMs, Math.max(limit, sortedPerCallMax))
+    if (this.#sortedCount === 0) return 0
     const part = Math.ceil(limit / this.#dueByQueue.size)
     // A queue that is set again moves to the end of the map, where this loop meets it once more.
     for (const [queue, list] of this.#dueByQueue) {

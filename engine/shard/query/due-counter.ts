@@ -105,7 +105,9 @@ export class DueCounter {
         dueCounts.adjust(qualifyQueue(key, id), dueMs, isRetry, 1),
     }
     const countBatch = (): Promise<void> => findQueues(search, batch.splice(0))
-    const range = { ...keys.dueRange(group, span), bytesPerRead, priority: 'urgent' } as const
+    // Counting a backlog must not hold up the first load of its timers.
+    const priority = machine.loadedUntilMs === 0 ? 'scan' : 'urgent'
+    const range = { ...keys.dueRange(group, span), bytesPerRead, priority } as const
     const rest = this.#beginScan?.()
     try {
       for await (const rows of view.scan(range)) {
