@@ -3,7 +3,8 @@
 //   BACKLOG-1. Which records are cached changes neither the order nor the outcome of any task.
 //   BACKLOG-2. Once a node has `linesMax` lines, a queue with many lines gets no further one. Its
 //       other tasks wait in order of arrival until lines have emptied. Smaller queues go on.
-//   BACKLOG-3. Once a node lists `tasksMax` tasks, it refuses new ones for the largest queues.
+//   BACKLOG-3. Once a node lists `tasksMax` tasks, it warns, and asks the producers of its largest
+//       queues to slow down. It refuses nothing.
 
 import { limits } from '#machine'
 

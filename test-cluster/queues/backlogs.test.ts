@@ -171,19 +171,23 @@ for (const kind of ['jobs', 'webhooks']) {
   })
 }
 
-test('BACKLOG-3: a full node refuses the tasks of its largest queue until they have run', async () => {
+test('BACKLOG-3: a full node accepts tasks, but slows the producers of its largest queue', async () => {
   await playScene({ nodes: 1, shards: 2, backlog: { ...backlog, tasksMax: 50 } }, async (scene) => {
     await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
     await scene.call('PauseQueue', { queueId: 'mail' })
     await scene.createTasks('mail', 50, { queue: 'mail' })
     await scene.pass(2)
-    const create = (queue: string) =>
-      scene.call('CreateTask', { task: { queue, ...webhookTo('app') } })
-    await assert.rejects(create('mail'), /queue default\/mail accepts no new tasks/)
-    await create('default')
+    const isSlowed = async (queue: string): Promise<boolean> => {
+      const reply = await scene.call('BatchCreateTasks', {
+        tasks: [{ queue, ...webhookTo('app') }],
+      })
+      assert.equal(reply.succeededCount, 1)
+      return reply.throttleTime !== null
+    }
+    assert.deepEqual([await isSlowed('mail'), await isSlowed('default')], [true, false])
     await scene.call('ResumeQueue', { queueId: 'mail' })
     await scene.pass(3)
-    await create('mail')
+    assert.equal(await isSlowed('mail'), false)
   })
 })
 

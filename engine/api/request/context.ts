@@ -18,7 +18,7 @@ export interface ResourceContext {
   readonly payloadBytesMax?: () => number
   /** Returns a node whose disk is too full for new work, if there is one. */
   readonly findFullNode?: () => number | undefined
-  /** Returns each `namespace/queue` for whose tasks this node has no more memory (BACKLOG-3). */
+  /** Returns each `namespace/queue` whose producers should slow down (BACKLOG-3). */
   readonly listFullQueues?: () => readonly string[]
 }
 

@@ -1,13 +1,13 @@
 // Enforces the quotas of namespaces and queues on new tasks: `max_live_tasks`, `max_tasks` and
 // `max_payload_bytes`. The runs of schedules are exempt, so that none is lost to a quota.
-// A nearly full disk, or a backlog that has filled its memory, refuses the same calls.
+// A nearly full disk refuses the same calls as a quota does.
 //
 // Usage is cached while it is below 90% of a quota. Above that, every call asks the shards again.
 // The limits are not exact. Nodes that admit tasks concurrently may exceed a quota together, and
 // the payload count misses the last few seconds of writes, which are not on disk yet.
 
 import { defaultQueue } from '#engine/kernel/default-names'
-import { overloaded, SchedulerError } from '#engine/kernel/errors'
+import { SchedulerError } from '#engine/kernel/errors'
 import { joinKey } from '#machine'
 import type { CallContext, ResourceContext } from '../request/context.ts'
 import { assertDiskHasRoom } from '../request/disk-admission.ts'
@@ -21,6 +21,8 @@ export const quotaLimits = {
   farPercent: 90,
   /** The maximum number of cached counts. */
   rememberedMax: 10_000,
+  /** A producer is asked to wait this long for each task that it adds to an oversized backlog. */
+  backlogWaitMs: 2,
 } as const
 
 /** A task to be created. An empty `queue` means the queue `default`. */
@@ -59,10 +61,17 @@ export class TaskQuotas {
     this.usage = usage
   }
 
+  /** Returns how long the producer of these tasks should wait for their backlogs (BACKLOG-3). */
+  adviseWaitMs(tasks: readonly NewTask[]): number {
+    const full = new Set(this.context.listFullQueues?.())
+    if (full.size === 0) return 0
+    const names = tasks.map(({ namespace, queue }) => joinKey(namespace, queue || defaultQueue))
+    return names.filter((name) => full.has(name)).length * quotaLimits.backlogWaitMs
+  }
+
   /** Throws if the tasks would exceed a quota. The shards are queried only if there is a quota. */
   async admit(tasks: readonly NewTask[], call: CallContext): Promise<void> {
     if (tasks.length > 0) assertDiskHasRoom(this.context)
-    assertMemoryHasRoom(this.context, tasks)
     const bounds = this.collectBounds(tasks)
     await this.check(bounds, call)
     this.rates.take(this.countWritesByNamespace(tasks))
@@ -149,18 +158,6 @@ export class TaskQuotas {
     this.counted.set(name, { atMs: nowMs, used })
     return used
   }
-}
-
-function assertMemoryHasRoom({ listFullQueues }: ResourceContext, tasks: readonly NewTask[]): void {
-  const full = listFullQueues?.() ?? []
-  if (full.length === 0) return
-  const names = new Set(tasks.map((task) => joinKey(task.namespace, task.queue || defaultQueue)))
-  const name = full.find((queue) => names.has(queue))
-  if (name === undefined) return
-  const message =
-    `queue ${name} accepts no new tasks, because due tasks have filled this node's memory: ` +
-    'run or cancel them, or enlarge the heap'
-  throw overloaded('backlog_memory', message, 1_000)
 }
 
 function toCacheKey({ limit, namespace, queue }: Omit<Bound, 'adds' | 'max'>): string {

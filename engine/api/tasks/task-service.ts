@@ -135,7 +135,7 @@ export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
     }
     await admit(context, valid, call)
     const byShard = Map.groupBy(valid, ({ name }) => name.shard)
-    let throttleMs = 0
+    let throttleMs = context.quotas.adviseWaitMs(valid.map(({ origin }) => origin.references))
     const onThrottle = (ms: number): void => {
       throttleMs += ms
     }

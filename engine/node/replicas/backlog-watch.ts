@@ -19,7 +19,7 @@ export class BacklogWatch implements BackgroundJob {
   readonly name = 'check backlogs'
   /** The shares of the two limits that are in use. */
   usage: { tasks: number; lines: number } = { tasks: 0, lines: 0 }
-  /** Each `namespace/queue` for which this node accepts no new tasks (BACKLOG-3). */
+  /** Each `namespace/queue` whose producers this node asks to slow down (BACKLOG-3). */
   fullQueues: readonly string[] = []
   readonly #options: BacklogWatchOptions
   #warnAtMs = -Infinity
@@ -48,7 +48,7 @@ export class BacklogWatch implements BackgroundJob {
     if (Math.max(usage.tasks, usage.lines) < 1 || clock.monotonicMs() < this.#warnAtMs) return
     this.#warnAtMs = clock.monotonicMs() + warnEveryMs
     const fields = { taskCount, tasksMax, lineCount, linesMax }
-    warn('the backlog has filled its memory: work it off, or enlarge the heap', fields)
+    warn('the backlog exceeds its budget: work it off, or add memory and enlarge the heap', fields)
   }
 
   /** Lists the queues that have at least half the average number of waiting tasks. */
