@@ -196,6 +196,8 @@ export const shardsSince = {
   refusedWrites: 13,
   /** Copies are linked to their originals, and a run's copy has its time (RERUN-3). */
   lineages: 14,
+  /** A job's stored timer has its priority, so that urgent jobs are read first after a start. */
+  jobLanes: 14,
   /** A calendar moves runs to the working day before (CALENDAR-2). */
   previousDays: 14,
   /** A bulk delete removes a task before those that it waited for, whose records it holds. */

@@ -252,6 +252,10 @@ class ShardMachine implements Machine {
     return this.#state.timers.fire.dueCount
   }
 
+  countUnreadJobs(): number {
+    return leader.countUnreadJobs(this.#state)
+  }
+
   lanesInUse(waitList: string): number[] {
     return leader.lanesInUse(this.#state, waitList)
   }

@@ -212,6 +212,8 @@ export interface Machine {
   readonly readyCount: number
   /** Counts the timers that are due but have not been collected yet, including stale ones. */
   uncollectedCount(): number
+  /** Counts the ready tasks that `takeWork` has yet to take. */
+  countUnreadJobs(): number
   /** Lists the priorities on a wait list, highest first. '' stands for what `takeReady` takes. */
   lanesInUse(waitList: string): number[]
   laneSize(lane: number, waitList: string): number

@@ -3,10 +3,12 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { shardsSince } from '#base/feature-levels'
 import { createPrng } from '#base/prng'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
+import { workLane } from '#machine'
 import type { Entry } from '#raft/core'
 import { listSeeds } from '#seeds'
 import { windowAheadMs, windowStepMs } from './due-index-loader.ts'
@@ -118,4 +120,40 @@ test('after a restart what is far away stays on disk; what comes near is loaded'
   driven.replica.machine.collectDue(1_000)
   assert.equal(driven.replica.machine.takeReady(1_000).length, 51)
   assert.deepEqual(driven.fatal, [])
+})
+
+/** Stores 100 jobs of one priority and then one of another, and restarts the replica. */
+async function restartWithJobs(t: TestContext, level: number, many: number, last: number) {
+  const fixture = await start(t)
+  const { clock, driven, log } = fixture
+  const job = { ...anyDefinition, fireAtMs: clock.wallMs(), extra: { handler: 'send' } }
+  append(log, [{ type: 'RaiseLevel', level }])
+  for (let at = 0; at <= 100; at += 1) {
+    const definition = { ...job, priority: at < 100 ? many : last }
+    append(log, [{ type: 'CreateTask', key: `default/${at}`, definition, requestHash: 0 }])
+  }
+  await driven.follow(log)
+  await driven.replica.flush()
+  await driven.restart()
+  advance(fixture, 1)
+  await driven.follow(log)
+  return driven.replica.machine
+}
+
+test('an urgent job is read before a backlog, and an urgent backlog hides no job', async (t) => {
+  for (const [many, last, position] of [
+    [0, 5, 0],
+    [5, 0, 4],
+  ] as const) {
+    const machine = await restartWithJobs(t, shardsSince.jobLanes, many, last)
+    machine.collectDue(10)
+    assert.equal(machine.takeWork(10)[position]?.key, 'default/100')
+  }
+})
+
+test('while a rollback is possible, all jobs are stored in the lane that 0.9.0 knows', async (t) => {
+  const machine = await restartWithJobs(t, shardsSince.jobLanes - 1, 3, 5)
+  machine.collectDue(200)
+  assert.equal(machine.laneSize(workLane, ''), 101)
+  assert.equal(machine.takeWork(200).length, 101)
 })

@@ -19,7 +19,6 @@ import {
   type RevokedLease,
   type TaskRecord,
   type TaskTransition,
-  workLane,
 } from '#machine'
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
@@ -294,7 +293,7 @@ export class ShardReplica implements StateMachine {
 
   /** Whether many due tasks have yet to be loaded, or to reach their lines. */
   get isSorting(): boolean {
-    const count = this.current.uncollectedCount() + this.current.laneSize(workLane, '')
+    const count = this.current.uncollectedCount() + this.current.countUnreadJobs()
     return this.isSearchingTimers || (this.handle?.isLeader === true && count > collectPerEntryMax)
   }
 

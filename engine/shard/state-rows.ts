@@ -8,6 +8,7 @@ import {
   type Machine,
   type RecordChange,
   type RecordReader,
+  workLane,
 } from '#machine'
 import { IndexWriter, keys, LargeWrite, type StateBatch, type StateStore } from '#storage'
 import { encodeDueHead } from './codec/due-codec.ts'
@@ -141,13 +142,17 @@ function encodeSlice(to: Flush, changes: readonly RecordChange[]): number {
   return count
 }
 
-function encodeTimer({ batch, group, due }: Flush, { removeDue, putDue }: RecordChange): void {
+function encodeTimer(to: Flush, { removeDue, putDue }: RecordChange): void {
+  const { batch, group, due, stored } = to
   if (removeDue !== undefined) {
     due.remove(removeDue.dueMs, removeDue.number)
     if (holdsLeaseOrOrderingKey(removeDue)) batch.del(keys.leaseKey(group, removeDue.number))
   }
   if (putDue !== undefined) {
-    due.add(putDue.dueMs, putDue.number, putDue.key, encodeDueHead(putDue))
+    // A build to which the node may be rolled back has only one lane for jobs.
+    const isTooNew = putDue.priority > workLane && (stored.shard.level ?? 0) < shardsSince.jobLanes
+    const head = encodeDueHead(isTooNew ? { ...putDue, priority: workLane } : putDue)
+    due.add(putDue.dueMs, putDue.number, putDue.key, head)
     if (holdsLeaseOrOrderingKey(putDue)) {
       batch.put(keys.leaseKey(group, putDue.number), keys.encodeLeaseValue(putDue.key))
     }

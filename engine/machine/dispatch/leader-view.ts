@@ -24,6 +24,8 @@ import {
   workLane,
 } from '../tasks/task-rules.ts'
 import type { TimingWheel } from '../timers/timing-wheel.ts'
+import type { ReadyLanes } from './ready.ts'
+import { agedShareOneIn } from './turns.ts'
 import { buildApartGroupName } from './wait-list.ts'
 
 /** Timers due within this time are checked first, so that stale ones do not wake the leader. */
@@ -91,7 +93,7 @@ export function takeReady(
 
 export function lanesInUse(state: State, waitList?: string): number[] {
   const lanes = state.ready.lanes(waitList)
-  if (lanes[0] === workLane) lanes.shift()
+  while ((lanes[0] ?? 0) >= workLane) lanes.shift()
   return lanes
 }
 
@@ -145,13 +147,34 @@ function takeFromLane(
 
 function isMisplaced({ definition }: TaskRecord, lane: number): boolean {
   const own = laneOf(definition)
-  return own < lane || (own === workLane && lane !== workLane)
+  return own < workLane ? own < lane : lane < workLane
 }
 
 export function takeWork(state: State, limit: number, asOfMs = state.clockMs): TaskRecord[] {
   const taken: TaskRecord[] = []
-  takeFromLane(state, { lane: workLane, limit, asOfMs }, taken)
+  while (taken.length < limit) {
+    const lane = chooseWorkLane(state.ready)
+    if (lane === undefined || requestIfOnDisk(state, 'task', lane)) break
+    state.ready.workTurnCount += 1
+    takeFromLane(state, { lane, limit: taken.length + 1, asOfMs }, taken)
+  }
   return taken
+}
+
+/**
+ * The most urgent jobs are read first, but the other lanes share one read in five. Otherwise a
+ * million urgent jobs would hide the ordinary jobs of all other queues from their idle workers.
+ */
+function chooseWorkLane(ready: ReadyLanes): number | undefined {
+  if (ready.size === 0) return undefined
+  const lanes = ready.lanes('', workLane)
+  const round = ready.workTurnCount / agedShareOneIn
+  if (lanes.length < 2 || !Number.isInteger(round)) return lanes[0]
+  return lanes[1 + (round % (lanes.length - 1))]
+}
+
+export function countUnreadJobs({ ready }: State): number {
+  return ready.lanes('', workLane).reduce((sum, lane) => sum + ready.laneSize(lane), 0)
 }
 
 export function putBackReady(state: State, key: string, asOfMs = state.clockMs): void {

@@ -39,6 +39,8 @@ export class ReadyLanes {
   readonly storage: LaneStorage = new LaneStorage()
   /** The number of ready keys. */
   size = 0
+  /** Counts the turns that the lanes of jobs have had, which decides whose turn is next. */
+  workTurnCount = 1
   readonly #lanes = new Lanes('', this.storage)
   /** The taken keys, each with the wait list that it had been released from, or ''. */
   readonly #taken = new Map<string, string>()
@@ -62,8 +64,8 @@ export class ReadyLanes {
   }
 
   /** The non-empty lanes, most urgent first, of a wait list or of the ready keys. */
-  lanes(waitList = ''): number[] {
-    return this.#lanesOf(waitList)?.lanes() ?? []
+  lanes(waitList = '', lowest = 0): number[] {
+    return this.#lanesOf(waitList)?.lanes(lowest) ?? []
   }
 
   laneSize(lane: number, waitList = ''): number {
@@ -284,9 +286,9 @@ class Lanes {
     return this.#queues.reduce((sum, queue) => sum + (queue?.sizeOf(among) ?? 0), 0)
   }
 
-  lanes(): number[] {
+  lanes(lowest: number): number[] {
     const lanes: number[] = []
-    for (let lane = this.#queues.length - 1; lane >= 0; lane -= 1) {
+    for (let lane = this.#queues.length - 1; lane >= lowest; lane -= 1) {
       if ((this.#queues[lane]?.size ?? 0) > 0) lanes.push(lane)
     }
     return lanes

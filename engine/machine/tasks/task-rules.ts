@@ -20,8 +20,8 @@ import { type TaskState, taskStates, type VisibleTaskState } from '../records/st
 
 export const priorityMax = 9
 /**
- * Due tasks are queued in one lane per priority, except that all tasks which workers pull share
- * this lane. Their priorities are applied when they are matched with workers.
+ * Due tasks are queued in one lane per priority. Jobs, which workers pull, have a second set of
+ * lanes that begins at this one. They wait there until the leader has read them into their lines.
  */
 export const workLane = 10
 
@@ -220,7 +220,7 @@ export function retentionMsOf({ definition, state }: TaskRecord): number {
  * that a node delivers.
  */
 export function laneOf({ priority, extra }: TaskDefinition): number {
-  return extra?.handler === undefined ? priority : workLane
+  return extra?.handler === undefined ? priority : workLane + priority
 }
 
 /**
@@ -322,10 +322,10 @@ function isSameTime(a: DueRow, b: DueRow): boolean {
   return a.kind === b.kind && a.priority === b.priority && a.key === b.key
 }
 
-/** Whether the row is the task's timer. Rows of older builds lack the work lane and `extra`. */
+/** Whether the row is the task's timer. Rows of older builds lack a job's lane and `extra`. */
 export function isTimerOf(task: TaskRecord, row: DueRow): boolean {
   const own = timerOfTask(task)
-  const found = own.priority === workLane ? { ...row, priority: workLane } : row
+  const found = own.priority >= workLane ? { ...row, priority: own.priority } : row
   return isSameTime(own, found) && (row.extra === undefined || isSameExtra(own.extra, row.extra))
 }
 

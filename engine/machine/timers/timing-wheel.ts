@@ -43,6 +43,14 @@ const extraAsText: TextCodec<DueExtra> = {
 /** One call of `popByQueue` sorts at most this many timers, which takes a few milliseconds. */
 const sortedPerCallMax = 200_000
 
+/** A linked list of due timers. */
+interface DueList {
+  readonly queue: string
+  readonly lane: number
+  first: number
+  last: number
+}
+
 export class TimingWheel {
   /**
    * Each timer takes 24 consecutive bytes, because its fields are used together. The first 16 are
@@ -58,8 +66,8 @@ export class TimingWheel {
   readonly #extra = new TextColumn(extraAsText)
   /** The `namespace/queue` of each timer's task, or ''. It is undefined if the timer is free. */
   readonly #queue: (string | undefined)[] = []
-  /** The due timers that `popByQueue` has sorted, as one linked list for each queue. */
-  readonly #dueByQueue = new Map<string, { first: number; last: number }>()
+  /** The due timers that `popByQueue` has sorted, as one list for each queue and lane. */
+  readonly #dueByQueue = new Map<string, DueList>()
   #sortedCount = 0
   #free: number = none
   #used = 0
@@ -135,17 +143,17 @@ export class TimingWheel {
   }
 
   /**
-   * Pops up to `limit` due timers, and returns how many. Each queue gets an equal part of them, in
-   * its own order, so a million timers of one queue do not hide the next timer of another. The due
-   * timers that it leaves are no longer seen by `peek` and `pop`.
+   * Pops up to `limit` due timers, and returns how many. Each priority of each queue gets an equal
+   * part of them, in its own order, so a million timers of one do not hide the next timer of
+   * another. The due timers that it leaves are no longer seen by `peek` and `pop`.
    */
   popByQueue(clockMs: number, limit: number, visit: (row: DueRow, queue: string) => void): number {
     let count = 0
     this.#sortByQueue(clockMs, Math.max(limit, sortedPerCallMax))
     if (this.#sortedCount === 0) return 0
     const part = Math.ceil(limit / this.#dueByQueue.size)
-    // A queue that is set again moves to the end of the map, where this loop meets it once more.
-    for (const [queue, list] of this.#dueByQueue) {
+    // A list that is set again moves to the end of the map, where this loop meets it once more.
+    for (const [name, list] of this.#dueByQueue) {
       if (count >= limit) break
       for (
         const until = Math.min(limit, count + part);
@@ -154,11 +162,11 @@ export class TimingWheel {
       ) {
         const timer = list.first
         list.first = this.#nextOf(timer)
-        visit(this.#buildRow(timer), queue)
+        visit(this.#buildRow(timer), list.queue)
         this.#release(timer)
       }
-      this.#dueByQueue.delete(queue)
-      if (list.first !== none) this.#dueByQueue.set(queue, list)
+      this.#dueByQueue.delete(name)
+      if (list.first !== none) this.#dueByQueue.set(name, list)
     }
     this.#sortedCount -= count
     return count
@@ -307,19 +315,26 @@ export class TimingWheel {
   // ---- finding the next timer
 
   #sortByQueue(clockMs: number, limit: number): void {
+    let list: DueList | undefined
     for (let count = 0; count < limit; count += 1) {
       const timer = this.#takeNext(clockMs)
       if (timer === none) return
       const queue = this.#queue[timer] as string
-      const list = this.#dueByQueue.get(queue)
+      const lane = (this.#links[timer * 6 + 5] as number) >> 3
+      if (list?.queue !== queue || list.lane !== lane) list = this.#findOrCreateList(queue, lane)
       this.#sortedCount += 1
       this.#setNext(timer, none)
-      if (list === undefined) this.#dueByQueue.set(queue, { first: timer, last: timer })
-      else {
-        this.#setNext(list.last, timer)
-        list.last = timer
-      }
+      if (list.first === none) list.first = timer
+      else this.#setNext(list.last, timer)
+      list.last = timer
     }
+  }
+
+  #findOrCreateList(queue: string, lane: number): DueList {
+    const name = `${lane} ${queue}`
+    const list = this.#dueByQueue.get(name) ?? { queue, lane, first: none, last: none }
+    if (list.first === none) this.#dueByQueue.set(name, list)
+    return list
   }
 
   #takeNext(clockMs: number): number {
