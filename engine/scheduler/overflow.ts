@@ -1,5 +1,6 @@
 // Holds back the tasks for whose lines the node has no memory (BACKLOG-2). Each queue has one wait
-// list for them, on which a task takes no heap, whatever its keys are.
+// list for them, which they leave by priority and in the turns of their fairness keys. Without it,
+// a few million concurrency keys would exhaust the heap of one leader after another.
 
 import { type Machine, parseWaitList, qualifyQueue, type TaskRecord, waitListKey } from '#machine'
 import type { StartCondition } from './limits/start-conditions.ts'

@@ -2,7 +2,7 @@
 // listed in memory by its key, outside the JavaScript heap. Its record stays on disk.
 //   BACKLOG-1. Which records are cached changes neither the order nor the outcome of any task.
 //   BACKLOG-2. Once a node has `linesMax` lines, a queue with many lines gets no further one. Its
-//       other tasks wait in order of arrival until lines have emptied. Smaller queues go on.
+//       other tasks are admitted as lines empty, by priority and fairness key.
 //   BACKLOG-3. Once a node lists `tasksMax` tasks, it warns, and asks the producers of its largest
 //       queues to slow down. It refuses nothing.
 

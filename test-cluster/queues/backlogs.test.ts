@@ -155,7 +155,8 @@ for (const kind of ['jobs', 'webhooks']) {
         ...(kind === 'jobs' && job),
       }))
       await scene.pass(1)
-      assert.ok((await scene.sumMetric(/^schedd_backlog_usage_ratio.*lines/)) <= 5)
+      const lineCount = scene.cluster.machines[0]?.process?.node?.shards.backlog.usage.lines
+      assert.equal(lineCount, 1 + fewLines.linesPerQueueMin)
       await scene.createTasks('other', 1, job)
       assert.deepEqual(await lease('default'), ['other-0'])
       const ids: string[] = []
@@ -170,6 +171,25 @@ for (const kind of ['jobs', 'webhooks']) {
     })
   })
 }
+
+test('BACKLOG-2: a tenant that has used up the lines does not make another wait for all', async () => {
+  const fewLines = { ...backlog, linesMax: 1, linesPerQueueMin: 4 }
+  await playScene({ nodes: 1, shards: 1, backlog: fewLines }, async (scene) => {
+    const job = { target: { worker: { handler: 'send' } }, fairness: { key: 'big' } }
+    await scene.createTasks('first', 1, job)
+    await scene.pass(2)
+    await scene.createTasks('big', 60, (at) => ({ ...job, concurrencyKey: `c${at}` }))
+    await scene.createTasks('small', 1, { ...job, fairness: { key: 'small' } })
+    const poll = { workerId: 'w', queues: ['default'], maxTasks: 1, wait: duration(1_000) }
+    let passedCount = 0
+    await scene.waitUntil(async () => {
+      const [leased] = (await scene.call('LeaseTasks', poll)).assignments
+      passedCount += 1
+      return leased?.task?.taskId === 'small-0'
+    })
+    assert.ok(passedCount <= 6, `${passedCount} jobs`)
+  })
+})
 
 test('BACKLOG-3: a full node accepts tasks, but slows the producers of its largest queue', async () => {
   await playScene({ nodes: 1, shards: 2, backlog: { ...backlog, tasksMax: 50 } }, async (scene) => {

@@ -139,8 +139,8 @@ export class ReadyLanes {
     const atWork = isWaitList(name, 'work')
     // Keep the origin, so that the key still counts as released when a worker pulls it.
     const among = atWork && origin !== '' ? buildReleasedGroupName(origin) : share.among
-    // Jobs take their turns in their lines, and an overflow has no memory for fairness keys.
-    const heldAs = atWork || isWaitList(name, 'overflow') ? { ...noShare, among } : share
+    // Jobs take their turns in their lines.
+    const heldAs = atWork ? { ...noShare, among } : share
     const id = this.ids.add(key)
     // A key that returns to the same wait list has waited longest, so it goes first.
     waitList.queue(lane).add(id, heldAs, isFirst || origin === name)
