@@ -25,6 +25,7 @@ const campaign: Workload = {
           count: 8,
           createMs: 0,
           dueMs: farAheadMs + 40_100,
+          startedByMs: farAheadMs + 42_100,
           host: 'app',
           priority: 9,
           together,
@@ -48,7 +49,10 @@ const group: Workload = {
     {
       id: 'mail',
       worker: { fromMs: 4_000, slots: 4, runMs: 100 },
-      batches: [{ ...planMails('big', 200, 0), together: 'group' }, planMails('small', 20, 2_000)],
+      batches: [
+        { ...planMails('big', 200, 0), together: 'group' },
+        { ...planMails('small', 20, 2_000), startedByMs: 5_500 },
+      ],
     },
   ],
 }
@@ -59,7 +63,7 @@ function planBesideBlockedKeys(batch: Omit<Batch, 'createMs'>): Workload {
   const batches = [
     { ...limited, name: 'allowed', count: 100, createMs: 0 },
     { ...limited, name: 'blocked', count: 300, createMs: 3_000 },
-    { ...batch, createMs: 10_000 },
+    { ...batch, createMs: 10_000, startedByMs: 12_000 },
   ]
   const queues = [{ id: 'api', keyRate: hourly, worker: idleWorker, batches }]
   return { ...cluster, budgetTasks: 600, lengthMs: 15_000, queues }

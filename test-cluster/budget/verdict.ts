@@ -50,7 +50,12 @@ function compareRuns(workload: Workload, unlimited: Run, small: Run): string[] {
     ...one,
     expected: defined(byName.get(one.name), one.name),
   }))
+  const batches = workload.queues.flatMap((queue) => queue.batches)
   const offenders = {
+    // Both runs use the same scheduler, so comparing them cannot show that it is unfair.
+    isolation: batches.flatMap(({ name, startedByMs = Infinity }) =>
+      pairs.filter((one) => one.name.startsWith(`${name}-`) && one.startMs > startedByMs),
+    ),
     delay: pairs.filter(({ startMs, expected }) => startMs > expected.startMs + delayMsMax),
     'extra start': pairs.filter(
       ({ startMs, expected }) => startMs < Infinity && expected.startMs === Infinity,

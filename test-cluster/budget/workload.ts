@@ -47,6 +47,8 @@ export interface Batch {
   readonly deadlineMs?: number
   /** Puts all tasks on the first shard, as the children of a group or by their ids. */
   readonly together?: 'group' | 'ids' | undefined
+  /** All tasks must have started by this time, whatever the budget. */
+  readonly startedByMs?: number
   /** Every seventh task is cancelled at this time. */
   readonly cancelMs?: number
 }

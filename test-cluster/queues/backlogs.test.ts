@@ -350,8 +350,9 @@ for (const [part, host, formatId] of [
       const expected = Array.from({ length: 60 }, (_, at) => `well-${at}`)
       const ids = scene.requests('well').map(({ taskId }) => taskId)
       // Until a route is blamed, a few tasks of the others wait for its host, and can be passed.
-      if (part === 'route') assert.deepEqual(new Set(ids), new Set(expected))
-      else assert.deepEqual(ids, expected)
+      const passable = expected.slice(0, part === 'route' ? 8 : 0)
+      const split = (all: string[]) => Map.groupBy(all, (id) => passable.includes(id))
+      assert.deepEqual(split(ids), split(expected))
     })
   })
 }
