@@ -122,11 +122,13 @@ test('after a restart what is far away stays on disk; what comes near is loaded'
   assert.deepEqual(driven.fatal, [])
 })
 
+const extra = { jitterMs: 0, callbacks: [], basicSpec: new Uint8Array(), handler: 'send' }
+
 /** Stores 100 jobs of one priority and then one of another, and restarts the replica. */
 async function restartWithJobs(t: TestContext, level: number, many: number, last: number) {
   const fixture = await start(t)
   const { clock, driven, log } = fixture
-  const job = { ...anyDefinition, fireAtMs: clock.wallMs(), extra: { handler: 'send' } }
+  const job = { ...anyDefinition, fireAtMs: clock.wallMs(), extra }
   append(log, [{ type: 'RaiseLevel', level }])
   for (let at = 0; at <= 100; at += 1) {
     const definition = { ...job, priority: at < 100 ? many : last }

@@ -155,8 +155,8 @@ for (const kind of ['jobs', 'webhooks']) {
         ...(kind === 'jobs' && job),
       }))
       await scene.pass(1)
-      const lineCount = scene.cluster.machines[0]?.process?.node?.shards.backlog.usage.lines
-      assert.equal(lineCount, 1 + fewLines.linesPerQueueMin)
+      const [shard] = scene.cluster.machines[0]?.process?.node?.shards.locals.values() ?? []
+      assert.equal(shard?.waiting?.countLines('default/mail'), fewLines.linesPerQueueMin)
       await scene.createTasks('other', 1, job)
       assert.deepEqual(await lease('default'), ['other-0'])
       const ids: string[] = []
