@@ -109,6 +109,15 @@ async function runBacklog(lab: Lab, options: ScenarioOptions): Promise<ScenarioR
   if (first !== undefined && second !== undefined) {
     await first.kill()
     note('failover: ', await timeStart(lab, performance.now(), 'later-'))
+  } else if (!options.smoke && backlog > 2 * drained) {
+    // The store was built without a node, so only now does a node note its backlog for a start.
+    await pause(20_000)
+    await lab.cluster.killAll()
+    const killedMs = performance.now()
+    await lab.cluster.start()
+    note('second start: ', await timeStart(lab, killedMs, 'later-'))
+    const runsMs = (await runJobs(lab, backlogQueue, freshJobCount)) - killedMs
+    note('second start: ', [{ name: 'the backlog runs after', value: runsMs, unit: 'ms' }])
   }
   return { ...result, figures }
 }

@@ -76,7 +76,8 @@ export class InheritedBacklog {
     if (machine.loadedUntilMs <= sorting.untilMs) return
     const timersMax = Math.ceil(timersPerStepMax / this.#ledCount())
     sorting.isCollected = machine.collectDue(timersMax, asOfMs) < timersMax
-    const isSorted = sorting.isCollected && machine.readyCount < sampleSize
+    const isLoaded = !machine.paging.timers.isLoadingBacklog
+    const isSorted = isLoaded && sorting.isCollected && machine.readyCount < sampleSize
     if (isSorted || sorting.newKeys.length >= newTasksMax) this.end()
     else if (sorting.readCountByLane.some((count) => count >= sampleSize)) {
       this.#promoteNewTasks(sorting, this.readsMax ?? 0)

@@ -17,6 +17,8 @@ export interface BacklogBudget {
   readonly cachedTasksMax: number
   /** The number of removals of one kind that each replica loads ahead (WHEEL-8). */
   readonly removalsMax: number
+  /** A replica with this many due tasks loads them in the background when it starts (WHEEL-9). */
+  readonly oldTasksMin: number
 }
 
 export const unlimitedBudget: BacklogBudget = {
@@ -25,6 +27,7 @@ export const unlimitedBudget: BacklogBudget = {
   linesPerQueueMin: 256,
   cachedTasksMax: limits.cleanTasksMax,
   removalsMax: Infinity,
+  oldTasksMin: 16_384,
 }
 
 /** The memory that one of each takes. A line's includes what a limit needs to hold it back. */

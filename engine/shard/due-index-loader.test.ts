@@ -6,12 +6,13 @@ import { test, type TestContext } from 'node:test'
 import { shardsSince } from '#base/feature-levels'
 import { createPrng } from '#base/prng'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
-import { FrozenClock } from '#engine/testing/solo-raft-group'
+import { FrozenClock, soloRaftGroup, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
-import { workLane } from '#machine'
+import { type TaskDefinition, workLane } from '#machine'
 import type { Entry } from '#raft/core'
 import { listSeeds } from '#seeds'
 import { windowAheadMs, windowStepMs } from './due-index-loader.ts'
+import { DueCounter } from './query/due-counter.ts'
 
 interface Fixture {
   readonly clock: FrozenClock
@@ -158,4 +159,64 @@ test('while a rollback is possible, all jobs are stored in the lane that 0.9.0 k
   machine.collectDue(200)
   assert.equal(machine.laneSize(workLane, ''), 101)
   assert.equal(machine.takeWork(200).length, 101)
+})
+
+test('WHEEL-9: a start serves other queues while an old backlog loads', async (t) => {
+  const fixture = await start(t)
+  const { clock, driven, log } = fixture
+  const addJob = (id: string, fields: Partial<TaskDefinition> = {}): void => {
+    const definition = {
+      ...anyDefinition,
+      queue: 'mail',
+      fireAtMs: clock.wallMs(),
+      extra,
+      ...fields,
+    }
+    append(log, [{ type: 'CreateTask', key: `default/${id}`, definition, requestHash: 0 }])
+    advance(fixture, 10_000)
+  }
+  const takeAll = (): string[] => {
+    driven.replica.machine.collectDue(10)
+    return driven.replica.machine.takeWork(10).map(({ key }) => key.slice('default/'.length))
+  }
+  driven.backlogBudget = { ...driven.backlogBudget, oldTasksMin: 0 }
+  append(log, [{ type: 'RaiseLevel', level: shardsSince.oldBacklogs }])
+  addJob('old')
+  const untilMs = clock.wallMs()
+  addJob('ordered', { extra: { ...extra, orderingKey: 'account' } })
+  await driven.follow(log)
+  const { store, replica } = driven
+  await new DueCounter(clock).catchUp({ store, group: soloRaftGroup, machine: replica.machine })
+  await replica.flush()
+  assert.deepEqual(replica.durable.oldBacklog, { untilMs, queues: ['default/mail'] })
+
+  addJob('new')
+  addJob('other', { queue: 'chat' })
+  await driven.restart()
+  await driven.follow(log)
+  assert.deepEqual(takeAll(), ['other'])
+  await until(() => !driven.replica.isSorting)
+  assert.deepEqual(takeAll(), ['old', 'ordered', 'new'])
+  driven.replica.machine.checkInvariants()
+})
+
+test('WHEEL-9: an old backlog ends before a postponed removal', async (t) => {
+  const fixture = await start(t)
+  const { clock, driven, log } = fixture
+  const nowMs = clock.wallMs()
+  const definition = {
+    ...anyDefinition,
+    fireAtMs: nowMs - 9,
+    startDeadlineMs: 1,
+    retentionMs: 1_000,
+  }
+  append(log, [{ type: 'CreateTask', key: 'default/late', definition, requestHash: 0 }])
+  advance(fixture, 0)
+  append(log, [{ type: 'ExpireTasks', keys: ['default/late'] }])
+  append(log, [
+    { type: 'AdvanceClock', clockMs: nowMs + 9_000, sparesSessions: false, removalsMax: 0 },
+  ])
+  await driven.follow(log)
+  assert.equal(driven.replica.machine.taskCount, 1)
+  assert.ok(driven.replica.machine.paging.findFirstNeededMs() < nowMs + 9_000)
 })

@@ -1,20 +1,23 @@
 // Loads timers from the due index on disk into the timing wheels, for a window of time ahead of the
 // clock. All tasks of the window are loaded. If it holds more removals than the budget allows, the
-// rest are noted as "unread spans", and are loaded in pieces as they are needed.
+// rest are noted as "unread spans", and are loaded in pieces as they are needed. A start
+// skips an old backlog (old-backlog.ts), and loads it while the shard serves its other queues.
 
 import type { Clock } from '#base/clock'
 import {
   type CommandBatch,
   type DueRow,
   limits,
+  type Machine,
+  type OldBacklog,
   positionAfter,
   type RemovalKind,
   trimSpans,
   type UnreadSpan,
 } from '#machine'
-import { keys, scanIndex } from '#storage'
+import { keys, type ReadView, scanIndex } from '#storage'
 import { decodeDueRow } from './codec/due-codec.ts'
-import { findQueues, type QueueSearch, timersPerSearch } from './due-queues.ts'
+import { findQueues, timersPerSearch } from './due-queues.ts'
 import type { TaskSource } from './state-rows.ts'
 
 /** How far ahead of the clock the wheel is filled at least, and in which steps. */
@@ -28,6 +31,8 @@ const largeShardTasks = 20_000
 const removalsAhead = 4 * limits.expiriesPerEntryMax
 const removalKinds: readonly RemovalKind[] = ['RETENTION', 'RESERVATION']
 
+type ScanRange = Parameters<ReadView['scan']>[0]
+
 interface LoaderSource extends TaskSource {
   readonly removalsMax: () => number
   readonly clock: Clock
@@ -38,6 +43,7 @@ export class DueIndexLoader {
   private loading: Promise<void> | undefined
   private closed = false
   private removalsMax = 0
+  private skippedUntilMs = 0
 
   constructor(source: LoaderSource) {
     this.source = source
@@ -104,26 +110,46 @@ export class DueIndexLoader {
     trimSpans(spans, last === undefined ? { dueMs: untilMs, number: 0 } : positionAfter(last))
   }
 
+  /** Call this before the first load, and `loadBacklog` once that has begun. */
+  skipBacklog({ untilMs, queues }: OldBacklog): void {
+    this.skippedUntilMs = untilMs
+    this.source.machine.paging.timers.beginBacklog(queues)
+  }
+
+  /** Loads what the first load skips. Timers that were set since the start are in memory. */
+  async loadBacklog(nextSlice: () => Promise<void>): Promise<void> {
+    const { store, group, machine } = this.source
+    const { timers } = machine.paging
+    await this.loading
+    if (this.closed) return
+    const range = keys.dueRange(group, { fromMs: 0, untilMs: this.skippedUntilMs })
+    const add: Machine['addLoaded'] = (rows, queueIds) => {
+      for (const row of rows) timers.loadOld(row, queueIds?.get(row.number))
+    }
+    const view = store.view()
+    try {
+      await this.scan(view, { ...range, priority: 'ahead' }, add, nextSlice)
+      if (!this.closed) timers.endBacklog()
+    } finally {
+      await view.close()
+    }
+  }
+
   private async load(untilMs: number): Promise<void> {
-    const { store, group, machine, clock } = this.source
-    const range = keys.dueRange(group, { fromMs: machine.loadedUntilMs, untilMs })
+    const { store, group, machine } = this.source
+    const fromMs = Math.max(machine.loadedUntilMs, this.skippedUntilMs)
+    const range = keys.dueRange(group, { fromMs, untilMs })
     // Open the read view in the same turn in which the window grows. Any timer that is set later
     // goes to the wheel directly, so none is missed.
     machine.beginLoad(untilMs)
     const view = store.view()
-    const search = { view, group, clock, queues: machine.counts(), store }
     this.removalsMax = this.source.removalsMax()
     const unread = new Map<RemovalKind, UnreadSpan>()
-    const unnamed: DueRow[] = []
     try {
-      for await (const page of scanIndex(view, range)) {
-        if (this.closed) return
-        const rows = page.map(decodeDueRow).filter((row) => !this.leaveUnread(row, unread))
-        unnamed.push(...rows.filter(lacksQueue))
-        machine.addLoaded(rows.filter((row) => !lacksQueue(row)))
-        if (unnamed.length >= timersPerSearch) await this.addWithQueues(search, unnamed.splice(0))
-      }
-      if (unnamed.length > 0) await this.addWithQueues(search, unnamed)
+      await this.scan(view, range, (rows, queueIds) => {
+        const wanted = rows.filter((row) => !this.leaveUnread(row, unread))
+        machine.addLoaded(wanted, queueIds)
+      })
       if (this.closed) return
       for (const [kind, span] of unread) machine.paging.removals[kind].spans.push(span)
       machine.endLoad()
@@ -133,12 +159,30 @@ export class DueIndexLoader {
     }
   }
 
-  /** Adds timers that do not name their queues. Queues take turns before any record is read. */
-  private async addWithQueues(search: Omit<QueueSearch, 'note'>, rows: DueRow[]): Promise<void> {
-    const { machine } = this.source
-    const queueIds = new Map<number, string>()
-    await findQueues({ ...search, note: ({ number }, id) => queueIds.set(number, id) }, rows)
-    if (!this.closed) machine.addLoaded(rows, queueIds)
+  /** Reads timers, and looks up the queues that they do not name, since queues take turns. */
+  private async scan(
+    view: ReadView,
+    range: ScanRange,
+    add: Machine['addLoaded'],
+    nextSlice?: () => Promise<void>,
+  ): Promise<void> {
+    const { store, group, machine, clock } = this.source
+    const search = { view, group, clock, queues: machine.counts(), store }
+    const unnamed: DueRow[] = []
+    const addWithQueues = async (rows: DueRow[]): Promise<void> => {
+      const queueIds = new Map<number, string>()
+      await findQueues({ ...search, note: ({ number }, id) => queueIds.set(number, id) }, rows)
+      if (!this.closed) add(rows, queueIds)
+    }
+    for await (const page of scanIndex(view, range)) {
+      if (nextSlice !== undefined) await nextSlice()
+      if (this.closed) return
+      const rows = page.map(decodeDueRow)
+      unnamed.push(...rows.filter(lacksQueue))
+      add(rows.filter((row) => !lacksQueue(row)))
+      if (unnamed.length >= timersPerSearch) await addWithQueues(unnamed.splice(0))
+    }
+    if (unnamed.length > 0) await addWithQueues(unnamed)
   }
 
   /** Returns true for a removal that exceeds the budget, and for all that follow it in the load. */

@@ -35,6 +35,7 @@ import { EntrySummary } from './entry-summary.ts'
 import { EventLog } from './event-log.ts'
 import { FlushScheduler } from './flush-scheduler.ts'
 import { Flusher } from './flusher.ts'
+import { hasLargeBacklog } from './old-backlog.ts'
 import { type NamespaceBytes, updatePayloadBytes } from './payload-bytes.ts'
 import { QueueRateTracker } from './queue-rates.ts'
 import { RowCache } from './row-cache.ts'
@@ -201,7 +202,13 @@ export class ShardReplica implements StateMachine {
     const removalsMax = (): number => this.backlogBudget().removalsMax
     const { machine, clock } = this
     this.window = new DueIndexLoader({ store, group, machine, clock, removalsMax })
-    this.treatFailureAsFatal(this.loadAhead())
+    const { oldBacklog } = this.durable
+    if (oldBacklog !== undefined) this.window.skipBacklog(oldBacklog)
+    const loading = this.loadAhead()
+    const nextSlice = (): Promise<void> => this.background.nextUrgentSlice()
+    this.treatFailureAsFatal(
+      oldBacklog ? this.window.loadBacklog(nextSlice).then(onArrival) : loading,
+    )
   }
 
   /** A state that an older build restored has no payload sums, so its tasks are scanned once. */
@@ -291,8 +298,13 @@ export class ShardReplica implements StateMachine {
     return this.window.isSearching
   }
 
+  get hasLargeBacklog(): boolean {
+    return hasLargeBacklog(this.current, this.backlogBudget().oldTasksMin)
+  }
+
   /** Whether many due tasks have yet to be loaded, or to reach their lines. */
   get isSorting(): boolean {
+    if (this.current.paging.timers.isLoadingBacklog) return true
     const count = this.current.uncollectedCount() + this.current.countUnreadJobs()
     return this.isSearchingTimers || (this.handle?.isLeader === true && count > collectPerEntryMax)
   }

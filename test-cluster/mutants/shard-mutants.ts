@@ -109,8 +109,8 @@ export const shardMutants: readonly Mutant[] = [
     id: 'window-loads-too-little',
     rule: 'S-02',
     file: 'engine/shard/due-index-loader.ts',
-    find: 'machine.loadedUntilMs, untilMs }',
-    replace: 'machine.loadedUntilMs, untilMs: untilMs - 1_000 }',
+    find: '{ fromMs, untilMs }',
+    replace: '{ fromMs, untilMs: untilMs - 1_000 }',
     effect: 'tasks at the end of each window never fire',
   },
   {

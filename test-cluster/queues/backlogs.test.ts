@@ -191,6 +191,25 @@ test('BACKLOG-2: a tenant that has used up the lines does not make another wait 
   })
 })
 
+test('WHEEL-9: a node notes its old backlog, and runs it in order after a restart', async () => {
+  await playScene({ shards: 1, backlog: { ...backlog, oldTasksMin: 10 } }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
+    await scene.call('PauseQueue', { queueId: 'mail' })
+    await scene.createTasks('old', 30, { queue: 'mail' })
+    await scene.pass(30)
+    for (const { process } of scene.cluster.machines) {
+      const [shard] = process?.node?.shards.locals.values() ?? []
+      assert.deepEqual(shard?.replica.durable.oldBacklog?.queues, ['default/mail'])
+    }
+    await scene.createTasks('new', 1, { queue: 'mail' })
+    scene.kill(1, 2, 3)
+    await scene.start()
+    await scene.call('ResumeQueue', { queueId: 'mail' })
+    const ids = (await scene.awaitArrivals('', 31)).map(({ taskId }) => taskId)
+    assert.deepEqual(ids, [...Array.from({ length: 30 }, (_, at) => `old-${at}`), 'new-0'])
+  })
+})
+
 test('BACKLOG-3: a full node accepts tasks, but slows the producers of its largest queue', async () => {
   await playScene({ nodes: 1, shards: 2, backlog: { ...backlog, tasksMax: 50 } }, async (scene) => {
     await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })

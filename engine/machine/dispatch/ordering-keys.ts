@@ -46,7 +46,19 @@ export class Order {
     this.#roots.set(keyId, root)
     if (root === noId) this.#orderingKeys.delete(keyId)
     this.#taskKeys.delete(id)
+    this.#dueMs.set(id, Infinity)
     this.#ids.release(id)
+  }
+
+  /** Returns the earliest due time of all listed tasks. It visits each of them. */
+  findFirstDueMs(): number {
+    let firstMs = Infinity
+    for (let id = 1, left = this.size; left > 0; id += 1) {
+      const dueMs = this.#dueMs.get(id)
+      if (dueMs < Infinity) left -= 1
+      firstMs = Math.min(firstMs, dueMs)
+    }
+    return firstMs
   }
 
   has(row: DueRow): boolean {

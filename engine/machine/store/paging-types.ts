@@ -1,6 +1,7 @@
 // The interface by which a replica measures and bounds the memory of its state machine.
 
 import type { DueRow } from '../records/rows.ts'
+import type { Timers } from '../timers/timers.ts'
 import type { UnreadRemovals } from '../timers/unread-removals.ts'
 
 /** The kinds of timers that remove their records. */
@@ -11,6 +12,10 @@ export interface Paging {
   readonly removalWheels: Readonly<Record<RemovalKind, { readonly size: number }>>
   /** Adds a removal of an unread span. No flush may have ended since it was read. */
   addUnread(row: DueRow): void
+  /** Loads an old backlog while entries are being applied (WHEEL-9). */
+  readonly timers: Pick<Timers, 'beginBacklog' | 'loadOld' | 'endBacklog' | 'isLoadingBacklog'>
+  /** Returns a time before which there is no timer that applying an entry depends on. */
+  findFirstNeededMs(): number
   /** The number of fairness keys in all lanes, and the limit for each queue (BACKLOG-2). */
   readonly lanes: { readonly keyCount: number; linesPerQueueMax: number }
   /** Counts the tasks that are ready or on a wait list. */

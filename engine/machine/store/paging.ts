@@ -16,6 +16,8 @@ export function createPaging(state: State): Paging {
       if (row.kind === 'RETENTION') timers.unreadRemovals.valid.add(row.number)
       if (row.kind === 'RESERVATION') timers.unreadReservations.valid.add(row.number)
     },
+    timers,
+    findFirstNeededMs: () => Math.min(timers.findFirstMaintenanceMs(), order.findFirstDueMs()),
     lanes: ready.storage,
     countDue: () => ready.ids.size,
     countListed: () => ready.ids.size + timers.fire.size + order.size,

@@ -11,6 +11,17 @@ export interface UnreadSpan {
   untilMs: number
 }
 
+/**
+ * Describes the beginning of the due index, which a starting replica may load in the background.
+ *   WHEEL-9. Every timer before `untilMs` belongs to a schedule or to a waiting task without an
+ *       ordering key. Applying an entry does not depend on such timers.
+ */
+export interface OldBacklog {
+  readonly untilMs: number
+  /** Each `namespace/queue` that has tasks there. */
+  readonly queues: readonly string[]
+}
+
 function comparePositions(a: DuePosition, b: DuePosition): number {
   return a.dueMs - b.dueMs || a.number - b.number
 }

@@ -7,18 +7,23 @@
 //       for rows that a load in progress has not delivered yet, and removals that were left on disk
 //       to save memory (`mayBeOnDisk`).
 
-import { assert } from '#base/assert'
+import { assert, defined } from '#base/assert'
 import type { DueRow } from '../machine.ts'
 import { qualifyQueue } from '../qualified-name.ts'
 import { TimingWheel } from './timing-wheel.ts'
 import { UnreadRemovals } from './unread-removals.ts'
 
 export class Timers {
-  readonly fire: TimingWheel = new TimingWheel()
+  fire: TimingWheel = new TimingWheel()
   readonly expiry: TimingWheel = new TimingWheel({ isBounded: true })
   readonly removal: TimingWheel = new TimingWheel({ isBounded: true })
   readonly unreadRemovals: UnreadRemovals = new UnreadRemovals()
   readonly unreadReservations: UnreadRemovals = new UnreadRemovals()
+  /**
+   * This is set while an old backlog is loading (WHEEL-9). All timers of its queues are kept in a
+   * wheel of their own until then, so that no task passes an older or more urgent one on disk.
+   */
+  #withheld: { queues: ReadonlySet<string>; wheel: TimingWheel } | undefined
   #loadedUntilMs = 0
   #boundMs = 0
   readonly #sweepFrom: number
@@ -56,7 +61,33 @@ export class Timers {
   /** Whether a timer within the window may have been left on disk. */
   mayBeOnDisk(row: DueRow): boolean {
     if (row.kind === 'RETENTION') return row.dueMs >= this.unreadRemovals.fromMs
-    return row.kind === 'RESERVATION' && row.dueMs >= this.unreadReservations.fromMs
+    if (row.kind === 'RESERVATION') return row.dueMs >= this.unreadReservations.fromMs
+    return this.isLoadingBacklog && this.#wheelOf(row) === this.fire
+  }
+
+  get isLoadingBacklog(): boolean {
+    return this.#withheld !== undefined
+  }
+
+  /** Returns a time before which `expiry` and `removal` have no timer, not even on disk. */
+  findFirstMaintenanceMs(): number {
+    const loaded = [this.expiry, this.removal].map((wheel) => wheel.nextDueMs() ?? Infinity)
+    const unread = [this.unreadRemovals.fromMs, this.unreadReservations.fromMs]
+    return Math.min(this.#loadedUntilMs, ...loaded, ...unread)
+  }
+
+  beginBacklog(queues: readonly string[]): void {
+    this.#withheld = { queues: new Set(queues), wheel: new TimingWheel() }
+  }
+
+  /** Releases the withheld timers. Their wheel is usually far larger, so it replaces the other. */
+  endBacklog(): void {
+    const { wheel } = defined(this.#withheld, 'a backlog is loading')
+    this.#withheld = undefined
+    this.fire.copyTo(wheel)
+    this.#sweepAt.delete(this.fire)
+    this.#sweepAt.set(wheel, Math.max(2 * wheel.size, this.#sweepFrom))
+    this.fire = wheel
   }
 
   beginLoad(untilMs: number): void {
@@ -68,6 +99,12 @@ export class Timers {
   /** Adds a timer that lies in the part of the window which is being loaded. */
   load(row: DueRow, queueId = row.extra?.queue): void {
     if (row.dueMs >= this.#loadedUntilMs && row.dueMs < this.#boundMs) this.#insert(row, queueId)
+  }
+
+  /** Adds a timer of the old backlog. Any other kind was set after the start, and is in memory. */
+  loadOld(row: DueRow, queueId = row.extra?.queue): void {
+    const isOld = this.#wheelOf(row) === this.fire && row.extra?.turn === undefined
+    if (isOld) this.#insert(row, queueId)
   }
 
   endLoad(): void {
@@ -104,7 +141,9 @@ export class Timers {
 
   #insert(row: DueRow, queueId: string | undefined): void {
     const hasQueue = row.kind === 'FIRE' && queueId !== undefined
-    this.#wheelOf(row).insert(row, hasQueue ? qualifyQueue(row.key, queueId) : '')
+    const queue = hasQueue ? qualifyQueue(row.key, queueId) : ''
+    const wheel = this.#withheld?.queues.has(queue) ? this.#withheld.wheel : this.#wheelOf(row)
+    wheel.insert(row, queue)
   }
 
   #wheelOf(row: DueRow): TimingWheel {

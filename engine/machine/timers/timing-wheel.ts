@@ -199,6 +199,12 @@ export class TimingWheel {
     }
   }
 
+  /** Inserts all timers into another wheel. */
+  copyTo(other: TimingWheel): void {
+    for (const timer of this.#listAllTimers())
+      other.insert(this.#buildRow(timer), this.#queue[timer])
+  }
+
   /** Returns all timers in no particular order, for invariant checks. */
   rows(): DueRow[] {
     return this.#listAllTimers().map((timer) => this.#buildRow(timer))

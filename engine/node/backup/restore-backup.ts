@@ -451,7 +451,8 @@ function buildRestoredShardMeta(
   { index, term, membership }: SnapshotMeta,
   { expireUntilMs, stoppedMs = 0, isCutover }: RestoreRequest,
 ): Uint8Array {
-  const { shard: old, ...kept } = decodeMeta(stored)
+  // A restore may change tasks, so it cannot vouch for the timers of an old backlog (WHEEL-9).
+  const { shard: old, oldBacklog: _, ...kept } = decodeMeta(stored)
   const shard = expireUntilMs === undefined ? old : mixCutoffIntoHash(old, expireUntilMs)
   // A cutover adds no doubt, but tasks may still be in doubt from an earlier restore.
   const lostPeriod = isCutover

@@ -46,6 +46,22 @@ export function createRemovalJob({ background }: Node, shards: Shards): Backgrou
   return { name: 'load removals', run }
 }
 
+/** Creates the job that counts a large backlog's queues, and stores them for a start (WHEEL-9). */
+export function createOldBacklogJob(
+  { background }: Node,
+  shards: ReadonlyMap<unknown, Pick<LocalShard, 'replica' | 'queries'>>,
+): BackgroundJob {
+  const run = async (): Promise<void> => {
+    for (const { replica, queries } of shards.values()) {
+      if (background.isStopped || replica.handle?.appliedMeta() === undefined) continue
+      if (!replica.hasLargeBacklog || replica.isSorting) continue
+      await queries.dueNow(1_000)
+      await replica.flusher.flushInBackground()
+    }
+  }
+  return { name: 'note old backlogs', everyMs: 10_000, waitsForPeak: true, run }
+}
+
 /** Creates the job that deletes the backlog index of version 0.9.0, first row first. */
 export function createOldIndexJob(
   { background, store }: Pick<NodeContext, 'background' | 'store'>,

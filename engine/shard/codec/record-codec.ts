@@ -2,7 +2,7 @@
 // store adds a format byte and a CRC (docs/internals/storage-layout.md, "State records").
 
 import { latestLevel } from '#base/feature-levels'
-import type { ReservationRecord, ScheduleRecord, ShardMeta, TaskRecord } from '#machine'
+import type { OldBacklog, ReservationRecord, ScheduleRecord, ShardMeta, TaskRecord } from '#machine'
 import { definition } from './definition-codec.ts'
 import {
   bytes,
@@ -103,6 +103,7 @@ export interface StoredMeta {
    * that are below this number.
    */
   readonly backfill?: { readonly belowNumber: number; readonly afterKey: string }
+  readonly oldBacklog?: OldBacklog
 }
 
 export interface StoredMembership {
@@ -115,7 +116,7 @@ export interface StoredMembership {
 
 const numbers = listOf(number)
 
-export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(16, {
+export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'>>(17, {
   appliedIndex: number,
   appliedTerm: number,
   clockMs: number,
@@ -153,6 +154,7 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
     { since: 10 },
   ),
   stampedFrom: optional(number, { since: 12 }),
+  oldBacklog: optional(recordLayout(2, { untilMs: number, queues: listOf(text) }), { since: 14 }),
 })
 
 /**
@@ -183,6 +185,14 @@ export function decodeMeta(stored: Uint8Array): StoredMeta {
         'written by a newer schedd; upgrade this node',
     )
   }
-  const { membership, payloadBytes, backfill, ...shard } = meta.decode(packr.unpack(stored))
-  return { shard, membership, ...(payloadBytes && { payloadBytes }), ...(backfill && { backfill }) }
+  const { membership, payloadBytes, backfill, oldBacklog, ...shard } = meta.decode(
+    packr.unpack(stored),
+  )
+  return {
+    shard,
+    membership,
+    ...(payloadBytes && { payloadBytes }),
+    ...(backfill && { backfill }),
+    ...(oldBacklog && { oldBacklog }),
+  }
 }

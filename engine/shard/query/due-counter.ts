@@ -106,7 +106,8 @@ export class DueCounter {
     }
     const countBatch = (): Promise<void> => findQueues(search, batch.splice(0))
     // Counting a backlog must not hold up the first load of its timers.
-    const priority = machine.loadedUntilMs === 0 ? 'scan' : 'urgent'
+    const isLoading = machine.loadedUntilMs === 0 || machine.paging.timers.isLoadingBacklog
+    const priority = isLoading ? 'scan' : 'urgent'
     const range = { ...keys.dueRange(group, span), bytesPerRead, priority } as const
     const rest = this.#beginScan?.()
     try {
