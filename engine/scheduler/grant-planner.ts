@@ -21,7 +21,7 @@ import type { LeaderSchedulerOptions } from './leader-options.ts'
 import { ArchiveWait } from './limits/archive-wait.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
 import { externalWaitLists, pauseCondition, StartConditions } from './limits/start-conditions.ts'
-import { SlotInlet } from './limits/slot-inlet.ts'
+import { SlotLanes } from './limits/slot-lanes.ts'
 import { WaitTimeouts } from './wait-timeouts.ts'
 import { Overflow } from './overflow.ts'
 import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
@@ -67,8 +67,8 @@ export class GrantPlanner {
   readonly #leader: Leader
   readonly #contender: Contender
   /** The ready tasks line up for this node's slots, and for those of nodes that steal work. */
-  readonly #localInlet: SlotInlet
-  readonly #remoteInlet: SlotInlet
+  readonly #localLanes: SlotLanes
+  readonly #remoteLanes: SlotLanes
   readonly #backlog: InheritedBacklog
   readonly #lanes: LaneFiller
   readonly #conditions: StartConditions
@@ -85,10 +85,10 @@ export class GrantPlanner {
     const { isActive, canGrant } = leader
     const machine = (): Machine => options.replica.machine
     this.#contender = { machine, agingMsOf: this.#agingMsOf, canGrant }
-    this.#localInlet = new SlotInlet(this.#contender, options.slotTurns)
-    this.#remoteInlet = new SlotInlet(this.#contender)
-    this.#remoteInlet.join()
-    this.#backlog = new InheritedBacklog(machine, () => this.#localInlet.shardCount)
+    this.#localLanes = new SlotLanes(this.#contender, options.slotTurns)
+    this.#remoteLanes = new SlotLanes(this.#contender)
+    this.#remoteLanes.join()
+    this.#backlog = new InheritedBacklog(machine, () => this.#localLanes.shardCount)
     const { background } = options.replica
     this.#lanes = new LaneFiller({ background, machine, clock, wakeAt, isActive })
     this.#resources = [hosts, keys]
@@ -108,7 +108,7 @@ export class GrantPlanner {
   }
 
   lead(): void {
-    this.#localInlet.join()
+    this.#localLanes.join()
     this.#backlog.lead()
     for (const queues of this.#resources) queues.lead(this.#contender)
     const { limits, replica, session, hosts } = this.#options
@@ -117,7 +117,7 @@ export class GrantPlanner {
   }
 
   follow(): void {
-    this.#localInlet.leave()
+    this.#localLanes.leave()
     this.#backlog.end()
     const { limits, session } = this.#options
     limits.follow()
@@ -169,14 +169,14 @@ export class GrantPlanner {
     if (machine.readyCount === 0) return undefined
     this.#routeWorkerTasks(asOfMs)
     // If priorities compete, the first slots may belong to other shards, so look at all of them.
-    const isContested = machine.readyCount > 0 && this.#localInlet.begin(startedMs)
+    const isContested = machine.readyCount > 0 && this.#localLanes.begin(startedMs)
     const wanted = isContested ? Infinity : machine.readyCount
     const slots = this.#options.slots.reserve(Math.min(grantsPerEntryMax, wanted))
     this.isWaitingItsTurn = slots === 0
     if (slots === 0) return undefined
     const granted: TaskRecord[] = []
     const expired: string[] = []
-    for (const task of this.#takeStartable(this.#localInlet, slots, asOfMs)) {
+    for (const task of this.#takeStartable(this.#localLanes, slots, asOfMs)) {
       // This check must match the machine's. A task that the machine refuses
       // to expire would come back here for ever.
       if (isTooLateToStart(task, asOfMs, machine.level)) expired.push(task.key)
@@ -193,8 +193,8 @@ export class GrantPlanner {
   planRemote(asOfMs: number, startedMs: number): WorkPlan | undefined {
     const { hosts, stealing } = this.#options
     return stealing.plan(asOfMs, (count) => {
-      this.#remoteInlet.begin(startedMs)
-      const taken = this.#takeStartable(this.#remoteInlet, count, asOfMs)
+      this.#remoteLanes.begin(startedMs)
+      const taken = this.#takeStartable(this.#remoteLanes, count, asOfMs)
       hosts.markRemote(taken)
       return taken
     })
@@ -250,7 +250,7 @@ export class GrantPlanner {
   /**
    * Takes up to `slots` ready tasks that may start. Tasks that may not are moved to a wait list.
    */
-  #takeStartable(inlet: SlotInlet, slots: number, asOfMs: number): TaskRecord[] {
+  #takeStartable(laneSet: SlotLanes, slots: number, asOfMs: number): TaskRecord[] {
     const { machine } = this.#options.replica
     const taken: TaskRecord[] = []
     const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
@@ -272,7 +272,7 @@ export class GrantPlanner {
         pacer?.countRoom(taken.length) ?? slots,
       )
       if (count <= 0) break
-      const some = inlet.take(count, slots - taken.length, asOfMs)
+      const some = laneSet.take(count, slots - taken.length, asOfMs)
       isExhausted = some.length === 0
       if (isExhausted) break
       examined += some.length
@@ -297,7 +297,7 @@ export class GrantPlanner {
     }
     pacer?.end(taken.length)
     // More tasks may be ready than one step examines, or other shards may not use their slots.
-    const hasMore = inlet.end() || !isExhausted
+    const hasMore = laneSet.end() || !isExhausted
     if (hasMore && taken.length < slots)
       this.#options.wakeAt(this.#options.clock.wallMs() + this.#options.hosts.restMs)
     return taken
@@ -348,7 +348,7 @@ export class GrantPlanner {
 
   #fitsStep(kind: 'jobs' | 'others', heldCount: number, bytes: number): boolean {
     const { machine } = this.#options.replica
-    const { shardCount } = this.#localInlet
+    const { shardCount } = this.#localLanes
     const dueCount = machine.readyCount + machine.uncollectedCount()
     if (dueCount > Math.min(holdsPerStepMax, peakFrom / shardCount)) this.#isPeak = true
     else if (dueCount <= holdsInPeakMax.jobs / shardCount) this.#isPeak = false

@@ -6,7 +6,7 @@ import { isTooLateToStart, joinKey, type Machine, type RecordLoader, type Turns 
 import type { ShardLimits } from './limits/shard-limits.ts'
 import type { MissedStarts } from './missed-starts.ts'
 import { unreadableLimits, type UnreadableTasks } from './unreadable-tasks.ts'
-import type { RoomHead, WaitingRoom } from './waiting/waiting-room.ts'
+import type { LineHead, LineSet } from './waiting/line-set.ts'
 import type { TaskLine, WaitingTask } from './waiting/waiting-tasks.ts'
 import { type Interest, tasksPerLeaseMax, type WorkOrder, type WorkPick } from './work-calls.ts'
 import { itemBytes } from './work-plan.ts'
@@ -59,7 +59,7 @@ export class TaskPicker {
     const { machine, limits, holds, unreadable, asOfMs } = this.#options
     for (; !this.isCut; this.#lookCount += 1) {
       const head = pick === undefined ? this.#chooseHead(order) : this.#findHead(order, pick)
-      // Each handler's room keeps its own turns, and the key may have an older task in another.
+      // Each handler's set keeps its own turns, and the key may have an older task in another.
       const isByTurn = pick !== undefined && head?.turnMs !== undefined
       const oldest = isByTurn ? this.#findHead(order, { ...pick, key: head.key }) : head
       const task = oldest?.line.tasks.first()
@@ -96,29 +96,29 @@ export class TaskPicker {
     return undefined
   }
 
-  #findHead({ interests }: WorkOrder, pick: WorkPick): RoomHead<TaskLine> | undefined {
+  #findHead({ interests }: WorkOrder, pick: WorkPick): LineHead<TaskLine> | undefined {
     const { interest, priority, key } = pick
-    return this.#findRooms(interests.slice(interest, interest + 1))
-      .flatMap((room) => room.findHead(priority, key, 0) ?? [])
+    return this.#findLineSets(interests.slice(interest, interest + 1))
+      .flatMap((lineSet) => lineSet.findHead(priority, key, 0) ?? [])
       .sort((a, b) => (a.turnMs ?? a.dueMs) - (b.turnMs ?? b.dueMs) || numberOf(a) - numberOf(b))[0]
   }
 
-  #chooseHead({ interests }: WorkOrder): RoomHead<TaskLine> | undefined {
+  #chooseHead({ interests }: WorkOrder): LineHead<TaskLine> | undefined {
     const { turns, asOfMs } = this.#options
-    const heads = this.#findRooms(interests).flatMap((room) => room.listHeads(asOfMs))
+    const heads = this.#findLineSets(interests).flatMap((lineSet) => lineSet.listHeads(asOfMs))
     const head = turns.choose(heads)
     if (head !== undefined) turns.charge(head, heads)
     return head
   }
 
-  #findRooms(interests: readonly Interest[]): WaitingRoom<TaskLine>[] {
+  #findLineSets(interests: readonly Interest[]): LineSet<TaskLine>[] {
     return interests.flatMap(({ namespace, queue, handlers }) =>
-      this.#options.limits.waiting.findRooms(joinKey(namespace, queue), handlers),
+      this.#options.limits.waiting.findLineSets(joinKey(namespace, queue), handlers),
     )
   }
 }
 
 /** Tasks are numbered in the order of their creation. */
-function numberOf({ line }: RoomHead<TaskLine>): number {
+function numberOf({ line }: LineHead<TaskLine>): number {
   return line.tasks.first()?.number ?? 0
 }

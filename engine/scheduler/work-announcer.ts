@@ -65,8 +65,8 @@ export class WorkAnnouncer {
 
   constructor(options: WorkAnnouncerOptions) {
     this.#options = options
-    options.limits.waiting.listen(({ queue, countInRoom }, offeredChange) => {
-      if (offeredChange === 0 && countInRoom === 0) return
+    options.limits.waiting.listen(({ queue, countInSet }, offeredChange) => {
+      if (offeredChange === 0 && countInSet === 0) return
       const changes = this.#noteChange(queue)
       if (offeredChange > 0 && !this.isPassingOver) changes.arrivedAt = changes.changedAt
     })
@@ -129,8 +129,8 @@ export class WorkAnnouncer {
     const offers = new Map<string, Offer>()
     // An order may get the first task of any handler, so it must have room for the largest.
     const bytesByPriority: number[] = []
-    for (const room of limits.waiting.findRooms(joinKey(namespace, queue), handlers)) {
-      for (const { line, ...head } of room.listHeads(machine().clockMs)) {
+    for (const lineSet of limits.waiting.findLineSets(joinKey(namespace, queue), handlers)) {
+      for (const { line, ...head } of lineSet.listHeads(machine().clockMs)) {
         const name = head.turnMs === undefined ? `${head.priority} ${head.key}` : `${head.priority}`
         const other = offers.get(name)
         const count = head.count + (other?.count ?? 0)

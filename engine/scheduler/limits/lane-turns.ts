@@ -1,13 +1,13 @@
 // Shares one scarce thing of a node, such as its executor's slots or a host's connections, among
-// the shards that the node leads. An "inlet" is the place where one shard's tasks wait for that
-// thing: its ready lanes, or one of its wait lists. An inlet has a lane for each priority.
+// the shards that the node leads. A "lane set" is the place where one shard's tasks wait for that
+// thing: its ready lanes, or one of its wait lists. A lane set has a lane for each priority.
 //
 // Shards plan their grants one after another, and not at all while an entry of theirs is in flight.
 // `Turns` therefore decides the priorities of the next starts in advance, as a row of tickets. A
 // shard that finds room for n starts uses those of the first n tickets that it has tasks for, and
 // leaves the remaining room to the others.
 //   TURN-5. The shards of a node share its slots and each host's connections by TURN-1 and TURN-2.
-//   TURN-6. Within a priority, an inlet that has had no start for a while goes before the others.
+//   TURN-6. Within a priority, a lane set that has had no start for a while goes before the others.
 
 import { defined } from '#base/assert'
 import { type Head, type Machine, type TaskRecord, Turns } from '#machine'
@@ -20,7 +20,7 @@ export interface Contender {
   readonly canGrant: () => boolean
 }
 
-export interface Inlet {
+export interface LaneSet {
   readonly shard: Contender
   /** The wait list, or '' for the ready lanes. */
   readonly waitList: string
@@ -35,15 +35,15 @@ interface Ticket {
 }
 
 /**
- * Other shards may pass an inlet for this long (TURN-6). Strict turns would leave room unused
+ * Other shards may pass a lane set for this long (TURN-6). Strict turns would leave room unused
  * whenever the next shard has an entry in flight.
  */
 const patienceMs = 250
-/** Describing a lane costs a read for each inlet, so the result is kept for this long. */
+/** Describing a lane costs a read for each lane set, so the result is kept for this long. */
 const headTtlMs = 100
 
 export class LaneTurns {
-  readonly inlets = new Set<Inlet>()
+  readonly laneSets = new Set<LaneSet>()
   readonly #turns = new Turns()
   readonly #heads = new Map<number, { readonly head: Head; readonly untilMs: number }>()
   #tickets: Ticket[] = []
@@ -51,7 +51,7 @@ export class LaneTurns {
   /** Returns whether tasks of more than one priority are waiting. It reads no task. */
   hasSeveralLanes(): boolean {
     let seen: number | undefined
-    for (const { shard, waitList } of this.inlets) {
+    for (const { shard, waitList } of this.laneSets) {
       if (!shard.canGrant()) continue
       for (const lane of shard.machine().lanesInUse(waitList)) {
         seen ??= lane
@@ -61,18 +61,18 @@ export class LaneTurns {
     return false
   }
 
-  /** Counts the waiting tasks that go before a task which is about to join the inlet `own`. */
-  countAhead(own: Inlet | undefined, priority: number, nowMs: number): number {
+  /** Counts the waiting tasks that go before a task which is about to join the lane set `own`. */
+  countAhead(own: LaneSet | undefined, priority: number, nowMs: number): number {
     let count = own === undefined ? 0 : sizeOf(own, priority)
     for (const [lane, size] of this.#countWaiting(own, nowMs)) if (lane > priority) count += size
     return count + this.#countOverdue(own, priority, nowMs)
   }
 
   /**
-   * Gives the inlet its part of the next `room` starts, but no more than `limit`. Returns the lane
-   * of each start, in order.
+   * Gives the lane set its part of the next `room` starts, but no more than `limit`. Returns the
+   * lane of each start, in order.
    */
-  deal(own: Inlet, room: number, nowMs: number, limit = room): number[] {
+  deal(own: LaneSet, room: number, nowMs: number, limit = room): number[] {
     const waiting = this.#countWaiting(own, nowMs)
     this.#issueTickets(waiting, room, nowMs)
     const claims: { skipped: number; wanted: number }[] = []
@@ -90,35 +90,35 @@ export class LaneTurns {
     return lanes
   }
 
-  /** Sends the inlet behind the others in the lanes in which it has just had starts. */
-  endTurn(own: Inlet, lanes: readonly number[], nowMs: number): void {
+  /** Sends the lane set behind the others in the lanes in which it has just had starts. */
+  endTurn(own: LaneSet, lanes: readonly number[], nowMs: number): void {
     for (const lane of lanes) own.sinceMs.set(lane, nowMs)
   }
 
-  /** Counts the tasks of all inlets by lane, and brings each inlet's `sinceMs` up to date. */
-  #countWaiting(own: Inlet | undefined, nowMs: number): Map<number, number> {
+  /** Counts the tasks of all lane sets by lane, and brings each lane set's `sinceMs` up to date. */
+  #countWaiting(own: LaneSet | undefined, nowMs: number): Map<number, number> {
     const counts = new Map<number, number>()
-    for (const inlet of this.inlets) {
-      const { shard, waitList, sinceMs } = inlet
-      const lanes = inlet === own || shard.canGrant() ? shard.machine().lanesInUse(waitList) : []
+    for (const laneSet of this.laneSets) {
+      const { shard, waitList, sinceMs } = laneSet
+      const lanes = laneSet === own || shard.canGrant() ? shard.machine().lanesInUse(waitList) : []
       for (const lane of sinceMs.keys()) if (!lanes.includes(lane)) sinceMs.delete(lane)
       for (const lane of lanes) {
         if (!sinceMs.has(lane)) sinceMs.set(lane, nowMs - 1)
-        counts.set(lane, (counts.get(lane) ?? 0) + sizeOf(inlet, lane))
+        counts.set(lane, (counts.get(lane) ?? 0) + sizeOf(laneSet, lane))
       }
     }
     return counts
   }
 
-  /** Counts a lane's tasks in the inlets that go before `own` (TURN-6). */
-  #countOverdue(own: Inlet | undefined, lane: number, nowMs: number): number {
+  /** Counts a lane's tasks in the lane sets that go before `own` (TURN-6). */
+  #countOverdue(own: LaneSet | undefined, lane: number, nowMs: number): number {
     const ownMs = own?.sinceMs.get(lane) ?? nowMs
     let count = 0
-    for (const inlet of this.inlets) {
-      const sinceMs = inlet.sinceMs.get(lane) ?? Infinity
-      // The inlets of one shard are served in the same step, so they can take strict turns.
-      const isDue = inlet.shard === own?.shard || nowMs - sinceMs >= patienceMs
-      if (isDue && sinceMs < ownMs) count += sizeOf(inlet, lane)
+    for (const laneSet of this.laneSets) {
+      const sinceMs = laneSet.sinceMs.get(lane) ?? Infinity
+      // The lane sets of one shard are served in the same step, so they can take strict turns.
+      const isDue = laneSet.shard === own?.shard || nowMs - sinceMs >= patienceMs
+      if (isDue && sinceMs < ownMs) count += sizeOf(laneSet, lane)
     }
     return count
   }
@@ -156,17 +156,17 @@ export class LaneTurns {
   }
 
   /**
-   * Describes a lane by the task that has aged most among the first tasks of its inlets. Queues and
-   * fairness keys are left out, because they take turns within each inlet.
+   * Describes a lane by the task that has aged most among the first tasks of its lane sets. Queues
+   * and fairness keys are left out, because they take turns within each lane set.
    */
   #describeLane(lane: number, nowMs: number): Head {
     const known = this.#heads.get(lane)
     if (known !== undefined && nowMs < known.untilMs) return known.head
-    const inlets = [...this.inlets].filter(({ sinceMs }) => sinceMs.has(lane))
-    const clockMs = Math.max(...inlets.map(({ shard }) => shard.machine().clockMs))
+    const laneSets = [...this.laneSets].filter(({ sinceMs }) => sinceMs.has(lane))
+    const clockMs = Math.max(...laneSets.map(({ shard }) => shard.machine().clockMs))
     let first = { dueMs: clockMs, agingMs: Infinity }
     const ageOf = ({ dueMs, agingMs }: typeof first): number => (clockMs - dueMs) / agingMs
-    for (const { shard, waitList } of inlets) {
+    for (const { shard, waitList } of laneSets) {
       const task = shard.machine().peekLane(lane, waitList)
       if (task === undefined) continue
       const other = { dueMs: task.nextAttemptAtMs, agingMs: shard.agingMsOf(task) }
@@ -178,6 +178,6 @@ export class LaneTurns {
   }
 }
 
-function sizeOf({ shard, waitList }: Inlet, lane: number): number {
+function sizeOf({ shard, waitList }: LaneSet, lane: number): number {
   return shard.machine().laneSize(lane, waitList)
 }

@@ -30,7 +30,7 @@ export const permitLimits = {
   askMs: 500,
 } as const
 
-/** A shard's request for `count` permits for one line of tasks (waiting/waiting-room.ts). */
+/** A shard's request for `count` permits for one line of tasks (waiting/line-set.ts). */
 export interface LineReport extends Omit<Head, 'clockMs' | 'turnMs'> {
   readonly id: number
   /** The queue and, if the tasks are for workers, their handler. */

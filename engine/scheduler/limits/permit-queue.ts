@@ -1,19 +1,19 @@
 // The lines of all shards that wait at a coordinator, and the choice of the one that gets the next
-// permit. Lines with the same target wait in one room. A room is set aside while its queue, host or
+// permit. Lines with the same target wait in one set. A set sleeps while its queue, host or
 // namespace is at its limit, and a single line while its concurrency key is. Blocked work therefore
 // costs nothing until the ledger wakes it.
 //   LIMIT-21. A permit takes from all of its scopes at once. A task that waits for one limit holds
-//       nothing of another, unless other tasks keep both full in turn. Its room may then keep one
+//       nothing of another, unless other tasks keep both full in turn. Its set may then keep one
 //       unit for a short time, since it would otherwise never find both free.
 
 import type { Clock } from '#base/clock'
 import { Turns } from '#machine'
-import { type Line, WaitingRoom } from '../waiting/waiting-room.ts'
+import { type Line, LineSet } from '../waiting/line-set.ts'
 import type { Ledger, Waiter } from './ledger.ts'
 import { classifyScope, type LimitScope } from './limit-view.ts'
 import type { LineReport } from './permit-calls.ts'
 
-/** A room keeps a unit of one scope once it has been sent from scope to scope this often. */
+/** A set keeps a unit of one scope once it has been sent from scope to scope this often. */
 const missesMax = 3
 /** It keeps the unit as long as it had to wait for it, but no longer than this. */
 const keepMsMax = 2_000
@@ -28,7 +28,7 @@ export interface LineOwner {
   dismiss(line: QueuedLine): void
 }
 
-/** A million lines may wait, so each leaves to its room what it has in common with the others. */
+/** A million lines may wait, so each leaves to its set what it has in common with the others. */
 export class QueuedLine implements Line, Waiter {
   readonly id: number
   readonly priority: number
@@ -37,16 +37,16 @@ export class QueuedLine implements Line, Waiter {
   readonly dueMs: number
   readonly agingMs: number
   readonly owner: LineOwner
-  readonly room: Room
+  readonly lineSet: TargetLines
   readonly keyScope: LimitScope | undefined
   count: number
   servedMs = 0
-  countInRoom = 0
+  countInSet = 0
   heapIndex = -1
   /** The position of `keyScope` among the line's scopes, or -1. */
   readonly #keyAt: number
 
-  constructor(report: LineReport, keyAt: number, owner: LineOwner, room: Room) {
+  constructor(report: LineReport, keyAt: number, owner: LineOwner, lineSet: TargetLines) {
     this.id = report.id
     this.priority = report.priority
     this.key = report.key
@@ -54,49 +54,51 @@ export class QueuedLine implements Line, Waiter {
     this.dueMs = report.dueMs
     this.agingMs = report.agingMs
     this.owner = owner
-    this.room = room
+    this.lineSet = lineSet
     this.keyScope = report.scopes[keyAt]
     this.count = report.count
     this.#keyAt = keyAt
   }
 
   get queue(): string {
-    return this.room.queue
+    return this.lineSet.queue
   }
 
   get scopes(): readonly LimitScope[] {
-    const { room, keyScope } = this
-    return keyScope === undefined ? room.scopes : room.scopes.toSpliced(this.#keyAt, 0, keyScope)
+    const { lineSet, keyScope } = this
+    return keyScope === undefined
+      ? lineSet.scopes
+      : lineSet.scopes.toSpliced(this.#keyAt, 0, keyScope)
   }
 
   wake(): void {
-    this.room.lines.set(this, this.count)
-    this.room.wake()
+    this.lineSet.lines.set(this, this.count)
+    this.lineSet.wake()
   }
 }
 
-interface Room extends Waiter {
+interface TargetLines extends Waiter {
   readonly name: string
   readonly queue: string
   readonly target: string
   /** The scopes that all of its lines have. */
   readonly scopes: readonly LimitScope[]
-  readonly lines: WaitingRoom<QueuedLine>
+  readonly lines: LineSet<QueuedLine>
   count: number
-  /** The scope that the room has last waited for, and since when on the monotonic clock. */
+  /** The scope that the set has last waited for, and since when on the monotonic clock. */
   waited?: { readonly scope: LimitScope; readonly sinceMs: number } | undefined
-  /** How often since its last permit the room had its turn at one scope, but another was full. */
+  /** How often since its last permit the set had its turn at one scope, but another was full. */
   missCount: number
 }
 
 export class PermitQueue {
   readonly #ledger: Ledger
   readonly #turns = new Turns()
-  readonly #rooms = new Map<string, Room>()
-  /** The rooms that may have a line which can start. */
-  readonly #open = new Set<Room>()
-  /** The units that rooms keep while they wait for another scope (LIMIT-21). */
-  readonly #kept = new Map<Room, { readonly scope: LimitScope; readonly untilMs: number }>()
+  readonly #lineSets = new Map<string, TargetLines>()
+  /** The sets that may have a line which can start. */
+  readonly #open = new Set<TargetLines>()
+  /** The units that sets keep while they wait for another scope (LIMIT-21). */
+  readonly #kept = new Map<TargetLines, { readonly scope: LimitScope; readonly untilMs: number }>()
   readonly #clock: Clock
 
   constructor(ledger: Ledger, clock: Clock) {
@@ -113,9 +115,9 @@ export class PermitQueue {
   add(report: LineReport, owner: LineOwner, servedMs: number): QueuedLine {
     const keyAt = report.scopes.findIndex((scope) => classifyScope(scope) === 'KEY')
     const shared = report.scopes.filter((_, at) => at !== keyAt)
-    const line = new QueuedLine(report, keyAt, owner, this.#findOrCreateRoom(report, shared))
+    const line = new QueuedLine(report, keyAt, owner, this.#findOrCreateSet(report, shared))
     line.servedMs = servedMs
-    line.room.count += line.count
+    line.lineSet.count += line.count
     if (line.keyScope === undefined || !this.#ledger.waitIfBlocked(line.keyScope, line)) line.wake()
     return line
   }
@@ -132,9 +134,9 @@ export class PermitQueue {
    * task had it just then.
    */
   dismiss(target: string): void {
-    for (const room of this.#open) {
-      if (room.target !== target) continue
-      for (const line of room.lines.listLines()) {
+    for (const lineSet of this.#open) {
+      if (lineSet.target !== target) continue
+      for (const line of lineSet.lines.listLines()) {
         this.remove(line)
         line.owner.dismiss(line)
       }
@@ -145,16 +147,16 @@ export class PermitQueue {
   grantAll(clockMs: number): void {
     const ledger = this.#ledger
     const nowMs = this.#clock.monotonicMs()
-    for (const [room, { scope, untilMs }] of this.#kept) {
-      if (untilMs > nowMs && room.count > 0) continue
-      this.#kept.delete(room)
+    for (const [lineSet, { scope, untilMs }] of this.#kept) {
+      if (untilMs > nowMs && lineSet.count > 0) continue
+      this.#kept.delete(lineSet)
       ledger.giveBack(scope, 1)
     }
     for (;;) {
-      for (const room of this.#open) {
-        // A room that may keep a unit must first win its turn at the scope that it waited for.
-        if (room.lines.isEmpty) this.#open.delete(room)
-        else this.#closeIfBlocked(room, room.missCount >= missesMax ? [] : room.scopes)
+      for (const lineSet of this.#open) {
+        // A set that may keep a unit must first win its turn at the scope that it waited for.
+        if (lineSet.lines.isEmpty) this.#open.delete(lineSet)
+        else this.#closeIfBlocked(lineSet, lineSet.missCount >= missesMax ? [] : lineSet.scopes)
       }
       const heads = [...this.#open].flatMap(({ lines }) => lines.listHeads(clockMs))
       const head = this.#turns.choose(heads)
@@ -163,23 +165,27 @@ export class PermitQueue {
       const line = isCrowded ? this.#findOldestOfKey(head.line) : head.line
       if (this.#setAsideIfBlocked(line)) continue
       this.#turns.charge(head, heads)
-      const { room } = line
-      const { waited } = room
-      if (room.missCount >= missesMax && waited && this.#closeIfBlocked(room, room.scopes)) {
-        if (this.#kept.has(room)) continue
+      const { lineSet } = line
+      const { waited } = lineSet
+      if (
+        lineSet.missCount >= missesMax &&
+        waited &&
+        this.#closeIfBlocked(lineSet, lineSet.scopes)
+      ) {
+        if (this.#kept.has(lineSet)) continue
         ledger.take(waited.scope)
         const untilMs = nowMs + Math.min(nowMs - waited.sinceMs, keepMsMax)
-        this.#kept.set(room, { scope: waited.scope, untilMs })
+        this.#kept.set(lineSet, { scope: waited.scope, untilMs })
         continue
       }
       // A kept token is taken anew, so that the next one follows a whole period after this start.
-      const kept = this.#kept.get(room)
+      const kept = this.#kept.get(lineSet)
       if (kept !== undefined) ledger.giveBack(kept.scope, 1)
       for (const scope of line.scopes) ledger.take(scope)
-      this.#kept.delete(room)
-      room.missCount = 0
-      room.waited = undefined
-      head.line.room.lines.charge(head.line, clockMs)
+      this.#kept.delete(lineSet)
+      lineSet.missCount = 0
+      lineSet.waited = undefined
+      head.line.lineSet.lines.charge(head.line, clockMs)
       if (head.line !== line) head.line.wake()
       this.#shorten(line, 1)
       line.owner.grant(line)
@@ -187,7 +193,7 @@ export class PermitQueue {
   }
 
   /**
-   * A room with many keys keeps its own turns, and a key may have an older task in another room.
+   * A set with many keys keeps its own turns, and a key may have an older task in another set.
    */
   #findOldestOfKey(inTurn: QueuedLine): QueuedLine {
     let oldest = inTurn
@@ -198,56 +204,56 @@ export class PermitQueue {
     return oldest
   }
 
-  #closeIfBlocked(room: Room, scopes: readonly LimitScope[]): boolean {
-    const { waited } = room
-    const kept = this.#kept.get(room)?.scope
-    // A room stays with the scope that it waits for, until that has room.
+  #closeIfBlocked(lineSet: TargetLines, scopes: readonly LimitScope[]): boolean {
+    const { waited } = lineSet
+    const kept = this.#kept.get(lineSet)?.scope
+    // A set stays with the scope that it waits for, until that has room.
     const scope = (waited ? [waited.scope, ...scopes] : scopes).find(
-      (one) => one !== kept && this.#ledger.waitIfBlocked(one, room),
+      (one) => one !== kept && this.#ledger.waitIfBlocked(one, lineSet),
     )
     if (scope === undefined) return false
-    this.#open.delete(room)
+    this.#open.delete(lineSet)
     if (scope === waited?.scope) return true
-    if (waited !== undefined) room.missCount += 1
-    room.waited = { scope, sinceMs: this.#clock.monotonicMs() }
+    if (waited !== undefined) lineSet.missCount += 1
+    lineSet.waited = { scope, sinceMs: this.#clock.monotonicMs() }
     return true
   }
 
   #setAsideIfBlocked(line: QueuedLine): boolean {
-    const { owner, keyScope, room } = line
+    const { owner, keyScope, lineSet } = line
     if (owner.isFull) owner.waiters.add(line)
     else if (keyScope === undefined || !this.#ledger.waitIfBlocked(keyScope, line)) return false
-    room.lines.set(line, 0)
+    lineSet.lines.set(line, 0)
     return true
   }
 
   #shorten(line: QueuedLine, count: number): void {
-    const { room } = line
+    const { lineSet } = line
     line.count -= count
-    room.count -= count
-    room.lines.set(line, line.count)
-    if (room.count > 0 || count === 0) return
-    this.#rooms.delete(room.name)
-    this.#open.delete(room)
-    for (const scope of room.scopes) this.#ledger.stopWaiting(scope, room)
+    lineSet.count -= count
+    lineSet.lines.set(line, line.count)
+    if (lineSet.count > 0 || count === 0) return
+    this.#lineSets.delete(lineSet.name)
+    this.#open.delete(lineSet)
+    for (const scope of lineSet.scopes) this.#ledger.stopWaiting(scope, lineSet)
   }
 
-  #findOrCreateRoom({ queue, target }: LineReport, scopes: readonly LimitScope[]): Room {
+  #findOrCreateSet({ queue, target }: LineReport, scopes: readonly LimitScope[]): TargetLines {
     const name = [target, ...scopes].join('\n')
-    const known = this.#rooms.get(name)
+    const known = this.#lineSets.get(name)
     if (known !== undefined) return known
-    const wake = (): void => void this.#open.add(room)
-    const room: Room = {
+    const wake = (): void => void this.#open.add(lineSet)
+    const lineSet: TargetLines = {
       name,
       queue,
       target,
       scopes,
-      lines: new WaitingRoom(),
+      lines: new LineSet(),
       count: 0,
       missCount: 0,
       wake,
     }
-    this.#rooms.set(name, room)
-    return room
+    this.#lineSets.set(name, lineSet)
+    return lineSet
   }
 }

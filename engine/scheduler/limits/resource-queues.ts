@@ -50,7 +50,7 @@ import {
   ReceiverTracker,
 } from './receiver-stats.ts'
 import { type HostDelay, mergeHostDelays } from './host-delays.ts'
-import { HostInlets, type HostTurns } from './host-inlets.ts'
+import { HostLanes, type HostTurns } from './host-lanes.ts'
 import type { Contender } from './lane-turns.ts'
 import type { StartCondition } from './start-conditions.ts'
 
@@ -128,7 +128,7 @@ export class ResourceQueues {
   private readonly watched = new WeakSet<Machine>()
   readonly receivers: ReceiverTracker = new ReceiverTracker()
   private readonly turns: HostTurns
-  private inlets: HostInlets | undefined
+  private laneSets: HostLanes | undefined
   private readonly findLeaders: FindLeaders | undefined
   /** The cost of a move while a new leader sorts its backlog, and otherwise undefined. */
   private sortingCost: number | undefined
@@ -163,7 +163,7 @@ export class ResourceQueues {
 
   /** Must be called when the leadership begins. */
   lead(shard: Contender): void {
-    this.inlets ??= new HostInlets(shard, this.turns)
+    this.laneSets ??= new HostLanes(shard, this.turns)
   }
 
   /**
@@ -171,7 +171,7 @@ export class ResourceQueues {
    * new leader that sorts its backlog may move `sortedMax` tasks of slow hosts to wait lists.
    */
   begin(machine: Machine, sortedMax?: number): void {
-    this.inlets?.begin()
+    this.laneSets?.begin()
     this.sortingCost = sortedMax === undefined ? undefined : hostMovesPerStepMax / sortedMax
     this.isUnfinished = false
     this.moved = 0
@@ -309,7 +309,7 @@ export class ResourceQueues {
     )
     for (const one of [...dropped, ...this.planned.values()]) this.drop(one)
     this.planned.clear()
-    this.inlets?.reset()
+    this.laneSets?.reset()
   }
 
   /** A former leader waits only one sweep for a result to be recorded: the shard may be down. */
@@ -367,7 +367,7 @@ export class ResourceQueues {
     // Free capacity is reserved for tasks that have waited.
     if (room >= 1 && !ready.wasReleased(task.key)) {
       room -= ready.releasedCount(waitList)
-      room -= this.inlets?.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
+      room -= this.laneSets?.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
     }
     const hasRoom = room >= 1
     if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
@@ -376,7 +376,7 @@ export class ResourceQueues {
     const isQuick = weight >= quickMoveWeight
     this.metQuick ||= isQuick
     this.moved += isQuick ? weight : (this.sortingCost ?? weight)
-    this.inlets?.join(waitList, target)
+    this.laneSets?.join(waitList, target)
     return waitList
   }
 
@@ -393,7 +393,7 @@ export class ResourceQueues {
       const free = this.breakers.roomAt(host, nowMs, route)
       const room = Math.min(free - machine.releasedCount(waitList), limit)
       const target = this.breakers.findBottleneck(host, nowMs, route)
-      const hasLeftRoom = this.inlets?.release(waitList, target, room, nowMs) === true
+      const hasLeftRoom = this.laneSets?.release(waitList, target, room, nowMs) === true
       this.isUnfinished ||= hasLeftRoom || (room >= 1 && suspects !== undefined)
     }
   }

@@ -1,6 +1,6 @@
 // Keeps a shard's due tasks in order while they wait for a worker or a limit. The state machine
 // holds them on its wait lists, and says when one leaves. This index sorts them into lines
-// (waiting-room.ts), so that the leader can describe and choose them without reading their records.
+// (line-set.ts), so that the leader can describe and choose them without reading their records.
 // Only a line is an object. Its tasks are rows of columns, under their ids in the machine.
 
 import { noId, NumberColumn, setElement } from '#base/compact/columns'
@@ -14,7 +14,7 @@ import {
   qualifyQueue,
   type TaskRecord,
 } from '#machine'
-import { type Line, WaitingRoom } from './waiting-room.ts'
+import { type Line, LineSet } from './line-set.ts'
 
 /** Describes a task. While the task is reserved, it is always described by the same object. */
 export interface WaitingTask {
@@ -101,7 +101,7 @@ export class TaskLine implements Line {
   /** The fairness weight that the newest task asked for. */
   ownWeight = 1
   dueMs = 0
-  countInRoom = 0
+  countInSet = 0
   servedMs = 0
   heapIndex = -1
   readonly #options: WaitingTasksOptions
@@ -148,7 +148,7 @@ export class WaitingTasks {
   readonly #lineCounts = new Map<string, number>()
   readonly #lines = new Map<string, TaskLine>()
   /** The lines that workers can take from, by `namespace/queue` and handler. */
-  readonly #rooms = new Map<string, Map<string, WaitingRoom<TaskLine>>>()
+  readonly #lineSets = new Map<string, Map<string, LineSet<TaskLine>>>()
   readonly #listeners: LineListener[] = []
   /** The due times of the latest tasks that left the front of a line without being reserved. */
   readonly #withdrawnMs: number[] = []
@@ -194,16 +194,17 @@ export class WaitingTasks {
 
   /** Returns the lines that offer tasks of the same queue and handler. */
   listNeighbours({ queue, handler = '' }: TaskLine): TaskLine[] {
-    return this.#rooms.get(queue)?.get(handler)?.listLines() ?? []
+    return this.#lineSets.get(queue)?.get(handler)?.listLines() ?? []
   }
 
-  /** Returns the rooms of these handlers, or of all handlers if the list is empty. */
-  findRooms(queue: string, handlers: readonly string[]): WaitingRoom<TaskLine>[] {
-    const rooms: WaitingRoom<TaskLine>[] = []
-    for (const [handler, room] of this.#rooms.get(queue) ?? []) {
-      if (handler === '' || handlers.length === 0 || handlers.includes(handler)) rooms.push(room)
+  /** Returns the sets of these handlers, or of all handlers if the list is empty. */
+  findLineSets(queue: string, handlers: readonly string[]): LineSet<TaskLine>[] {
+    const lineSets: LineSet<TaskLine>[] = []
+    for (const [handler, lineSet] of this.#lineSets.get(queue) ?? []) {
+      if (handler === '' || handlers.length === 0 || handlers.includes(handler))
+        lineSets.push(lineSet)
     }
-    return rooms
+    return lineSets
   }
 
   /** Moves a task that the leader has taken to a wait list, and to its place in its line. */
@@ -236,8 +237,8 @@ export class WaitingTasks {
    */
   reserve(task: WaitingTask, inTurn: TaskLine = task.line): void {
     const { line } = task
-    const room = this.#rooms.get(inTurn.queue)?.get(inTurn.handler ?? '')
-    room?.charge(inTurn, this.#options.machine().clockMs)
+    const lineSet = this.#lineSets.get(inTurn.queue)?.get(inTurn.handler ?? '')
+    lineSet?.charge(inTurn, this.#options.machine().clockMs)
     line.tasks.remove(task.id)
     this.#reserved.set(task.id, task)
     this.update(line)
@@ -263,8 +264,7 @@ export class WaitingTasks {
     const { lines, sets } = this.#columns
     const line = lines[id]
     if (line === undefined) return
-    if (line.countInRoom > 0 && line.tasks.firstId === id)
-      this.#withdrawnMs.push(sets.times.get(id))
+    if (line.countInSet > 0 && line.tasks.firstId === id) this.#withdrawnMs.push(sets.times.get(id))
     if (this.#withdrawnMs.length > withdrawnKeptMax) this.#withdrawnMs.shift()
     lines[id] = undefined
     if (!this.#reserved.delete(id)) line.tasks.remove(id)
@@ -287,20 +287,20 @@ export class WaitingTasks {
     else this.#lineCounts.delete(queue)
   }
 
-  /** Brings the line's room up to date, and tells the listeners that the line has changed. */
+  /** Brings the line's set up to date, and tells the listeners that the line has changed. */
   update(line: TaskLine): void {
-    const { queue, handler, tasks, countInRoom } = line
+    const { queue, handler, tasks, countInSet } = line
     const count = Math.min(tasks.size, line.offeredMax)
     this.visitCount += 1
     if (tasks.size > 0) line.dueMs = this.#columns.sets.times.get(tasks.firstId)
-    if (handler !== undefined && count + countInRoom > 0) {
-      const rooms = this.#rooms.get(queue) ?? new Map<string, WaitingRoom<TaskLine>>()
-      const room = rooms.get(handler) ?? new WaitingRoom<TaskLine>()
-      if (room.isEmpty) this.#rooms.set(queue, rooms.set(handler, room))
-      room.set(line, count)
-      if (room.isEmpty) rooms.delete(handler)
-      if (rooms.size === 0) this.#rooms.delete(queue)
+    if (handler !== undefined && count + countInSet > 0) {
+      const lineSets = this.#lineSets.get(queue) ?? new Map<string, LineSet<TaskLine>>()
+      const lineSet = lineSets.get(handler) ?? new LineSet<TaskLine>()
+      if (lineSet.isEmpty) this.#lineSets.set(queue, lineSets.set(handler, lineSet))
+      lineSet.set(line, count)
+      if (lineSet.isEmpty) lineSets.delete(handler)
+      if (lineSets.size === 0) this.#lineSets.delete(queue)
     }
-    for (const listener of this.#listeners) listener(line, line.countInRoom - countInRoom)
+    for (const listener of this.#listeners) listener(line, line.countInSet - countInSet)
   }
 }

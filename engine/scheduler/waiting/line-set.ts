@@ -1,24 +1,24 @@
 // Sorts the tasks that wait for one thing, and describes them as heads for the rule in
 // machine/dispatch/turns.ts. The unit is a "line": tasks that differ only in their due times, so
-// that whatever holds back one of them holds back all. A line enters or leaves a room in
-// logarithmic time, however long it is. A shard's leader has a room for each queue and handler, and
-// the coordinator of limits has rooms with the lines of all shards.
+// that whatever holds back one of them holds back all. A line enters or leaves a set in
+// logarithmic time, however long it is. A shard's leader has a set for each queue and handler, and
+// the coordinator of limits has sets with the lines of all shards.
 
 import { defined } from '#base/assert'
 import { Heap, type HeapItem } from '#base/heap'
 import { type Head, Rotation, type TurnTaker } from '#machine'
 
-/** If more fairness keys of one priority wait in a room, a single head stands for all of them. */
+/** If more fairness keys of one priority wait in a set, a single head stands for all of them. */
 export const namedKeysMax = 32
 
 export interface Line extends HeapItem, Omit<Head, 'clockMs' | 'turnMs'> {
-  /** The number of tasks with which the line waits in its room. Only the room changes it. */
-  countInRoom: number
-  /** When the line last ended its key's turn. It keeps this time while it is out of the room. */
+  /** The number of tasks with which the line waits in its set. Only the set changes it. */
+  countInSet: number
+  /** When the line last ended its key's turn. It keeps this time while it is out of the set. */
   servedMs: number
 }
 
-export interface RoomHead<L> extends Head {
+export interface LineHead<L> extends Head {
   /** The number of tasks that the head stands for. */
   readonly count: number
   /** The line with the first of them. */
@@ -40,7 +40,7 @@ interface Level<L extends Line> {
 
 const byDueTime = (a: Line, b: Line): number => a.dueMs - b.dueMs
 
-export class WaitingRoom<L extends Line> {
+export class LineSet<L extends Line> {
   readonly #levels = new Map<number, Level<L>>()
 
   get isEmpty(): boolean {
@@ -49,12 +49,12 @@ export class WaitingRoom<L extends Line> {
 
   /** Sets how many tasks of the line wait here. Call it again whenever its due time changes. */
   set(line: L, count: number): void {
-    if (count === 0 && line.countInRoom === 0) return
+    if (count === 0 && line.countInSet === 0) return
     const level = this.#findOrCreateLevel(line.priority)
     const ofKey = findOrCreateKey(level, line.key)
-    level.count += count - line.countInRoom
-    ofKey.count += count - line.countInRoom
-    line.countInRoom = count
+    level.count += count - line.countInSet
+    ofKey.count += count - line.countInSet
+    line.countInSet = count
     if (count > 0) ofKey.lines.put(line)
     else ofKey.lines.remove(line)
     const first = ofKey.lines.first()
@@ -78,8 +78,8 @@ export class WaitingRoom<L extends Line> {
     if (ofKey && level?.byTurn.charge(ofKey, line.weight, nowMs)) line.servedMs = ofKey.turnMs
   }
 
-  listHeads(clockMs: number): RoomHead<L>[] {
-    const heads: RoomHead<L>[] = []
+  listHeads(clockMs: number): LineHead<L>[] {
+    const heads: LineHead<L>[] = []
     for (const level of this.#levels.values()) {
       if (level.keys.size > namedKeysMax) heads.push(describeLevel(level, clockMs))
       else for (const ofKey of level.keys.values()) heads.push(describeKey(ofKey, clockMs))
@@ -88,7 +88,7 @@ export class WaitingRoom<L extends Line> {
   }
 
   /** Returns the head of one fairness key or, if `key` is undefined, that of all keys. */
-  findHead(priority: number, key: string | undefined, clockMs: number): RoomHead<L> | undefined {
+  findHead(priority: number, key: string | undefined, clockMs: number): LineHead<L> | undefined {
     const level = this.#levels.get(priority)
     if (key === undefined) return level && describeLevel(level, clockMs)
     const ofKey = level?.keys.get(key)
@@ -120,13 +120,13 @@ function findOrCreateKey<L extends Line>({ keys }: Level<L>, key: string): KeyLi
   return ofKey
 }
 
-function describeKey<L extends Line>({ lines, count }: KeyLines<L>, clockMs: number): RoomHead<L> {
+function describeKey<L extends Line>({ lines, count }: KeyLines<L>, clockMs: number): LineHead<L> {
   const line = defined(lines.first(), 'a key without lines is removed')
   const { queue, priority, key, weight, dueMs, agingMs } = line
   return { queue, priority, key, weight, dueMs, turnMs: undefined, agingMs, clockMs, count, line }
 }
 
-function describeLevel<L extends Line>({ byTurn, count }: Level<L>, clockMs: number): RoomHead<L> {
+function describeLevel<L extends Line>({ byTurn, count }: Level<L>, clockMs: number): LineHead<L> {
   const ofKey = defined(byTurn.first(), 'an empty level is removed')
   return { ...describeKey(ofKey, clockMs), turnMs: ofKey.turnMs, count }
 }

@@ -2,7 +2,7 @@
 // host's free connections go to the most urgent tasks of any shard (TURN-5). Without this, a shard
 // would always take back the permits that its own attempts have just freed.
 
-import { type Contender, LaneTurns, type Inlet } from './lane-turns.ts'
+import { type Contender, LaneTurns, type LaneSet } from './lane-turns.ts'
 
 /** The turns at each host, or route of a host, for which tasks wait. A node's shards share them. */
 export type HostTurns = Map<string, LaneTurns>
@@ -10,13 +10,13 @@ export type HostTurns = Map<string, LaneTurns>
 interface Place {
   readonly target: string
   readonly turns: LaneTurns
-  readonly inlet: Inlet
+  readonly laneSet: LaneSet
 }
 
-export class HostInlets {
+export class HostLanes {
   readonly #shard: Contender
   readonly #turns: HostTurns
-  /** This shard's inlets, keyed by wait list. */
+  /** This shard's lane sets, keyed by wait list. */
   readonly #places = new Map<string, Place>()
   /** The number of tasks that this step has released for each target, from any queue. */
   readonly #released = new Map<string, number>()
@@ -37,7 +37,7 @@ export class HostInlets {
     }
   }
 
-  /** Leaves all inlets when the leadership ends. */
+  /** Leaves all lane sets when the leadership ends. */
   reset(): void {
     for (const place of this.#places.values()) this.#leave(place)
   }
@@ -48,8 +48,8 @@ export class HostInlets {
     if (known?.target === target) return known
     if (known !== undefined) this.#leave(known)
     const turns = this.#turns.get(target) ?? new LaneTurns()
-    const place = { target, turns, inlet: { shard: this.#shard, waitList, sinceMs: new Map() } }
-    turns.inlets.add(place.inlet)
+    const place = { target, turns, laneSet: { shard: this.#shard, waitList, sinceMs: new Map() } }
+    turns.laneSets.add(place.laneSet)
     this.#turns.set(target, turns)
     this.#places.set(waitList, place)
     return place
@@ -61,27 +61,27 @@ export class HostInlets {
     if (turns === undefined) return 0
     const last = this.#ahead.get(target)
     if (last?.waitList === waitList && last.priority === priority) return last.count
-    const count = turns.countAhead(this.#places.get(waitList)?.inlet, priority, nowMs)
+    const count = turns.countAhead(this.#places.get(waitList)?.laneSet, priority, nowMs)
     this.#ahead.set(target, { waitList, priority, count })
     return count
   }
 
-  /** Releases the wait list's part of `room`. Returns whether room was left for other inlets. */
+  /** Releases the wait list's part of `room`. Returns whether room was left for other lane sets. */
   release(waitList: string, target: string, room: number, nowMs: number): boolean {
-    const { turns, inlet } = this.join(waitList, target)
+    const { turns, laneSet } = this.join(waitList, target)
     const before = this.#released.get(target) ?? 0
     if (room <= before) return false
     const machine = this.#shard.machine()
-    const lanes = turns.deal(inlet, room - before, nowMs)
+    const lanes = turns.deal(laneSet, room - before, nowMs)
     for (const lane of lanes) machine.releaseHeld(waitList, 1, lane)
-    turns.endTurn(inlet, lanes, nowMs)
+    turns.endTurn(laneSet, lanes, nowMs)
     this.#released.set(target, before + lanes.length)
     return before + lanes.length < room && machine.heldCount(waitList) > 0
   }
 
-  #leave({ target, turns, inlet }: Place): void {
-    this.#places.delete(inlet.waitList)
-    turns.inlets.delete(inlet)
-    if (turns.inlets.size === 0) this.#turns.delete(target)
+  #leave({ target, turns, laneSet }: Place): void {
+    this.#places.delete(laneSet.waitList)
+    turns.laneSets.delete(laneSet)
+    if (turns.laneSets.size === 0) this.#turns.delete(target)
   }
 }

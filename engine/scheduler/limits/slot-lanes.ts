@@ -3,11 +3,11 @@
 // is nothing to decide here, and the order in which the node runs its shards lets them take turns.
 
 import type { TaskRecord } from '#machine'
-import { type Contender, LaneTurns, type Inlet } from './lane-turns.ts'
+import { type Contender, LaneTurns, type LaneSet } from './lane-turns.ts'
 
-export class SlotInlet {
+export class SlotLanes {
   readonly #turns: LaneTurns
-  readonly #inlet: Inlet
+  readonly #laneSet: LaneSet
   #isContested = false
   #nowMs = 0
   /** The lanes of the tasks that were taken since `begin`. */
@@ -15,21 +15,21 @@ export class SlotInlet {
 
   constructor(shard: Contender, turns = new LaneTurns()) {
     this.#turns = turns
-    this.#inlet = { shard, waitList: '', sinceMs: new Map() }
+    this.#laneSet = { shard, waitList: '', sinceMs: new Map() }
   }
 
   /** The number of shards that share the slots. */
   get shardCount(): number {
-    return this.#turns.inlets.size
+    return this.#turns.laneSets.size
   }
 
   /** Must be called when the leadership begins, and `leave` when it ends. */
   join(): void {
-    this.#turns.inlets.add(this.#inlet)
+    this.#turns.laneSets.add(this.#laneSet)
   }
 
   leave(): void {
-    this.#turns.inlets.delete(this.#inlet)
+    this.#turns.laneSets.delete(this.#laneSet)
   }
 
   /** Begins the shard's turn. Returns whether several priorities compete for the slots. */
@@ -41,9 +41,9 @@ export class SlotInlet {
 
   /** Takes up to `limit` tasks, if they belong to the next `room` tasks of all shards. */
   take(limit: number, room: number, asOfMs: number): TaskRecord[] {
-    const machine = this.#inlet.shard.machine()
+    const machine = this.#laneSet.shard.machine()
     if (!this.#isContested) return machine.takeReady(limit, asOfMs)
-    const lanes = this.#turns.deal(this.#inlet, room, this.#nowMs, limit)
+    const lanes = this.#turns.deal(this.#laneSet, room, this.#nowMs, limit)
     this.#dealt.push(...lanes)
     return lanes.flatMap((lane) => machine.takeReady(1, asOfMs, lane))
   }
@@ -51,8 +51,8 @@ export class SlotInlet {
   /** Ends the turn. Returns whether tasks may have been left behind for those of other shards. */
   end(): boolean {
     if (!this.#isContested) return false
-    this.#turns.endTurn(this.#inlet, this.#dealt, this.#nowMs)
+    this.#turns.endTurn(this.#laneSet, this.#dealt, this.#nowMs)
     this.#dealt = []
-    return this.#inlet.shard.machine().readyCount > 0
+    return this.#laneSet.shard.machine().readyCount > 0
   }
 }
