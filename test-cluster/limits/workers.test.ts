@@ -56,17 +56,6 @@ async function poll({ cluster }: Scene, node: number, fields: MessageInputs['Lea
   return reply.assignments.map((one) => `${one.task?.taskId} ${one.attempt?.leaseToken}`).sort()
 }
 
-test('LIMIT-35: a job that is refused its permit is not reported a second time', (t) =>
-  playScene({ nodes: 1, replicationFactor: 1 }, async (scene) => {
-    await createQueue(scene, 'q', { defaultKeyLimit: { maxConcurrentDispatches: 1 } })
-    await scene.createTasks('t', 400, (at) => ({ ...inQueue('q'), concurrencyKey: `${at % 50}` }))
-    const { mock } = t.mock.method(LineDemand.prototype, 'describe')
-    const startsMs = startStream(scene, 'q', { capacity: 200, seconds: 0.1 })
-    await scene.pass(3)
-    assert.equal(startsMs.length, 400)
-    assert.ok(mock.callCount() < 500, `${mock.callCount()} lines`)
-  }))
-
 test('limits leave no worker idle, and starve no queue', () =>
   playScene({}, async (scene) => {
     await createQueue(scene, 'serial', { defaultKeyLimit: { maxConcurrentDispatches: 1 } })
@@ -152,4 +141,15 @@ test('while some shards are down, polls and new streams run the tasks of the oth
       const { task } = await scene.call('GetTask', { taskId })
       assert.match(`${taskId} ${task?.state}`, /^polled.*CLAIMED|^streamed.*COMPLETED/)
     }
+  }))
+
+test('LIMIT-35: a job that is refused its permit is not reported a second time', (t) =>
+  playScene({ nodes: 1, replicationFactor: 1 }, async (scene) => {
+    await createQueue(scene, 'q', { defaultKeyLimit: { maxConcurrentDispatches: 1 } })
+    await scene.createTasks('t', 400, (at) => ({ ...inQueue('q'), concurrencyKey: `${at % 50}` }))
+    const { mock } = t.mock.method(LineDemand.prototype, 'describe')
+    const startsMs = startStream(scene, 'q', { capacity: 200, seconds: 0.1 })
+    await scene.pass(3)
+    assert.equal(startsMs.length, 400)
+    assert.ok(mock.callCount() < 500, `${mock.callCount()} lines`)
   }))
