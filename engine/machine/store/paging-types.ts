@@ -1,7 +1,6 @@
 // The interface by which a replica measures and bounds the memory of its state machine.
 
 import type { DueRow } from '../records/rows.ts'
-import type { Timers } from '../timers/timers.ts'
 import type { UnreadRemovals } from '../timers/unread-removals.ts'
 
 /** The kinds of timers that remove their records. */
@@ -13,7 +12,12 @@ export interface Paging {
   /** Adds a removal of an unread span. No flush may have ended since it was read. */
   addUnread(row: DueRow): void
   /** Loads an old backlog while entries are being applied (WHEEL-9). */
-  readonly timers: Pick<Timers, 'beginBacklog' | 'loadOld' | 'endBacklog' | 'isLoadingBacklog'>
+  readonly timers: {
+    readonly isLoadingBacklog: boolean
+    beginBacklog(queues: readonly string[]): void
+    loadOld(row: DueRow, queueId?: string): void
+    endBacklog(): void
+  }
   /** Returns a time before which there is no timer that applying an entry depends on. */
   findFirstNeededMs(): number
   /** The number of fairness keys in all lanes, and the limit for each queue (BACKLOG-2). */
