@@ -1,4 +1,6 @@
 // Positions in the due index, which orders timers by due time and then by their record's number.
+//   WHEEL-9. Every timer of an old backlog belongs to a schedule, or to a waiting task without an
+//       ordering key. Applying an entry does not depend on such timers.
 
 interface DuePosition {
   readonly dueMs: number
@@ -11,11 +13,7 @@ export interface UnreadSpan {
   untilMs: number
 }
 
-/**
- * Describes the beginning of the due index, which a starting replica may load in the background.
- *   WHEEL-9. Every timer before `untilMs` belongs to a schedule or to a waiting task without an
- *       ordering key. Applying an entry does not depend on such timers.
- */
+/** The beginning of the due index, which a starting replica may load in the background. */
 export interface OldBacklog {
   readonly untilMs: number
   /** Each `namespace/queue` that has tasks there. */
