@@ -168,7 +168,7 @@ test('the dashboard and schedctl show the log and progress during and after an a
   await client.call('CompleteTask', { report: { ...report, lastProgress } })
   await page.getByText('Succeeded').first().waitFor()
   await page.getByRole('group', { name: 'Log' }).getByText('last').waitFor()
-  await page.getByText('1 of 4, orders').waitFor()
+  await page.locator('ol').getByText('1 of 4, orders').waitFor()
   const lines =
     /2 lines of attempt 1 are not kept\)\n\S+Z {2}#1 {2}INFO +<b>read<\/b>\n[^]*ERROR +last\n/
   assert.match(await following, lines)
