@@ -27,11 +27,12 @@ export const steady: ComparedScenario = {
   run,
 }
 
-/** Doubles or halves the rate until one has held and one has failed, and then bisects. */
+/** Moves the rate in growing steps until one has held and one has failed, and then bisects. */
 async function run(subject: Subject, options: ScenarioOptions): Promise<ScenarioResult> {
   const urls = await subject.sink.slowHosts(hostCount, answerMs)
   if (!(subject instanceof Lab)) await subject.restart()
   let [held, failed] = [0, Infinity]
+  let step = resolution
   let best: ScenarioResult | undefined
   for (let perSecond = options.rate ?? (options.smoke ? 50 : 500); ; ) {
     const { holds, result } = await measureRate(subject, options, urls, perSecond)
@@ -39,7 +40,7 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
     console.log(`  ${perSecond} a second ${holds ? 'holds' : 'fails'}: ${seen}`)
     if (holds) [held, best] = [perSecond, result]
     else failed = perSecond
-    const isFound = failed <= Math.max(held * resolution, 2 * perSecondMin)
+    const isFound = failed <= Math.max(Math.ceil(held * resolution) + 1, 2 * perSecondMin)
     if (isFound || options.smoke || result.faults.length > 0) {
       const figures = [
         { name: 'capacity', value: held, unit: 'tasks/s' },
@@ -48,8 +49,9 @@ async function run(subject: Subject, options: ScenarioOptions): Promise<Scenario
       ]
       return { ...(best ?? result), figures, faults: result.faults }
     }
-    if (failed === Infinity) perSecond *= 2
-    else perSecond = Math.round(held === 0 ? failed / 2 : Math.sqrt(held * failed))
+    if (failed === Infinity) perSecond = Math.floor(held * step)
+    else perSecond = Math.ceil(held === 0 ? failed / step : Math.sqrt(held * failed))
+    step = Math.min(2, step ** 2)
   }
 }
 
