@@ -7,11 +7,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { pathToFileURL } from 'node:url'
+import { version as newVersion } from '#engine/kernel/version'
 import type { SchedulerClient } from '#sdk'
 import { clusterFor, eventually, within } from '../rig/cluster-fixture.ts'
 import type { ProcessCluster } from '#cli/local-cluster'
 import { rootKey, writeRootKey } from './node-at.ts'
 import { type Release, unpackReleased } from './released-program.ts'
+import { ask } from './rest.ts'
 
 export type Version = 'released' | 'new'
 
@@ -67,6 +69,23 @@ export async function placeLeaders(
   for (const [shardId, targetNodeId] of nodeIds.entries()) {
     const transfer = () => client.call('TransferLeader', { shardId, targetNodeId }).catch(String)
     await eventually(`node ${targetNodeId} leads ${shardId}`, transfer, { timeoutMs: eventMsMax })
+  }
+}
+
+/**
+ * Waits until every node knows that all run the new version. A node learns that from its own pings,
+ * so it can lag a second or two behind the node that has answered the health check.
+ */
+export async function awaitUpgradeKnown({ cluster }: MixedCluster): Promise<void> {
+  for (const { admin } of cluster.nodes) {
+    const check = async (): Promise<true | string> => {
+      const { nodes } = await ask(admin, 'GET /v1/cluster/nodes')
+      const versions = (nodes as { readonly version?: string }[]).map(({ version }) => version)
+      return versions.every((version) => version === newVersion) || `it sees ${versions.join(', ')}`
+    }
+    await eventually(`${admin} sees the upgrade`, () => check().catch(String), {
+      timeoutMs: eventMsMax,
+    })
   }
 }
 

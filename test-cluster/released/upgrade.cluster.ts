@@ -25,6 +25,7 @@ import { lateTasks, tasks, workerTasks } from './fill/tasks.ts'
 import { prepareStageChecks } from './gated-features.ts'
 import {
   assertReplicasAgree,
+  awaitUpgradeKnown,
   eventMsMax,
   type MixedCluster,
   placeLeaders,
@@ -80,6 +81,7 @@ async function walk(t: TestContext, release: Release): Promise<void> {
   await assertQueriesAreRight()
   await assertReplicasAgree(client)
   assert.match(await follow(mixed, 3, upgrade), /finalize" ends the upgrade/)
+  await awaitUpgradeKnown(mixed)
   await checks.upgraded?.()
   // The release's features stay usable, and newer ones wait for the finalization.
   for (const answer of await useFeatures(mixed, 'early', url)) {
@@ -121,6 +123,7 @@ async function walk(t: TestContext, release: Release): Promise<void> {
     await assertFinalizeIsRefusedWhileDown(mixed)
   }
   await follow(mixed, 1, upgrade)
+  await awaitUpgradeKnown(mixed)
   await checks.beforeFinalizing?.()
   assert.match(await follow(mixed, 1, [finalize]), new RegExp(`schedd ${version}$`, 'm'))
   assert.deepEqual(await useFeatures(mixed, 'late', url), ['accepted', 'accepted'])
