@@ -21,8 +21,8 @@ const pollMs = 50
  * The number of webhooks that a schedd node sends at once to eight hosts, with 64 connections each.
  */
 const nodeConcurrency = 512
-/** Slow and dead customers hold slots for seconds, so workers get more of them. */
-const concurrencyForCustomers = 1_024
+/** More slots would only open more connections to each host, and the handshakes fill the CPU. */
+const concurrencyForCustomers = 256
 
 /** The primary server, followed by its replicas. */
 type Servers = [ServerProcess, ...ServerProcess[]]
