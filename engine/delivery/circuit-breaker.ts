@@ -233,6 +233,20 @@ export class CircuitBreakers {
     return this.computeRoom(name, this.hosts.get(name), nowMs, route)
   }
 
+  /**
+   * Returns whether a host that is not known to fail has used up its share (LIMIT-7). Thousands of
+   * hosts can be in that state while the node is full, and this is much cheaper than `roomAt`.
+   */
+  awaitsFirstResponse(name: string, nowMs: number): boolean {
+    const host = this.hosts.get(name)
+    if (host === undefined || host.routes || host.circuit.isRestricted(nowMs)) return false
+    return host.inFlight >= this.unknownHostMax && countRecentResponses(host, nowMs) === 0
+  }
+
+  private get unknownHostMax(): number {
+    return Math.max(1, Math.floor((this.options.concurrency - this.inFlight) * unknownShare))
+  }
+
   /** Returns the host's suspect routes, or undefined if it has none. */
   suspectsOf(name: string): SuspectRoutes | undefined {
     return this.hosts.get(name)?.routes
@@ -395,7 +409,6 @@ export class CircuitBreakers {
   private computeRoom(name: string, host: Host | undefined, nowMs: number, route: string): number {
     const { concurrency, perHostMax } = this.options
     const circuit = host && findCircuit(host, route)
-    const free = Math.max(0, concurrency - this.inFlight)
     const pool = this.options.poolOf?.(name)
     const connections = pool?.ownLimit ?? perHostMax
     if (host && circuit?.open && !this.mayAddProbe(host, circuit, connections)) return 0
@@ -409,7 +422,7 @@ export class CircuitBreakers {
     const added = host?.routes === undefined ? 0 : this.countSpare(name, nowMs)
     if (added > 0)
       max = Math.min(max, connections) + (host?.routes?.isSlow(route, nowMs) ? 0 : added)
-    if (lately === 0) max = Math.min(max, Math.max(1, free * unknownShare))
+    if (lately === 0) max = Math.min(max, this.unknownHostMax)
     const share = host?.routes?.computeShare(route, connections, inFlight, nowMs) ?? Infinity
     return Math.max(
       0,

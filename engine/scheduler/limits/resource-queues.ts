@@ -141,6 +141,7 @@ export class ResourceQueues {
   private lastHost: { readonly task: TaskRecord; readonly host: string } | undefined
   /** The wait list that each host's last task had. */
   private readonly lastLists = new Map<string, { queue: string; waitList: string }>()
+  private readonly parsedLists = new Map<string, BreakerWaitList>()
 
   constructor(options: {
     readonly breakers: CircuitBreakers
@@ -383,9 +384,7 @@ export class ResourceQueues {
   /** Releases up to `limit` tasks from each wait list, as far as the hosts have room for them. */
   release(machine: Machine, limit: number): void {
     const nowMs = this.monotonicMs()
-    for (const waitList of machine.waitLists()) {
-      const list = this.parseOwnWaitList(waitList)
-      if (list === undefined) continue
+    for (const [waitList, list] of this.listCandidates(machine, nowMs)) {
       const { breaker: host, route = '' } = list
       const suspects = this.breakers.suspectsOf(host)
       suspects?.noteWaiting(route, nowMs)
@@ -550,15 +549,28 @@ export class ResourceQueues {
     const nowMs = this.monotonicMs()
     let inMs = this.isUnfinished ? quickRestMs : Number.POSITIVE_INFINITY
     if (this.of === hosts && this.leased.size > 0) inMs = Math.min(inMs, routeLimits.slowMs / 2)
-    for (const waitList of machine.waitLists()) {
-      const list = this.parseOwnWaitList(waitList)
-      if (list === undefined) continue
+    for (const [, list] of this.listCandidates(machine, nowMs)) {
       const { reason, untilMs = 0 } =
         this.breakers.explainWait(list.breaker, nowMs, list.route) ?? {}
       if (untilMs > nowMs) inMs = Math.min(inMs, untilMs - nowMs)
       else if (reason === 'THROTTLED' || list.route !== undefined) inMs = Math.min(inMs, recheckMs)
     }
     return inMs
+  }
+
+  /** Lists this resource's wait lists, except those that can only wait for an attempt to end. */
+  private listCandidates(machine: Machine, nowMs: number): [string, BreakerWaitList][] {
+    const waitLists = machine.waitLists()
+    if (this.parsedLists.size > 2 * waitLists.length + cachedListsMax) this.parsedLists.clear()
+    const candidates: [string, BreakerWaitList][] = []
+    for (const waitList of waitLists) {
+      const known = this.parsedLists.get(waitList)
+      const list = known ?? this.parseOwnWaitList(waitList)
+      if (list === undefined) continue
+      if (known === undefined) this.parsedLists.set(waitList, list)
+      if (!this.breakers.awaitsFirstResponse(list.breaker, nowMs)) candidates.push([waitList, list])
+    }
+    return candidates
   }
 
   /** Parses a wait list's name. Returns undefined if it belongs to another kind of resource. */
