@@ -72,6 +72,10 @@ export class Connections {
     return this.openCount
   }
 
+  get isCongested(): boolean {
+    return this.handshakes.isCongested
+  }
+
   get originCount(): number {
     return this.origins.size
   }
@@ -256,15 +260,20 @@ export class Connections {
 
   // ---------------------------------------------------------------------- the life of a connection
 
+  /**
+   * Only an origin's oldest handshake stands in the queue, so origins take turns. Otherwise a few
+   * hosts that close every connection would keep all others from opening one.
+   */
   private queueHandshake(origin: Origin): void {
     const handshake = (): boolean => {
       origin.handshakes.shift()
+      if (origin.handshakes[0] !== undefined) this.handshakes.add(origin.handshakes[0])
       const hasOpened = this.open(origin)
       this.forgetIfUnused(origin)
       return hasOpened
     }
     origin.handshakes.push(handshake)
-    this.handshakes.add(handshake)
+    if (origin.handshakes.length === 1) this.handshakes.add(handshake)
   }
 
   /** Opens a connection for the first waiting attempt, and returns whether it did. */

@@ -3,8 +3,18 @@
 //
 // A timer starts a few at a time. It cannot fire before the thread has handled its sockets, so the
 // pace follows the CPU. A limit on unfinished handshakes would let silent hosts block the others.
+// Larger steps would slow the open connections, which are served only between two of them.
+//   REUSE-8. While `waitingMax` hosts wait for a handshake, the node leases no more tasks. They
+//       would only be given back, and then miss the connection that their host's other tasks use.
 
-export const handshakeLimits = { burst: 64, perTick: 16, earlyPerTick: 2, tickMs: 10 } as const
+export const handshakeLimits = {
+  burst: 64,
+  waitingMax: 192,
+  perTick: 4,
+  tickMs: 3,
+  earlyPerTick: 2,
+  earlyTickMs: 10,
+} as const
 
 /** Opens a connection, or returns false if none is needed any more. */
 export type Handshake = () => boolean
@@ -14,6 +24,10 @@ export class HandshakeQueue {
   readonly #early = new Set<Handshake>()
   /** The timer runs whenever tokens are missing. */
   #tokens: number = handshakeLimits.burst
+
+  get isCongested(): boolean {
+    return this.#waiting.size >= handshakeLimits.waitingMax
+  }
 
   /** Returns whether a handshake may start now, and counts it if so. */
   tryStart(): boolean {
@@ -35,7 +49,7 @@ export class HandshakeQueue {
 
   /** Queues a handshake that no attempt needs yet. It starts only while no other one waits. */
   addEarly(handshake: Handshake): void {
-    if (this.#early.size === 0) setTimeout(this.#startEarly, handshakeLimits.tickMs).unref()
+    if (this.#early.size === 0) setTimeout(this.#startEarly, handshakeLimits.earlyTickMs).unref()
     this.#early.add(handshake)
   }
 
@@ -54,7 +68,7 @@ export class HandshakeQueue {
       this.#early.delete(handshake)
       if (handshake()) room -= 1
     }
-    if (this.#early.size > 0) setTimeout(this.#startEarly, handshakeLimits.tickMs).unref()
+    if (this.#early.size > 0) setTimeout(this.#startEarly, handshakeLimits.earlyTickMs).unref()
   }
 
   readonly #tick = (): void => {

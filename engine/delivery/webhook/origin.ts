@@ -20,7 +20,7 @@ export class Origin {
    * quiet period.
    */
   readonly idle: Connection[] = []
-  /** The origin's places in the queue of handshakes, oldest first. */
+  /** The handshakes that wait for their turn, oldest first. */
   readonly handshakes: Handshake[] = []
   ownLimit: number | undefined
   /** When the newest connection began to open, or when the test of an aged one ends. */

@@ -342,8 +342,9 @@ test('an attempt that may not wait is not held up behind one that may', async (t
 test('waiting for a handshake costs neither the timeout nor the attempt (REUSE-3)', async (t) => {
   // The lookup never ends, so these connections also show that silent hosts block nobody.
   const { scene, executor, send } = await setUp(t, { concurrency: 2_000, resolve: () => {} })
-  const startSilent = (count: number): void => void send(count, { connectionsMax: 1_000 })
-  startSilent(handshakeLimits.burst + 20 * handshakeLimits.perTick)
+  for (let n = 0; n < handshakeLimits.burst + 80 * handshakeLimits.perTick; n++) {
+    void report(executor, buildAttempt(`https://silent-${n}.example/`))
+  }
   assert.equal(executor.connectionCount, handshakeLimits.burst)
   const hurried = send(1, { timeoutMs: 500 })
   const patient = send(1, { timeoutMs: 1_000 })
@@ -356,6 +357,19 @@ test('waiting for a handshake costs neither the timeout nor the attempt (REUSE-3
   assert.equal(await Promise.race([patient, Promise.resolve('running')]), 'running')
   scene.nowMs = 1_900
   assert.match(await patient, /no connection .* within 1000 ms/)
+})
+
+test('hosts take turns at handshakes, however many one of them needs', async (t) => {
+  let openBefore = 0
+  const { executor, send } = await setUp(t, {
+    resolve: (name) => {
+      if (name === 'other.example') openBefore = executor.connectionCount
+    },
+  })
+  void send(handshakeLimits.burst + 50, { connectionsMax: 1_000 })
+  void report(executor, buildAttempt('https://other.example/'))
+  await until(() => openBefore > 0)
+  assert.ok(openBefore <= handshakeLimits.burst + handshakeLimits.perTick, `${openBefore}`)
 })
 
 test('the budget of idle connections follows memory and descriptors (DELIVERY-4)', () => {

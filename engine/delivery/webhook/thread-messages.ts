@@ -57,6 +57,8 @@ export interface ToThread {
 export interface FromThread {
   /** Packed {@link ReportFields}. */
   readonly reports: Uint8Array
+  /** Whether the thread wants no new attempts (REUSE-8). If so, another message follows soon. */
+  readonly isCongested: boolean
   /** True in the last message, after every attempt has been reported. */
   readonly isStopped: boolean
 }

@@ -87,6 +87,7 @@ port.on('message', (message: ToThread) => {
     if (order.length === 2) running.get(order[0])?.cut(order[1])
     else start(order)
   }
+  if (executor.isCongested) gathering ??= setTimeout(emitReports, gatherMs, false)
   if (message.limits !== undefined) executor.configure(message.limits)
   if (message.expected !== undefined) executor.connectAhead(message.expected)
   if (stopWithinMs !== undefined) void stop(stopWithinMs)
@@ -128,10 +129,11 @@ function deadlineOf([, number, run]: StartFields): LeaseDeadline | undefined {
 
 function emitReports(isStopped: boolean): void {
   clearTimeout(gathering)
-  gathering = undefined
+  const isCongested = !isStopped && executor.isCongested
+  gathering = isCongested ? setTimeout(emitReports, gatherMs, false) : undefined
   const packed = pack(reports)
   reports = []
-  const message: FromThread = { reports: packed, isStopped }
+  const message: FromThread = { reports: packed, isCongested, isStopped }
   port.postMessage(message, [packed.buffer])
 }
 

@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import type { IncomingMessage } from 'node:http'
+import { createServer } from 'node:net'
 import test, { type TestContext } from 'node:test'
 import { defined } from '#base/assert'
 import { type Clock, systemClock } from '#base/clock'
@@ -16,11 +17,13 @@ import { SessionDeadline } from '../lease-deadline.ts'
 import {
   buildAttempt as plainAttemptOn,
   httpServer,
+  listen,
   report,
   type TestServer,
   until,
 } from '../testing/test-servers.ts'
 import { allowThreadFaults } from '../testing/thread-faults.ts'
+import { handshakeLimits } from './handshake-queue.ts'
 import { fromStartFields, toStartFields } from './thread-messages.ts'
 import { WebhookThread } from './webhook-thread.ts'
 
@@ -96,6 +99,26 @@ test('an attempt arrives as it is, and its report comes back whole', async (t) =
   assert.equal(Buffer.from(response).toString(), 'got /busy')
   assert.equal(details?.contentType, 'text/plain')
   assert.ok(told.endedAtMs >= told.startedAtMs && told.startedAtMs > 1_600_000_000_000)
+})
+
+test('there is no room while many hosts wait for a handshake (REUSE-8)', async (t) => {
+  const silent = createServer((socket) => socket.on('error', () => {}))
+  const { url } = await listen(t, silent, { scheme: 'https' })
+  const thread = startThread(t, { concurrency: 1_000 })
+  const count = handshakeLimits.burst + handshakeLimits.waitingMax + 40
+  // With a limit of its own, each namespace has its own pool.
+  for (let n = 0; n < count; n++) {
+    thread.start(
+      attemptOn(url, { namespace: `n${n}`, connectionsMax: 1, timeoutMs: 9_000 }),
+      () => {},
+    )
+  }
+  const room = await new Promise((resolve) => {
+    thread.start(attemptOn(url), () => resolve(thread.room)).cut('it only fetches a report')
+  })
+  assert.equal(room, 0)
+  await until(() => thread.room > 0)
+  assert.equal(thread.inFlight, count, 'the room returns although no attempt has ended')
 })
 
 // If this broke, receivers would reject the signatures of a node whose system clock has jumped.

@@ -52,6 +52,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   private running = new SlotMap<number, Done>()
   private lastRun = 0
   private hasConnectedAhead = false
+  private isCongested = false
   private orders: Order[] = []
   /** The last attempt that was added to the unsent orders. */
   private previous: StoredWebhookAttempt | undefined
@@ -89,6 +90,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     const worker = new Worker(file, { workerData, name: 'webhooks' })
     const runsBefore = this.lastRun
     this.hasConnectedAhead = false
+    this.isCongested = false
     let cause: unknown
     worker.on('message', this.receive)
     worker.on('error', (error: unknown) => {
@@ -132,7 +134,8 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   }
 
   get room(): number {
-    return this.state === 'RUNS' ? this.limits.concurrency - this.running.size : 0
+    if (this.state !== 'RUNS' || this.isCongested) return 0
+    return this.limits.concurrency - this.running.size
   }
 
   start(attempt: StoredWebhookAttempt, done: Done): RunningAttempt {
@@ -202,7 +205,8 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     this.worker.postMessage(message, [orders.buffer])
   }
 
-  private readonly receive = ({ reports, isStopped }: FromThread): void => {
+  private readonly receive = ({ reports, isCongested, isStopped }: FromThread): void => {
+    this.isCongested = isCongested
     for (const fields of unpack<ReportFields>(reports)) {
       const [run] = fields
       const done = this.running.get(run)

@@ -97,6 +97,11 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     return this.underWay.room
   }
 
+  /** Whether so many hosts wait for a handshake that no more tasks should start (REUSE-8). */
+  get isCongested(): boolean {
+    return this.connections.isCongested
+  }
+
   get connectionCount(): number {
     return this.connections.count
   }
