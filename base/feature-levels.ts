@@ -198,8 +198,6 @@ export const shardsSince = {
   lineages: 14,
   /** A job's stored timer has its priority, so that urgent jobs are read first after a start. */
   jobLanes: 14,
-  /** The meta row says which timers a start may load in the background (WHEEL-9). */
-  oldBacklogs: 14,
   /** A calendar moves runs to the working day before (CALENDAR-2). */
   previousDays: 14,
   /** A bulk delete removes a task before those that it waited for, whose records it holds. */

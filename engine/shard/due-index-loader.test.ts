@@ -8,10 +8,11 @@ import { createPrng } from '#base/prng'
 import { append, DrivenReplica } from '#engine/testing/driven-replica'
 import { FrozenClock, soloRaftGroup, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, temporaryStore } from '#engine/testing/solo-shard'
-import { type TaskDefinition, workLane } from '#machine'
+import { type OldBacklog, type TaskDefinition, workLane } from '#machine'
 import type { Entry } from '#raft/core'
 import { listSeeds } from '#seeds'
 import { windowAheadMs, windowStepMs } from './due-index-loader.ts'
+import { earlyTimesMax, findOldBacklog } from './old-backlog.ts'
 import { DueCounter } from './query/due-counter.ts'
 
 interface Fixture {
@@ -161,6 +162,35 @@ test('while a rollback is possible, all jobs are stored in the lane that 0.9.0 k
   assert.equal(machine.takeWork(200).length, 101)
 })
 
+async function noteOldBacklog(driven: DrivenReplica): Promise<OldBacklog | undefined> {
+  const { store, replica, clock } = driven
+  replica.machine.collectDue(Infinity)
+  await new DueCounter(clock).catchUp({ store, group: soloRaftGroup, machine: replica.machine })
+  await replica.flush()
+  return replica.durable.oldBacklog
+}
+
+test('WHEEL-9: an old backlog ends where too many tasks have ordering keys', async (t) => {
+  const fixture = await start(t)
+  const { clock, driven, log } = fixture
+  driven.backlogBudget = { ...driven.backlogBudget, oldTasksMin: 0 }
+  const fromMs = clock.wallMs()
+  const count = 3 * earlyTimesMax
+  const commands = Array.from({ length: count }, (_, at) => {
+    const fields = at === 0 ? extra : { ...extra, orderingKey: 'account' }
+    const definition = { ...anyDefinition, fireAtMs: fromMs + ((at * 7) % count), extra: fields }
+    return { type: 'CreateTask', key: `default/${at}`, definition, requestHash: 0 } as const
+  })
+  append(log, commands)
+  advance(fixture, 10_000)
+  await driven.follow(log)
+  assert.equal((await noteOldBacklog(driven))?.untilMs, fromMs + 1 + earlyTimesMax)
+  await driven.restart()
+  await driven.replica.loadAhead()
+  assert.equal(driven.replica.machine.paging.listOrderedTimes(Infinity, count).length, count - 1)
+  await until(() => !driven.replica.isLoading)
+})
+
 test('WHEEL-9: a start serves other queues while an old backlog loads', async (t) => {
   const fixture = await start(t)
   const { clock, driven, log } = fixture
@@ -179,24 +209,24 @@ test('WHEEL-9: a start serves other queues while an old backlog loads', async (t
     driven.replica.machine.collectDue(10)
     return driven.replica.machine.takeWork(10).map(({ key }) => key.slice('default/'.length))
   }
-  driven.backlogBudget = { ...driven.backlogBudget, oldTasksMin: 0 }
-  append(log, [{ type: 'RaiseLevel', level: shardsSince.oldBacklogs }])
-  addJob('old')
-  const untilMs = clock.wallMs()
+  driven.backlogBudget = { ...driven.backlogBudget, oldTasksMin: 4 }
+  const earlyMs = [clock.wallMs(), clock.wallMs() + 10_000]
   addJob('ordered', { extra: { ...extra, orderingKey: 'account' } })
+  addJob('stuck', { queue: 'chat' })
+  addJob('older')
+  addJob('old')
+  const untilMs = clock.wallMs() - 5_000
   await driven.follow(log)
-  const { store, replica } = driven
-  await new DueCounter(clock).catchUp({ store, group: soloRaftGroup, machine: replica.machine })
-  await replica.flush()
-  assert.deepEqual(replica.durable.oldBacklog, { untilMs, queues: ['default/mail'] })
+  assert.deepEqual(await noteOldBacklog(driven), { untilMs, queues: ['default/mail'], earlyMs })
 
   addJob('new')
   addJob('other', { queue: 'chat' })
   await driven.restart()
   await driven.follow(log)
-  assert.deepEqual(takeAll(), ['other'])
+  assert.deepEqual(takeAll(), ['stuck', 'other'])
   await until(() => !driven.replica.isSorting)
-  assert.deepEqual(takeAll(), ['old', 'ordered', 'new'])
+  assert.equal(driven.replica.findOldBacklog()?.untilMs, untilMs)
+  assert.deepEqual(takeAll(), ['ordered', 'older', 'old', 'new'])
   driven.replica.machine.checkInvariants()
 })
 
@@ -218,5 +248,7 @@ test('WHEEL-9: an old backlog ends before a postponed removal', async (t) => {
   ])
   await driven.follow(log)
   assert.equal(driven.replica.machine.taskCount, 1)
-  assert.ok(driven.replica.machine.paging.findFirstNeededMs() < nowMs + 9_000)
+  const previous = { untilMs: nowMs + 9_000, queues: [], earlyMs: [] }
+  const backlog = findOldBacklog(driven.replica.machine, { previous, nowMs, tasksMin: 0 })
+  assert.ok(backlog !== undefined && backlog.untilMs < previous.untilMs)
 })

@@ -15,7 +15,7 @@ import {
   trimSpans,
   type UnreadSpan,
 } from '#machine'
-import { keys, type ReadView, scanIndex } from '#storage'
+import { keys, type ReadView, type Row, scanIndex } from '#storage'
 import { decodeDueRow } from './codec/due-codec.ts'
 import { findQueues, timersPerSearch } from './due-queues.ts'
 import type { TaskSource } from './state-rows.ts'
@@ -43,7 +43,7 @@ export class DueIndexLoader {
   private loading: Promise<void> | undefined
   private closed = false
   private removalsMax = 0
-  private skippedUntilMs = 0
+  private skipped: OldBacklog = { untilMs: 0, queues: [], earlyMs: [] }
 
   constructor(source: LoaderSource) {
     this.source = source
@@ -111,9 +111,9 @@ export class DueIndexLoader {
   }
 
   /** Call this before the first load, and `loadBacklog` once that has begun. */
-  skipBacklog({ untilMs, queues }: OldBacklog): void {
-    this.skippedUntilMs = untilMs
-    this.source.machine.paging.timers.beginBacklog(queues)
+  skipBacklog(backlog: OldBacklog): void {
+    this.skipped = backlog
+    this.source.machine.paging.timers.beginBacklog(backlog.queues)
   }
 
   /** Loads what the first load skips. Timers that were set since the start are in memory. */
@@ -122,13 +122,16 @@ export class DueIndexLoader {
     const { timers } = machine.paging
     await this.loading
     if (this.closed) return
-    const range = keys.dueRange(group, { fromMs: 0, untilMs: this.skippedUntilMs })
+    const range = keys.dueRange(group, { fromMs: 0, untilMs: this.skipped.untilMs })
+    const earlyMs = new Set(this.skipped.earlyMs)
     const add: Machine['addLoaded'] = (rows, queueIds) => {
-      for (const row of rows) timers.loadOld(row, queueIds?.get(row.number))
+      for (const row of rows) {
+if (!earlyMs.has(row.dueMs)) timers.loadOld(row, queueIds?.get(row.number))
+}
     }
     const view = store.view()
     try {
-      await this.scan(view, { ...range, priority: 'ahead' }, add, nextSlice)
+      await this.scan(view, [{ ...range, priority: 'ahead' }], add, nextSlice)
       if (!this.closed) timers.endBacklog()
     } finally {
       await view.close()
@@ -137,8 +140,10 @@ export class DueIndexLoader {
 
   private async load(untilMs: number): Promise<void> {
     const { store, group, machine } = this.source
-    const fromMs = Math.max(machine.loadedUntilMs, this.skippedUntilMs)
-    const range = keys.dueRange(group, { fromMs, untilMs })
+    const fromMs = Math.max(machine.loadedUntilMs, this.skipped.untilMs)
+    const earlyMs = this.skipped.earlyMs.filter((ms) => ms >= machine.loadedUntilMs && ms < untilMs)
+    const spans = [...earlyMs.map((ms) => ({ fromMs: ms, untilMs: ms + 1 })), { fromMs, untilMs }]
+    const ranges = spans.map((span) => keys.dueRange(group, span))
     // Open the read view in the same turn in which the window grows. Any timer that is set later
     // goes to the wheel directly, so none is missed.
     machine.beginLoad(untilMs)
@@ -146,7 +151,7 @@ export class DueIndexLoader {
     this.removalsMax = this.source.removalsMax()
     const unread = new Map<RemovalKind, UnreadSpan>()
     try {
-      await this.scan(view, range, (rows, queueIds) => {
+      await this.scan(view, ranges, (rows, queueIds) => {
         const wanted = rows.filter((row) => !this.leaveUnread(row, unread))
         machine.addLoaded(wanted, queueIds)
       })
@@ -162,7 +167,7 @@ export class DueIndexLoader {
   /** Reads timers, and looks up the queues that they do not name, since queues take turns. */
   private async scan(
     view: ReadView,
-    range: ScanRange,
+    ranges: readonly ScanRange[],
     add: Machine['addLoaded'],
     nextSlice?: () => Promise<void>,
   ): Promise<void> {
@@ -174,7 +179,7 @@ export class DueIndexLoader {
       await findQueues({ ...search, note: ({ number }, id) => queueIds.set(number, id) }, rows)
       if (!this.closed) add(rows, queueIds)
     }
-    for await (const page of scanIndex(view, range)) {
+    for await (const page of scanRanges(view, ranges)) {
       if (nextSlice !== undefined) await nextSlice()
       if (this.closed) return
       const rows = page.map(decodeDueRow)
@@ -195,6 +200,10 @@ export class DueIndexLoader {
     unread.set(kind, { from: unread.get(kind)?.from ?? row, untilMs: row.dueMs + 1 })
     return true
   }
+}
+
+async function* scanRanges(view: ReadView, ranges: readonly ScanRange[]): AsyncGenerator<readonly Row[]> {
+  for (const range of ranges) yield* scanIndex(view, range)
 }
 
 function lacksQueue({ kind, extra }: DueRow): boolean {

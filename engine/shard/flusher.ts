@@ -18,7 +18,6 @@ import { backfillInto, chooseNextFormat } from './creation-index.ts'
 import type { EventLog } from './event-log.ts'
 import { FlushPolicy } from './flush-policy.ts'
 import type { FlushScheduler } from './flush-scheduler.ts'
-import { findOldBacklog } from './old-backlog.ts'
 import { updatePayloadBytes } from './payload-bytes.ts'
 import type { RowCache } from './row-cache.ts'
 import { openShardSnapshot } from './shard-snapshot.ts'
@@ -34,7 +33,7 @@ interface Replica {
   readonly machine: Machine
   readonly rows: RowCache
   readonly events: EventLog
-  readonly hasLargeBacklog: boolean
+  findOldBacklog(): StoredMeta['oldBacklog']
 }
 
 interface FlusherOptions {
@@ -190,9 +189,7 @@ export class Flusher {
       raft: applied.index,
       machine: set.meta.appliedIndex,
     }))
-    const oldBacklog =
-      this.#replica.hasLargeBacklog &&
-      findOldBacklog(machine, this.stored.oldBacklog, this.#options.background.clock.wallMs())
+    const oldBacklog = this.#replica.findOldBacklog()
     const stored: StoredMeta = {
       ...(oldBacklog && { oldBacklog }),
       shard: { ...set.meta, appliedTerm: applied.term },

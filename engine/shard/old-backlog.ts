@@ -1,31 +1,77 @@
 // Decides which part of the due index the next start may load in the background (WHEEL-9). Each
-// flush stores the answer in the meta row, so it always describes the rows beside it.
+// flush stores the answer in the meta row, so it always describes the rows beside it. It is no part
+// of the replicated state, and needs no feature level: an older build ignores the field, and leaves
+// it out as soon as it changes any row.
 
-import { shardsSince } from '#base/feature-levels'
-import type { Machine, OldBacklog } from '#machine'
+import type { DueCounts, Machine, OldBacklog } from '#machine'
 
 /** A queue whose tasks start within this time has no backlog, and does not wait after a start. */
 const ageMsMin = 5_000
+/** Each early time costs a start one read, and each flush nine bytes. */
+export const earlyTimesMax = 512
 
 /** Returns whether the shard has so many due tasks that a start should not wait for them. */
-export function hasLargeBacklog({ paging, level }: Machine, tasksMin: number): boolean {
-  if (level < shardsSince.oldBacklogs) return false
+export function hasLargeBacklog({ paging }: Machine, tasksMin: number): boolean {
   return paging.timers.isLoadingBacklog || paging.countDue() >= tasksMin
 }
 
-/** Call this in the turn in which a flush takes the machine's changes. */
+interface Circumstances {
+  readonly previous: OldBacklog | undefined
+  readonly nowMs: number
+  /** The size from which a backlog is large. */
+  readonly tasksMin: number
+}
+
+/** The answer may be stored only with the changes that a flush takes in the same turn. */
 export function findOldBacklog(
   machine: Machine,
-  previous: OldBacklog | undefined,
-  nowMs: number,
+  { previous, nowMs, tasksMin }: Circumstances,
 ): OldBacklog | undefined {
   const { dueCounts, paging } = machine
-  const neededMs = paging.findFirstNeededMs()
+  // After a start, the due tasks of a follower are still in its wheel.
+  const isUncollected = previous !== undefined && paging.countListed() >= tasksMin
+  if (!isUncollected && !hasLargeBacklog(machine, tasksMin)) return undefined
   // Only complete counts show which queues have old tasks. Until then, the last answer holds.
   if (dueCounts.untilMs === 0 || dueCounts.changedInScan !== undefined) {
-    return previous !== undefined && previous.untilMs <= neededMs ? previous : undefined
+    return previous && exemptNeededTimers(machine, previous)
   }
-  const untilMs = Math.min(neededMs, dueCounts.untilMs, Math.floor(nowMs) - ageMsMin)
-  const old = [...dueCounts.readAll()].filter(([, { oldestMs }]) => oldestMs < untilMs)
-  return old.length === 0 ? undefined : { untilMs, queues: old.map(([queue]) => queue) }
+  const untilMs = Math.min(dueCounts.untilMs, Math.floor(nowMs) - ageMsMin)
+  const whole = exemptNeededTimers(machine, { untilMs, queues: [], earlyMs: [] })
+  const backlog = whole && exemptSmallQueues(dueCounts, whole, tasksMin / 4)
+  return backlog?.queues.length === 0 ? undefined : backlog
+}
+
+/** Leaves out the timers on which applying an entry depends. */
+function exemptNeededTimers({ paging }: Machine, backlog: OldBacklog): OldBacklog | undefined {
+  const maintenanceMs = Math.min(backlog.untilMs, paging.timers.findFirstMaintenanceMs())
+  const orderedMs = paging.listOrderedTimes(maintenanceMs, earlyTimesMax + 1)
+  const times = [...new Set([...backlog.earlyMs, ...orderedMs])].sort((a, b) => a - b)
+  const untilMs = Math.min(maintenanceMs, times[earlyTimesMax] ?? Infinity)
+  if (untilMs <= 0) return undefined
+  return { untilMs, queues: backlog.queues, earlyMs: times.filter((ms) => ms < untilMs) }
+}
+
+/**
+ * Lists the queues that must wait for the load. Many queues have a few old tasks, such as those of
+ * one dead receiver. They must not wait for another queue's millions, so a start loads their times
+ * early, as long as that takes no more than `tasksMax` timers in all.
+ */
+function exemptSmallQueues(counts: DueCounts, backlog: OldBacklog, tasksMax: number): OldBacklog {
+  const old = counts.listTimesBefore(backlog.untilMs)
+  const countByTime = new Map<number, number>()
+  for (const { dueMs, count } of old.flatMap(({ times }) => times)) {
+    countByTime.set(dueMs, (countByTime.get(dueMs) ?? 0) + count)
+  }
+  const earlyMs = new Set(backlog.earlyMs)
+  const queues: string[] = []
+  let tasksLeft = tasksMax
+  for (const { queue, times, isExact } of old.sort((a, b) => a.times.length - b.times.length)) {
+    const added = times.map(({ dueMs }) => dueMs).filter((ms) => !earlyMs.has(ms))
+    const taskCount = added.reduce((sum, ms) => sum + (countByTime.get(ms) ?? 0), 0)
+    if (isExact && taskCount <= tasksLeft && earlyMs.size + added.length <= earlyTimesMax) {
+      tasksLeft -= taskCount
+      for (const ms of added) earlyMs.add(ms)
+    } else queues.push(queue)
+  }
+  return { untilMs: backlog.untilMs, queues, earlyMs: [...earlyMs] }
 }

@@ -15,6 +15,7 @@ import {
   emptyShardMeta,
   type Machine,
   type MachineEvent,
+  type OldBacklog,
   type RecordChange,
   type RevokedLease,
   type TaskRecord,
@@ -35,7 +36,7 @@ import { EntrySummary } from './entry-summary.ts'
 import { EventLog } from './event-log.ts'
 import { FlushScheduler } from './flush-scheduler.ts'
 import { Flusher } from './flusher.ts'
-import { hasLargeBacklog } from './old-backlog.ts'
+import { findOldBacklog, hasLargeBacklog } from './old-backlog.ts'
 import { type NamespaceBytes, updatePayloadBytes } from './payload-bytes.ts'
 import { QueueRateTracker } from './queue-rates.ts'
 import { RowCache } from './row-cache.ts'
@@ -302,11 +303,23 @@ export class ShardReplica implements StateMachine {
     return hasLargeBacklog(this.current, this.backlogBudget().oldTasksMin)
   }
 
+  findOldBacklog(): OldBacklog | undefined {
+    return findOldBacklog(this.current, {
+      previous: this.durable.oldBacklog,
+      nowMs: this.clock.wallMs(),
+      tasksMin: this.backlogBudget().oldTasksMin,
+    })
+  }
+
+  /** Whether some queues would have to wait for the disk if this replica were the leader. */
+  get isLoading(): boolean {
+    return this.isSearchingTimers || this.current.paging.timers.isLoadingBacklog
+  }
+
   /** Whether many due tasks have yet to be loaded, or to reach their lines. */
   get isSorting(): boolean {
-    if (this.current.paging.timers.isLoadingBacklog) return true
     const count = this.current.uncollectedCount() + this.current.countUnreadJobs()
-    return this.isSearchingTimers || (this.handle?.isLeader === true && count > collectPerEntryMax)
+    return this.isLoading || (this.handle?.isLeader === true && count > collectPerEntryMax)
   }
 
   /** Loads some unread removals. Returns undefined if none are needed. */

@@ -108,8 +108,8 @@ export const shardMutants: readonly Mutant[] = [
   {
     id: 'old-backlog-hides-removals',
     rule: 'WHEEL-9',
-    file: 'engine/machine/store/paging.ts',
-    find: 'timers.findFirstMaintenanceMs()',
+    file: 'engine/shard/old-backlog.ts',
+    find: 'paging.timers.findFirstMaintenanceMs()',
     replace: 'Infinity',
     effect: 'a restarted replica keeps tasks that the others remove',
   },
@@ -117,8 +117,8 @@ export const shardMutants: readonly Mutant[] = [
     id: 'old-backlog-hides-order',
     rule: 'WHEEL-9',
     file: 'engine/machine/store/paging.ts',
-    find: 'order.findFirstDueMs()',
-    replace: 'Infinity',
+    find: 'order.listFirstTimes(untilMs, limit)',
+    replace: '[]',
     effect: 'a restarted replica forgets tasks with ordering keys',
   },
   {

@@ -50,15 +50,18 @@ export class Order {
     this.#ids.release(id)
   }
 
-  /** Returns the earliest due time of all listed tasks. It visits each of them. */
-  findFirstDueMs(): number {
-    let firstMs = Infinity
+  /** Lists the earliest `limit` different due times before `untilMs`. It visits each task. */
+  listFirstTimes(untilMs: number, limit: number): number[] {
+    let [times, boundMs] = [new Set<number>(), untilMs]
+    const listFirst = (): number[] => [...times].sort((a, b) => a - b).slice(0, limit)
     for (let id = 1, left = this.size; left > 0; id += 1) {
       const dueMs = this.#dueMs.get(id)
       if (dueMs < Infinity) left -= 1
-      firstMs = Math.min(firstMs, dueMs)
+      if (dueMs >= boundMs || times.add(dueMs).size < 2 * limit) continue
+      times = new Set(listFirst())
+      boundMs = Math.max(...times)
     }
-    return firstMs
+    return listFirst()
   }
 
   has(row: DueRow): boolean {

@@ -25,6 +25,11 @@ export interface DueOfQueue {
   readonly oldestMs: number
 }
 
+interface DueTime {
+  readonly dueMs: number
+  readonly count: number
+}
+
 interface Counter {
   pending: number
   retrying: number
@@ -100,6 +105,15 @@ export class DueCounts {
     return new Map(Array.from(this.#byQueue.keys(), (queue) => [queue, this.read(queue)]))
   }
 
+  /** Lists the due times before `untilMs` of each queue that has some. */
+  listTimesBefore(untilMs: number): { queue: string; times: DueTime[]; isExact: boolean }[] {
+    return [...this.#byQueue].flatMap(([queue, counter]) => {
+      const times = listTimes(counter).filter(({ dueMs }) => dueMs < untilMs)
+      const isExact = times.every(({ dueMs }) => dueMs >= counter.roundedUntilMs)
+      return times.length === 0 ? [] : [{ queue, times, isExact }]
+    })
+  }
+
   clear(): void {
     this.untilMs = 0
     this.#byQueue.clear()
@@ -136,8 +150,8 @@ function roundTimes(counter: Counter): void {
   }
 }
 
-function listTimes({ spans }: Counter): { dueMs: number; count: number }[] {
-  const times: { dueMs: number; count: number }[] = []
+function listTimes({ spans }: Counter): DueTime[] {
+  const times: DueTime[] = []
   for (const [span, offsets] of spans) {
     offsets.forEach((count, offsetMs) => times.push({ dueMs: span * spanMs + offsetMs, count }))
   }

@@ -17,9 +17,10 @@ export interface Paging {
     beginBacklog(queues: readonly string[]): void
     loadOld(row: DueRow, queueId?: string): void
     endBacklog(): void
+    findFirstMaintenanceMs(): number
   }
-  /** Returns a time before which there is no timer that applying an entry depends on. */
-  findFirstNeededMs(): number
+  /** Lists the earliest due times of tasks with ordering keys. */
+  listOrderedTimes(untilMs: number, limit: number): number[]
   /** The number of fairness keys in all lanes, and the limit for each queue (BACKLOG-2). */
   readonly lanes: { readonly keyCount: number; linesPerQueueMax: number }
   /** Counts the tasks that are ready or on a wait list. */

@@ -17,7 +17,7 @@ export function createPaging(state: State): Paging {
       if (row.kind === 'RESERVATION') timers.unreadReservations.valid.add(row.number)
     },
     timers,
-    findFirstNeededMs: () => Math.min(timers.findFirstMaintenanceMs(), order.findFirstDueMs()),
+    listOrderedTimes: (untilMs, limit) => order.listFirstTimes(untilMs, limit),
     lanes: ready.storage,
     countDue: () => ready.ids.size,
     countListed: () => ready.ids.size + timers.fire.size + order.size,

@@ -18,6 +18,8 @@ export interface OldBacklog {
   readonly untilMs: number
   /** Each `namespace/queue` that has tasks there. */
   readonly queues: readonly string[]
+  /** The timers of these milliseconds are no part of it, and a start loads them first. */
+  readonly earlyMs: readonly number[]
 }
 
 function comparePositions(a: DuePosition, b: DuePosition): number {

@@ -54,12 +54,15 @@ export function createOldBacklogJob(
   const run = async (): Promise<void> => {
     for (const { replica, queries } of shards.values()) {
       if (background.isStopped || replica.handle?.appliedMeta() === undefined) continue
-      if (!replica.hasLargeBacklog || replica.isSorting) continue
+      if (!replica.hasLargeBacklog || replica.isLoading) continue
       await queries.dueNow(1_000)
-      await replica.flusher.flushInBackground()
+      // A peak postpones flushes, but one is worth its cost, since a crash is most likely then.
+      const isFirst = !replica.durable.oldBacklog && replica.findOldBacklog() !== undefined
+      if (isFirst || !background.load.defers('uninterruptible'))
+        await replica.flusher.flushInBackground()
     }
   }
-  return { name: 'note old backlogs', everyMs: 10_000, waitsForPeak: true, run }
+  return { name: 'note old backlogs', everyMs: 10_000, run }
 }
 
 /** Creates the job that deletes the backlog index of version 0.9.0, first row first. */

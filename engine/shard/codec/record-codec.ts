@@ -154,7 +154,7 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
     { since: 10 },
   ),
   stampedFrom: optional(number, { since: 12 }),
-  oldBacklog: optional(recordLayout(2, { untilMs: number, queues: listOf(text) }), { since: 14 }),
+  oldBacklog: optional(recordLayout(3, { untilMs: number, queues: listOf(text), earlyMs: numbers }), { since: 14 }),
 })
 
 /**
