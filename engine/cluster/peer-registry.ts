@@ -19,7 +19,7 @@ export interface PeerState {
   readonly lastSeenMs: number
   readonly sessionId: number
   readonly version: string
-  /** True if the peer is giving up its leaderships. */
+  /** True if the peer is giving up its leaderships, or wants no further one yet. */
   readonly isDraining: boolean
   /** True if the peer's disk is too full for new work. */
   readonly isDiskFull: boolean

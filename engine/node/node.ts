@@ -281,7 +281,8 @@ export class SchedNode implements NodeParts {
       self,
       aside: this.health.aside,
       replicas: () => [
-        ...this.shards.handles().map((handle) => ({ handle, nodes: this.replicasOf(handle.id) })),
+        ...this.shards.handles().map((handle) => ({
+handle, nodes: this.replicasOf(handle.id), isLoading: this.shards.locals.get(handle.id)?.replica.isLoading === true })),
         { handle: this.metadata.handle, nodes: [] },
       ],
       isFit: (peer) =>

@@ -204,3 +204,17 @@ test('NODE-8: an overloaded leader stays until the work of the peak is done', li
   passMinute()
   await until(() => trio.leader?.id === others[0])
 })
+
+test('a leader that is loading its backlog gives way, although it is busy', limits, async (t) => {
+  const { trio, leader, others } = await start(t)
+  const leaderships = new Leaderships({
+    self: leader.id,
+    aside: { isAside: false, isUrgent: false },
+    replicas: () => [{ handle: leader.handle, nodes: [leader.id], isLoading: true }],
+    isFit: (peer) => peer === others[1],
+    isDrained: () => false,
+    load: { defers: () => true },
+  })
+  for (const job of leaderships.backgroundJobs()) if (job.isEnabled?.() ?? true) await job.run()
+  await until(() => trio.leader?.id === others[1])
+})

@@ -26,6 +26,8 @@ export interface Replica {
   readonly handle: RaftGroupHandle
   /** The nodes that hold a replica, preferred leader first. Empty means no preference. */
   readonly nodes: readonly NodeId[]
+  /** The replica is still loading its backlog, so any other would be a better leader. */
+  readonly isLoading?: boolean
 }
 
 export interface LeadershipsOptions {
@@ -62,11 +64,20 @@ export class Leaderships {
         run: () => this.shed(),
       },
       {
+        name: 'shed the leaderships of loading replicas',
+        everyMs: giveWayIntervalMs,
+        run: () => void giveWay(self, this.listLoading(), isFit),
+      },
+      {
         name: 'balance leaders',
         everyMs: balanceIntervalMs,
         run: () => void balanceLeaders(self, this.listMovable(), isFit),
       },
     ]
+  }
+
+  private listLoading(): Replica[] {
+    return this.options.replicas().filter(({ isLoading }) => isLoading === true)
   }
 
   private shed(): void {

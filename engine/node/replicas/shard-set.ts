@@ -222,6 +222,11 @@ export class ShardSet {
     return true
   }
 
+  /** Whether a replica is still loading its backlog. Peers keep their leaderships meanwhile. */
+  get isLoading(): boolean {
+    return this.locals.values().some(({ replica }) => replica.isLoading)
+  }
+
   handles(): RaftGroupHandle[] {
     return [...this.shards.values()].map(({ local }) => local.handle)
   }
