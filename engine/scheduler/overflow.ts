@@ -1,10 +1,11 @@
-// Holds back the tasks for whose lines the node has no memory (BACKLOG-2). Each queue has one wait
-// list for them, which they leave by priority and in the turns of their fairness keys. Without it,
-// a few million concurrency keys would exhaust the heap of one leader after another.
+// Holds back the tasks for whose lines the node has no memory (BACKLOG-2). Without that, a few
+// million concurrency keys would exhaust the heap of one leader after another. Each handler and
+// priority of a queue has its own wait list, so a job without workers keeps out no other. Tasks
+// leave the list in the turns of their fairness keys.
 
 import { type Machine, parseWaitList, qualifyQueue, type TaskRecord, waitListKey } from '#machine'
 import type { StartCondition } from './limits/start-conditions.ts'
-import type { WaitingTasks } from './waiting/waiting-tasks.ts'
+import { formatLineScope, type WaitingTasks } from './waiting/waiting-tasks.ts'
 
 /** The node counts its lines only at each tick, so a step must not add many. */
 const releasedMax = 64
@@ -26,14 +27,16 @@ export class Overflow implements StartCondition {
   /** Returns the list on which a taken task must wait instead of joining its line, if any. */
   divert({ key, definition }: TaskRecord): string | undefined {
     const machine = this.#machine()
-    this.#wasFull ||= machine.paging.lanes.linesPerQueueMax < Infinity
+    this.#wasFull ||= this.#waiting.linesPerScopeMax < Infinity
     if (!this.#wasFull) return undefined
     const queue = qualifyQueue(key, definition.queue)
-    const waitList = waitListKey({ type: 'overflow', scope: queue })
+    const { extra, priority } = definition
+    const scope = formatLineScope({ queue, handler: extra?.handler, priority })
+    const waitList = waitListKey({ type: 'overflow', scope })
     if (machine.releasedFrom(key) === waitList) return undefined
     // A task must not pass the earlier ones of its line, which may be on the list.
     const isInUse = machine.heldCount(waitList) + machine.releasedCount(waitList) > 0
-    return isInUse || this.#countFreeLines(queue) <= 0 ? waitList : undefined
+    return isInUse || this.#countFreeLines(scope) <= 0 ? waitList : undefined
   }
 
   roomAt(waitList: string): number {
@@ -42,7 +45,7 @@ export class Overflow implements StartCondition {
     return Math.min(freeCount, releasedMax) - this.#machine().releasedCount(waitList)
   }
 
-  #countFreeLines(queue: string): number {
-    return this.#machine().paging.lanes.linesPerQueueMax - this.#waiting.countLines(queue)
+  #countFreeLines(scope: string): number {
+    return this.#waiting.linesPerScopeMax - this.#waiting.countLines(scope)
   }
 }

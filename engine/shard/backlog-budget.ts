@@ -1,8 +1,8 @@
 // Says how much memory a node gives to its waiting tasks. Each task that is due, or soon due, is
 // listed in memory by its key, outside the JavaScript heap. Its record stays on disk.
 //   BACKLOG-1. Which records are cached changes neither the order nor the outcome of any task.
-//   BACKLOG-2. Once a node has `linesMax` lines, a queue with many lines gets no further one. Its
-//       other tasks are admitted as lines empty, by priority and fairness key.
+//   BACKLOG-2. Once a node has `linesMax` lines, each handler and priority of a queue gets only a
+//       few. Its other tasks are admitted as lines empty, in the turns of their fairness keys.
 //   BACKLOG-3. Once a node lists `tasksMax` tasks, it warns, and asks the producers of its largest
 //       queues to slow down. It refuses nothing.
 
@@ -11,7 +11,7 @@ import { limits } from '#machine'
 export interface BacklogBudget {
   readonly tasksMax: number
   readonly linesMax: number
-  /** A queue may have this many lines in each shard, however many the node has. */
+  /** The lines that each handler and priority of a queue may always have in a shard. */
   readonly linesPerQueueMin: number
   /** The number of decoded tasks that each replica caches. */
   readonly cachedTasksMax: number
@@ -32,8 +32,8 @@ export const unlimitedBudget: BacklogBudget = {
 
 /** The memory that one of each takes. A line's includes what a limit needs to hold it back. */
 const bytesOf = { task: 200, line: 2_000, removal: 400 } as const
-/** A line takes as much heap as this many fairness keys in a lane. */
-export const keysPerLine = 8
+/** The lanes may have this many fairness keys for each line of the budget, at 200 bytes each. */
+export const keysPerLine = 3
 
 export function computeBacklogBudget(heapBytes: number, replicaCount: number): BacklogBudget {
   return {

@@ -156,7 +156,7 @@ for (const kind of ['jobs', 'webhooks']) {
       }))
       await scene.pass(1)
       const [shard] = scene.cluster.machines[0]?.process?.node?.shards.locals.values() ?? []
-      assert.equal(shard?.waiting?.countLines('default/mail'), fewLines.linesPerQueueMin)
+      assert.equal(shard?.waiting?.countLines(), 1 + fewLines.linesPerQueueMin)
       await scene.createTasks('other', 1, job)
       assert.deepEqual(await lease('default'), ['other-0'])
       const ids: string[] = []
@@ -188,6 +188,23 @@ test('BACKLOG-2: a tenant that has used up the lines does not make another wait 
       return leased?.task?.taskId === 'small-0'
     })
     assert.ok(passedCount <= 6, `${passedCount} jobs`)
+  })
+})
+
+test('BACKLOG-2: jobs that have used up the lines keep out no other handler or priority', async () => {
+  const fewLines = { ...backlog, linesMax: 1, linesPerQueueMin: 4 }
+  await playScene({ nodes: 1, shards: 1, backlog: fewLines }, async (scene) => {
+    const job = { target: { worker: { handler: 'send' } } }
+    await scene.createTasks('big', 20, (at) => ({ ...job, concurrencyKey: `c${at}` }))
+    await scene.pass(2)
+    await scene.createTasks('urgent', 1, { ...job, priority: 9 })
+    await scene.createTasks('other', 1, { target: { worker: { handler: 'print' } } })
+    await scene.pass(1)
+    for (const [handler, id] of Object.entries({ print: 'other-0', send: 'urgent-0' })) {
+      const poll = { workerId: handler, queues: ['default'], handlers: [handler], maxTasks: 1 }
+      const { assignments } = await scene.call('LeaseTasks', { ...poll, wait: duration(1_000) })
+      assert.equal(assignments[0]?.task?.taskId, id)
+    }
   })
 })
 

@@ -47,7 +47,7 @@ export class LaneStorage {
   /** The number of `KeyTasks` in all lanes. */
   keyCount = 0
   /** A queue that has this many keys in a lane gets no further one (BACKLOG-2). */
-  linesPerQueueMax: number = Infinity
+  keysPerQueueMax: number = Infinity
   /** Returns the operator's override of a fairness key's weight, or 0 if there is none. */
   weightOf: (among: string, key: string) => number = () => 0
 }
@@ -173,7 +173,7 @@ export class FairQueue {
     // Even if there is memory again, the key may have earlier tasks in the overflow.
     const overflow = queue.keys.get(overflowKey)
     if (overflow !== undefined) return overflow
-    const name = queue.keys.size < this.#storage.linesPerQueueMax ? key : overflowKey
+    const name = queue.keys.size < this.#storage.keysPerQueueMax ? key : overflowKey
     const place = {
       name,
       queue,

@@ -15,7 +15,7 @@ export type WaitList =
   | WorkerWaitList
   /** An earlier task with the same ordering key has not ended. */
   | { readonly type: 'order' }
-  /** The node has no memory for more lines of the queue `scope` (BACKLOG-2). */
+  /** The node has no memory for more lines of one queue, handler and priority (BACKLOG-2). */
   | { readonly type: 'overflow'; readonly scope: string }
   /** A change of the task has not been written to the backup's log archive yet (ARCHIVE-11). */
   | { readonly type: 'archive'; readonly untilMs: number }

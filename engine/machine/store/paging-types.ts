@@ -22,7 +22,7 @@ export interface Paging {
   /** Lists the earliest due times of tasks with ordering keys. */
   listOrderedTimes(untilMs: number, limit: number): number[]
   /** The number of fairness keys in all lanes, and the limit for each queue (BACKLOG-2). */
-  readonly lanes: { readonly keyCount: number; linesPerQueueMax: number }
+  readonly lanes: { readonly keyCount: number; keysPerQueueMax: number }
   /** Counts the tasks that are ready or on a wait list. */
   countDue(): number
   /** Counts the tasks that are due or soon due. One with an ordering key counts twice. */

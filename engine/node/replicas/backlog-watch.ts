@@ -31,23 +31,27 @@ export class BacklogWatch implements BackgroundJob {
   run(): void {
     const { shards, budget, clock, warn } = this.#options
     const { tasksMax, linesMax, linesPerQueueMin } = budget()
-    let [taskCount, lineCount] = [0, 0]
+    let [taskCount, lineCount, keyCount] = [0, 0, 0]
     for (const { replica, waiting } of shards.values()) {
       const { paging } = replica.machine
       // A former leader must drop its lines when a snapshot has replaced their tasks.
       waiting?.followMachine()
       taskCount += paging.countListed()
-      lineCount += (waiting?.countLines() ?? 0) + Math.floor(paging.lanes.keyCount / keysPerLine)
+      lineCount += waiting?.countLines() ?? 0
+      keyCount += paging.lanes.keyCount
     }
-    const usage = { tasks: taskCount / tasksMax, lines: lineCount / linesMax }
+    // Keys have their own limit, since they keep the turns of the tasks that get no line.
+    const [lines, keys] = [lineCount / linesMax, keyCount / keysPerLine / linesMax]
+    const usage = { tasks: taskCount / tasksMax, lines: Math.max(lines, keys) }
     this.usage = usage
     this.fullQueues = usage.tasks < 1 ? [] : this.#listLargestQueues()
-    for (const { replica } of shards.values()) {
-      replica.machine.paging.lanes.linesPerQueueMax = usage.lines < 1 ? Infinity : linesPerQueueMin
+    for (const { replica, waiting } of shards.values()) {
+      replica.machine.paging.lanes.keysPerQueueMax = keys < 1 ? Infinity : linesPerQueueMin
+      if (waiting) waiting.linesPerScopeMax = lines < 1 ? Infinity : linesPerQueueMin
     }
     if (Math.max(usage.tasks, usage.lines) < 1 || clock.monotonicMs() < this.#warnAtMs) return
     this.#warnAtMs = clock.monotonicMs() + warnEveryMs
-    const fields = { taskCount, tasksMax, lineCount, linesMax }
+    const fields = { taskCount, tasksMax, lineCount, linesMax, keyCount }
     warn('the backlog exceeds its budget: work it off, or add memory and enlarge the heap', fields)
   }
 

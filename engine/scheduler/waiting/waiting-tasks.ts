@@ -137,11 +137,18 @@ export class TaskLine implements Line {
 /** `offeredChange` is the number of tasks that the line offers to workers, less that before. */
 type LineListener = (line: TaskLine, offeredChange: number) => void
 
+/** Names the lines that share a limit when memory is short. */
+export function formatLineScope(of: Pick<TaskLine, 'queue' | 'handler' | 'priority'>): string {
+  return `${of.queue}/${of.handler ?? '\n'}/${of.priority}`
+}
+
 const withdrawnKeptMax = 64
 
 export class WaitingTasks {
   /** How often a line was updated or listed. Tests detect polling by this count. */
   visitCount = 0
+  /** A scope that has this many lines gets no further one (BACKLOG-2). */
+  linesPerScopeMax: number = Infinity
   readonly #options: WaitingTasksOptions
   readonly #columns = new TaskColumns()
   readonly #reserved = new Map<number, WaitingTask>()
@@ -172,9 +179,9 @@ export class WaitingTasks {
     machine.setUnholdListener((id) => this.remove(id))
   }
 
-  /** Counts the lines of one `namespace/queue`, or of all. */
-  countLines(queue?: string): number {
-    return queue === undefined ? this.#lines.size : (this.#lineCounts.get(queue) ?? 0)
+  /** Counts the lines of one scope, or of all. */
+  countLines(scope?: string): number {
+    return scope === undefined ? this.#lines.size : (this.#lineCounts.get(scope) ?? 0)
   }
 
   find(key: string): WaitingTask | undefined {
@@ -276,15 +283,17 @@ export class WaitingTasks {
   #addLine(name: string, task: TaskRecord): TaskLine {
     const line = new TaskLine(name, task, this.#columns, this.#options)
     this.#lines.set(name, line)
-    this.#lineCounts.set(line.queue, this.countLines(line.queue) + 1)
+    const scope = formatLineScope(line)
+this.#lineCounts.set(scope, this.countLines(scope) + 1)
     return line
   }
 
-  #dropLine({ name, queue }: TaskLine): void {
-    const count = this.countLines(queue) - 1
-    this.#lines.delete(name)
-    if (count > 0) this.#lineCounts.set(queue, count)
-    else this.#lineCounts.delete(queue)
+  #dropLine(line: TaskLine): void {
+    const scope = formatLineScope(line)
+    const count = this.countLines(scope) - 1
+    this.#lines.delete(line.name)
+    if (count > 0) this.#lineCounts.set(scope, count)
+    else this.#lineCounts.delete(scope)
   }
 
   /** Brings the line's set up to date, and tells the listeners that the line has changed. */
