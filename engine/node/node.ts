@@ -282,7 +282,10 @@ export class SchedNode implements NodeParts {
       aside: this.health.aside,
       replicas: () => [
         ...this.shards.handles().map((handle) => ({
-handle, nodes: this.replicasOf(handle.id), isLoading: this.shards.locals.get(handle.id)?.replica.isLoading === true })),
+          handle,
+          nodes: this.replicasOf(handle.id),
+          isLoading: this.shards.locals.get(handle.id)?.replica.isLoading === true,
+        })),
         { handle: this.metadata.handle, nodes: [] },
       ],
       isFit: (peer) =>

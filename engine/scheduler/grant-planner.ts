@@ -88,7 +88,7 @@ export class GrantPlanner {
     this.#localLanes = new SlotLanes(this.#contender, options.slotTurns)
     this.#remoteLanes = new SlotLanes(this.#contender)
     this.#remoteLanes.join()
-    this.#backlog = new InheritedBacklog(machine, () => this.#localLanes.shardCount)
+    this.#backlog = new InheritedBacklog(machine, this.#localLanes)
     const { background } = options.replica
     this.#lanes = new LaneFiller({ background, machine, clock, wakeAt, isActive })
     this.#resources = [hosts, keys]

@@ -11,10 +11,18 @@ import { laneOf, type Machine, siblingKey, type TaskRecord } from '#machine'
 const readsPerStepMax = 512
 /** The number of timers that those leaders queue in one step, which takes about as long. */
 const timersPerStepMax = 16_384
-/** Nothing passes in a lane before this many of its tasks were read. No step reads fewer. */
+/** Nothing passes in a lane before this many of its tasks were read. */
 const sampleSize = 64
+/** While other shards load, one with more than `from` due timers takes only such small steps. */
+const yieldingStep = { from: 4_096, reads: 8, timers: 32 } as const
 /** Under a lasting overload the backlog never empties, so the work ends after this many tasks. */
 const newTasksMax = 100_000
+
+/** Describes the shards that the node leads. */
+interface LedShards {
+  readonly shardCount: number
+  readonly isAnyLoading: boolean
+}
 
 interface Sorting {
   /** The last leader had dealt with the tasks that were due by this time. */
@@ -26,26 +34,28 @@ interface Sorting {
   checkedCount: number
   /** Whether all due timers have been loaded and queued. New tasks are found only then. */
   isCollected: boolean
+  /** Whether this shard has loaded a backlog, and leaves the CPU to others that are loading. */
+  isYielding: boolean
 }
 
 export class InheritedBacklog {
   readonly #machine: () => Machine
-  readonly #ledCount: () => number
+  readonly #led: LedShards
   #isNewLeader = false
   #sorting: Sorting | undefined
 
-  /** `ledCount` returns the number of shards that the node leads. */
-  constructor(machine: () => Machine, ledCount: () => number) {
+  constructor(machine: () => Machine, led: LedShards) {
     this.#machine = machine
-    this.#ledCount = ledCount
+    this.#led = led
   }
 
   /** This shard's part of `readsPerStepMax`, or undefined if it is not sorting a backlog. */
   get readsMax(): number | undefined {
     if (this.#sorting === undefined) return undefined
     // Long steps would slow down the loading of timers, which needs many turns of the event loop.
+    if (this.#sorting.isYielding) return yieldingStep.reads
     if (!this.#sorting.isCollected) return sampleSize
-    return Math.max(sampleSize, Math.floor(readsPerStepMax / this.#ledCount()))
+    return Math.max(sampleSize, Math.floor(readsPerStepMax / this.#led.shardCount))
   }
 
   lead(): void {
@@ -74,7 +84,10 @@ export class InheritedBacklog {
     const machine = this.#machine()
     // After a restart, the backlog's timers may still be on their way from the disk.
     if (machine.loadedUntilMs <= sorting.untilMs) return
-    const timersMax = Math.ceil(timersPerStepMax / this.#ledCount())
+    sorting.isYielding = machine.uncollectedCount() > yieldingStep.from && this.#led.isAnyLoading
+    const timersMax = sorting.isYielding
+      ? yieldingStep.timers
+      : Math.ceil(timersPerStepMax / this.#led.shardCount)
     sorting.isCollected = machine.collectDue(timersMax, asOfMs) < timersMax
     const isLoaded = !machine.paging.timers.isLoadingBacklog
     const isSorted = isLoaded && sorting.isCollected && machine.readyCount < sampleSize
@@ -97,6 +110,7 @@ export class InheritedBacklog {
       newKeys,
       checkedCount: 0,
       isCollected: false,
+      isYielding: false,
     }
     this.#machine().setCollectListener((key, dueMs) => {
       if (dueMs > untilMs) newKeys.push(key)

@@ -68,8 +68,7 @@ export class DueIndexLoader {
 
   /** True during the first load of a large shard, which may have to pass over a whole backlog. */
   get isSearching(): boolean {
-    const { loadedUntilMs, taskCount } = this.source.machine
-    return loadedUntilMs === 0 && taskCount >= largeShardTasks
+    return isInLongFirstLoad(this.source.machine)
   }
 
   /** Returns the kind of removals of which more must be loaded before this entry (WHEEL-8). */
@@ -126,8 +125,8 @@ export class DueIndexLoader {
     const earlyMs = new Set(this.skipped.earlyMs)
     const add: Machine['addLoaded'] = (rows, queueIds) => {
       for (const row of rows) {
-if (!earlyMs.has(row.dueMs)) timers.loadOld(row, queueIds?.get(row.number))
-}
+        if (!earlyMs.has(row.dueMs)) timers.loadOld(row, queueIds?.get(row.number))
+      }
     }
     const view = store.view()
     try {
@@ -202,7 +201,19 @@ if (!earlyMs.has(row.dueMs)) timers.loadOld(row, queueIds?.get(row.number))
   }
 }
 
-async function* scanRanges(view: ReadView, ranges: readonly ScanRange[]): AsyncGenerator<readonly Row[]> {
+function isInLongFirstLoad({ loadedUntilMs, taskCount }: Machine): boolean {
+  return loadedUntilMs === 0 && taskCount >= largeShardTasks
+}
+
+/** Returns whether many due tasks may not have been listed yet since the start. */
+export function isLoadingTimers(machine: Machine): boolean {
+  return isInLongFirstLoad(machine) || machine.paging.timers.isLoadingBacklog
+}
+
+async function* scanRanges(
+  view: ReadView,
+  ranges: readonly ScanRange[],
+): AsyncGenerator<readonly Row[]> {
   for (const range of ranges) yield* scanIndex(view, range)
 }
 

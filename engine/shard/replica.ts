@@ -28,7 +28,7 @@ import { keys, stagedChunks, type StateStore, undoLargeWrite } from '#storage'
 import { type BacklogBudget, unlimitedBudget } from './backlog-budget.ts'
 import { decodeMeta, decodeTask, type StateFormat, type StoredMeta } from './codec/record-codec.ts'
 import { StateHashRing } from './state-hash-ring.ts'
-import { DueIndexLoader } from './due-index-loader.ts'
+import { DueIndexLoader, isLoadingTimers } from './due-index-loader.ts'
 import { EndedRuns } from './ended-runs.ts'
 import { EntryCoder } from './entry-coder.ts'
 import { EntryLoader } from './entry-loader.ts'
@@ -313,7 +313,7 @@ export class ShardReplica implements StateMachine {
 
   /** Whether some queues would have to wait for the disk if this replica were the leader. */
   get isLoading(): boolean {
-    return this.isSearchingTimers || this.current.paging.timers.isLoadingBacklog
+    return isLoadingTimers(this.current)
   }
 
   /** Whether many due tasks have yet to be loaded, or to reach their lines. */

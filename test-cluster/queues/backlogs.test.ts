@@ -154,7 +154,8 @@ for (const kind of ['jobs', 'webhooks']) {
         concurrencyKey: `c${at % 10}`,
         ...(kind === 'jobs' && job),
       }))
-      await scene.pass(1)
+      // After a second the keys have tokens again, and their lines empty.
+      await scene.pass(0.5)
       const [shard] = scene.cluster.machines[0]?.process?.node?.shards.locals.values() ?? []
       assert.equal(shard?.waiting?.countLines(), 1 + fewLines.linesPerQueueMin)
       await scene.createTasks('other', 1, job)

@@ -420,15 +420,13 @@ export class TimingWheel {
 
   #buildRow(timer: number): DueRow {
     const meta = this.#links[timer * 6 + 5] as number
-    const row = {
-      dueMs: this.#dueOf(timer),
-      number: this.#numberOf(timer),
-      kind: timerKinds[meta & 7] as TimerKind,
-      priority: meta >> 3,
-      key: this.#key.get(timer) as string,
-    }
+    const dueMs = this.#dueOf(timer)
+    const number = this.#numberOf(timer)
+    const kind = timerKinds[meta & 7] as TimerKind
+    const key = this.#key.get(timer) as string
     const extra = this.#extra.get(timer)
-    return extra === undefined ? row : { ...row, extra }
+    if (extra === undefined) return { dueMs, number, kind, priority: meta >> 3, key }
+    return { dueMs, number, kind, priority: meta >> 3, key, extra }
   }
 
   #allocate(): number {

@@ -224,7 +224,7 @@ export class ShardSet {
 
   /** Whether a replica is still loading its backlog. Peers keep their leaderships meanwhile. */
   get isLoading(): boolean {
-    return this.locals.values().some(({ replica }) => replica.isLoading)
+    return [...this.locals.values()].some(({ replica }) => replica.isLoading)
   }
 
   handles(): RaftGroupHandle[] {

@@ -2,6 +2,7 @@
 // tasks of the shards that share them (TURN-5). While all ready tasks have the same priority there
 // is nothing to decide here, and the order in which the node runs its shards lets them take turns.
 
+import { isLoadingTimers } from '#engine/shard/due-index-loader'
 import type { TaskRecord } from '#machine'
 import { type Contender, LaneTurns, type LaneSet } from './lane-turns.ts'
 
@@ -21,6 +22,11 @@ export class SlotLanes {
   /** The number of shards that share the slots. */
   get shardCount(): number {
     return this.#turns.laneSets.size
+  }
+
+  /** Whether one of those shards is still loading its backlog. */
+  get isAnyLoading(): boolean {
+    return [...this.#turns.laneSets].some(({ shard }) => isLoadingTimers(shard.machine()))
   }
 
   /** Must be called when the leadership begins, and `leave` when it ends. */

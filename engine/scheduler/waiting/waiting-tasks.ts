@@ -284,7 +284,7 @@ export class WaitingTasks {
     const line = new TaskLine(name, task, this.#columns, this.#options)
     this.#lines.set(name, line)
     const scope = formatLineScope(line)
-this.#lineCounts.set(scope, this.countLines(scope) + 1)
+    this.#lineCounts.set(scope, this.countLines(scope) + 1)
     return line
   }
 

@@ -3,6 +3,7 @@
 // its value.
 
 import { assert } from '#base/assert'
+import { Scratch } from '#base/scratch'
 import { type DueExtra, type DueRow, timerKinds } from '#machine'
 import { keys, type Row } from '#storage'
 import { flag, number, oneOf, optional, packr, recordLayout, text } from './layout.ts'
@@ -35,7 +36,17 @@ export function encodeDueHead(row: DueRow): Uint8Array {
 export function decodeDueRow(row: Row): DueRow {
   const at = keys.parseKey(row.key)
   assert(at?.type === 'due', 'a row of the due index has a due key')
-  const { kind, priority, key, extra } = keys.decodeDueValue(row.value)
-  const due = { dueMs: at.dueMs, number: at.number, kind: timerKind.decode(kind), priority, key }
-  return extra === undefined ? due : { ...due, extra: dueExtra.decode(packr.unpack(extra)) }
+  const { kind: code, priority, key, extra } = keys.decodeDueValue(row.value)
+  const kind = timerKind.decode(code)
+  if (extra === undefined) return { dueMs: at.dueMs, number: at.number, kind, priority, key }
+  return { dueMs: at.dueMs, number: at.number, kind, priority, key, extra: decodeExtra(extra) }
+}
+
+const scratch = new Scratch()
+
+/** msgpackr attaches a view to each buffer that is new to it, which costs more than a copy. */
+function decodeExtra(bytes: Uint8Array): DueExtra {
+  const copy = scratch.lend(bytes.length)
+  copy.set(bytes)
+  return dueExtra.decode(packr.unpack(copy))
 }

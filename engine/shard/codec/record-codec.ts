@@ -154,7 +154,10 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
     { since: 10 },
   ),
   stampedFrom: optional(number, { since: 12 }),
-  oldBacklog: optional(recordLayout(3, { untilMs: number, queues: listOf(text), earlyMs: numbers }), { since: 14 }),
+  oldBacklog: optional(
+    recordLayout(3, { untilMs: number, queues: listOf(text), earlyMs: numbers }),
+    { since: 14 },
+  ),
 })
 
 /**

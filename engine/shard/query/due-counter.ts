@@ -7,6 +7,7 @@ import type { Clock } from '#base/clock'
 import type { ScanRest } from '#engine/kernel/load/scan-budget'
 import { qualifyQueue, type TaskRecord, timerKinds } from '#machine'
 import { keys, scannedRowMs, visitDueEntries } from '#storage'
+import { isLoadingTimers } from '../due-index-loader.ts'
 import { type DueTimer, findQueues, type QueueSearch, timersPerSearch } from '../due-queues.ts'
 import type { TaskSource } from './task-scan.ts'
 
@@ -56,6 +57,8 @@ export class DueCounter {
 
   /** Waits for `catchUp` for a limited time. Returns false if the scan is still going on. */
   catchUpWithin(source: TaskSource, waitMs: number): Promise<boolean> {
+    // A second scan of a backlog would slow down its load, for which tasks are waiting.
+    if (isLoadingTimers(source.machine)) return Promise.resolve(false)
     return new Promise((resolve, reject) => {
       const timer = this.#clock.after(waitMs, () => resolve(false))
       this.#cover(source)
