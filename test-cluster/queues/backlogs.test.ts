@@ -209,6 +209,24 @@ test('BACKLOG-2: jobs that have used up the lines keep out no other handler or p
   })
 })
 
+test('BACKLOG-2: a queue that has used up the lines leaves a reserve to smaller ones', async () => {
+  const fewLines = { ...backlog, linesMax: 100, linesPerQueueMin: 4 }
+  await playScene({ nodes: 1, shards: 1, backlog: fewLines }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'mail' } })
+    const job = (at: number) => ({
+      target: { worker: { handler: 'send' } },
+      concurrencyKey: `c${at}`,
+    })
+    await scene.createTasks('big', 100, job)
+    await scene.pass(2)
+    await scene.createTasks('more', 5, (at) => job(100 + at))
+    await scene.createTasks('small', 8, (at) => ({ ...job(at), queue: 'mail' }))
+    await scene.pass(2)
+    const [shard] = scene.cluster.machines[0]?.process?.node?.shards.locals.values() ?? []
+    assert.equal(shard?.waiting?.countLines(), 108)
+  })
+})
+
 test('WHEEL-9: a node notes its old backlog, and runs it in order after a restart', async () => {
   await playScene({ shards: 1, backlog: { ...backlog, oldTasksMin: 10 } }, async (scene) => {
     await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })

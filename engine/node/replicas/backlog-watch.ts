@@ -8,6 +8,8 @@ import { countedStates, joinKey } from '#machine'
 import type { NodeContext } from './node-context.ts'
 
 const warnEveryMs = 600_000
+/** Smaller queues may exceed the budget by this share, since a large one can use up all of it. */
+const reserveShare = 0.1
 const waitingAt = [countedStates.indexOf('PENDING'), countedStates.indexOf('RETRYING')]
 
 interface BacklogWatchOptions extends Pick<NodeContext, 'clock' | 'warn'> {
@@ -45,9 +47,14 @@ export class BacklogWatch implements BackgroundJob {
     const usage = { tasks: taskCount / tasksMax, lines: Math.max(lines, keys) }
     this.usage = usage
     this.fullQueues = usage.tasks < 1 ? [] : this.#listLargestQueues()
+    const limitAt = (share: number): number => {
+      if (share < 1) return Infinity
+      const reserve = share < 1 + reserveShare ? linesMax * reserveShare : 0
+      return Math.max(linesPerQueueMin, Math.floor(reserve / shards.size))
+    }
     for (const { replica, waiting } of shards.values()) {
-      replica.machine.paging.lanes.keysPerQueueMax = keys < 1 ? Infinity : linesPerQueueMin
-      if (waiting) waiting.linesPerScopeMax = lines < 1 ? Infinity : linesPerQueueMin
+      replica.machine.paging.lanes.keysPerQueueMax = limitAt(keys)
+      if (waiting) waiting.linesPerScopeMax = limitAt(lines)
     }
     if (Math.max(usage.tasks, usage.lines) < 1 || clock.monotonicMs() < this.#warnAtMs) return
     this.#warnAtMs = clock.monotonicMs() + warnEveryMs
