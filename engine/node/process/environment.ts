@@ -113,7 +113,13 @@ export interface NodeEnvironment {
   idleConnectionsMax?(): number
 }
 
-const heapBytes = readHeapBytes()
+let backlogBytes: number | undefined
+
+/** Most of a backlog lies outside the heap, so a large heap in a small container is no help. */
+function readBacklogBytes(): number {
+  return (backlogBytes ??= Math.min(readHeapBytes(), readMemoryBytes() / 2))
+}
+
 seedKeyTables(randomInt(2 ** 31))
 
 export const realEnvironment: NodeEnvironment = {
@@ -128,7 +134,7 @@ export const realEnvironment: NodeEnvironment = {
     }
   },
   measureMemory,
-  backlogBudget: (replicaCount) => computeBacklogBudget(heapBytes, replicaCount),
+  backlogBudget: (replicaCount) => computeBacklogBudget(readBacklogBytes(), replicaCount),
   idleConnectionsMax: () => computeIdleBudget(readMemoryBytes()),
   openDirectory: openDataDirectory,
   dataDisk: (path) => new DataDisk(path),
