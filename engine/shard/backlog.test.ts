@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { createPrng } from '#base/prng'
 import { append, DrivenReplica, nextCommands } from '#engine/testing/driven-replica'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
@@ -13,7 +14,7 @@ import { listSeeds } from '#seeds'
 import { DueCounter } from './query/due-counter.ts'
 import { unlimitedBudget } from './backlog-budget.ts'
 
-const tinyBudget = { ...unlimitedBudget, cachedTasksMax: 4, removalsMax: 0 }
+const tinyBudget = { ...unlimitedBudget, cachedTasksMax: 4, removalsMax: 0, oldTasksMin: 8 }
 
 /** A replica with a tiny budget, and its log. */
 class Shard {
@@ -57,6 +58,7 @@ class Shard {
   async settle(): Promise<void> {
     const { replica, fatal } = this.driven
     await replica.loadAhead()
+    while (replica.isLoading) await setImmediate()
     replica.machine.collectDue(Infinity)
     for (let step = replica.pageOnce(); step !== undefined; step = replica.pageOnce()) await step
     assert.deepEqual(fatal, [])
@@ -242,7 +244,16 @@ test('no task is stranded by changes, crashes, snapshots and changes of leader',
         await whole.follow(log)
       }
       const event = prng.range(0, 16)
-      if (event === 0) await driven.restart()
+      if (round % 10 === 9) {
+        // The next entries are applied while an old backlog loads (WHEEL-9).
+        await shard.apply([], 6_000)
+        await whole.follow(log)
+        await shard.settle()
+        await countDue(driven)
+        await driven.replica.flush()
+        await driven.restart()
+        assert.ok(driven.replica.isLoading, `seed ${seed}`)
+      } else if (event === 0) await driven.restart()
       else if (event === 1) await driven.install(whole)
       else if (event < 4) driven.isLeader = !driven.isLeader
       else if (event < 10) await shard.settle()
