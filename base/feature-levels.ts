@@ -124,6 +124,8 @@ export const rulesSince = {
   withdrawnRunsKeepIdentity: 14,
   /** A schedule counts its expired runs, and remembers one as its last failure. */
   schedulesKeepExpiries: 14,
+  /** A snoozed task is marked, and counted apart from those that have failed. */
+  snoozesAreMarked: 14,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
@@ -202,6 +204,8 @@ export const shardsSince = {
   previousDays: 14,
   /** A bulk delete removes a task before those that it waited for, whose records it holds. */
   orderedDeletes: 14,
+  /** Jobs store their steps (STEP-1). */
+  steps: 14,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -51,6 +51,7 @@ import {
   inFlightAttemptOf,
   taskOf,
   taskResultOf,
+  jobStepOf,
 } from './generated/from-wire.ts'
 import { historyQueryToWire, taskFilterToWire } from './generated/to-wire.ts'
 import type {
@@ -67,6 +68,7 @@ import type {
   TaskInput,
   TaskResult,
   TaskState,
+  JobStep,
 } from './generated/types.ts'
 import { GroupClient } from './tasks/group-client.ts'
 import type { MethodName, RequestOf, ResponseOf } from './calls/methods.ts'
@@ -421,6 +423,12 @@ export class SchedulerClient {
     const all = this.calls.list('ListAttempts', request, options, (page) => page.attempts)
     for await (const attempt of all) attempts.push(attemptOf(attempt))
     return attempts.toReversed()
+  }
+
+  /** Returns the steps that a job has stored, in the order in which they began. */
+  async getTaskSteps(taskId: string, options: ReadOptions = {}): Promise<JobStep[]> {
+    const request = { ...this.calls.readScope(options), taskId, view: 'VIEW_FULL' as const }
+    return (await this.calls.call('GetTaskSteps', request, options)).steps.map(jobStepOf)
   }
 
   /** A shorthand for `schedules.create`. */

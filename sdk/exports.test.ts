@@ -213,6 +213,7 @@ test('the client exports exactly these values', () => {
     'SchedulerError',
     'SecretClient',
     'Snooze',
+    'StepFailed',
     'Worker',
     'all',
     'application',

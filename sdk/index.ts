@@ -137,5 +137,13 @@ export type {
   RetryOn,
   StepOptions,
   When,
+  RunContext,
 } from './jobs/job-types.ts'
 export { type StandardSchema, unchecked } from './jobs/standard-schema.ts'
+export {
+  type RunningStep,
+  type StepEnqueueOptions,
+  StepFailed,
+  type Steps,
+} from './jobs/step-types.ts'
+export type { JobStep } from './generated/types.ts'

@@ -1,5 +1,5 @@
 // The demo's application is a small shop. Its orders are chains of jobs, and a few of them fail, so
-// that the dashboard has jobs, logs and dead letters to show.
+// that the dashboard has jobs, logs and dead letters to show. A customer's trial has steps.
 
 import { z } from 'zod'
 import { application, chain, job, NonRetryableError, type SchedulerClient } from '#sdk'
@@ -33,12 +33,28 @@ const report = job('sales-report', {
   run: () => 'sent to sales@example.com',
 })
 
+const trial = job('trial', {
+  input: order,
+  queue: 'demo-billing',
+  retry: { after: ['2s', '1m'] },
+  async run({ customer }, { step, log }) {
+    await step.run('open-account', ({ attemptNumber }) => {
+      log.info(`opening an account for ${customer}`)
+      if (attemptNumber === 1) throw new Error('the account service is busy')
+      return { plan: 'trial' }
+    })
+    await step.sleep('trial', '1m')
+    const paid = await step.call('bill', charge.with({ customer }))
+    await step.enqueue('thank', sendReceipt.with(paid))
+  },
+})
+
 /** Declares the jobs, starts their worker, and places one order for each customer. */
 export async function startDemoShop(
   client: SchedulerClient,
   started: AsyncDisposableStack,
 ): Promise<void> {
-  const app = application({ name: 'demo-shop', jobs: [charge, sendReceipt, report], client })
+  const app = application({ name: 'demo-shop', jobs: [charge, sendReceipt, report, trial], client })
   const worker = await app.start({
     // The failures are intended, so their stack traces stay out of the terminal.
     onHandlerError() {},
@@ -49,4 +65,5 @@ export async function startDemoShop(
   })
   started.defer(() => worker.stop({ deadlineMs: 1_000 }))
   for (const customer of customers) await chain(charge.with({ customer }), sendReceipt).enqueue()
+  await trial.enqueue({ customer: 'ada' }, { id: 'trial-ada', ifExists: 'keep' })
 }

@@ -156,6 +156,7 @@ export function suggestNextSteps(
     `  ${schedctl} group get ${groupId}`,
     `  ${schedctl} schedule get ${scheduleId}`,
     `  ${schedctl} job list`,
+    `  ${schedctl} task steps trial-ada`,
     `  ${schedctl} dlq redrive --queue demo-billing   # charges those cards again`,
     // Fewer than three nodes have no majority without the one that dies.
     ...(endpoints.length < 3

@@ -1,4 +1,4 @@
-// `schedctl task get|list|count|failures|attempts|wait|explain|result`.
+// `schedctl task get|list|count|failures|attempts|steps|wait|explain|result`.
 
 import type { MessageOutputs } from '#proto'
 import { command } from '../session/command.ts'
@@ -23,6 +23,7 @@ import {
 } from '../options/task-filter.ts'
 import { parseDuration, msToSpan } from '../input/times.ts'
 import { parseOptionalName } from '../input/values.ts'
+import { stepKind } from '../views/step-kinds.ts'
 
 /** The duration of one long poll, which is well below the default timeout of a call. */
 const pollMs = 3_000
@@ -98,6 +99,21 @@ export const taskReadCommands = [
     summary: 'list the attempts of a task',
     run: ({ list, namespace }, _, taskId) =>
       list(attemptKind, 'ListAttempts', 'attempts', { namespace, taskId, view: 'VIEW_FULL' }),
+  }),
+  command({
+    usage: 'steps <id>',
+    summary: 'list the steps that a job has stored',
+    options: { '--step <name>': 'show this step, with its whole result and its log' },
+    examples: ['task steps order-1'],
+    async run({ call, out, show, namespace }, options, taskId) {
+      const { steps } = await call('GetTaskSteps', { namespace, taskId, view: 'VIEW_FULL' })
+      if (options.step === undefined)
+        return await out.list(stepKind, [await toProtoJsonList('JobStep', steps)])
+      const step = steps.find(({ name }) => name === options.step)
+      if (step !== undefined) return await show(stepKind, step)
+      out.note(`task ${taskId} has no step ${options.step}; leave out --step to list its steps`)
+      process.exitCode = exitCodes.notFound
+    },
   }),
   command({
     usage: 'wait <id>',

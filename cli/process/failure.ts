@@ -88,6 +88,7 @@ const remedies: Readonly<Record<string, string>> = {
   TASK_NOT_FAILED: 'create a new task, or start a waiting one with "task run"',
   TASK_NOT_COMPLETED: waitForTask,
   TASK_IN_FLIGHT: waitForTask,
+  STEP_REFUSED: 'see what the job has done with "task steps"',
   GROUP_REFUSED: 'inspect it with "group get" and "task explain"',
   STALE_LEASE: 'stop working on it: the attempt is over, as "task attempts" shows',
   TASK_DELIVERED: chooseAnotherId,

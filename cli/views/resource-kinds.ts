@@ -116,6 +116,7 @@ export const queueStatsKind: Kind = {
     { header: 'P50', cell: (stats) => text(stats['latencyP50']) },
     { header: 'P99', cell: (stats) => text(stats['latencyP99']) },
     { header: 'BLOCKED BY', cell: blockedBy },
+    { header: 'SNOOZED', wide: true, cell: (stats) => formatCount(stats['snoozedCount']) },
   ],
   details: (stats, show) => [
     ['queue', text(stats['queueId'])],
@@ -123,6 +124,7 @@ export const queueStatsKind: Kind = {
     ['ready', formatCount(stats['readyCount'])],
     ['in flight', formatCount(stats['inFlightCount'])],
     ['retrying', formatCount(stats['retryingCount'])],
+    ['of them snoozed', text(stats['snoozedCount'])],
     ['dead letters', formatCount(stats['deadLetterCount'])],
     ['oldest due since', show.time(stats['oldestReadyTime'])],
     ['attempts started', formatPerSecond(stats['dispatchRate'])],

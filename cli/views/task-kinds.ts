@@ -90,6 +90,14 @@ export function state(prefix: string, value: unknown, show: CellFormatter): stri
   return style === undefined ? name : show.colour(style, name)
 }
 
+/** The API calls a task RETRYING whenever it is between attempts, even if none has failed. */
+function formatTaskState(task: Task, show: CellFormatter): string {
+  if (!task.snoozed || task.state !== 'TASK_STATE_RETRYING')
+    return state('TASK_STATE_', task.state, show)
+  if (task.steps?.callingCount) return 'WAITING'
+  return task.steps?.sleepingCount ? 'SLEEPING' : 'SNOOZED'
+}
+
 export function formatTarget(item: Pick<Task, 'target'>): string {
   const { queue, worker, webhook } = item.target ?? {}
   if (queue !== undefined) return formatDestinationText(queue)
@@ -104,7 +112,7 @@ export const taskKind: MessageKind = defineKind('Task', {
   idField: 'taskId',
   columns: [
     { header: 'TASK', isWhole: true, cell: (task) => text(task.taskId) },
-    { header: 'STATE', cell: (task, show) => state('TASK_STATE_', task.state, show) },
+    { header: 'STATE', cell: (task, show) => formatTaskState(task, show) },
     { header: 'DUE', cell: (task, show) => describeWait(task) || show.time(task.scheduleTime) },
     { header: 'ATTEMPTS', cell: (task) => text(task.attemptCount ?? 0) },
     { header: 'QUEUE', cell: (task) => text(task.queue) },
@@ -137,7 +145,7 @@ export const groupKind: MessageKind = {
   details: (task: Task, show) => [
     ['task', text(task.taskId)],
     ['job', text(task.target?.worker?.handler)],
-    ['state', state('TASK_STATE_', task.state, show)],
+    ['state', formatTaskState(task, show)],
     ['reason', enumName('END_REASON_', task.endReason)],
     ...familyDetails(task, show),
   ],
@@ -190,11 +198,15 @@ function taskDetails(task: Task, show: CellFormatter): Details {
     ['task', text(task.taskId)],
     ['job', text(task.target?.worker?.handler)],
     ['namespace', text(task.namespace)],
-    ['state', state('TASK_STATE_', task.state, show)],
+    ['state', formatTaskState(task, show)],
     ['reason', enumName('END_REASON_', task.endReason)],
     ...familyDetails(task, show),
     [findActiveWait(task) ? 'not before' : 'due', show.time(task.scheduleTime)],
-    ['next attempt', show.time(task.nextAttemptTime)],
+    ['steps', task.steps ? `${task.steps.totalCount}, up to ${text(task.steps.lastName)}` : ''],
+    [
+      'next attempt',
+      task.snoozed && task.steps?.callingCount ? '' : show.time(task.nextAttemptTime),
+    ],
     ['ended', show.time(task.endTime)],
     ['schedule', text(task.scheduleId)],
     ['nominal time', text(task.nominalTime)],
@@ -232,6 +244,7 @@ function formatAttemptCount(task: Task): string {
   const [count, max] = [task.attemptCount ?? 0, Number(task.retryPolicy?.maxAttempts)]
   if (task.deliveryGuarantee === 'DELIVERY_GUARANTEE_AT_MOST_ONCE') return `${count} (at most once)`
   if (!(max > 0)) return `${count} of any number`
+  if (task.steps !== undefined) return `${count}, and at most ${max} for each step`
   const uncounted = 'interrupted ones and those before a redrive do not count'
   return count <= max ? `${count} of ${max}` : `${count}; the limit is ${max}, but ${uncounted}`
 }
@@ -278,7 +291,7 @@ export const attemptKind: MessageKind = defineKind('Attempt', {
     { header: 'STATUS', cell: formatHttpStatus },
     { header: 'DUE', wide: true, cell: (one, show) => show.time(one.dueTime) },
     { header: 'STARTED', cell: (one, show) => show.time(one.startTime) },
-    { header: 'TOOK', cell: formatAttemptDuration },
+    { header: 'TOOK', cell: formatElapsed },
     { header: 'EXECUTOR', cell: (one) => text(one.executor) },
     { header: 'TOKEN', wide: true, cell: (one) => text(one.leaseToken) },
     { header: 'TARGET', cell: formatTarget },
@@ -300,7 +313,10 @@ function formatHttpStatus(attempt: Message<'Attempt'>): string {
   return Number(status ?? 0) === 0 ? '' : text(status)
 }
 
-function formatAttemptDuration({ startTime, endTime }: Message<'Attempt'>): string {
+export function formatElapsed({
+  startTime,
+  endTime,
+}: Pick<Message<'Attempt'>, 'startTime' | 'endTime'>): string {
   if (startTime === undefined || endTime === undefined) return ''
   return formatDuration(Math.max(0, Date.parse(text(endTime)) - Date.parse(text(startTime))))
 }

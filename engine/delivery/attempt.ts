@@ -156,6 +156,8 @@ export interface AttemptReport {
    * snooze.
    */
   readonly agesAnew?: boolean
+  /** If true, a snooze lasts until the task's steps can continue. */
+  readonly awaitsSteps?: boolean
   /** True if the attempt was aborted because its node or worker shut down. */
   readonly isInterrupted?: boolean
   /** True if the attempt was aborted because its worker could not renew the lease. */

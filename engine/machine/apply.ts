@@ -30,6 +30,7 @@ import { rescheduleTask, runTask, updateTask } from './tasks/edit-task.ts'
 import { retryTask } from './tasks/redrive-task.ts'
 import { finishUncancel, uncancelTask } from './undo/uncancel.ts'
 import { undeleteTask } from './undo/undelete.ts'
+import { blameStep, saveStep } from './steps/save-step.ts'
 
 export function applyEntry(state: State, entry: EntryPosition, batch: CommandBatch): Outcome[] {
   const expected = state.appliedIndex + 1
@@ -129,6 +130,10 @@ function applyCommand(state: State, command: Command): Outcome {
       return grantLeases(state, command)
     case 'TouchLeases':
       return touchLeases(state, command)
+    case 'SaveStep':
+      return saveStep(state, command)
+    case 'BlameStep':
+      return blameStep(state, command)
     case 'ExpireTasks':
       return expireTasks(state, command)
     case 'EndWaits':

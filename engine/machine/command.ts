@@ -23,6 +23,7 @@ import type {
   SchedulePolicy,
 } from './records/schedule-records.ts'
 import type { OutcomeIn, TaskState } from './records/states.ts'
+import type { StepReport } from './records/step-records.ts'
 
 /** One log entry's content. */
 export interface CommandBatch {
@@ -222,6 +223,8 @@ export interface RunTask extends ConditionalWrite {
   readonly type: 'RunTask'
   /** The current time by the proposer's clock. */
   readonly atMs: number
+  /** True if a client has named the task. That also ends the sleep of a suspended job. */
+  readonly endsSleep?: boolean | undefined
 }
 
 /** Moves a task that has not ended to another time, even between attempts. */
@@ -316,6 +319,24 @@ export interface TouchLeases {
   readonly items: readonly TouchedLease[]
 }
 
+/** Stores a step of a job under the lease of its running attempt. */
+export interface SaveStep {
+  readonly type: 'SaveStep'
+  readonly key: string
+  readonly token: number
+  readonly step: StepReport
+  /** The child that a CALL step creates. */
+  readonly child: NewChild | undefined
+}
+
+/** Names the failed step with whose error the running attempt is about to end. */
+export interface BlameStep {
+  readonly type: 'BlameStep'
+  readonly key: string
+  readonly token: number
+  readonly name: string
+}
+
 /** The leader proposes this to end tasks whose start deadline passed while they waited. */
 export interface ExpireTasks {
   readonly type: 'ExpireTasks'
@@ -377,6 +398,8 @@ export interface AttemptResult {
   readonly isLeaseLost?: boolean | undefined
   /** True for a snooze whose worker could not read the input, and so ran no handler (JOB-4). */
   readonly isUnread?: boolean | undefined
+  /** If true, a SNOOZED result lasts until the task's steps can continue. */
+  readonly awaitsSteps?: boolean | undefined
   /**
    * The task's key, for a success that is to count even if its lease has ended (LEASE-9). Only a
    * leased task can be found by its number. Other results leave the key out to keep entries small.
@@ -542,6 +565,8 @@ export type Command =
   | CloseSession
   | GrantLeases
   | TouchLeases
+  | SaveStep
+  | BlameStep
   | ExpireTasks
   | EndWaits
   | RaiseLevel
@@ -580,8 +605,19 @@ export type RefusalCode =
   | 'STALE_OCCURRENCE'
   | 'STALE_LEASE'
   | 'GROUP_REFUSED'
+  | 'STEP_REFUSED'
   /** Too many redriven runs of the task's schedule are already waiting for other runs to end. */
   | 'RESOURCE_BUSY'
+
+/** Which rule of steps a command would break. */
+export type StepFault =
+  | 'AT_MOST_ONCE'
+  | 'ORDERED'
+  | 'OTHER_KIND'
+  | 'TOO_MANY_STEPS'
+  | 'RESULTS_TOO_LARGE'
+  | 'OUTDATED_PAYLOAD'
+  | 'NEEDS_NEW_KEY'
 
 /** Which rule of groups a command would break. */
 export type GroupFault =
@@ -642,6 +678,8 @@ export type Outcome =
       /** The reason for GROUP_REFUSED. `position` is the index of the child at fault. */
       readonly fault?: GroupFault
       readonly position?: number
+      /** The reason for STEP_REFUSED. */
+      readonly stepFault?: StepFault
       /** The state of the existing task, given with TASK_EXISTS. */
       readonly state?: TaskState
       /** The existing task's handler, or '' for none, if the command asked for a different one. */

@@ -210,6 +210,10 @@ class ShardMachine implements Machine {
     return this.#state.counts.snapshot()
   }
 
+  countSnoozed(namespace: string, queue: string): number {
+    return this.#state.counts.countSnoozed(namespace, queue)
+  }
+
   countsOf(namespace: string, queue: string): readonly number[] | undefined {
     return this.#state.counts.of(namespace, queue)
   }

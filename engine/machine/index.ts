@@ -52,6 +52,10 @@ export type { MachineEvent, MachineEventType } from './effects/events.ts'
 export { type Measurement, type RepeatCause, repeatCauses } from './effects/measurements.ts'
 export type { TaskTransition } from './effects/transitions.ts'
 export * from './records/records.ts'
+export * from './records/log-lines.ts'
+export * from './records/step-records.ts'
+export { findStepFault, mayStoreSteps } from './steps/save-step.ts'
+export { findStep, listWaitingSteps } from './steps/step-list.ts'
 export * from './records/schedule-records.ts'
 export { occurrenceKey } from './schedules/occurrence-name.ts'
 export {
@@ -63,6 +67,7 @@ export {
   dueAtMs,
   buildDueExtra,
   isSnoozed,
+  isSuspended,
   hasEnded,
   isWaiting,
   holdsLeaseOrOrderingKey,

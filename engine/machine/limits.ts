@@ -106,6 +106,17 @@ export const limits = {
   collectedEventsMax: 1_000,
   /** The size of a digest's payload. A digest with a single event may be larger. */
   collectedBytesMax: 256 * 1024,
+  /** The number of steps of one job. Each flush rewrites them all, and each attempt gets them. */
+  stepsMax: 1_000,
+  /** The size of the results of one job's steps together. */
+  stepResultBytesMax: 256 * 1024,
+  stepErrorCharsMax: 512,
+  stepLogLinesMax: 20,
+  /** Once the logs of a job's newer steps have this size, the older steps lose theirs. */
+  stepLogBytesMax: 32 * 1024,
+  /** After the end of a call, its job waits this long for each of its other calls. */
+  wakeDelayMsPerCall: 1_000,
+  wakeDelayMsMax: 60_000,
   /** The number of unchanged tasks that each shard caches (memory only). */
   cleanTasksMax: 4_096,
   /**

@@ -190,6 +190,8 @@ export interface Machine {
    * Returns one queue's counts in the order of `countedStates`, or undefined for an empty queue.
    */
   countsOf(namespace: string, queue: string): readonly number[] | undefined
+  /** Returns how many of a queue's RETRYING tasks have snoozed instead of failed. */
+  countSnoozed(namespace: string, queue: string): number
   /** The due tasks by queue. A `DueCounter` must bring them up to date before they are read. */
   readonly dueCounts: DueCounts
 

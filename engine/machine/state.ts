@@ -226,10 +226,10 @@ export function changeTask(
     if (wasLease !== undefined) state.leases.remove(task.number)
     if (task.lease !== undefined) state.leases.add(task)
   }
-  if (wasQueue === task.definition.queue) {
+  if (wasQueue === task.definition.queue && !extra?.snoozeKind && !task.extra?.snoozeKind) {
     if (wasState !== to) state.counts.move(task, wasState)
   } else {
-    state.counts.remove(task, wasQueue, wasState)
+    state.counts.remove({ key: task.key, extra }, wasQueue, wasState)
     state.counts.add(task, task.definition.queue, to)
   }
   state.dueCounts.track(task, 1)
@@ -343,6 +343,21 @@ export function amendLineage(state: State, task: TaskRecord, lineage: Lineage): 
   mixTask(state, task)
 }
 
+/**
+ * Changes a job's steps, and with them what its retry policy counts from. This can happen a
+ * thousand times in one attempt, so it emits no event and keeps the etag.
+ */
+export function amendSteps(
+  state: State,
+  task: TaskRecord,
+  change: Partial<Pick<TaskExtra, 'steps' | 'attemptsBefore' | 'agesFromMs'>>,
+): void {
+  state.tasks.beforeChange(task)
+  addExtra(task, change)
+  state.tasks.afterChange(task)
+  mixTask(state, task)
+}
+
 function setTimer(state: State, task: TaskRecord, timer: DueRow): void {
   state.timers.set(timer, task.definition.queue)
   registerOrder(state, timer)
@@ -431,6 +446,13 @@ export function addExtra(task: TaskRecord, more: Partial<TaskExtra>): void {
   task.extra = { ...(task.extra ?? tasks.plainTask), ...more }
 }
 
+/** Removes one of the task's rarely used fields. Call it inside `changeTask`. */
+export function removeExtra(task: TaskRecord, name: 'cancelMark' | 'snoozeKind' | 'steps'): void {
+  if (task.extra?.[name] === undefined) return
+  const { [name]: _, ...extra } = task.extra
+  task.extra = extra
+}
+
 /** Sets some fields of the task's `family`. Call it inside `changeTask`. */
 export function addFamily(task: TaskRecord, more: Partial<Family>): void {
   addExtra(task, { family: { ...(task.extra?.family ?? noFamily), ...more } })
@@ -448,10 +470,7 @@ export function markEnded(state: State, task: TaskRecord, reason: TaskRecord['en
 /** Sets or removes the task's mark. Call it inside `changeTask`. */
 export function setCancelMark(task: TaskRecord, cancelMark: CancelMark | undefined): void {
   if (cancelMark !== undefined) addExtra(task, { cancelMark })
-  else if (task.extra?.cancelMark !== undefined) {
-    const { cancelMark: _, ...extra } = task.extra
-    task.extra = extra
-  }
+  else removeExtra(task, 'cancelMark')
 }
 
 /**
@@ -570,6 +589,7 @@ function mixTask(state: State, task: TaskRecord): void {
   const family = task.extra?.family
   if (family?.before !== undefined) mix(stateHash, family.before.unfinished)
   if (family?.started !== undefined) mix(stateHash, family.started.unfinished)
+  if (task.extra?.steps !== undefined) mix(stateHash, task.extra.steps.bytes)
 }
 
 function mixSchedule(state: State, schedule: ScheduleRecord): void {

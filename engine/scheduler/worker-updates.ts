@@ -198,6 +198,11 @@ function buildWorkerResult(
   const begunMs = isWorkers ? undefined : lease?.startedAtMs
   const startedAtMs = begunMs ?? lease?.grantedAtMs ?? report.startedAtMs
   const result = { ...report, task: number, token: lease?.token ?? 0, startedAtMs, jitter }
+  // Without steps there is nothing to wait for. Below their feature level, the flag would also get
+  // the leader's whole entry refused.
+  if (report.awaitsSteps === true && task.extra?.steps === undefined) {
+    return { ...result, awaitsSteps: undefined, backoffMs: limits.wakeDelayMsPerCall }
+  }
   if (report.backoffMs !== undefined || report.retryAfterMs <= limits.retryAfterMaxMs) return result
   // The state machine would cap this `retryAfterMs`, so pass the wait as an explicit backoff.
   const after = { attempt: countedAttempts(task), jitter, retryAfterMs: 0 }

@@ -17,7 +17,7 @@ export function parentToWire({ extra }: TaskRecord): Output<'ParentLink'> | null
   const link = extra?.family?.link
   if (link === undefined) return null
   const { parentKey, name, after, stage } = link
-  return { taskId: idOf(parentKey), name, after, startedByParent: stage === 'started' }
+  return { taskId: idOf(parentKey), name, after, startedByParent: stage !== 'before' }
 }
 
 export function progressToWire(task: TaskRecord, stage: Stage): Output<'GroupProgress'> | null {

@@ -16,7 +16,8 @@ export function updatePayloadBytes(
     if (change.type !== 'task') continue
     const { key, stored, record } = change
     const isSameSpec = stored !== undefined && stored.definition === record?.definition
-    if (isSameSpec && stored.extra?.collected === record.extra?.collected) continue
+    const hasSameSteps = stored?.extra?.steps === record?.extra?.steps
+    if (isSameSpec && hasSameSteps && stored.extra?.collected === record.extra?.collected) continue
     const was = stored === undefined ? 0 : measurePayload(stored)
     const is = record === undefined ? 0 : measurePayload(record)
     if (was === is) continue
@@ -27,5 +28,9 @@ export function updatePayloadBytes(
 }
 
 export function measurePayload(task: StoredTaskPart): number {
-  return readPayloadLength(task.definition.spec) + collectedBytes(task)
+  return (
+    readPayloadLength(task.definition.spec) +
+    collectedBytes(task) +
+    (task.extra?.steps?.resultBytes ?? 0)
+  )
 }

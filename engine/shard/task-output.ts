@@ -28,6 +28,7 @@ import { apiCodec, toJson } from '#proto'
 import { specToWire } from './codec/task-spec.ts'
 import { parentToWire, progressToWire } from './family-output.ts'
 import { lastFailureKind, triggerSourceOf } from './task-view.ts'
+import { summarizeSteps } from './step-output.ts'
 
 type Task = Output<'Task'>
 type InFlightAttempt = Output<'InFlightAttempt'>
@@ -121,6 +122,8 @@ export function taskToWire(task: TaskRecord, view: TaskView): Task {
     eventCount: extra?.collected?.events.length ?? 0,
     renewedIdempotencyKey: extra?.revision?.keyIndex ? formatIdempotencyKey(task) : '',
     contentInDoubt: isContentInDoubt(task),
+    snoozed: task.state === 'RETRYING' && extra?.snoozeKind !== undefined,
+    steps: summarizeSteps(task),
   }
 }
 

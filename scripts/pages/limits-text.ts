@@ -58,6 +58,16 @@ Limits that an operator sets are in the [configuration](configuration.md).
 If a handler [leaves more nested groups open](../guides/groups.md#names-and-repetitions)
 than that, the others fail at their timeout.
 
+## Steps
+
+| | limit |
+|---|---|
+| Steps of one job | {machine/limits#stepsMax} |
+| Their results together | {machine/limits#stepResultBytesMax} |
+| Log lines of a step | {machine/limits#stepLogLinesMax} |
+| Logs of all steps | the newest {machine/limits#stepLogBytesMax} |
+| Depth of calls | {machine/limits#familyDepthMax} |
+
 ## Retries
 
 | what | limit | default |

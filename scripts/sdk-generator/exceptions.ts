@@ -78,6 +78,8 @@ const tasks: Readonly<Record<string, View>> = {
       deadLetterReason: text,
       renewedIdempotencyKey: optional,
       contentInDoubt: optional,
+      snoozed: optional,
+      steps: optional,
     },
   },
   Target: { isArgument: true, prelude: 'requireOneTarget(input)', fields: { queue: 'message' } },
@@ -149,6 +151,7 @@ const tasks: Readonly<Record<string, View>> = {
       payloadReplaceTime: optional,
     },
   },
+  JobStep: { output: 'JobStep', fields: { kind: always, state: always } },
   LogLine: { output: 'LogLine', fields: { level: always } },
   DeadLetter: {
     output: 'DeadLetter',
@@ -336,6 +339,7 @@ const queues: Readonly<Record<string, View>> = {
     fields: {
       latencyP50: 'latencyMsP50',
       latencyP99: 'latencyMsP99',
+      snoozedCount: optional,
       blockedBy: { type: 'readonly string[]' },
     },
   },

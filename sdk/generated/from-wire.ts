@@ -57,6 +57,7 @@ import type {
   InFlightAttempt,
   IntervalSpec,
   JitterInput,
+  JobStep,
   KafkaDestination,
   LatePeriod,
   LateTasksCondition,
@@ -98,6 +99,7 @@ import type {
   ScheduleSpec,
   ScheduleStats,
   SqsDestination,
+  StepSummary,
   Target,
   Task,
   TaskCopy,
@@ -322,6 +324,15 @@ export function groupProgressOf(wire: MessageOutputs['GroupProgress']): GroupPro
   }
 }
 
+export function stepSummaryOf(wire: MessageOutputs['StepSummary']): StepSummary {
+  return {
+    totalCount: wire.totalCount,
+    sleepingCount: wire.sleepingCount,
+    callingCount: wire.callingCount,
+    lastName: wire.lastName,
+  }
+}
+
 export function taskOf(wire: MessageOutputs['Task']): Task {
   const target = targetOf(wire.target ?? unset('Target'))
   return {
@@ -382,6 +393,8 @@ export function taskOf(wire: MessageOutputs['Task']): Task {
     eventCount: wire.eventCount,
     renewedIdempotencyKey: wire.renewedIdempotencyKey,
     contentInDoubt: wire.contentInDoubt,
+    snoozed: wire.snoozed,
+    steps: wire.steps ? stepSummaryOf(wire.steps) : undefined,
   }
 }
 
@@ -418,6 +431,22 @@ export function logLineOf(wire: MessageOutputs['LogLine']): LogLine {
     level: shortName('LOG_LEVEL_', wire.level),
     message: wire.message,
     attemptNumber: wire.attemptNumber,
+  }
+}
+
+export function jobStepOf(wire: MessageOutputs['JobStep']): JobStep {
+  return {
+    name: wire.name,
+    kind: shortName('STEP_KIND_', wire.kind),
+    state: shortName('STEP_STATE_', wire.state),
+    result: wire.result,
+    error: wire.error,
+    errorType: wire.errorType,
+    attemptCount: wire.attemptCount,
+    startTime: dateOf(wire.startTime),
+    endTime: dateOf(wire.endTime),
+    taskId: wire.taskId,
+    log: wire.log.map(logLineOf),
   }
 }
 
@@ -767,6 +796,7 @@ export function queueStatsOf(wire: MessageOutputs['QueueStats']): QueueStats {
     workerCredits: wire.workerCredits,
     currentRateLimit: wire.currentRateLimit,
     hostDelays: wire.hostDelays.map(hostDelayOf),
+    snoozedCount: Number(wire.snoozedCount),
   }
 }
 

@@ -1858,6 +1858,20 @@ export interface GroupProgress {
   readonly deadlineTime: Date | undefined
 }
 
+/** How far a job with steps has come. GetTaskSteps has the details. */
+export interface StepSummary {
+  /** The number of stored steps. */
+  readonly totalCount: number
+  /** How many of them are sleeps that have not ended. */
+  readonly sleepingCount: number
+  /** How many of them are calls that have not ended. */
+  readonly callingCount: number
+  /**
+   * The name of the newest step that waits or, if none does, of the last one that has changed.
+   */
+  readonly lastName: string
+}
+
 /** A task. Lists and writes leave its payload, metadata, headers and result data empty. */
 export interface Task extends Target {
   /**
@@ -2060,6 +2074,13 @@ export interface Task extends Target {
    * same idempotency key. A success then does not prove that the present payload was processed.
    */
   readonly contentInDoubt?: boolean
+  /**
+   * True if the task is between attempts because it has snoozed, sleeps or waits for a call, and
+   * not because it failed.
+   */
+  readonly snoozed?: boolean
+  /** A summary of the job's steps. It is unset if the task has stored none. */
+  readonly steps?: StepSummary | undefined
 }
 
 /** The record of one try to run a task. */
@@ -2138,6 +2159,38 @@ export interface LogLine {
   readonly message: string
   /** The attempt that wrote it. */
   readonly attemptNumber: number
+}
+
+/** A stored step of a job. */
+export interface JobStep {
+  /** The step's name, which is unique within its task. */
+  readonly name: string
+  /** What the step does. */
+  readonly kind: StepKind
+  /** How far the step has come. */
+  readonly state: StepState
+  /** The result as JSON, or empty if there is none. Only the FULL view has it. */
+  readonly result: string
+  /** The message of the step's last failure. It stays if a later attempt succeeds. */
+  readonly error: string
+  /**
+   * The type of that error. `InvalidStep` means that the step did its work, but that its result
+   * could not be stored.
+   */
+  readonly errorType: string
+  /**
+   * How many outcomes of a RUN step's function have been stored. Attempts that timed out or lost
+   * their worker store none.
+   */
+  readonly attemptCount: number
+  /** When the step began. */
+  readonly startTime: Date | undefined
+  /** When the step ended or last failed. For a sleep, it is when the sleep ends. */
+  readonly endTime: Date | undefined
+  /** The id of the task that an ENQUEUE or CALL step has created. */
+  readonly taskId: string
+  /** The last lines that a RUN step has logged. Only the FULL view has them. */
+  readonly log: readonly LogLine[]
 }
 
 /** A copy that runs a finished task again. */
@@ -2757,6 +2810,11 @@ export interface QueueStats {
   readonly currentRateLimit: number
   /** Hosts that READY tasks wait for, those with the most tasks first. At most 20. */
   readonly hostDelays: readonly HostDelay[]
+  /**
+   * How many of `retryingCount` have not failed, but are `snoozed`. It may be too low while retries
+   * are READY.
+   */
+  readonly snoozedCount?: number
 }
 
 /** A concurrency key of a queue. */
@@ -4196,6 +4254,28 @@ export type LogLevel =
   | 'WARNING'
   /** Something failed. */
   | 'ERROR'
+
+/** What a step does. */
+export type StepKind =
+  /** The worker runs a function. */
+  | 'RUN'
+  /** The job waits for a time. */
+  | 'SLEEP'
+  /** The job creates an independent task. */
+  | 'ENQUEUE'
+  /** The job creates a child, and waits for its result. */
+  | 'CALL'
+
+/** How far a step has come. */
+export type StepState =
+  /** The sleep or the call has not ended. */
+  | 'WAITING'
+  /** The function has failed, and the task's next attempt runs it again. */
+  | 'RETRYING'
+  /** The step has succeeded, and never runs again. */
+  | 'COMPLETED'
+  /** The step has failed for good. The handler gets its error, and may catch it. */
+  | 'FAILED'
 
 /** The state of a queue. */
 export type QueueState =

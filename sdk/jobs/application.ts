@@ -292,7 +292,12 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     if (leaseTtl !== undefined && leaseTtlMs !== undefined) {
       throw invalidArgument('leaseTtl', 'and leaseTtlMs are the same option: give one')
     }
-    const labels = { ...options.labels, 'schedd/application': name, 'schedd/revision': revision }
+    const labels = {
+      ...options.labels,
+      'schedd/application': name,
+      'schedd/revision': revision,
+      'schedd/steps': '1',
+    }
     const common = withoutUnset<Omit<WorkerSettings<object>, 'handlers'>>({
       ...pick(options, 'onHandlerError'),
       onError: options.onError ?? ((error) => log('WARNING', error.message)),

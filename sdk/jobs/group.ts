@@ -5,11 +5,13 @@
 import { invalidArgument } from '../base/errors.ts'
 import type { TaskInput } from '../generated/types.ts'
 import { type AnyIterable, type ChildInput, type GroupPolicy } from '../tasks/group-client.ts'
-import { type GroupClient, positionMark, requireUnconsumed } from '../tasks/group-client.ts'
+import { positionMark, requireUnconsumed } from '../tasks/group-client.ts'
 import { elsewhere, oneOf, shape, text, whole } from '../base/shape.ts'
 import { applyChainOptions, applyToChildren, type ChainOptions } from './chain-options.ts'
 import type { JobHandle } from './job-handle.ts'
 import { type Duration, optionalMs } from './durations.ts'
+import type { OwnQueues } from './own-queues.ts'
+import type { StandardSchema } from './standard-schema.ts'
 
 export interface AllOptions {
   /**
@@ -47,7 +49,8 @@ export interface GroupEnqueueOptions extends ChainOptions {
 export interface Planned<Result> {
   readonly task: Promise<TaskInput>
   readonly place: MemberPlace
-  readonly groups: () => GroupClient
+  readonly output: StandardSchema | undefined
+  readonly queues: () => OwnQueues
   readonly handle: (id: string) => JobHandle<Result>
 }
 
@@ -117,7 +120,7 @@ export class Group<Result = unknown> {
   /** Resolves with the handle of the last job, once all members are stored. */
   async enqueue(options: GroupEnqueueOptions = {}): Promise<JobHandle<Result>> {
     checkEnqueue(options, '')
-    const { place, groups, handle } = this.planned
+    const { place, queues, handle } = this.planned
     const [stray] = Object.entries(place).find(([, value]) => value !== undefined) ?? []
     if (stray)
       throw invalidArgument(stray, 'applies only to members; a top-level group takes an id instead')
@@ -130,7 +133,7 @@ export class Group<Result = unknown> {
     const task: TaskInput = options.ifExists ? { ...named, ifExists: 'KEEP' } : named
     const { children: members, policy } = toGroupContent(this.before)
     const children = ofChain ? applyToChildren(members, options) : members
-    const { taskId } = await groups().create({ task, children, policy })
+    const { taskId } = await queues().createGroupClient().create({ task, children, policy })
     return handle(taskId)
   }
 }

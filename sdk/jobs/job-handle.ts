@@ -3,7 +3,7 @@
 import { monotonicMs } from '../base/clock.ts'
 import type { SchedulerClient } from '../client.ts'
 import { SchedulerError } from '../base/errors.ts'
-import type { GroupProgress, LogLine, Task, TaskState } from '../generated/types.ts'
+import type { GroupProgress, LogLine, Task, TaskState, JobStep } from '../generated/types.ts'
 import { retryThroughOutages } from '../calls/call-retry-state.ts'
 import { elsewhere, shape } from '../base/shape.ts'
 import { type Duration, optionalMs } from './durations.ts'
@@ -97,6 +97,11 @@ export class JobHandle<Result = unknown> {
     return started ?? awaited
   }
 
+  /** Returns the steps that the job has stored, in the order in which they began. */
+  steps(): Promise<JobStep[]> {
+    return this.#owner.client().getTaskSteps(this.id)
+  }
+
   /**
    * Iterates over the members of this job's group and the jobs that it started. Each task has its
    * member name in `parent.name`.
@@ -123,7 +128,7 @@ export class JobHandle<Result = unknown> {
     }
   }
 
-  /** Makes the job due now, if it is delayed or is waiting for a retry. */
+  /** Makes the job due now, if it is delayed, sleeps or is waiting for a retry. */
   async runNow(): Promise<void> {
     const client = this.#owner.client()
     this.#checkJob(await client.getTask(this.id))

@@ -4,7 +4,7 @@
 import { OmittedResult } from '../base/handler-result.ts'
 import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../base/errors.ts'
-import type { AssignedForm, HandlerTraits } from '../worker/worker-attempt.ts'
+import type { Assigned, HandlerTraits } from '../worker/worker-attempt.ts'
 import { batched, readBatchOutcomes } from '../worker/worker-batch.ts'
 import { dedupe } from '../worker/worker-dedupe.ts'
 import { NonRetryableError, UnknownField, UnreadablePayload } from '../worker/worker-outcomes.ts'
@@ -21,6 +21,7 @@ import { toFailureHandlerName } from './job.ts'
 import { applyRetryOn, runMiddleware } from './middleware.ts'
 import { decodeDigestEvents, decodeInput, InvalidPayload, toStoredResult } from './payloads.ts'
 import { Starter } from './starter.ts'
+import { StepRunner } from './step-runner.ts'
 
 export interface ServedJob {
   readonly name: string
@@ -32,6 +33,8 @@ export interface ServedJob {
   /** Logs a warning, unless this job has already logged one on the same subject. */
   readonly warnOnce: (subject: string, message: string) => void
 }
+
+type Runner = (task: WorkerTask, context: WorkerContext, assigned?: Assigned) => unknown
 
 /** Builds the worker handlers for a job and its failure handler, keyed by handler name. */
 export function buildJobHandlers(job: ServedJob): Record<string, WorkerHandler> {
@@ -54,9 +57,9 @@ function createMissingHandlerError(name: string, handler: string): Error {
 
 function buildMainHandler(job: ServedJob): WorkerHandler {
   const { name, declaration, warnOnce } = job
-  const run: WorkerHandler & HandlerTraits = buildRunner(job)
+  const run: Runner & HandlerTraits = buildRunner(job)
   const failure = toFailureHandlerName(name)
-  const runAssigned = async (task: WorkerTask, context: WorkerContext, form?: AssignedForm) => {
+  const runAssigned = async (task: WorkerTask, context: WorkerContext, assigned?: Assigned) => {
     if (declaration.onFailure && !task.callbacks.some((one) => one.worker?.handler === failure)) {
       warnOnce(
         'callback',
@@ -65,10 +68,11 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
       )
     }
     const { payload, bytes } = await readInput(job, task, context)
-    if (form?.inputForm) checkForm(job, task, bytes, form)
+    if (assigned?.inputForm) checkForm(job, task, bytes, assigned)
     const value = await run(
       { ...task, payload, contentType: withoutForm(task.contentType) },
       context,
+      assigned,
     )
     if (value instanceof OmittedResult) {
       const what = `the job ${name} (${task.taskId}) has completed, but its result was left out`
@@ -85,12 +89,7 @@ function buildMainHandler(job: ServedJob): WorkerHandler {
 }
 
 /** Gives back a valid task if this version of the job would ignore a part of it (CLIENT-35). */
-function checkForm(
-  job: ServedJob,
-  task: WorkerTask,
-  bytes: Uint8Array,
-  assigned: AssignedForm,
-): void {
+function checkForm(job: ServedJob, task: WorkerTask, bytes: Uint8Array, assigned: Assigned): void {
   const isStep = task.contentType === chainedContentType
   if (isStep && !hasComparableForm(task)) return
   // A step with a form was written for a version of this job that does take an input.
@@ -107,7 +106,7 @@ function findUnknownField(
   { input, digest }: Declaration,
   { metadata }: WorkerTask,
   bytes: Uint8Array,
-  assigned: AssignedForm,
+  assigned: Assigned,
 ): string | undefined {
   const form = formOf(input)
   // The events of a digest may come from several versions, but the task names only one form.
@@ -140,7 +139,7 @@ async function readInput(job: ServedJob, task: WorkerTask, context: WorkerContex
  * Builds the function that calls the user's code. It takes the validated input as the task's
  * payload, and returns a validated JSON value.
  */
-function buildRunner(job: ServedJob): WorkerHandler {
+function buildRunner(job: ServedJob): Runner {
   const { name, declaration, middleware } = job
   const { batch, digest, runDigest, once, timeout } = declaration
   if (runDigest && !digest) throw invalidArgument(`${name}.runDigest`, 'needs digest: { wait }')
@@ -155,19 +154,28 @@ function buildRunner(job: ServedJob): WorkerHandler {
   // `once` is the job's dedupe store, which may run the handler in a database transaction. Before
   // that commits, wait until the child jobs from `context.start` are created. If that fails, the
   // handler's writes are rolled back.
-  const checked = async (task: WorkerTask, plain: WorkerContext, transaction?: unknown) => {
+  const checked = async (
+    task: WorkerTask,
+    plain: WorkerContext,
+    transaction?: unknown,
+    assigned?: Assigned,
+  ) => {
     const attempt = createAttempt(job, task, plain)
-    const context = extendContext(attempt.context, { transaction })
+    const step = new StepRunner(job, attempt.context, assigned)
+    const context = extendContext(attempt.context, { transaction, step })
     const call: JobCall = {
       job: name,
       kind: digest ? 'digest' : 'run',
       input: task.payload,
       context,
     }
-    const running = runMiddleware(middleware, call, () => run(task.payload, context))
-    return await finishAttempt(job, attempt, running)
+    const running = runMiddleware(middleware, call, () =>
+      step.drive(() => run(task.payload, context)),
+    )
+    return await finishAttempt(job, attempt, running, step)
   }
-  if (once === undefined) return checked
+  if (once === undefined)
+    return (task, context, assigned) => checked(task, context, undefined, assigned)
   // By default `dedupe` aborts a handler after an hour. Raise that limit to a longer job timeout.
   const workMsMax = optionalMs(timeout, 'timeout') ?? 0
   return dedupe(checked, once, workMsMax > hourMs ? { workMsMax } : {})
@@ -218,13 +226,15 @@ async function finishAttempt(
   job: ServedJob,
   { context, starter }: JobAttempt,
   running: Promise<unknown>,
+  steps?: StepRunner,
 ): Promise<unknown> {
   let returned: unknown
   try {
     returned = await running
   } catch (thrown) {
-    // The starter has already decided whether its own failure is worth a retry.
-    throw starter.hasFailed ? thrown : applyRetryOn(job.declaration.retryOn, thrown, context)
+    // The starter and the steps have already decided whether their own failures are worth a retry.
+    const isDecided = starter.hasFailed || steps?.hasStopped === true
+    throw isDecided ? thrown : applyRetryOn(job.declaration.retryOn, thrown, context)
   }
   await starter.finish()
   return await toStoredResult(job, returned)

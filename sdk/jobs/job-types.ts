@@ -8,6 +8,7 @@ import type { Duration } from './durations.ts'
 import type { CallOnlyOptions, ScheduleOptions, TaskOptions } from './generated-options.ts'
 import type { GroupMember, MemberPlace, Members } from './group.ts'
 import type { JobFailed } from './job-failed.ts'
+import type { Steps } from './step-types.ts'
 
 export type { JobCatchup, JobRetry } from './generated-options.ts'
 
@@ -146,6 +147,11 @@ export interface JobContext<Transaction = undefined> extends WorkerContext {
   readonly awaited: AwaitedJobs
 }
 
+/** The context of a job's `run` and `runDigest`. */
+export interface RunContext<Transaction = undefined> extends JobContext<Transaction> {
+  readonly step: Steps
+}
+
 export interface JobItem<Input> {
   readonly input: Input
   readonly context: JobContext
@@ -177,8 +183,8 @@ export type Middleware = (call: JobCall, next: () => Promise<unknown>) => unknow
 
 /** A job's handlers as they are seen at run time, without their generic types. */
 export interface Handlers {
-  readonly run?: (input: unknown, context: JobContext<unknown>) => unknown
+  readonly run?: (input: unknown, context: RunContext<unknown>) => unknown
   readonly runBatch?: (items: readonly JobItem<unknown>[]) => unknown
-  readonly runDigest?: (events: unknown, context: JobContext<unknown>) => unknown
+  readonly runDigest?: (events: unknown, context: RunContext<unknown>) => unknown
   readonly onFailure?: FailureHandler<unknown>
 }

@@ -37,10 +37,10 @@ import type {
   EnqueueOptions,
   FailureHandler,
   JobBatch,
-  JobContext,
   JobDefaults,
   JobDigest,
   StepOptions,
+  RunContext,
 } from './job-types.ts'
 import type { JobItem, JobScheduleOptions, JobSettings, MemberOptions } from './job-types.ts'
 import { serializeInput, violationsText } from './json-values.ts'
@@ -166,7 +166,7 @@ export class Job<
     throw new SchedulerError(cause.code, message, { tryAgain: 'no', violations, cause })
   }
 
-  /** Pairs this job with an input, to pass as a member to `all`, `next` or `context.start`. */
+  /** Pairs this job with an input, to pass to `all`, `next`, `context.start` or a step. */
   with(input: Given, options: MemberOptions = {}): Member<Result> {
     return new Member(this.planMember(options, (own) => this.buildTask(input, own, 'input')))
   }
@@ -203,7 +203,8 @@ export class Job<
     return {
       task: build(own),
       place: { name, after, runIfFailed },
-      groups: () => this.getOwnQueues().createGroupClient(),
+      output: this.declaration.output,
+      queues: () => this.getOwnQueues(),
       handle: (id) => this.handle(id),
     }
   }
@@ -441,7 +442,7 @@ type ScheduleInputFor<In> = In extends StandardSchema ? InputOf<In> : unknown
 
 type Run<Input, Out, Returned, Transaction> = (
   input: Input,
-  context: JobContext<Transaction>,
+  context: RunContext<Transaction>,
 ) => Out extends StandardSchema ? Awaitable<InputOf<Out>> : Returned
 
 type RunBatch<Input, Out, Returned> = (

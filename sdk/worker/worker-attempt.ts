@@ -38,7 +38,7 @@ export interface HandlerTraits {
   readonly runAssigned?: (
     task: WorkerTask,
     context: WorkerContext,
-    form: AssignedForm,
+    assigned: Assigned,
   ) => Promise<unknown>
   /** The handler decodes `payloadBytes` itself, and reports malformed payloads in its own way. */
   readonly decodesPayload?: boolean
@@ -53,7 +53,10 @@ export interface HandlerTraits {
   readonly batch?: { readonly size: number; readonly flush: () => void } | undefined
 }
 
-export type AssignedForm = Pick<MessageOutputs['WorkerAssignment'], 'inputForm' | 'mayIgnoreFields'>
+export type Assigned = Pick<
+  MessageOutputs['WorkerAssignment'],
+  'inputForm' | 'mayIgnoreFields' | 'steps' | 'stepScope'
+>
 
 export type Handlers = Readonly<Record<string, WorkerHandler<never> & HandlerTraits>>
 

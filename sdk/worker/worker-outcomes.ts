@@ -105,6 +105,14 @@ export class Snooze extends Error {
   }
 }
 
+/** Ends the attempt of a job that waits for a sleep or a call. The server decides for how long. */
+export class Suspension extends Snooze {
+  constructor() {
+    super(0)
+    this.message = 'the job waits for its steps'
+  }
+}
+
 /** The reason why a handler's signal was aborted. */
 export type AbortCause =
   | 'CANCELLED'
@@ -177,6 +185,7 @@ export function buildAbandonedOutcome(leaseTtlMs: number): ReportedOutcome {
 }
 
 function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
+  if (thrown instanceof Suspension) return { snoozed: { awaitsSteps: true } }
   if (thrown instanceof Snooze) return snoozed(thrown)
   const error = asError(thrown)
   const retryAfterMs = thrown instanceof RetryAfter ? capDelay(thrown.delayMs) : undefined

@@ -3,6 +3,7 @@
 //   CLIENT-21. A line stays buffered until a node has confirmed it, or until newer lines push it
 //       out. Lines are numbered, so sending one twice is harmless.
 
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { inspect } from 'node:util'
 import type { MessageInputs } from '../../proto/index.ts'
 import { wallMs } from '../base/clock.ts'
@@ -26,6 +27,16 @@ const progressBytesMax = 1_024
  */
 const firstReportMs = 200
 const reportEveryMs = 1_000
+
+/** The lines that the function of a job's step has logged. They are also stored with that step. */
+export interface StepLog {
+  /** Identifies the attempt while the function runs. A callback may outlive the function. */
+  owner: object | undefined
+  readonly lines: Line[]
+}
+
+export const runningStepLog: AsyncLocalStorage<StepLog> = new AsyncLocalStorage()
+const stepLinesMax = 20
 
 export class AttemptOutput {
   /** Sends a report. Returns false if the worker is not connected. */
@@ -53,7 +64,10 @@ export class AttemptOutput {
     this.lineCount += 1
     const message = text.slice(0, lineCharsMax).toWellFormed()
     const time = wireTime(new Date(wallMs()), 'time')
-    this.lines.push({ lineNumber: this.lineCount, time, level: `LOG_LEVEL_${level}`, message })
+    const line: Line = { lineNumber: this.lineCount, time, level: `LOG_LEVEL_${level}`, message }
+    this.lines.push(line)
+    const ofStep = runningStepLog.getStore()?.lines
+    if (ofStep !== undefined && ofStep.push(line) > stepLinesMax) ofStep.shift()
     this.chars += message.length
     while (this.lines.length > linesMax || this.chars > logCharsMax) this.dropOldest()
     this.scheduleReport()

@@ -30,6 +30,8 @@ async function runStopped(
     lostWorkerCount: 0,
     inputForm: '',
     mayIgnoreFields: false,
+    steps: [],
+    stepScope: '',
   }
   const attempt = new WorkerAttempt(assignment, new AbortController().signal)
   const reporting = { started() {}, progress: () => true, overdue() {}, failed() {} }

@@ -93,6 +93,14 @@ test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
       assert.match(await schedctl('job list'), /charge-card.*sales-report.*send-receipt/s)
       await schedctl(/dlq redrive --queue \S+/.exec(said)?.[0] ?? '')
       await reaches(5, 'demo-mail', 'COMPLETED')
+      await eventually(
+        'the trial',
+        async () => (await client.getTaskSteps('trial-ada')).length > 1 || 'not yet',
+      )
+      assert.match(
+        await schedctl('task steps trial-ada'),
+        /open-account +RUN +COMPLETED.* 2 +\{"plan":"trial"\}\ntrial +SLEEP/,
+      )
     },
   )
   demo.kill('SIGINT')

@@ -12,6 +12,7 @@ import { groupPairCases, groupProducerCases, groupWorkerCases } from './job-grou
 import { producerCases } from './job-producer-cases.ts'
 import { type Cases, Producer, type Program, type CaseContext } from './job-program.ts'
 import { pairCases, workerCases } from './job-worker-cases.ts'
+import { stepCases } from './job-step-cases.ts'
 
 export type { Program }
 
@@ -108,6 +109,8 @@ async function runWorker(t: TestContext, own: Producer, stage: Stage): Promise<v
     run(t, groupWorkerCases, { producer: own, admin, failureOf }),
     ...producers.map((producer) => run(t, groupPairCases, { producer, admin })),
   ])
+  const scripts = own.program.language === 'python' ? ['script', 'async-script'] : ['script']
+  for (const handler of scripts) await run(t, stepCases, { producer: own, admin, handler })
   await t.test('finishes its job after SIGTERM, and exits with 0', async () => {
     const taskId = await own.enqueue('report', { millis: 2_500 })
     await own.ask('watch', 'report', { taskId, lines: 2 })

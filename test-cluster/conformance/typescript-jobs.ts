@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { all, application, type Job, job, type JobUpdate, NonRetryableError } from '#sdk'
+import { script } from './typescript-steps.ts'
 
 const write = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`)
 
@@ -49,6 +50,7 @@ const minus = job('minus', {
 const jobs = [
   list,
   minus,
+  script,
   job('fan', {
     input: z.object({ n: z.int() }),
     retry: { after: ['100ms'] },

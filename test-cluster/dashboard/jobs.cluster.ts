@@ -25,6 +25,7 @@ test('jobs in the dashboard', async (t) => {
   await t.test("a job's page has its failures and its policy, and runs it", () => run(shown))
   await t.test('a failed group names its real counts and first error', () => failedGroup(shown))
   await t.test('a stalled group says why', () => stalledGroups(shown))
+  await t.test('a sleeping job shows its steps', () => sleepingJob(shown))
   await t.test('a page that cannot be loaded offers a reload', () => missingScript(shown))
 })
 
@@ -53,6 +54,33 @@ async function list(shown: DashboardFixture): Promise<void> {
     .waitFor()
   await page.goto('/#/default/jobs/unheard-of')
   await page.getByText('No application declares this job').waitFor()
+}
+
+async function sleepingJob({ page, client }: DashboardFixture): Promise<void> {
+  const trial = job('trial', {
+    retry: { after: ['100ms'] },
+    async run(_: void, { step, log }) {
+      await step.run('<b>open</b>', ({ attemptNumber }) => {
+        log.info('opening the account')
+        if (attemptNumber === 1) throw new Error('the service is busy')
+        return { plan: 'gold' }
+      })
+      await step.sleep('fortnight', '14d')
+    },
+  })
+  const app = application({ name: 'trials', jobs: [trial], client })
+  const worker = await app.start({ log() {}, onHandlerError() {} })
+  try {
+    await page.goto(`/#/default/tasks/${(await trial.enqueue()).id}`)
+    await page.locator('.verdict', { hasText: /sleeps/i }).waitFor()
+    await page.locator('summary', { hasText: /<b>open<\/b>.*2 attempts/ }).click()
+    await page
+      .locator('details[open]', { hasText: /is busy.*gold.*opening the account/s })
+      .waitFor()
+    await checkPage(page, 'steps')
+  } finally {
+    await worker.stop()
+  }
 }
 
 async function run(shown: DashboardFixture): Promise<void> {

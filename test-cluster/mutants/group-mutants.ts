@@ -57,8 +57,8 @@ export const groupMutants: readonly Mutant[] = [
     id: 'redrive-not-counted',
     rule: 'GROUP-1',
     file: 'engine/machine/tasks/redrive-task.ts',
-    find: '  countRedrive(state, task)\n  endWaitIfComplete',
-    replace: '  endWaitIfComplete',
+    find: '  countRedrive(state, task)\n  if (task.extra?.steps',
+    replace: '  if (task.extra?.steps',
     effect: 'a redriven child is counted twice',
   },
   {

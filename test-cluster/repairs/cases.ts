@@ -73,6 +73,8 @@ export const excuses = {
   'TaskService/CreateTask': 'It builds the world.',
   'TaskService/CreateGroup': 'It builds the world.',
   'TaskService/AddChildren': 'It builds the world.',
+  'TaskService/SaveStep': 'Only a running attempt calls it. test-cluster/steps has its model.',
+  'TaskService/EnqueueStep': 'Only a running attempt calls it. test-cluster/steps has its model.',
   'ScheduleService/CreateSchedule': 'It builds the world.',
   'QueueService/CreateQueue': 'It builds the world.',
   'ConfigService/DeclareApplication': 'testkit/deploy-model.test.ts is its model.',

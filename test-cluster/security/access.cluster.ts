@@ -215,6 +215,16 @@ async function workOnGroup({ connect, client }: Made): Promise<void> {
   const viewer = await withRole('ROLE_VIEWER')
   assert.equal(await codeOf(viewer.call('ListAwaitedTasks', { report })), 'PERMISSION_DENIED')
   assert.equal(await codeOf(worker.call('AddChildren', report)), 'PERMISSION_DENIED')
+  const step = { ...report, name: 'a' }
+  assert.equal(await codeOf(worker.call('EnqueueStep', { ...step, task })), 'PERMISSION_DENIED')
+  await worker.call('SaveStep', { ...step, result: '"secret"', log: [{ message: 'secret' }] })
+  for (const [reader, count] of [
+    [editor, 2],
+    [viewer, 0],
+  ] as const) {
+    const steps = JSON.stringify(await reader.getTaskSteps(report.taskId, { namespace }))
+    assert.equal(steps.split('secret').length - 1, count)
+  }
 }
 
 async function checkProblems({ client, connect, keyFor }: Made): Promise<void> {

@@ -85,6 +85,12 @@ export class StateRows extends SortedRows {
     this.isSuspect = false
   }
 
+  /** Returns a function that brings back exactly the current rows. */
+  takeImage(): () => void {
+    const rows = [...this.current]
+    return () => this.replace(rows)
+  }
+
   /** Saves the current rows for a later `fallBack`. */
   remember(): void {
     this.earlier = [...this.current]

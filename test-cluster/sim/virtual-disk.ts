@@ -239,6 +239,15 @@ export class VirtualDisk {
     this.files.crash(loseSectors(this.prng))
   }
 
+  /** Returns a function that takes the whole disk back to now. Call both while no process runs. */
+  takeImage(): () => void {
+    const [files, rewindRows] = [this.files.image(), this.rows.takeImage()]
+    return () => {
+      this.files = new SimulatedDisk(files)
+      rewindRows()
+    }
+  }
+
   private closed(): void {
     this.store?.crash(this.coin())
     this.store = undefined

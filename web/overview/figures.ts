@@ -7,6 +7,7 @@ import { count, durationMs, shortCount, formatSpan } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
+import { describeSnoozed } from '../tasks/words.ts'
 
 type Counts = Message<'CountTasksResponse'>
 type Queue = Message<'Queue'>
@@ -32,13 +33,25 @@ export function Figures(props: {
     )
   })
   return loaded(counts, (all) => {
-    const ofState = (name: string, states: string, tone = ''): ComponentChildren => {
-      const amount = countInStates(all, states)
+    const snoozed = queues.reduce((sum, { stats }) => sum + Number(stats?.snoozedCount ?? 0), 0)
+    const ofState = (
+      name: string,
+      states: string,
+      tone = '',
+      snoozedCount = 0,
+    ): ComponentChildren => {
+      const amount = Math.max(0, countInStates(all, states) - snoozedCount)
       const to =
         states === 'FAILED'
           ? { page: 'failures', query: { range: 'all' } }
           : { page: 'tasks', query: { states } }
-      return tile(linkTo(route, to), name, shortCount(amount), amount > 0 ? tone : '')
+      return tile(
+        linkTo(route, to),
+        name,
+        shortCount(amount),
+        amount > 0 ? tone : '',
+        describeSnoozed(snoozedCount),
+      )
     }
     return h(
       'div',
@@ -48,7 +61,7 @@ export function Figures(props: {
       ofState('pending', 'PENDING'),
       ofState('ready', 'READY', 'busy'),
       ofState('in flight', 'CLAIMED,RUNNING', 'busy'),
-      ofState('retrying', 'RETRYING', 'warn'),
+      ofState('retrying', 'RETRYING', 'warn', snoozed),
       ofState('dead letters', 'FAILED', 'bad'),
       ofState('expired', 'EXPIRED', 'bad'),
       ofState('completed', 'COMPLETED'),

@@ -37,6 +37,7 @@ import { useFresh } from '../resources/resource-list.ts'
 import { describeNewerFields } from '../resources/table-settings.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
+import { countFailedRetries, describeSnoozed } from '../tasks/words.ts'
 
 export function QueuePage({ route, session }: PageProps): ComponentChildren {
   const { namespace, id } = route
@@ -99,8 +100,9 @@ function renderCountTiles(queue: Queue, route: Route): ComponentChildren {
     tile(
       tasks('RETRYING'),
       'retrying',
-      figure(stats?.retryingCount),
-      stats?.retryingCount && 'warn',
+      figure(countFailedRetries(stats)),
+      countFailedRetries(stats) === '0' ? '' : 'warn',
+      describeSnoozed(Number(stats?.snoozedCount ?? 0)),
     ),
     tile(dead, 'dead letters', figure(stats?.deadLetterCount), stats?.deadLetterCount && 'bad'),
   )

@@ -14,6 +14,7 @@ import { collectionPath } from '../resources/kind.ts'
 import { withDescription, newButton } from '../resources/resource-list.ts'
 import { toFormValues } from '../resources/setting.ts'
 import type { PageProps, Session } from '../session.ts'
+import { countFailedRetries } from '../tasks/words.ts'
 
 export function Queues(props: PageProps): ComponentChildren {
   const { route } = props
@@ -42,8 +43,11 @@ function queueTable(rows: readonly Queue[], { route, session }: PageProps): Comp
     {
       title: 'Retrying',
       isNumber: true,
-      cell: createCountCell((stats) => stats.retryingCount, 'warn'),
+      cell: createCountCell(countFailedRetries, 'warn'),
     },
+    ...(rows.some(({ stats }) => stats?.snoozedCount)
+      ? [{ title: 'Snoozed', isNumber: true, cell: createCountCell((stats) => stats.snoozedCount) }]
+      : []),
     {
       title: 'Dead letters',
       isNumber: true,

@@ -15,7 +15,7 @@ import {
   resourceLink,
   relativeTime,
 } from '../controls.ts'
-import { durationMs, formatSpan, targetText, formatEnum } from '../format.ts'
+import { durationMs, formatSpan, targetText } from '../format.ts'
 import { usePageSubject } from '../page-subject.ts'
 import { JsonButton } from '../json-view.ts'
 import { useLive } from '../live.ts'
@@ -34,6 +34,8 @@ import { inDisplayZone, verdict } from '../tasks/verdict.ts'
 import { NewTask } from './new-task.ts'
 import { Chain, loadChain } from './task-chain.ts'
 import { Children } from './task-children.ts'
+import { stepTimeline } from '../tasks/steps.ts'
+import { nameTaskState } from '../tasks/words.ts'
 
 export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const { namespace, id } = route
@@ -48,12 +50,22 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
       mayReadLog ? get<'GetTaskLogResponse'>(`${at}/log`, {}, signal) : undefined,
     ])
     const steps = await loadChain(namespace, task ?? {}, signal)
-    return { task: task ?? {}, attempts, explanations, steps, log: log?.lines ?? [] }
+    const stored =
+      task?.steps &&
+      (await get<'GetTaskStepsResponse'>(`${at}/steps`, { view: 'VIEW_FULL' }, signal))
+    return {
+      task: task ?? {},
+      attempts,
+      explanations,
+      steps,
+      jobSteps: stored?.steps,
+      log: log?.lines ?? [],
+    }
   })
   usePageSubject(value && formatTaskTitle(value.task))
   // If the task has been deleted, show "Not found" instead of its last known state.
   if (value === undefined || error?.status === 'NOT_FOUND') return pendingPage(error)
-  const { task, attempts, explanations, steps, log } = value
+  const { task, attempts, explanations, steps, jobSteps, log } = value
   const mayChange = session.mayCall('TaskService/UpdateTask', namespace)
   const duplicate = (): void => setOriginal(task)
   const command = schedctl('task get', [id], { namespace, output: 'json' })
@@ -68,7 +80,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const offersRetry = endsChain && !showsChildren
   return page(
     {
-      title: [taskTitle(task), ' ', pill(formatEnum(task.state, 'TASK_STATE'))],
+      title: [taskTitle(task), ' ', pill(nameTaskState(task))],
       back: { href: linkTo(route, { page: 'tasks' }), label: 'Tasks' },
       copy: id,
     },
@@ -91,6 +103,7 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
       [
         steps && h(Chain, { route, session, steps, offersRetry, reload }),
         showsChildren && h(Children, { key: at, route, session, task }),
+        jobSteps && card('Steps', stepTimeline(route, task, jobSteps)),
         card('Timeline', timeline(task, attempts, mayChange, log)),
         !hasStarted && card('Request', renderRequest(task, mayChange)),
       ],
@@ -157,8 +170,9 @@ function renderLimits(task: Task): ComponentChildren {
 }
 
 /** Formats the number of attempts. The maximum is omitted if only the task's age limits them. */
-function attemptsText({ attemptCount = 0, retryPolicy, redriveCount = 0 }: Task): string {
+function attemptsText({ attemptCount = 0, retryPolicy, redriveCount = 0, steps }: Task): string {
   const { maxAttempts = 0 } = retryPolicy ?? {}
+  if (steps && maxAttempts > 0) return `${attemptCount}, at most ${maxAttempts} for each step`
   const isRedriven = redriveCount > 0 && maxAttempts > 0
   if (isRedriven) return `${attemptCount}, at most ${maxAttempts} since the last manual retry`
   return maxAttempts > 0 ? `${attemptCount} of ${maxAttempts}` : `${attemptCount}`

@@ -40,7 +40,7 @@ export function attemptLog(attempt: Attempt, log: readonly LogLine[]): Component
   )
 }
 
-function lineText({ time = '', level, message = '' }: LogLine): string {
+export function lineText({ time = '', level, message = '' }: LogLine): string {
   const at = clockTime(Date.parse(time), { hasSeconds: true })
   return `${at} ${formatEnum(level, 'LOG_LEVEL').padEnd(7)} ${message}`
 }

@@ -9,7 +9,7 @@ import type { Task } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
 import { pairLines } from '../form-input.ts'
 import { findActiveWait, waitText } from './family.ts'
-import { causeText } from './words.ts'
+import { causeText, nameTaskState } from './words.ts'
 import { plural } from '../wording.ts'
 
 export const idOf = ({ taskId = '' }: Task): string => taskId
@@ -57,15 +57,16 @@ export function nameCell(route: Route, task: Task): ComponentChildren {
 }
 
 export function stateCell(task: Task): ComponentChildren {
-  const { state, skipReason, lastError, attemptCount = 0, eventCount } = task
+  const { steps, skipReason, lastError, attemptCount = 0, eventCount } = task
   const events = eventCount && plural(eventCount, 'event')
   const attempts = attemptCount > 1 ? plural(attemptCount, 'attempt') : ''
-  const cause = lastError && causeText(lastError.kind, lastError.httpStatus)
-  const note = [skipText(skipReason), waitText(task), events, cause, attempts]
+  const cause = !task.snoozed && lastError && causeText(lastError.kind, lastError.httpStatus)
+  const step = steps && task.state !== 'TASK_STATE_COMPLETED' && `step ${steps.lastName}`
+  const note = [skipText(skipReason), waitText(task), step, events, cause, attempts]
     .filter(Boolean)
     .join(', ')
   return [
-    pill(formatEnum(state, 'TASK_STATE')),
+    pill(nameTaskState(task)),
     note && noteLine(h('span', { title: lastError?.message }, note)),
   ]
 }
@@ -79,7 +80,8 @@ export function dueCell(task: Task): ComponentChildren {
   const { state, endTime, nextAttemptTime, scheduleTime } = task
   // A skip may be recorded long after its scheduled time.
   if (state === 'TASK_STATE_SKIPPED') return timeCell(scheduleTime)
-  return timeCell(findActiveWait(task) ? undefined : (endTime ?? nextAttemptTime ?? scheduleTime))
+  const awaitsOthers = findActiveWait(task) !== undefined || nameTaskState(task) === 'waiting'
+  return timeCell(awaitsOthers ? undefined : (endTime ?? nextAttemptTime ?? scheduleTime))
 }
 
 /** The columns of the CSV download. */

@@ -72,7 +72,11 @@ export function TaskActions(props: ActionsProps): ComponentChildren {
   }
   const runNow = hasRun(task)
     ? action('run', 'Complete now', 'The task is completed.')
-    : action('run', 'Run now', 'The task is due now.')
+    : action(
+        'run',
+        task.snoozed && task.steps?.sleepingCount ? 'End the sleep' : 'Run now',
+        'The task is due now.',
+      )
   return [
     task.endReason === 'END_REASON_WAIT_TIMEOUT' &&
       h(Action, action('retry', 'Wait again', 'The task has a new deadline.')),

@@ -44,7 +44,8 @@ export function timeline(
   const last = steps.findLast((step) => step.attempt !== undefined)
   const items = steps.map((step, at) => {
     const { attempt } = step
-    const line = renderStepLine(step, { fromMs, totalMs })
+    const outcome = attempt ? describeOutcome(attempt) : (['', step.isOpen ? 'open' : ''] as const)
+    const line = renderSpan(step, outcome, { fromMs, totalMs })
     if (attempt === undefined) return h('li', { key: at }, h('div', { class: 'step' }, line))
     return h(
       'li',
@@ -66,7 +67,11 @@ function buildSteps(task: Task, ended: readonly Attempt[], nowMs: number): Step[
   let atMs = parseTimeMs(task.createTime)
   let before: Attempt | undefined
   const wait = (untilMs: number, dueMs: number): void => {
-    const name = waitName(before)
+    // A snooze leaves no attempt on record, so any wait of such a task may contain some.
+    const name =
+      task.snoozeCount && (before?.nextAttemptTime || !before)
+        ? nameSnoozes(task)
+        : waitName(before)
     // A delay of less than a second is not worth a line of its own.
     const splitMs = untilMs - dueMs < 1_000 ? untilMs : Math.max(atMs, dueMs)
     const isOpen = untilMs >= nowMs
@@ -102,6 +107,8 @@ function buildSteps(task: Task, ended: readonly Attempt[], nowMs: number): Step[
   if (findActiveWait(task) || hasRun(task) || hasEndedWaiting) {
     const untilMs = parseTimeMs(endTime) || nowMs
     steps.push({ title: 'Waiting for other tasks', fromMs: atMs, untilMs, isOpen: !endTime })
+  } else if (task.snoozed && task.steps?.callingCount) {
+    wait(nowMs, nowMs)
   } else if (nextAttemptTime !== undefined) {
     wait(Math.max(nowMs, parseTimeMs(nextAttemptTime)), parseTimeMs(nextAttemptTime))
   } else if (
@@ -113,20 +120,24 @@ function buildSteps(task: Task, ended: readonly Attempt[], nowMs: number): Step[
   return steps
 }
 
+function nameSnoozes({ steps }: Task): string {
+  return steps === undefined ? 'Waiting or snoozed' : 'Waiting or taking steps'
+}
+
 function waitName(before: Attempt | undefined): string {
   if (before === undefined) return 'Created, waiting'
   return before.nextAttemptTime === undefined ? 'Until the manual retry' : 'Backoff'
 }
 
-function renderStepLine(
-  { title, fromMs, untilMs, attempt, isOpen = false }: Step,
+/** Renders one line of a timeline: its start, its title and outcome, its bar and its length. */
+export function renderSpan(
+  { title, fromMs, untilMs }: Pick<Step, 'title' | 'fromMs' | 'untilMs'>,
+  [outcome, tone]: readonly [text: string, tone: string],
   scale: { readonly fromMs: number; readonly totalMs: number },
 ): ComponentChildren {
   const lengthMs = Math.max(0, untilMs - fromMs)
   const percent = (ms: number): string => `${(100 * ms) / scale.totalMs}%`
   const style = { '--from': percent(fromMs - scale.fromMs), width: percent(lengthMs) }
-  const [outcome, tone] =
-    attempt === undefined ? ['', isOpen ? 'open' : ''] : describeOutcome(attempt)
   const day = formatDay(fromMs) === formatDay(Date.now()) ? '' : `${formatDay(fromMs)} `
   const time = { dateTime: new Date(fromMs).toISOString(), title: dateTime(fromMs) }
   return [

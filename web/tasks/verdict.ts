@@ -8,7 +8,7 @@ import { linkTo, type Route } from '../route.ts'
 import { dateTime } from '../zone.ts'
 import { progressText } from './attempt-log.ts'
 import { hasFailedWaiting, hasRun, findActiveWait, waitText } from './family.ts'
-import { sentence } from './words.ts'
+import { sentence, nameTaskState } from './words.ts'
 import { plural } from '../wording.ts'
 
 type Explanation = Message<'Explanation'>
@@ -54,7 +54,7 @@ function explainTaskState(task: Task, explanations: readonly Explanation[]): Ver
   const waits = explanations.filter(({ code = '' }) => !redundantCodes.test(code))
   const reasons = waits.map(({ message = '' }) => message)
   const isPaused = waits.some(({ code = '' }) => code.endsWith('_PAUSED'))
-  switch (formatEnum(task.state, 'TASK_STATE')) {
+  switch (nameTaskState(task)) {
     case 'pending': {
       const headline = [
         'Has not run: it is not due yet. It is due ',
@@ -66,6 +66,20 @@ function explainTaskState(task: Task, explanations: readonly Explanation[]): Ver
     case 'ready': {
       const headline = ['Was due ', relativeTime(nextAttemptTime), ', and has to wait.']
       return { tone: 'warn', headline, reasons: [...reasons, error && `last error: ${error}`] }
+    }
+    case 'waiting': {
+      const jobs = plural(task.steps?.callingCount ?? 0, 'job')
+      const headline = `Waits for ${jobs} that it has called.`
+      return { tone: isPaused ? 'warn' : 'busy', headline, reasons }
+    }
+    case 'sleeping':
+    case 'snoozed': {
+      const headline = [
+        `Is ${nameTaskState(task)}, and continues `,
+        relativeTime(nextAttemptTime),
+        '.',
+      ]
+      return { tone: isPaused ? 'warn' : 'busy', headline, reasons }
     }
     case 'retrying': {
       const what = error === '' ? 'Was put off.' : `Attempt ${attemptCount} failed.`

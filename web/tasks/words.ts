@@ -1,7 +1,8 @@
 // Formats failure causes and server messages for display.
 
-import { formatEnum } from '../format.ts'
+import { formatEnum, count } from '../format.ts'
 import { capitalized } from '../wording.ts'
+import type { Message, Task } from '../messages.ts'
 
 const causes: Readonly<Record<string, string>> = {
   timeout: 'Timeout',
@@ -28,4 +29,23 @@ export function causeText(kind: string | undefined, httpStatus = 0): string {
 export function sentence(text = ''): string {
   if (text === '') return ''
   return `${capitalized(text)}${/[.!?]$/.test(text) ? '' : '.'}`
+}
+
+/** The API calls a task RETRYING whenever it is between attempts, even if none has failed. */
+export function nameTaskState({ state, snoozed, steps }: Task): string {
+  if (!snoozed || state !== 'TASK_STATE_RETRYING') return formatEnum(state, 'TASK_STATE')
+  if (steps?.callingCount) return 'waiting'
+  return steps?.sleepingCount ? 'sleeping' : 'snoozed'
+}
+
+/** Counts the tasks that wait for a retry after a failure, without those that have snoozed. */
+export function countFailedRetries({
+  retryingCount = '0',
+  snoozedCount = '0',
+}: Message<'QueueStats'> = {}): string {
+  return String(Number(retryingCount) - Number(snoozedCount))
+}
+
+export function describeSnoozed(snoozedCount: number): string {
+  return snoozedCount > 0 ? `and ${count(snoozedCount)} snoozed or sleeping` : ''
 }

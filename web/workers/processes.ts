@@ -34,6 +34,7 @@ export function groupIntoProcesses(workers: readonly Worker[]): WorkerProcess[] 
       [applicationLabel]: application = '',
       'schedd/revision': revision = '',
       'schedd/version': version = '',
+      'schedd/steps': _replaysSteps,
       ...labels
     } = worker.labels ?? {}
     // Users can choose ids, so two hosts, or an old and a new version, may have the same one.

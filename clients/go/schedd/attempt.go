@@ -42,6 +42,8 @@ type assignment struct {
 	OverrunLimit    time.Duration
 	LostWorkerCount int
 	MayLeaseNext    bool
+	Steps           []JobStep
+	StepScope       string
 }
 
 // attempt runs one handler, keeps its lease alive and reports its outcome.
@@ -92,6 +94,7 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 			starts:          &starts{},
 			inputForm:       leased.InputForm,
 			mayIgnoreFields: leased.MayIgnoreFields,
+			steps:           &steps{scope: leased.StepScope, assigned: leased.Steps, refusal: noStepsHere},
 		},
 	}
 }
@@ -118,8 +121,9 @@ func (a *attempt) run(values context.Context) {
 	ctx, abort := context.WithCancelCause(values)
 	defer abort(nil)
 	defer context.AfterFunc(w.handling, func() { abort(ErrWorkerStopped) })()
-	ctx, cancel := context.WithTimeoutCause(ctx, a.job.Task.AttemptTimeout, ErrAttemptTimedOut)
+	ctx, restartTimeout, cancel := withAttemptTimeout(ctx, a.job.Task.AttemptTimeout)
 	defer cancel()
+	a.job.steps.restartTimeout = restartTimeout
 
 	// Heartbeats continue until the outcome has been accepted, which can take a while.
 	held, stopHeartbeats := context.WithCancel(w.reporting)
@@ -207,6 +211,7 @@ func (a *attempt) handle(ctx context.Context) report {
 			done <- outcome
 		}()
 		watched := &watchedContext{inner: ctx}
+		a.job.steps.watch = watched
 		result, err := a.worker.findHandler(a.job.Task.Target)(watched, a.job)
 		seenStop := watched.findSeenStop()
 		err = cmp.Or(err, a.job.starts.finish())

@@ -38,6 +38,7 @@ const (
 	ErrTaskDelivered       Code = "TASK_DELIVERED"
 	ErrDedupeKeyHeld       Code = "DEDUPE_KEY_HELD"
 	ErrGroupRefused        Code = "GROUP_REFUSED"
+	ErrStepRefused         Code = "STEP_REFUSED"
 	ErrVersionMismatch     Code = "VERSION_MISMATCH"
 	ErrRequestReused       Code = "REQUEST_REUSED"
 	ErrStaleLease          Code = "STALE_LEASE"

@@ -51,6 +51,9 @@ type Job struct {
 	worker *Worker
 	output *output
 	starts *starts
+	steps  *steps
+	// stepLog is set in the copy of a Job that a step's function gets.
+	stepLog *output
 	// These fields say whether a job has to give back an input that it cannot read whole.
 	inputForm       string
 	mayIgnoreFields bool
@@ -145,6 +148,9 @@ const (
 func buildReport(result any, err error) report {
 	if err == nil {
 		return report{":complete", object{"completed": encodeResult(result)}}
+	}
+	if errors.Is(err, ErrSuspended) {
+		return report{":snooze", object{"snoozed": object{"awaitsSteps": true}}}
 	}
 	if snooze := (*snoozeError)(nil); errors.As(err, &snooze) {
 		return buildSnoozeReport(snooze.delay)

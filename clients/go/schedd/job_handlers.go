@@ -132,13 +132,18 @@ func (d *Definition[In, Out]) register(app *Application, transact transactor, ha
 					call.Kind, call.Input = CallRun, inputs[0]
 				}
 				result, err := callThrough(ctx, setup.middleware, call, func(ctx context.Context) (Out, error) {
-					return handle(ctx, job, tx, inputs)
+					return driveSteps(ctx, job, func(ctx context.Context) (Out, error) { return handle(ctx, job, tx, inputs) })
 				})
+				// A step has already decided whether its own failure is worth a retry.
+				if err != nil && job.steps.findStop() != nil {
+					return nil, err
+				}
 				if err != nil {
 					return nil, applyRetryOn(ctx, job, setup.retryOn, err)
 				}
 				return d.encodeResult(job, setup, result), nil
 			}
+			job.steps.allow(setup.retryOn, transact != nil)
 			if transact == nil {
 				return work(nil)
 			}

@@ -156,6 +156,11 @@ type Task struct {
 	// True if the payload or target changed after an attempt that may have been processed under the
 	// same idempotency key. A success then does not prove that the present payload was processed.
 	ContentInDoubt bool
+	// True if the task is between attempts because it has snoozed, sleeps or waits for a call, and
+	// not because it failed.
+	Snoozed bool
+	// A summary of the job's steps. It is unset if the task has stored none.
+	Steps *StepSummary
 	// Set by Create if the same request id or dedupe key had made the task before.
 	Existing bool `api:"-"`
 }
@@ -844,6 +849,18 @@ type GroupProgress struct {
 	DeadlineTime time.Time
 }
 
+// StepSummary says how far a job with steps has come. GetTaskSteps has the details.
+type StepSummary struct {
+	// The number of stored steps.
+	TotalCount int
+	// How many of them are sleeps that have not ended.
+	SleepingCount int
+	// How many of them are calls that have not ended.
+	CallingCount int
+	// The name of the newest step that waits or, if none does, of the last one that has changed.
+	LastName string
+}
+
 // Attempt is the record of one try to run a task.
 type Attempt struct {
 	// The id of the task.
@@ -1470,6 +1487,9 @@ type QueueStats struct {
 	CurrentRateLimit float64
 	// Hosts that READY tasks wait for, those with the most tasks first. At most 20.
 	HostDelays []HostDelay
+	// How many of RetryingCount have not failed, but are `snoozed`. It may be too low while retries
+	// are READY.
+	SnoozedCount int64
 }
 
 // HostDelay is a host for which due tasks are held back, as seen by the leaders of their
@@ -1848,6 +1868,62 @@ type OperationNote struct {
 	// The id of one of the resources.
 	ExampleID string `api:"exampleId"`
 }
+
+// JobStep is a stored step of a job.
+type JobStep struct {
+	// The step's name, which is unique within its task.
+	Name string
+	// What the step does.
+	Kind StepKind
+	// How far the step has come.
+	State StepState
+	// The result as JSON, or empty if there is none. Only the FULL view has it.
+	Result string
+	// The message of the step's last failure. It stays if a later attempt succeeds.
+	Error string
+	// The type of that error. `InvalidStep` means that the step did its work, but that its result
+	// could not be stored.
+	ErrorType string
+	// How many outcomes of a RUN step's function have been stored. Attempts that timed out or lost
+	// their worker store none.
+	AttemptCount int
+	// When the step began.
+	StartTime time.Time
+	// When the step ended or last failed. For a sleep, it is when the sleep ends.
+	EndTime time.Time
+	// The id of the task that an ENQUEUE or CALL step has created.
+	TaskID string `api:"taskId"`
+	// The last lines that a RUN step has logged. Only the FULL view has them.
+	Log []LogLine
+}
+
+// StepKind says what a step does. Empty: not set.
+type StepKind string
+
+const (
+	// The worker runs a function.
+	StepKindRun StepKind = "STEP_KIND_RUN"
+	// The job waits for a time.
+	StepKindSleep StepKind = "STEP_KIND_SLEEP"
+	// The job creates an independent task.
+	StepKindEnqueue StepKind = "STEP_KIND_ENQUEUE"
+	// The job creates a child, and waits for its result.
+	StepKindCall StepKind = "STEP_KIND_CALL"
+)
+
+// StepState says how far a step has come. Empty: not set.
+type StepState string
+
+const (
+	// The sleep or the call has not ended.
+	StepStateWaiting StepState = "STEP_STATE_WAITING"
+	// The function has failed, and the task's next attempt runs it again.
+	StepStateRetrying StepState = "STEP_STATE_RETRYING"
+	// The step has succeeded, and never runs again.
+	StepStateCompleted StepState = "STEP_STATE_COMPLETED"
+	// The step has failed for good. The handler gets its error, and may catch it.
+	StepStateFailed StepState = "STEP_STATE_FAILED"
+)
 
 // scheduleFields are all that an update can change.
 var scheduleFields = []string{

@@ -53,7 +53,7 @@ func sanitizeCount(count float64) float64 {
 func (j *Job) Log() *slog.Logger {
 	process := j.processLogger().With("task", j.Task.ID, "attempt", j.Attempt).Handler()
 	text := &sharedText{}
-	return slog.New(logHandler{j.output, process, slog.NewTextHandler(text, nil), text})
+	return slog.New(logHandler{j, process, slog.NewTextHandler(text, nil), text})
 }
 
 func (j *Job) processLogger() *slog.Logger {
@@ -142,7 +142,7 @@ func (n *output) confirm(sent outputVersion) {
 // logHandler writes records to an attempt's output, as "message key=value", and to the process's
 // log.
 type logHandler struct {
-	output  *output
+	job     *Job
 	process slog.Handler
 	// fields is a slog.TextHandler that writes to text. It takes care of quoting and attribute
 	// groups.
@@ -158,16 +158,18 @@ type sharedText struct {
 func (h logHandler) Enabled(context.Context, slog.Level) bool { return true }
 
 func (h logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return logHandler{h.output, h.process.WithAttrs(slices.Clone(attrs)), h.fields.WithAttrs(attrs), h.text}
+	return logHandler{h.job, h.process.WithAttrs(slices.Clone(attrs)), h.fields.WithAttrs(attrs), h.text}
 }
 
 func (h logHandler) WithGroup(name string) slog.Handler {
-	return logHandler{h.output, h.process.WithGroup(name), h.fields.WithGroup(name), h.text}
+	return logHandler{h.job, h.process.WithGroup(name), h.fields.WithGroup(name), h.text}
 }
 
 func (h logHandler) Handle(ctx context.Context, record slog.Record) error {
 	message := record.Message + h.formatFields(ctx, record)
-	h.output.add(LogLine{Time: record.Time, Level: toLogLevel(record.Level), Message: message})
+	line := LogLine{Time: record.Time, Level: toLogLevel(record.Level), Message: message}
+	h.job.output.add(line)
+	h.job.stepLog.add(line)
 	if !h.process.Enabled(ctx, record.Level) {
 		return nil
 	}

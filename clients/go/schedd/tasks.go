@@ -61,6 +61,12 @@ func (t Tasks) Attempts(ctx context.Context, id string) iter.Seq2[*Attempt, erro
 	return list[Attempt](ctx, t.client, r.on(id, "/attempts"), "attempts")
 }
 
+// Steps yields the steps that a job has stored, in the order in which they began.
+func (t Tasks) Steps(ctx context.Context, id string) iter.Seq2[*JobStep, error] {
+	r := t.client.newRequest(http.MethodGet, "tasks", object{"view": "VIEW_FULL"})
+	return list[JobStep](ctx, t.client, r.on(id, "/steps"), "steps")
+}
+
 // Update changes the fields that the mask names, such as "priority" or "labels.team", to their
 // values in task. With a nil mask, it changes those that are not zero. It takes
 // [NewIdempotencyKey].

@@ -1,4 +1,4 @@
-"""Tests chains, failure handlers and hooks on a test cluster."""
+"""Tests chains, steps, failure handlers and hooks on a test cluster."""
 
 import asyncio
 import dataclasses
@@ -7,11 +7,11 @@ import logging
 import tempfile
 import unittest
 from collections.abc import Iterator
-from datetime import timedelta
+from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Any
 
-from schedd import All, App, JobFailed, JobRun, NewJob, SchedulerError, chain
+from schedd import All, App, JobFailed, JobRun, NewJob, SchedulerError, chain, step
 from schedd.testing import TestCluster
 
 WAIT = timedelta(seconds=60)
@@ -37,6 +37,27 @@ class ChainsTest(unittest.TestCase):
     def setUp(self) -> None:
         name = self._testMethodName[:60]
         self.app = App(name, defaults={"queue": name, "retry_on": ()})
+
+    def test_a_job_sleeps_for_a_fortnight_and_its_steps_keep_their_types(self) -> None:
+        def find_upload() -> Upload:
+            return Upload(Path(__file__))
+
+        @self.app.job
+        async def count_days(since: datetime) -> int:
+            await step.asleep("last day", "1d")
+            return (self.cluster.now - since).days
+
+        @self.app.job
+        def trial() -> str:
+            upload = step.run("upload", find_upload)
+            began = step.run("begin", lambda: self.cluster.now)
+            step.sleep("trial", began + timedelta(days=13))
+            return f"{upload.file.suffix} {step.call('count', count_days.prepare(began))}"
+
+        self.cluster.run(self.app)
+        handle = trial.enqueue()
+        self.cluster.advance(days=14)
+        self.assertEqual(handle.result(WAIT), ".py 14")
 
     def test_a_whole_chain_takes_a_start_time_and_a_priority(self) -> None:
         runs = []

@@ -93,6 +93,13 @@ class ProcessesTest(unittest.TestCase):
             handle.result(WAIT)
         return raised.exception
 
+    def test_each_step_has_the_whole_timeout_and_its_own_log(self) -> None:
+        self.start(*COMMAND, "--processes", "1", "--kill-after", "200ms")
+        handle = jobs.take_steps.enqueue()
+        handle.result(WAIT)
+        line_counts = sorted(len(one.log) for one in jobs.app.client.tasks.steps(handle.id))
+        self.assertEqual(line_counts, [0] + [1] * 12)
+
     def test_a_crash_and_a_hang_cost_the_neighbour_nothing(self) -> None:
         self.start(*COMMAND, "--processes", "2", "--kill-after", "200ms")
         neighbour = jobs.wait_for_test.enqueue(self.port)

@@ -11,7 +11,7 @@ import sys
 import threading
 from collections.abc import Iterator
 
-from schedd import App, JobRun, Retry, current_task
+from schedd import App, JobRun, Retry, current_task, step
 from schedd._worker.job_process import is_job_process
 
 if is_job_process() and os.environ.get("BROKEN_IMPORT"):
@@ -68,3 +68,14 @@ async def wait_forever() -> None:
 @app.batch_job(size=3, wait="30s")
 def count(items: list[int]) -> list[int]:
     return [item * len(items) for item in items]
+
+
+@app.job(timeout="3s")
+def take_steps() -> None:
+    def work() -> None:
+        current_task().log.info("working")
+        current_task().sleep("300ms")
+
+    for _ in range(12):
+        step.run("work", work)
+    step.sleep("rest", "0s")

@@ -64,6 +64,9 @@ export function redactContents<T>(answer: T): T {
   const parts = Object.entries(answer).map(([name, part]): [string, unknown] => {
     if (part instanceof Uint8Array) return [name, new Uint8Array(0)]
     if (typeof part === 'string' && /^url$|Url$/.test(name)) return [name, withoutQueryValues(part)]
+    // A job's step has its result as text, and its own log.
+    if (typeof part === 'string' && name === 'result') return [name, '']
+    if (Array.isArray(part) && name === 'log') return [name, []]
     if (!isMessage(part)) return [name, part]
     if (name === 'result') return [name, null]
     if (secretMapFields.has(name)) return [name, {}]

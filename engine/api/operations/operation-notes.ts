@@ -15,8 +15,10 @@ const texts = {
   DEPENDENCY_FAILED: 'left out, because a task that failed for others resumes when those run again',
   CALLBACK: 'left out, because a task that runs again sends its own callbacks',
   STARTER_COPIED: 'left out, because the copy of a parent starts its own children',
-  PARTLY_DONE: 'left out, because a copy would repeat a handler or children that have succeeded',
-  REDRIVEN: 'redriven in a group, chain or schedule instead of copied, under the same key',
+  PARTLY_DONE:
+    'left out, because a copy would repeat a handler, steps or children that have succeeded',
+  REDRIVEN:
+    'redriven in a group, chain or schedule, or at a step, instead of copied, under the same key',
   RUN_COPIED: "copied from a schedule's runs; copies ignore its overlap policy and its pause",
   STARTED_AGAIN: 'more would run, because the copy of a parent starts its children again',
   STILL_NEEDED: 'cannot be deleted, because a group or chain still needs them',

@@ -91,6 +91,7 @@ export async function readQueueStats(
     readyCount: String(numbers.ready),
     inFlightCount: String(byState.CLAIMED + byState.RUNNING),
     retryingCount: String(numbers.retrying),
+    snoozedCount: String(numbers.snoozed),
     deadLetterCount: String(byState.FAILED),
     oldestReadyTime: toTimestamp(oldestDueMs),
     dispatchRate: numbers.startedPerSecond,

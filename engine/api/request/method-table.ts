@@ -245,6 +245,9 @@ const methodTable = {
   'TaskService/WaitTask': ['read', viewer],
   'TaskService/ListAttempts': ['list', viewer],
   'TaskService/GetTaskResult': ['read', editor],
+  'TaskService/SaveStep': ['taskChange', worker],
+  'TaskService/EnqueueStep': ['taskChange', editor],
+  'TaskService/GetTaskSteps': ['read', viewer],
   'TaskService/GetTaskLog': ['read', editor],
   'TaskService/ExplainTask': ['read', viewer],
   // Each call on the stream is authorized by the rule of its own method.

@@ -43,6 +43,7 @@ const newerMessages = new Set([
   'InFlightAttempt.earlierTarget',
   'ScheduleStats.lastSuccess',
   'ScheduleStats.lastFailure',
+  'Task.steps',
   'TaskOverrides.attemptTimeout',
   'TaskOverrides.retryPolicy',
 ])

@@ -23,7 +23,8 @@ export const waitersFirst: FamilyOrder = ({ extra }) => extra?.family?.link?.ran
 const rankBound = Number.MAX_SAFE_INTEGER
 
 export const waitersLast: FamilyOrder = (task) => {
-  const mayWait = task.extra?.family?.before !== undefined || stageOf(task) !== undefined
+  const { before, called } = task.extra?.family ?? {}
+  const mayWait = (before ?? called) !== undefined || stageOf(task) !== undefined
   return mayWait ? rankBound - waitersFirst(task) : 0
 }
 

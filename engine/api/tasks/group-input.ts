@@ -89,7 +89,7 @@ export function buildChildren(
   let bytes = 0
   const made = children.map((child, at): NewChild => {
     const { name, group, runIfFailed: runsIfFailed } = child
-    const path = `children[${at}].`
+    const path = stage === 'called' ? '' : `children[${at}].`
     const task = required(v, `${path}task`, child.task)
     if (names.has(name)) v.add(`${path}name`, 'is that of an earlier child; choose another')
     names.add(name)

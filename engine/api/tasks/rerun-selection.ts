@@ -66,7 +66,8 @@ export class RerunSelection {
     const command = buildRerunCommand(this.#rerun, task)
     if (typeof command === 'string') return { type: 'refuse', problem: command }
     const mustNotRepeat = command.type === 'CreateTask' && !this.#states.includes('COMPLETED')
-    if (mustNotRepeat && (hasSucceeded(task) || (await this.countStarted(task)).isPartlyDone)) {
+    const hasDoneWork = hasSucceeded(task) || task.extra?.steps !== undefined
+    if (mustNotRepeat && (hasDoneWork || (await this.countStarted(task)).isPartlyDone)) {
       return { type: 'skip', note: 'PARTLY_DONE' }
     }
     return { type: 'run', command }
@@ -85,6 +86,7 @@ export class RerunSelection {
       started.isPartlyDone ||=
         descendant.state === 'COMPLETED' ||
         isKnownDone(descendant) ||
+        descendant.extra?.steps !== undefined ||
         descendant.extra?.lineage !== undefined
     }
     // The records of the children may be gone, but their parent still has their counts.

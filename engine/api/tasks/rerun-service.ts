@@ -164,6 +164,7 @@ function listRepeatWarnings(
     superseder && superseder.outcome !== 'UNSUCCESSFUL' && describeSuperseder(superseder),
     isKnownDone(task) && 'one of its attempts did succeed, although too late to count',
     hasChildren && 'its copy starts all its children again',
+    command.type === 'CreateTask' && task.extra?.steps && 'its copy takes all its steps again',
   ]
   return facts.flatMap((fact) =>
     fact ? { code: 'REPEATS_WORK', field: 'task_id', message: `repeats work: ${fact}` } : [],

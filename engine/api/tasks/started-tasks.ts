@@ -69,6 +69,6 @@ export function hashContent({ definition }: TaskRecord): string {
 
 export function countChildren({ extra }: TaskRecord, stage: Stage): number {
   const family = extra?.family
-  const barrier = stage === 'started' ? family?.started : family && groupBarrierOf(family)
+  const barrier = stage !== 'before' ? family?.[stage] : family && groupBarrierOf(family)
   return barrier === undefined ? 0 : sumTally(barrier)
 }

@@ -59,7 +59,12 @@ export const taskActionMethods: Methods<'TaskService', TaskContext> = {
 
   async RunTask(context, request, call) {
     const { base, submit } = beginAction(context, 'run', request, call)
-    const written = await submit({ type: 'RunTask', ...base, atMs: context.clock.wallMs() })
+    const written = await submit({
+      type: 'RunTask',
+      ...base,
+      atMs: context.clock.wallMs(),
+      endsSleep: true,
+    })
     return { task: buildChangeReply(written).task }
   },
 

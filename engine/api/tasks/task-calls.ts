@@ -27,6 +27,7 @@ import { toRichStatus } from '../request/status.ts'
 import { checkNamespace, tooMany } from '../request/validate.ts'
 import { checkTaskId } from './task-input.ts'
 import type { TaskQuotas } from './task-quotas.ts'
+import { toStepError } from '../request/step-refusals.ts'
 
 /** The maximum number of attempts at an update without an etag that races with other writes. */
 export const updateTriesMax = 8
@@ -145,6 +146,7 @@ export function foundToWire({ task, shard, clockMs }: FoundTask, full: boolean):
 export function requireAccepted(outcome: Outcome | undefined, key: string): Accepted {
   if (outcome === undefined) throw new SchedulerError('INTERNAL', 'the shard gave no outcome')
   if (outcome.ok) return outcome
+  if (outcome.stepFault !== undefined) throw toStepError(outcome.stepFault, key)
   throw toGroupError(outcome, key) ?? refusalToError(outcome, key)
 }
 

@@ -33,6 +33,9 @@ import {
   type TaskRecord,
   timeoutAtMs,
   type VisibleTaskState,
+  isSuspended,
+  listWaitingSteps,
+  type StepRecord,
 } from '#machine'
 import { findOriginalId } from './rerun-copy.ts'
 import type { MessageOutputs } from '#proto'
@@ -203,6 +206,8 @@ function explainPending(task: TaskRecord): Explanation {
 
 function explainRetrying(task: TaskRecord): Explanation {
   const { nextAttemptAtMs, attemptCount } = task
+  const waits = isSuspended(task) ? listWaitingSteps(task) : []
+  if (waits.length > 0) return explainSuspension(waits)
   if (isSnoozed(task)) {
     const { unread, released } = task.extra ?? {}
     const cause =
@@ -216,12 +221,27 @@ function explainRetrying(task: TaskRecord): Explanation {
   return buildExplanation('RETRY_BACKOFF', message, nextAttemptAtMs)
 }
 
+/** The maximum number of steps that an explanation names. */
+const stepsNamedMax = 3
+
+function explainSuspension(waits: readonly StepRecord[]): Explanation {
+  const parts = waits.slice(0, stepsNamedMax).map(({ name, kind, task, endedAtMs }) => {
+    const what =
+      kind === 'SLEEP' ? `sleeps until ${iso(endedAtMs)}` : `waits for task ${idOf(task)}`
+    return `its step ${JSON.stringify(name)} ${what}`
+  })
+  if (waits.length > stepsNamedMax) parts.push(`${waits.length} of its steps wait in all`)
+  return buildExplanation('AWAITS_STEPS', parts.join('; '), 0)
+}
+
 function describeRequestedWait({ attempts }: TaskRecord): string | undefined {
   const askedMs = attempts.at(-1)?.details?.retryAfterMs ?? 0
   return askedMs === 0
     ? undefined
     : `the wait of ${describeDuration(askedMs)} that its target asked for`
 }
+
+const stepsNeedClient = '; its stored steps need a client of 0.10.0 or later'
 
 function explainReady(
   task: TaskRecord,
@@ -244,7 +264,7 @@ function explainReady(
         `it waits for its turn${hold.ahead === undefined ? '' : describeTaskAhead(hold.ahead)}`,
       )
     case 'NO_WORKER':
-      return since(describeWorkerWait(task, workers))
+      return since(describeWorkerWait(task, workers) + (task.extra?.steps ? stepsNeedClient : ''))
     case 'ARCHIVE':
       return since(
         'it runs at most once and was just changed, so it waits until the continuous backup has ' +

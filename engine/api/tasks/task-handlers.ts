@@ -15,6 +15,7 @@ import { taskWriteMethods } from './task-service.ts'
 import { bulkDeadLetterMethods, bulkTaskMethods } from './task-steps.ts'
 import { undoMethods } from './undo-service.ts'
 import { usageReader } from './usage-reader.ts'
+import { stepMethods } from './step-service.ts'
 
 export function taskService(node: TaskReadContext, nodeCount?: () => number): Handlers {
   const context = { ...node, quotas: new TaskQuotas(node, usageReader(node), nodeCount) }
@@ -24,6 +25,7 @@ export function taskService(node: TaskReadContext, nodeCount?: () => number): Ha
     rerunMethods,
     taskReadMethods,
     taskListMethods,
+    stepMethods,
   ]
   return {
     ...serve('TaskService', context, ...tables, taskLogMethods, failureMethods, groupMethods),

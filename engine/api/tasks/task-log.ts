@@ -2,7 +2,7 @@
 // long-poll for new lines.
 
 import { Violations } from '#engine/kernel/violations'
-import { toTimestamp } from '#engine/kernel/wire-time'
+import { logLineToWire } from '#engine/shard/step-output'
 import { hasEnded, type LogLine, type TaskRecord, terminalStates } from '#machine'
 import { apiLimits } from '#proto'
 import type { ServiceContext } from '../request/context.ts'
@@ -51,13 +51,7 @@ export const taskLogMethods: Methods<'TaskService', ServiceContext> = {
     )
     const { token, number } = lines.at(-1) ?? { token: seen.token, number: seen.line }
     return {
-      lines: lines.map((line) => ({
-        lineNumber: line.number,
-        time: toTimestamp(line.atMs),
-        level: `LOG_LEVEL_${line.level}` as const,
-        message: line.message,
-        attemptNumber: line.attempt,
-      })),
+      lines: lines.map((line) => logLineToWire(line, line.attempt)),
       cursor: `${task.version}.${token}.${number}`,
       task: foundToWire(read, false),
       ended: hasEnded(task),

@@ -14,7 +14,7 @@ import { idOf, buildInitialTask, type TaskDefinition, type TaskRecord } from '#m
 import { apiLimits } from '#proto'
 import type { CallContext } from '../request/context.ts'
 import { splitBySize } from '../request/entry-size.ts'
-import type { Methods } from '../request/methods.ts'
+import type { Methods, RequestOf } from '../request/methods.ts'
 import {
   assertFeatureEnabled,
   deadlineOf,
@@ -76,28 +76,39 @@ type Result =
   | (Output<'BatchCreateTasksResult'> & { readonly deleted: boolean })
   | { readonly error: unknown }
 
+/** Serves CreateTask. It also returns the task's id, which is known even if the task is gone. */
+export async function createTask(
+  context: TaskContext,
+  request: RequestOf<'CreateTask'>,
+  call: CallContext,
+): Promise<Output<'CreateTaskResponse'> & { readonly taskId: string }> {
+  const v = new Violations()
+  const requestId = checkRequestId(v, request.requestId)
+  const task = withJobPolicy(context.view, '', required(v, 'task', request.task))
+  const references = collectReferences(task, '')
+  const moment = readRequestTime(context)
+  await resolveReferences(context, [references], call)
+  if (references.input && !request.validateOnly) await recordForms(context, [references], call)
+  const origin = { position: 0, serial: 0, path: 'task.', requestId, references, ...moment }
+  const created = buildNewTask(context, task, origin, v)
+  v.check()
+  const { warnings } = created
+  if (request.validateOnly)
+    return { taskId: '', task: null, existing: false, deleted: false, warnings }
+  await admit(context, [created], call)
+  const write = { shard: created.name.shard, tasks: [created], returnTasks: true }
+  const result = defined((await create(context, write, call))[0], 'the task has a result')
+  if (!('task' in result)) throw result.error
+  const { taskId, task: shown, existing, deleted } = result
+  if (!shown?.contentInDoubt) return { taskId, task: shown, existing, deleted, warnings }
+  const doubt = buildUsedKeyWarning('task.payload', shown.taskId)
+  return { taskId, task: shown, existing, deleted, warnings: [...warnings, doubt] }
+}
+
 export const taskWriteMethods: Methods<'TaskService', TaskContext> = {
   async CreateTask(context, request, call) {
-    const v = new Violations()
-    const requestId = checkRequestId(v, request.requestId)
-    const task = withJobPolicy(context.view, '', required(v, 'task', request.task))
-    const references = collectReferences(task, '')
-    const moment = readRequestTime(context)
-    await resolveReferences(context, [references], call)
-    if (references.input && !request.validateOnly) await recordForms(context, [references], call)
-    const origin = { position: 0, serial: 0, path: 'task.', requestId, references, ...moment }
-    const created = buildNewTask(context, task, origin, v)
-    v.check()
-    const { warnings } = created
-    if (request.validateOnly) return { task: null, existing: false, deleted: false, warnings }
-    await admit(context, [created], call)
-    const write = { shard: created.name.shard, tasks: [created], returnTasks: true }
-    const result = defined((await create(context, write, call))[0], 'the task has a result')
-    if (!('task' in result)) throw result.error
-    const { task: shown, existing, deleted } = result
-    if (!shown?.contentInDoubt) return { task: shown, existing, deleted, warnings }
-    const doubt = buildUsedKeyWarning('task.payload', shown.taskId)
-    return { task: shown, existing, deleted, warnings: [...warnings, doubt] }
+    const { task, existing, deleted, warnings } = await createTask(context, request, call)
+    return { task, existing, deleted, warnings }
   },
 
   async BatchCreateTasks(context, request, call) {

@@ -4,7 +4,7 @@
 import type { OperationKind } from '#engine/catalog/operation-record'
 import { Violations } from '#engine/kernel/violations'
 import type { TaskFilter } from '#engine/shard/query/task-filter'
-import { isBlocked, isKnownDone, type TaskRecord } from '#machine'
+import { isBlocked, isKnownDone, type TaskRecord, isSuspended } from '#machine'
 import { type MessageOutputs, snakeCase } from '#proto'
 import {
   type BulkKind,
@@ -357,7 +357,8 @@ export const deleteCommand: CommandFor<TaskRecord> = (task) => {
 
 export const runCommand: CommandFor<TaskRecord> = (task, _request, nowMs) => {
   const waits = task.state === 'PENDING' || task.state === 'RETRYING'
-  if (!waits || isBlocked(task) || task.nextAttemptAtMs <= nowMs) return undefined
+  if (!waits || isBlocked(task) || isSuspended(task) || task.nextAttemptAtMs <= nowMs)
+    return undefined
   // Check the version of a task in a group. It may start to wait for other tasks before the command
   // is applied, and RunTask would cut that wait short.
   const expectedVersion = task.extra?.family === undefined ? 0 : task.version

@@ -16,10 +16,17 @@ import {
   namespaceOf,
   type TaskRecord,
 } from '#machine'
+import { stepToWire } from '#engine/shard/step-output'
 import { findReportedWait } from '../tasks/awaited-tasks.ts'
 import { countLostWorkers } from './lost-workers.ts'
 import { readsUnsetMarker, removeUnsetMarker } from './unset-marker.ts'
-import { isLastingDifference, readFormOfTask, type WorkerIdentity } from './worker-versions.ts'
+import {
+  isLastingDifference,
+  readFormOfTask,
+  type WorkerIdentity,
+  replaysSteps,
+} from './worker-versions.ts'
+import { formatStepScope } from '../tasks/step-keys.ts'
 
 export function buildAssignment(
   task: TaskRecord,
@@ -41,6 +48,8 @@ export function buildAssignment(
     idempotencyKey: formatIdempotencyKey(task),
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
     lostWorkerCount: countLostWorkers(task),
+    steps: task.extra?.steps?.list.map((step) => stepToWire({ ...step, log: [] }, true)) ?? [],
+    stepScope: '',
     inputForm: '',
     mayIgnoreFields: false,
     mayLeaseNext: !mayHoldBackOthers(task, view),
@@ -74,6 +83,8 @@ export function adaptInput(
   const { task: wire } = assignment
   if (wire !== null && !readsUnsetMarker(worker))
     Object.assign(wire, { payload: removeUnsetMarker(wire.payload, wire.contentType) })
+  if (wire !== null && replaysSteps(worker) && router.allows('steps'))
+    Object.assign(assignment, { stepScope: formatStepScope(task, wire.metadata) })
   const inputForm = readFormOfTask(task)
   // An older leader would make a dead letter of a task that is given back for such a field.
   if (inputForm === '' || !router.allows('safeDeploys')) return assignment

@@ -33,6 +33,7 @@ import {
 import type { WorkerCohort } from './worker-cohort.ts'
 import { buildNotStartedReport } from './worker-reports.ts'
 import { formatVersion } from './worker-versions.ts'
+import { withholdSteps } from './step-guard.ts'
 
 type LeaseRequest = Partial<MessageOutputs['LeaseTasksRequest']>
 
@@ -180,7 +181,7 @@ async function waitForLeases(
   if (clock.monotonicMs() >= untilMs) waiting.endIfIdle()
   try {
     return (await waiting.result).flatMap(({ tasks, link, clockMs, waived }) =>
-      tasks.map((task) =>
+      tasks.flatMap((task) =>
         toLeased(gateway, wanted.worker, task, { shard: link.group, clockMs, waived }),
       ),
     )
@@ -246,11 +247,16 @@ function toLeased(
   gateway: WorkerGateway,
   worker: PollingWorker,
   task: TaskRecord,
-  { shard, clockMs, waived }: Pick<Leases, 'clockMs' | 'waived'> & { readonly shard: number },
-): Leased {
+  {
+    shard,
+    clockMs,
+    waived,
+  }: Pick<Leases, 'clockMs' | 'waived'> & { readonly shard: ShardLink['group'] },
+): Leased[] {
+  if (withholdSteps(task, worker, gateway.link(shard))) return []
   const plain = buildAssignment(task, shard, clockMs, gateway.options)
   const assignment = adaptInput(plain, { task, worker, waived }, gateway.options)
-  return { key: task.key, token: task.lease?.token ?? 0, assignment }
+  return [{ key: task.key, token: task.lease?.token ?? 0, assignment }]
 }
 
 async function findEarlierLeases(gateway: WorkerGateway, wanted: LeaseQuery): Promise<Leased[]> {
@@ -294,7 +300,7 @@ async function readLeases(
     lease !== undefined && state !== 'CANCELLED' && wanted.sessions.includes(lease.sessionId)
   return tasks.flatMap((task) =>
     task !== undefined && isStillHeld(task) && isOwn(task)
-      ? [toLeased(gateway, wanted.worker, task, { shard: group, clockMs })]
+      ? toLeased(gateway, wanted.worker, task, { shard: group, clockMs })
       : [],
   )
 }

@@ -12,6 +12,7 @@ import type { Leases, Taker } from './dispatcher.ts'
 import { sessionLifeMs } from './session-life.ts'
 import type { WorkerCohort } from './worker-cohort.ts'
 import { buildNotStartedReport } from './worker-reports.ts'
+import { withholdSteps } from './step-guard.ts'
 
 /**
  * A grant that took longer than this fraction of the worker's TTL to arrive is released instead of
@@ -82,7 +83,7 @@ export class StreamTaker implements Taker {
     const worker = this.#worker
     const { clock } = this.#options
     const { lease, key } = task
-    if (lease === undefined) return
+    if (lease === undefined || withholdSteps(task, worker.info, link)) return
     const { token } = lease
     if (worker.isClosed || worker.isDraining || tookMs > worker.info.ttlMs * lateShare) {
       const report = buildNotStartedReport(

@@ -2,11 +2,11 @@
 // Oversized or malformed parts are truncated or dropped, because rejecting the report would cost
 // the worker its lease.
 
-import { timestampMs } from '#engine/kernel/wire-time'
 import type { HeldTask, TouchedTask } from '#engine/scheduler/work-calls'
-import { cutText, limits, logLevels, type LogLine, keepNewestLines } from '#machine'
+import { limits, type LogLine, keepNewestLines } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { WorkerGateway } from './gateway.ts'
+import { parseLogLine } from '../request/log-input.ts'
 
 type WireProgress = Partial<MessageOutputs['AttemptProgress']>
 
@@ -68,16 +68,6 @@ function withDroppedLines(kept: readonly LogLine[], count: number): readonly Log
 
 function sanitizeAmount(value = 0): number {
   return Number.isFinite(value) && value > 0 ? value : 0
-}
-
-function parseLogLine(line: MessageOutputs['LogLine'], nowMs: number): LogLine {
-  const atMs = timestampMs(line.time) ?? nowMs
-  return {
-    number: line.lineNumber,
-    atMs: atMs > 0 && atMs < 2 * nowMs ? atMs : nowMs,
-    level: logLevels.find((level) => line.level === `LOG_LEVEL_${level}`) ?? 'INFO',
-    message: cutText(line.message, limits.logLineCharsMax).toWellFormed(),
-  }
 }
 
 function truncateProgress(progress: string): string {

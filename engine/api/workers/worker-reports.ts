@@ -85,6 +85,10 @@ export function buildSnoozeReport(
 ): AttemptReport {
   const delayMs = durationMs(report.delay)
   const untilMs = timestampMs(report.until)
+  if (report.awaitsSteps === true) {
+    if ((delayMs ?? untilMs) !== undefined) v.add('snoozed.awaits_steps', 'takes no delay or until')
+    return buildSuspensionReport(nowMs)
+  }
   if ((delayMs === undefined) === (untilMs === undefined)) {
     v.add('snoozed.delay', 'give delay or until, one of them')
   }
@@ -100,6 +104,11 @@ export function buildSnoozeReport(
     resetsAttempts: report.resetAttempts === true,
     ...(report.keepAge !== true && { agesAnew: true }),
   }
+}
+
+function buildSuspensionReport(nowMs: number): AttemptReport {
+  const renewals = { resetsAttempts: true, agesAnew: true }
+  return { ...buildBaseReport(nowMs), ...renewals, outcome: 'SNOOZED', awaitsSteps: true }
 }
 
 /** Reports that a webhook's receiver is still working, and will report within `withinMs`. */

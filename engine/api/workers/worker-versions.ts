@@ -48,7 +48,15 @@ export interface ServingWorker extends WorkerIdentity {
 
 export function formatVersion(labels: Labels): string {
   const declared = `${labels[applicationLabel] ?? ''} ${labels[revisionLabel] ?? ''}`
-  return `${declared} ${labels[versionLabel] ?? ''}`
+  return `${declared} ${labels[versionLabel] ?? ''}${replaysSteps({ labels }) ? ' steps' : ''}`
+}
+
+/**
+ * Returns whether the worker skips a job's stored steps. It says so in a label, because older nodes
+ * would refuse a new field over REST.
+ */
+export function replaysSteps({ labels }: WorkerIdentity): boolean {
+  return 'schedd/steps' in labels
 }
 
 /** Returns whether the worker has asked for this queue, or has adopted it (JOB-6). */

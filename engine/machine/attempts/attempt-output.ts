@@ -5,7 +5,8 @@
 
 import type { TouchedLease } from '../command.ts'
 import { limits } from '../limits.ts'
-import type { AttemptOutput, LogLine } from '../records/records.ts'
+import type { LogLine } from '../records/log-lines.ts'
+import type { AttemptOutput } from '../records/records.ts'
 
 const noOutput: AttemptOutput = { done: 0, total: 0, log: [] }
 /** The approximate size of a log line without its message. */
@@ -43,7 +44,7 @@ export function keepNewestLines(log: readonly LogLine[], charsMax: number): read
   return newest.slice(dropped + 1)
 }
 
-export function logBytes(output: AttemptOutput | undefined): number {
+export function logBytes(output: Pick<AttemptOutput, 'log'> | undefined): number {
   if (output === undefined) return 0
   return output.log.reduce((sum, { message }) => sum + lineBytes + message.length, 0)
 }

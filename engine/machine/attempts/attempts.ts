@@ -40,6 +40,8 @@ import {
 import { markOthers } from '../tasks/lineage.ts'
 import type { AttemptOutcome } from '../records/states.ts'
 import { countedAttempts, dueAtMs, hasEnded } from '../tasks/task-rules.ts'
+import { failExhaustedSteps } from '../steps/step-failures.ts'
+import { computeWakeMs } from '../steps/step-waits.ts'
 
 export function completeAttempts(state: State, command: CompleteAttempts): Outcome {
   const outcome = applyReports(state, command.sessionId, command.results, complete)
@@ -171,9 +173,9 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
       release(state, task, attempt, { notBeforeMs: state.clockMs })
       return
     case 'SNOOZED': {
-      const { backoffMs: waitMs = 0, resetsAttempts, agesAnew, isUnread } = result
-      const notBeforeMs = state.clockMs + waitMs
-      release(state, task, attempt, { notBeforeMs, resetsAttempts, agesAnew, isUnread })
+      const { backoffMs: waitMs = 0, awaitsSteps } = result
+      const notBeforeMs = awaitsSteps === true ? computeWakeMs(state, task) : state.clockMs + waitMs
+      release(state, task, attempt, { ...result, notBeforeMs })
     }
   }
 }
@@ -322,7 +324,7 @@ function release(
   attempt: AttemptRecord,
   next: { readonly notBeforeMs: number } & Pick<
     AttemptResult,
-    'resetsAttempts' | 'agesAnew' | 'isUnread'
+    'resetsAttempts' | 'agesAnew' | 'isUnread' | 'awaitsSteps'
   >,
 ): void {
   if (task.extra?.isReplaced === true) {
@@ -354,6 +356,10 @@ function release(
     }
     if (next.resetsAttempts === true) addExtra(t, { attemptsBefore: t.attemptCount })
     if (next.agesAnew === true) addExtra(t, { agesFromMs: next.notBeforeMs })
+    // A snooze that keeps the age stands in for a retry, for example after a refused connection.
+    if (next.agesAnew === true && isRuleActive(state, 'snoozesAreMarked')) {
+      addExtra(t, { snoozeKind: next.awaitsSteps === true ? 'STEPS' : 'DELAY' })
+    }
   })
 }
 
@@ -516,6 +522,7 @@ interface AttemptEnd {
 const replaced: AttemptEnd = { to: 'CANCELLED', reason: 'REPLACED' }
 
 function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end: AttemptEnd): void {
+  if (end.to === 'FAILED' && failStepsInstead(state, task, attempt)) return
   changeTask(state, task, end.to, (t) => {
     appendAttempt(state, t, attempt)
     t.lease = undefined
@@ -523,6 +530,19 @@ function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end:
   })
   const counts = attempt.outcome !== 'NOT_SENT' && attempt.outcome !== 'SNOOZED'
   if (counts) notifyFailure(state, task)
+}
+
+/** Runs the handler again if it is only a step that has no retry left (STEP-3). */
+function failStepsInstead(state: State, task: TaskRecord, attempt: AttemptRecord): boolean {
+  const steps = task.extra?.steps && failExhaustedSteps(task.extra.steps, attempt)
+  if (steps === undefined || task.extra?.isReplaced === true) return false
+  const atMs = Math.max(nowMs(state), dueAtMs(task.definition))
+  changeTask(state, task, 'RETRYING', (t) => {
+    scheduleRetry(state, t, attempt, atMs)
+    addExtra(t, { steps, attemptsBefore: t.attemptCount, agesFromMs: atMs, snoozeKind: 'STEPS' })
+  })
+  notifyFailure(state, task)
+  return true
 }
 
 /** Builds the record of an attempt that ended without a reported result. */

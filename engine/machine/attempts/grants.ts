@@ -17,8 +17,15 @@ import { requeue } from '../dispatch/queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from '../records/records.ts'
 import { findLiveSession } from './sessions.ts'
 import { failIfOutOfAttempts, failIfSentOnce, isTooLateToStart } from './start-limits.ts'
-import { addExtra, changeTask, markEnded, ok, type State } from '../state.ts'
-import { ageBeginsMs, isReady, isTooOld, hasMissedStartDeadline } from '../tasks/task-rules.ts'
+import { addExtra, changeTask, markEnded, ok, type State, removeExtra } from '../state.ts'
+import {
+  ageBeginsMs,
+  isReady,
+  isTooOld,
+  hasMissedStartDeadline,
+  isSuspended,
+} from '../tasks/task-rules.ts'
+import { resumeSteps, recheckSilentCalls } from '../steps/step-waits.ts'
 
 export function grantLeases(state: State, command: GrantLeases): Outcome {
   const session = findLiveSession(state, command.sessionId)
@@ -57,16 +64,19 @@ function tryGrant(
   // reuse its fencing token (LEASE-2).
   if (lastToken === token) return false
   assert(lastToken < token, 'LEASE-2: tokens grow', () => ({ key, lastToken, token }))
+  if (isSuspended(task)) recheckSilentCalls(state, task)
   const { definition } = task
   const { id, nodeId } = session
   const { start, worker } = command
   const deadlineMs = state.clockMs + definition.attemptTimeoutMs + limits.leaseGraceMs
-  const agesAnew = startsLate(state, task)
+  const agesAnew = isSuspended(task) || startsLate(state, task)
   const dueMs = task.nextAttemptAtMs
   const keepsDueTime = hasOwnDueTime(task) && isRuleActive(state, 'attemptsKeepFacts')
   const isShared = command.isShared === true && isRuleActive(state, 'sharedLossesAreFree')
   changeTask(state, task, start ? 'RUNNING' : 'CLAIMED', (t) => {
     if (agesAnew) addExtra(t, { agesFromMs: state.clockMs })
+    removeExtra(t, 'snoozeKind')
+    if (t.extra?.steps !== undefined) resumeSteps(state, t, t.extra.steps)
     const attempt = t.attemptCount + 1
     t.attemptCount = attempt
     t.nextAttemptAtMs = 0

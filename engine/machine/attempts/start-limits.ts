@@ -9,7 +9,13 @@ import { limits } from '../limits.ts'
 import { isBlocked } from '../records/family-records.ts'
 import { type TaskDefinition, type TaskRecord, unsentKinds } from '../records/records.ts'
 import { addExtra, changeTask, markEnded, type State } from '../state.ts'
-import { ageBeginsMs, countedAttempts, dueAtMs, isUnstarted } from '../tasks/task-rules.ts'
+import {
+  ageBeginsMs,
+  countedAttempts,
+  dueAtMs,
+  isUnstarted,
+  isSuspended,
+} from '../tasks/task-rules.ts'
 import { hasUnknownOutcome } from './late-success.ts'
 
 /**
@@ -23,6 +29,8 @@ export function computeLatestStartMs(task: TaskRecord, level: number): number {
     return startDeadlineMs > 0 ? dueAtMs(definition) + startDeadlineMs : Infinity
   }
   if (state !== 'RETRYING' || retry.maxAgeMs === 0) return Infinity
+  // A job that wakes up repeats nothing, so a backlog or an outage must not make it fail.
+  if (isSuspended(task)) return Infinity
   // A task that was only given back unsent is RETRYING, but still waits for its first attempt.
   const wasTried = task.attemptCount > 0 || (task.extra?.snoozeCount ?? 0) > 0
   if (!wasTried || level < rulesSince.retriesAreCheckedAtStart) return Infinity

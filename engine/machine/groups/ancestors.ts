@@ -72,5 +72,5 @@ function hasUnfinishedChildren({ extra }: TaskRecord): boolean {
   const family = extra?.family
   if (family === undefined) return false
   const unfinished = (groupBarrierOf(family)?.unfinished ?? 0) + (family.started?.unfinished ?? 0)
-  return unfinished > 0 || family.sweep !== undefined
+  return unfinished + (family.called?.unfinished ?? 0) > 0 || family.sweep !== undefined
 }

@@ -40,6 +40,7 @@ import {
   nowMs,
   setCancelMark,
   type State,
+  removeExtra,
 } from '../state.ts'
 import { buildCancelMark, findOperationAbove } from '../undo/cancel-marks.ts'
 
@@ -125,7 +126,7 @@ function recount(
   // Once every failed task has been redriven, the next failure is the first again.
   const { firstError: _, ...withoutError } = counted
   const barrier = counted.failed === 0 ? withoutError : withFirstError(state, counted, task)
-  amendFamily(state, waiter, stage === 'before' ? { before: barrier } : { started: barrier })
+  amendFamily(state, waiter, { [stage]: barrier })
   return barrier
 }
 
@@ -223,6 +224,7 @@ export function revive(state: State, task: TaskRecord): void {
 export function markRedriven(state: State, task: TaskRecord): void {
   task.endedAtMs = 0
   task.endReason = 'NONE'
+  removeExtra(task, 'snoozeKind')
   const redriveCount = (task.extra?.redriveCount ?? 0) + 1
   addExtra(task, { redriveCount, attemptsBefore: task.attemptCount, endNote: '' })
   const stage = stageOf(task)

@@ -32,7 +32,7 @@ import { amendFamily, insertTask, nowMs, ok, removeTask, type State } from '../s
 import { findOtherHandler } from '../tasks/job-keys.ts'
 import { refuseExisting } from '../tasks/create-task.ts'
 import { findPreviousOutcome } from '../tasks/write-preconditions.ts'
-import { dueAtMs, hasEnded, plainTask, waitDeadlineMs } from '../tasks/task-rules.ts'
+import { dueAtMs, hasEnded, plainTask, waitDeadlineMs, neverMs } from '../tasks/task-rules.ts'
 
 /** The parent and the barrier to which children are added. */
 interface ChildDestination {
@@ -84,6 +84,20 @@ export function addChildren(state: State, command: AddChildren): Outcome {
   const outcome = insertChildren(state, parent, place, { fresh, seals })
   trackOpenGroups(state, parent, command)
   return outcome
+}
+
+/** Adds the child that one of the parent's steps calls. The caller has checked the lease. */
+export function addCalledChild(state: State, parent: TaskRecord, child: NewChild): Outcome {
+  const { number: parentNumber, definition } = parent
+  const family = parent.extra?.family ?? noFamily
+  const barrier = family.called ?? newBarrier(state, { toleratedFailures: -1, timeoutMs: neverMs })
+  const place: ChildDestination = { parentNumber, definition, family, stage: 'called', barrier }
+  const fresh = selectNewChildren(state, place, [child])
+  if ('ok' in fresh) return fresh
+  if (hasCancelledAncestor(state.tasks, parent)) return buildGroupRefusal('CANCELLED_ABOVE')
+  const depth = ancestorsOf(state.tasks, parent).length + 1
+  if (depth > limits.familyDepthMax) return buildGroupRefusal('TOO_DEEP')
+  return insertChildren(state, parent, place, { fresh, seals: false })
 }
 
 function resolveDestination(

@@ -14,7 +14,10 @@ interface Counter {
   readonly prefix: string
   readonly queue: string
   readonly counts: number[]
+  snoozedCount: number
 }
+
+type CountedTask = Pick<TaskRecord, 'key' | 'extra'>
 
 export class TaskCounts {
   readonly #byNamespace = new Map<string, Map<string, Counter>>()
@@ -25,28 +28,34 @@ export class TaskCounts {
   #last: Counter | undefined
 
   constructor(stored: readonly QueueCounts[]) {
-    for (const { namespace, queue, counts } of stored) {
-      this.#createCounter(namespace, queue).counts.splice(0, counts.length, ...counts)
+    for (const { namespace, queue, counts, snoozedCount = 0 } of stored) {
+      const counter = this.#createCounter(namespace, queue)
+      counter.counts.splice(0, counts.length, ...counts)
+      counter.snoozedCount = snoozedCount
     }
   }
 
-  add(task: { readonly key: string }, queue: string, state: TaskState): void {
-    adjust(this.#findOrCreateCounter(task.key, queue), state, 1)
+  add(task: CountedTask, queue: string, state: TaskState): void {
+    this.#count(task, queue, state, 1)
   }
 
-  /** Counts a change of state within one queue. This common case needs only one lookup. */
+  /** Counts a change of state within one queue, if no snooze is involved. It saves a lookup. */
   move(task: TaskRecord, from: TaskState): void {
     const counter = this.#findOrCreateCounter(task.key, task.definition.queue)
     adjust(counter, from, -1)
     adjust(counter, task.state, 1)
   }
 
-  remove(task: { readonly key: string }, queue: string, state: TaskState): void {
-    adjust(this.#findOrCreateCounter(task.key, queue), state, -1)
+  remove(task: CountedTask, queue: string, state: TaskState): void {
+    this.#count(task, queue, state, -1)
   }
 
   of(namespace: string, queue: string): readonly number[] | undefined {
     return this.#byNamespace.get(namespace)?.get(queue)?.counts
+  }
+
+  countSnoozed(namespace: string, queue: string): number {
+    return this.#byNamespace.get(namespace)?.get(queue)?.snoozedCount ?? 0
   }
 
   /** Returns the counts sorted by namespace and queue, and forgets the queues that are empty. */
@@ -55,12 +64,24 @@ export class TaskCounts {
     for (const namespace of sortedTextKeys(this.#byNamespace)) {
       const queues = this.#byNamespace.get(namespace) as Map<string, Counter>
       for (const queue of sortedTextKeys(queues)) {
-        const { counts } = queues.get(queue) as Counter
+        const { counts, snoozedCount } = queues.get(queue) as Counter
         if (counts.every((count) => count === 0)) this.#drop(namespace, queue)
-        else rows.push({ namespace, queue, counts: [...counts] })
+        else
+          rows.push({
+            namespace,
+            queue,
+            counts: [...counts],
+            ...(snoozedCount > 0 && { snoozedCount }),
+          })
       }
     }
     return rows
+  }
+
+  #count({ key, extra }: CountedTask, queue: string, state: TaskState, by: 1 | -1): void {
+    const counter = this.#findOrCreateCounter(key, queue)
+    adjust(counter, state, by)
+    if (state === 'RETRYING' && extra?.snoozeKind !== undefined) counter.snoozedCount += by
   }
 
   #findOrCreateCounter(key: string, queue: string): Counter {
@@ -74,7 +95,12 @@ export class TaskCounts {
   }
 
   #createCounter(namespace: string, queue: string): Counter {
-    const counter = { prefix: keyPrefix(namespace), queue, counts: countedStates.map(() => 0) }
+    const counter = {
+      prefix: keyPrefix(namespace),
+      queue,
+      counts: countedStates.map(() => 0),
+      snoozedCount: 0,
+    }
     const queues = this.#byNamespace.get(namespace)
     if (queues === undefined) this.#byNamespace.set(namespace, new Map([[queue, counter]]))
     else queues.set(queue, counter)

@@ -42,6 +42,11 @@ export interface Family {
    * sealed since (GROUP-9).
    */
   readonly openGroups?: readonly OpenGroup[] | undefined
+  /**
+   * This only counts the children that the task's steps have called. It is never sealed and blocks
+   * nothing, because each step waits for its own child (steps/step-waits.ts).
+   */
+  readonly called?: Barrier | undefined
 }
 
 export interface OpenGroup {
@@ -50,7 +55,7 @@ export interface OpenGroup {
   readonly token: number
 }
 
-export const stages = ['before', 'started'] as const
+export const stages = ['before', 'started', 'called'] as const
 export type Stage = (typeof stages)[number]
 
 export interface Link {
@@ -59,7 +64,7 @@ export interface Link {
    * The parent's unique number. It keeps a later task with the same id from adopting this child.
    */
   readonly parentNumber: number
-  /** Selects which of the parent's two barriers counts this child. */
+  /** Selects which of the parent's barriers counts this child. */
   readonly stage: Stage
   readonly name: string
   /**
@@ -148,7 +153,7 @@ export function stageOf({ extra }: Member): Stage | undefined {
 
 /** Returns whether the task waits for other tasks, has done so, or has begun to start some. */
 export function hasBarrier({ extra }: Member): boolean {
-  return (extra?.family?.before ?? extra?.family?.started) !== undefined
+  return (extra?.family?.before ?? extra?.family?.started ?? extra?.family?.called) !== undefined
 }
 
 export function barrierOf(task: Member): Barrier | undefined {

@@ -7,6 +7,8 @@
 
 import type { Family } from './family-records.ts'
 import type { AttemptOutcome, OutcomeIn, TaskState } from './states.ts'
+import type { LogLine } from './log-lines.ts'
+import type { Steps } from './step-records.ts'
 
 export const deliveryGuarantees = ['AT_LEAST_ONCE', 'AT_MOST_ONCE'] as const
 export type DeliveryGuarantee = (typeof deliveryGuarantees)[number]
@@ -185,16 +187,6 @@ export interface AttemptOutput {
   readonly log: readonly LogLine[]
 }
 
-export const logLevels = ['DEBUG', 'INFO', 'WARNING', 'ERROR'] as const
-
-export interface LogLine {
-  /** The line's number within its attempt, from 1. In a command, 0 means the next number. */
-  readonly number: number
-  readonly atMs: number
-  readonly level: (typeof logLevels)[number]
-  readonly message: string
-}
-
 /** Details that the executor reports along with the outcome. */
 export interface ResultDetails {
   readonly kind: FailureKind
@@ -359,6 +351,9 @@ export interface TaskRecord {
 
 export const slotStates = ['AWAITED', 'TAKEN'] as const
 
+/** A task has either asked for a delay, or is suspended until its steps can continue. */
+export const snoozeKinds = ['DELAY', 'STEPS'] as const
+
 export interface TaskExtra {
   /** The client's reason for cancelling, or what the task was waiting for when it expired. */
   readonly endNote: string
@@ -399,6 +394,9 @@ export interface TaskExtra {
   readonly lineage?: Lineage | undefined
   /** In a child's copy, this names the task that started the original, which may be gone. */
   readonly starter?: Pick<TaskRecord, 'key' | 'number'> | undefined
+  /** This tells a snooze from a retry's backoff. It lasts until the next grant or redrive. */
+  readonly snoozeKind?: (typeof snoozeKinds)[number] | undefined
+  readonly steps?: Steps | undefined
 }
 
 /** Links a task with its original and its copies, which stand for the same work (copies.ts). */
@@ -575,6 +573,8 @@ export interface QueueCounts {
   readonly namespace: string
   readonly queue: string
   readonly counts: readonly number[]
+  /** How many of the RETRYING tasks have a `snoozeKind`. It is absent if none has. */
+  readonly snoozedCount?: number | undefined
 }
 
 export const emptyShardMeta: ShardMeta = {

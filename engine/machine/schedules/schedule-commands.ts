@@ -76,7 +76,11 @@ import {
   takeNumber,
 } from '../state.ts'
 import { cancelNow } from '../tasks/cancel-task.ts'
-import { findPreviousOutcome, refuseIfVersionDiffers } from '../tasks/write-preconditions.ts'
+import {
+  findPreviousOutcome,
+  refuseIfVersionDiffers,
+  refuseIfStepsConflict,
+} from '../tasks/write-preconditions.ts'
 import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
 
 const notFound: Outcome = { ok: false, code: 'SCHEDULE_NOT_FOUND', version: 0 }
@@ -295,7 +299,7 @@ interface Changed {
 
 /**
  * Gives the new template to unfinished scheduled and catch-up runs. An attempt in flight keeps the
- * old template.
+ * old template, and so does a run whose stored steps came from another payload.
  */
 function updateRuns(state: State, schedule: ScheduleRecord): Changed {
   let changed: Changed = noRuns
@@ -307,6 +311,7 @@ function updateRuns(state: State, schedule: ScheduleRecord): Changed {
     if (!isWaiting(task) && !(mayBeRetried && isRuleActive(state, 'retriesTakeTemplate'))) continue
     const { fireAtMs } = task.definition
     const definition = buildRunDefinition(schedule, task.origin?.nominalMs ?? fireAtMs, fireAtMs)
+    if (refuseIfStepsConflict(task, { definition }) !== undefined) continue
     changeTask(state, task, task.state, (t) => reviseTask(state, t, definition))
     if (isWaiting(task) && isContentInDoubt(task)) changed = { doubtfulTask: task.key, ...changed }
     changed = { ...changed, changedCount: changed.changedCount + 1 }

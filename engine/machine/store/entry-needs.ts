@@ -63,9 +63,13 @@ function visitCommand(state: State, command: Command, records: RecordReader): vo
         for (const one of [key, ...after]) records.readTask(one)
       }
       return visitTask(records, command.key)
+    case 'SaveStep':
+      visitTask(records, command.child?.key)
+      return visitTask(records, command.key)
     case 'DeleteTask':
       visitRequest(records, command.key, command.requestHash)
       return visitTask(records, command.key)
+    case 'BlameStep':
     case 'UpdateTask':
     case 'CancelTask':
     case 'RunTask':

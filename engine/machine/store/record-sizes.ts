@@ -33,6 +33,7 @@ function estimateDefinitionBytes({ spec, extra }: TaskDefinition): number {
 export function estimateTaskBytes(task: TaskRecord): number {
   const event = task.extra?.cause?.task.definition.spec.length ?? 0
   let bytes = recordBytes + estimateDefinitionBytes(task.definition) + event + collectedBytes(task)
+  bytes += task.extra?.steps?.bytes ?? 0
   for (const { response, output, earlierTarget } of task.attempts) {
     bytes += response.length + logBytes(output) + (earlierTarget?.length ?? 0)
   }

@@ -73,7 +73,7 @@ export function listStarters(tasks: Relatives, task: TaskRecord): TaskRecord[] {
   const parent = parentOf(tasks, task)
   if (parent === undefined) return []
   const above = listStarters(tasks, parent)
-  return task.extra?.family?.link?.stage === 'started' ? [parent, ...above] : above
+  return task.extra?.family?.link?.stage === 'before' ? above : [parent, ...above]
 }
 
 /**

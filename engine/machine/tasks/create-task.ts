@@ -102,7 +102,12 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
   }
   rememberRequest(state, { key, hash, memoryMs })
   if (task === undefined) return insertNew(state, command)
-  if (task.state === 'PENDING' && task.attempts.length === 0 && !task.extra?.family) {
+  if (
+    task.state === 'PENDING' &&
+    task.attempts.length === 0 &&
+    !task.extra?.family &&
+    !task.extra?.steps
+  ) {
     redefine(state, task, { definition, hash })
     return ok(task.version)
   }
@@ -165,8 +170,8 @@ function resolveConflict(
       if (failIfInDoubt(state, task) && !createsTaskForLateEdit(reservation)) {
         return { ...refused, version: task.version }
       }
-      // A task that has started children cannot be edited, because they belong to its old content.
-      const isEditable = isWaiting(task) && task.extra?.family?.started === undefined
+      // A task with children or steps cannot be edited, because they belong to its old content.
+      const isEditable = isWaiting(task) && !task.extra?.family?.started && !task.extra?.steps
       if (createsTaskForLateEdit(reservation) && (!isEditable || isKeyUnsafe(state, task))) {
         // A retry of the old content must not arrive after the new task, which takes the key.
         if (isEditable || task.state === 'RETRYING') {

@@ -14,7 +14,7 @@ import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import { startRedrivenRun } from '../schedules/run-slots.ts'
 import { addExtra, assertDefinition, changeTask, nowMs, ok, type State } from '../state.ts'
 import { reviseTask } from './revisions.ts'
-import { dueAtMs, isWaiting } from './task-rules.ts'
+import { dueAtMs, isWaiting, isSuspended } from './task-rules.ts'
 import {
   checkWritePreconditions,
   findPreviousOutcome,
@@ -23,7 +23,9 @@ import {
   refuseIfTooLateForNewKey,
   refuseIfVersionDiffers,
   withInFlightAttempt,
+  refuseIfStepsConflict,
 } from './write-preconditions.ts'
+import { skipNextSleep, wakeIfSooner } from '../steps/step-waits.ts'
 
 export function updateTask(state: State, command: UpdateTask): Outcome {
   const task = state.tasks.read(command.key)
@@ -31,6 +33,7 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
   const refused =
     checkWritePreconditions(task, command) ??
     refuseIfTooLateForNewKey(task, command) ??
+    refuseIfStepsConflict(task, command) ??
     refuseIfMayHaveRunBeforeRestore(state, task)
   if (refused !== undefined) return refused
   const { definition, requestHash: hash } = command
@@ -48,6 +51,8 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
       t.nextAttemptAtMs = computeDueMsAfterEdit(state, definition)
     }
   })
+  // A new key has dropped the steps that the job was waiting for.
+  if (command.renewsKey === true) wakeIfSooner(state, task)
   return withInFlightAttempt(ok(task.version), attempt)
 }
 
@@ -91,6 +96,7 @@ export function runTask(state: State, command: RunTask): Outcome {
     const definition = withoutJitter({ ...t.definition, fireAtMs })
     keepAge(state, t, definition)
     t.definition = definition
+    if (command.endsSleep === true && isSuspended(t)) skipNextSleep(state, t)
     t.nextAttemptAtMs = Math.min(t.nextAttemptAtMs, Math.max(atMs, fireAtMs))
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })

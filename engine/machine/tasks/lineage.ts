@@ -18,8 +18,9 @@ export function listLineage(tasks: Relatives, { key, extra }: TaskRecord): TaskR
 /** Tells the rest of a lineage that a task has ended, if it has done all or a part of the work. */
 export function reportEndToLineage(state: State, ended: TaskRecord): void {
   if (ended.state === 'COMPLETED') markOthers(state, ended, 'settledBy')
-  // Any of the others would start the children again, including those that have completed.
-  else if (ended.extra?.family?.started !== undefined) markOthers(state, ended, 'partlyDoneBy')
+  // Any of the others would repeat the children or steps, including those that have completed.
+  else if (ended.extra?.family?.started || ended.extra?.steps)
+    markOthers(state, ended, 'partlyDoneBy')
 }
 
 export function markOthers(

@@ -140,7 +140,7 @@ export function mayHaveStartedChildrenBeforeRestore(
   const line = [parent, ...ancestorsOf(state.tasks, parent)]
   const stageAt = (at: number): Stage | undefined =>
     at === 0 ? stage : line[at - 1]?.extra?.family?.link?.stage
-  return line.some((task, at) => stageAt(at) === 'started' && mayHaveRun(state, task))
+  return line.some((task, at) => stageAt(at) !== 'before' && mayHaveRun(state, task))
 }
 
 export function mayHaveRunBeforeRestore(state: State, task: TaskRecord): boolean {

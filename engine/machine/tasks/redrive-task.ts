@@ -23,7 +23,9 @@ import {
   refuseIfDedupeKeyTaken,
   refuseIfTooLateForNewKey,
   refuseIfVersionDiffers,
+  refuseIfStepsConflict,
 } from './write-preconditions.ts'
+import { redriveSteps } from '../steps/redrive-steps.ts'
 
 /** Redrives a task from FAILED to PENDING (TASK-1). Its earlier attempts stay in the record. */
 export function retryTask(state: State, command: RetryTask): Outcome {
@@ -42,6 +44,7 @@ export function retryTask(state: State, command: RetryTask): Outcome {
     refuseIfAncestorCancelled(state, task) ??
     refuseIfTooManyWait(state, task) ??
     refuseIfTooLateForNewKey(task, command) ??
+    refuseIfStepsConflict(task, command) ??
     refuseIfStillFailing(task)
   if (refused !== undefined) return refused
   const fireAtMs = chooseRedriveTime(state, task, command)
@@ -56,6 +59,10 @@ export function retryTask(state: State, command: RetryTask): Outcome {
   const reservation = exclusiveKeyOf(task)
   if (reservation?.windowMs === 0) reserve(state, reservation, task.key)
   countRedrive(state, task)
+  if (task.extra?.steps !== undefined) {
+    const ofChild = { type: 'RetryTask', expectedVersion: 0, requestHash: 0, isBulk: true } as const
+    redriveSteps(state, task, ({ key }) => retryTask(state, { ...ofChild, key, fireAtMs }))
+  }
   endWaitIfComplete(state, task)
   return ok(task.version)
 }

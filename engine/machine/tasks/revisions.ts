@@ -10,7 +10,7 @@ import { isRuleActive } from '../level.ts'
 import { idOf } from '../qualified-name.ts'
 import type { AttemptRecord, Revision, TaskDefinition, TaskRecord } from '../records/records.ts'
 import type { AttemptOutcome } from '../records/states.ts'
-import { addExtra, type State } from '../state.ts'
+import { addExtra, type State, removeExtra } from '../state.ts'
 import { mayHaveRunBeforeRestore } from './lost-period.ts'
 import { hasSameContent } from './spec-content.ts'
 
@@ -23,9 +23,10 @@ export function reviseTask(
 ): void {
   const before = task.extra?.revision
   const hasLostAttempts = before?.hasLostAttempts === true || mayHaveRunBeforeRestore(state, task)
-  const mayBeKnown = hasLostAttempts || task.attemptCount > 0
+  const mayBeKnown = hasLostAttempts || task.attemptCount > 0 || task.extra?.steps !== undefined
   const isRevised = renewsKey || (mayBeKnown && !hasSameContent(task.definition, definition))
   task.definition = definition
+  if (renewsKey) removeExtra(task, 'steps')
   if (!isRevised || !isRuleActive(state, 'contentIsRevised')) return
   const index = state.appliedIndex
   const revision: Revision = {
@@ -82,6 +83,8 @@ export function mayKeyBeUsed(task: TaskRecord, lastIndex: number = Infinity): bo
   const { attempts, attemptCount, lease } = task
   const { keyIndex = 0, hasLostAttempts = false } = task.extra?.revision ?? {}
   if (hasLostAttempts || (lease !== undefined && lease.token <= lastIndex)) return true
+  // A suspension leaves no attempt on record, but the steps before it have done their work.
+  if (task.extra?.steps !== undefined) return true
   // The history is bounded, and an attempt that has left it may have had any outcome.
   if (attempts.length < attemptCount - (lease === undefined ? 0 : 1)) return true
   return attempts.some(

@@ -11,6 +11,7 @@ import { releaseReservation } from './idempotency.ts'
 import { handleHandlerStopped, handleRunEnded } from '../schedules/schedule-runs.ts'
 import type { State } from '../state.ts'
 import { sweepChildren } from '../groups/cancel-descendants.ts'
+import { reportEndToCaller } from '../steps/step-waits.ts'
 
 /**
  * Processes the queue of ended tasks. Any further tasks that this ends are handled by the same
@@ -28,6 +29,7 @@ export function processEndedTasks(state: State): void {
     if (task.extra?.family !== undefined) {
       if (task.state === 'CANCELLED') sweepChildren(state, task)
       countEnd(state, task)
+      if (task.extra.family.link?.stage === 'called') reportEndToCaller(state, task)
     }
     if (task.origin?.run !== undefined) handleRunEnded(state, task)
   }

@@ -120,7 +120,14 @@ export function ageBeginsMs({ definition, extra }: TaskRecord): number {
 
 /** Whether the task is waiting out a snooze by its worker or receiver. */
 export function isSnoozed({ state, nextAttemptAtMs, extra }: TaskRecord): boolean {
-  return state === 'RETRYING' && extra?.agesFromMs === nextAttemptAtMs
+  if (state !== 'RETRYING') return false
+  // A snooze from before feature level 14 has no kind, but has restarted the task's age.
+  return extra?.snoozeKind !== undefined || extra?.agesFromMs === nextAttemptAtMs
+}
+
+/** Whether the task is a job that has given up its worker to wait for a sleep or a call. */
+export function isSuspended({ state, extra }: Pick<TaskRecord, 'state' | 'extra'>): boolean {
+  return state === 'RETRYING' && extra?.snoozeKind === 'STEPS'
 }
 
 /** Attempts that count for the retry policy. */
@@ -152,7 +159,8 @@ export function collectedBytes({ extra }: Pick<TaskRecord, 'extra'>): number {
 /** Returns the size of the content that is sent to the node or worker which runs the task. */
 export function contentBytes(task: TaskRecord): number {
   const event = task.extra?.cause?.task
-  return task.definition.spec.length + collectedBytes(task) + (event ? contentBytes(event) : 0)
+  const added = collectedBytes(task) + (task.extra?.steps?.bytes ?? 0)
+  return task.definition.spec.length + added + (event ? contentBytes(event) : 0)
 }
 
 /**
@@ -175,6 +183,7 @@ export function hasMissedStartDeadline(task: TaskRecord, clockMs: number): boole
 /** Returns whether a due task has exceeded the maximum age of its retry policy. */
 export function isTooOld(task: TaskRecord, clockMs: number): boolean {
   const { maxAgeMs } = task.definition.retry
+  if (isSuspended(task)) return false
   return maxAgeMs > 0 && isReady(task, clockMs) && clockMs > ageBeginsMs(task) + maxAgeMs
 }
 
@@ -191,7 +200,7 @@ function timerKind(task: TaskRecord): TimerKind {
 /**
  * The due time of a wait without a deadline, in the year 6429. Every task needs a timer (TASK-2).
  */
-const neverMs = 2 ** 47
+export const neverMs = 2 ** 47
 
 export function timerDueMs(task: TaskRecord): number {
   if (isWaiting(task)) {

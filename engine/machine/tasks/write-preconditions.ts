@@ -2,6 +2,7 @@
 // outcome, or undefined if it may proceed. A repeated request gets its first response, whatever has
 // happened since.
 
+import { compareBytes } from '#base/order'
 import { hasCancelledAncestor, findRemovalBlocker } from '../groups/ancestors.ts'
 import type { ConditionalWrite, Outcome, RetryTask, UpdateTask } from '../command.ts'
 import {
@@ -15,6 +16,7 @@ import { hasSucceeded } from '../attempts/late-success.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { type Done, ok, type State } from '../state.ts'
 import { hasEnded } from './task-rules.ts'
+import { readPayload } from './spec-content.ts'
 
 export const notFound: Outcome = { ok: false, code: 'TASK_NOT_FOUND', version: 0 }
 
@@ -66,6 +68,23 @@ export function refuseIfTooLateForNewKey(
   const { lease, version } = task
   if (lease !== undefined) return { ok: false, code: 'TASK_IN_FLIGHT', version }
   return hasSucceeded(task) ? { ok: false, code: 'TASK_DELIVERED', version } : undefined
+}
+
+/**
+ * Refuses a definition that does not fit the task's stored steps. Their results came from the old
+ * payload, so a new one needs a new idempotency key, with which the job starts from the top.
+ */
+export function refuseIfStepsConflict(
+  task: TaskRecord,
+  { definition, renewsKey }: Pick<RetryTask, 'definition' | 'renewsKey'>,
+): Outcome | undefined {
+  if (task.extra?.steps === undefined || definition === undefined || renewsKey === true)
+    return undefined
+  const refused = { ok: false, code: 'STEP_REFUSED', version: task.version } as const
+  if (definition.guarantee === 'AT_MOST_ONCE') return { ...refused, stepFault: 'AT_MOST_ONCE' }
+  const isSame = compareBytes(readPayload(task.definition.spec), readPayload(definition.spec)) === 0
+  const isForWorker = definition.extra?.handler !== undefined
+  return isSame && isForWorker ? undefined : { ...refused, stepFault: 'NEEDS_NEW_KEY' }
 }
 
 /** Refuses to remove a task whose record its parent, siblings or children still need (GROUP-4). */

@@ -33,6 +33,7 @@ import { computeDueMsAfterEdit, markIfMayHaveRunBeforeRestore } from '../tasks/l
 import { refuseIfAncestorCancelled, refuseIfDedupeKeyTaken } from '../tasks/write-preconditions.ts'
 import { dueAtMs, hasEnded } from '../tasks/task-rules.ts'
 import { buildCancelMark, clearCancelMark } from './cancel-marks.ts'
+import { collectEndedCalls } from '../steps/step-waits.ts'
 
 export function uncancelTask(state: State, { key, operation }: UncancelTask): Outcome {
   const task = state.tasks.read(key)
@@ -70,6 +71,7 @@ export function finishUncancel(state: State, { key, operation }: FinishUncancel)
     return ok(task?.version ?? 0, true)
   }
   clearCancelMark(state, task)
+  collectEndedCalls(state, task)
   endWaitIfComplete(state, task)
   return ok(task.version)
 }
@@ -87,8 +89,9 @@ function resumeWaiting(state: State, task: TaskRecord, mark: CancelMark): void {
       t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
     }
     // A task that was running or blocked had no time for its next attempt.
-    const dueMs =
-      mark.nextAttemptAtMs || Math.max(nowMs(state), computeDueMsAfterEdit(state, t.definition))
+    // A suspended job runs at once, to find out what has ended in the meantime.
+    const plannedMs = t.extra?.snoozeKind === 'STEPS' ? 0 : mark.nextAttemptAtMs
+    const dueMs = plannedMs || Math.max(nowMs(state), computeDueMsAfterEdit(state, t.definition))
     t.nextAttemptAtMs = dueMs
     // The operation itself may have ended the wait, by cancelling the awaited tasks first (UNDO-2).
     const before = t.extra?.family?.before

@@ -157,6 +157,8 @@ export class LostTasks {
 
 function listCreations(command: Command): readonly Creation[] {
   switch (command.type) {
+    case 'SaveStep':
+      return command.child === undefined ? [] : [command.child]
     case 'CreateTask':
       return [command]
     case 'CollectEvent':

@@ -95,6 +95,8 @@ function toPolicy({ toleratedFailures, timeoutMs }: Barrier): GroupPolicy {
  */
 export function chooseDueMs({ state, definition, nextAttemptAtMs, extra }: TaskRecord): number {
   const hasWaited = state === 'RETRYING' || (extra?.snoozeCount ?? 0) > 0
-  const keepsTime = !hasWaited || definition.extra?.orderingKey !== undefined
+  // A job that comes back without its steps begins at the top, and takes its sleeps anew.
+  const keepsTime =
+    !hasWaited || extra?.snoozeKind === 'STEPS' || definition.extra?.orderingKey !== undefined
   return keepsTime ? definition.fireAtMs : Math.max(definition.fireAtMs, nextAttemptAtMs)
 }

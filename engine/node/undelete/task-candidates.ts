@@ -75,7 +75,9 @@ async function describe(
   const group = isGroup ? await listMembers(evidence, task) : undefined
   const isRemoved = shard.isRemoved(key)
   const cancelledBy = shard.log.isRevoked(last) ? undefined : last.extra?.cancelMark?.operation
-  const isHalfDone = group?.progress !== undefined || task.extra?.family?.started !== undefined
+  const isHalfDone =
+    group?.progress !== undefined ||
+    (task.extra?.family?.started ?? task.extra?.steps) !== undefined
   const isDeadLetter = task.state === 'FAILED' && shard.log.tasks.get(key)?.by !== 'other'
   const resumes = isHalfDone && cancelledBy !== undefined && obstacle === undefined
   return {
@@ -167,6 +169,7 @@ function describeProgress(task: TaskRecord): string | undefined {
     return 'it loses its renewed idempotency key, so its receiver may drop it as a repeat'
   }
   if (state === 'FAILED') return 'it was a dead letter'
+  if (extra?.steps !== undefined) return 'it had stored steps'
   if (extra?.family?.started !== undefined) return 'its handler had started children'
   return extra?.family?.before?.state === 'FORCED' ? 'it had been told to run now' : undefined
 }

@@ -24,6 +24,8 @@ export interface ShardQueueStats {
   readonly counts: readonly number[]
   readonly duePending: number
   readonly dueRetrying: number
+  /** A leader before 0.10.0 does not send this. */
+  readonly snoozed?: number
   /** The due time of the oldest due task, or 0 if nothing is due. */
   readonly oldestDueMs: number
   readonly rates: QueueRates
@@ -47,6 +49,7 @@ export function computeShardQueueStats(
     counts: machine.countsOf(namespace, queue) ?? [],
     duePending: pending,
     dueRetrying: retrying,
+    snoozed: machine.countSnoozed(namespace, queue),
     oldestDueMs: Number.isFinite(oldestMs) ? oldestMs : 0,
     rates: known.rates,
     limitedBy: limitedBy(machine, joinKey(namespace, queue), known.reasons),
@@ -76,6 +79,7 @@ export interface QueueNumbers {
   /** The number of tasks whose first attempt is not due yet. */
   readonly pending: number
   readonly retrying: number
+  readonly snoozed: number
   readonly oldestDueMs: number
   readonly startedPerSecond: number
   readonly failedPerSecond: number
@@ -106,6 +110,8 @@ export function combineQueueStats(parts: readonly ShardQueueStats[]): QueueNumbe
     ready: duePending + dueRetrying,
     pending: byState.PENDING - duePending,
     retrying: byState.RETRYING - dueRetrying,
+    // The due counts do not tell snoozes from retries. Assuming snoozes hides no failure.
+    snoozed: Math.max(0, sum((part) => part.snoozed ?? 0) - dueRetrying),
     oldestDueMs: oldest.length === 0 ? 0 : Math.min(...oldest),
     startedPerSecond: perSecond(sum(({ rates }) => rates.started)),
     failedPerSecond: perSecond(sum(({ rates }) => rates.failed)),

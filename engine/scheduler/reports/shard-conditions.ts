@@ -179,7 +179,8 @@ export class ConditionReader {
       const counts = source.machine.countsOf(namespace, id) ?? []
       const { started, failed } = source.rates.readRates(namespace, id, nowMs)
       const lateMs = Math.max(0, nowMs - (due?.get(queue)?.oldestMs ?? nowMs))
-      const [dead, retrying] = [counts[deadAt] ?? 0, counts[retryingAt] ?? 0]
+      const dead = counts[deadAt] ?? 0
+      const retrying = (counts[retryingAt] ?? 0) - source.machine.countSnoozed(namespace, id)
       const host = blocked.get(queue) ?? ''
       if (dead + retrying + started + failed + lateMs === 0 && host === '') return []
       return [[queue, dead, retrying, started, failed, lateMs, host]]

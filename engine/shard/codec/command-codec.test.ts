@@ -63,6 +63,7 @@ test('fields that a newer build added at the end are ignored', () => {
         GrantLeases: 7,
         UpdateTask: 6,
         RetryTask: 9,
+        RunTask: 6,
         DeleteTask: 8,
         RemoveSchedule: 8,
       }

@@ -29,6 +29,7 @@ import {
 } from './layout.ts'
 import { lastOccurrence, overlap, policy, source, step } from './schedule-codec.ts'
 import { task } from './task-layout.ts'
+import { stepReport } from './step-layout.ts'
 
 /** A command as it is stored in a log entry: `[code, ...fields]`. */
 export type CommandFields = readonly [number, ...unknown[]]
@@ -52,6 +53,7 @@ export const result = layout<AttemptResult>({
   isInterrupted: optional(flag, { since: 10, isDroppable: true, bit: 4 }),
   isLeaseLost: optional(flag, { since: 12, isDroppable: true, bit: 8 }),
   isUnread: optional(flag, { since: 13, isDroppable: true, bit: 16 }),
+  awaitsSteps: optional(flag, { since: 14, bit: 32 }),
   key: optional(text, { since: 11, isDroppable: true }),
 })
 
@@ -129,7 +131,15 @@ const declared: Declarations = {
   },
   ExpireTasks: { code: 9, since: 0, keys: listOf(text) },
   CompleteAttempts: { code: 10, since: 0, sessionId: number, results: listOf(result) },
-  RunTask: { code: 20, since: 0, ...target, atMs: number, requestHash: number },
+  RunTask: {
+    code: 20,
+    since: 0,
+    ...target,
+    atMs: number,
+    requestHash: number,
+    // This is safe to drop, because no task has steps below its level.
+    endsSleep: optional(flag, { since: 14, isDroppable: true, none: 0 }),
+  },
   RescheduleTask: { code: 21, since: 0, ...target, fireAtMs: number, requestHash: number },
   RetryTask: {
     code: 22,
@@ -236,6 +246,15 @@ const declared: Declarations = {
   FinishUncancel: { code: 37, since: 12, key: text, operation: text },
   UndeleteTask: { code: 38, since: 12, task, requestHash: number, memoryMs: number },
   StoreBuckets: { code: 39, since: 13, buckets: listOf(layout({ scope: text, fullAtMs: number })) },
+  SaveStep: {
+    code: 40,
+    since: 14,
+    key: text,
+    token: number,
+    step: stepReport,
+    child: orNone(newChild),
+  },
+  BlameStep: { code: 41, since: 14, key: text, token: number, name: text },
 }
 
 /** The codes of schedule commands from builds before 0.1.0. No release proposes them. */

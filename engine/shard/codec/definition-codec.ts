@@ -14,6 +14,7 @@ import {
   type ResultDetails,
   type RetryPolicy,
   type TaskDefinition,
+  type LogLine,
 } from '#machine'
 import {
   bytes,
@@ -137,12 +138,17 @@ export const reservation = recordLayout<Reservation>(4, {
   maxWaitMs: optional(number, { since: 7, isDroppable: true }),
 })
 
+export const logLine = recordLayout<LogLine>(4, {
+  number,
+  atMs: number,
+  level: oneOf(logLevels, 'log level'),
+  message: text,
+})
+
 export const attemptOutput = recordLayout<AttemptOutput>(3, {
   done: number,
   total: number,
-  log: listOf(
-    recordLayout(4, { number, atMs: number, level: oneOf(logLevels, 'log level'), message: text }),
-  ),
+  log: listOf(logLine),
 })
 
 export const resultDetailFields: Fields<ResultDetails> = {

@@ -54,7 +54,7 @@ const link = recordLayout<Link>(10, {
 
 const openGroup = recordLayout<OpenGroup>(2, { key: text, token: number })
 
-export const family = recordLayout<Family>(9, {
+export const family = recordLayout<Family>(10, {
   link: orNone(link),
   before: orNone(barrier),
   started: orNone(barrier),
@@ -64,6 +64,7 @@ export const family = recordLayout<Family>(9, {
   keptUntilMs: number,
   isInDoubt: flag,
   openGroups: optional(listOf(openGroup), { since: 11 }),
+  called: optional(barrier, { since: 14 }),
 })
 
 export const newChild = layout<NewChild>({

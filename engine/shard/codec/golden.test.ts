@@ -49,6 +49,7 @@ import {
   encodeSchedule as encodeScheduleSpec,
 } from './schedule-spec.ts'
 import { decodeSpec, encodeSpec } from './task-spec.ts'
+import { blamedStep, savedStep, storedSteps } from '../testing/golden-steps.ts'
 
 const bytesOf = (text: string): Uint8Array => Buffer.from(text)
 
@@ -233,6 +234,8 @@ const commands: { readonly [T in Command['type']]: readonly Extract<Command, { t
   ],
   TouchLeases: [workers.touched, workers.timedOut, workers.stopping],
   ExpireTasks: [{ type: 'ExpireTasks', keys: ['default/a'] }],
+  SaveStep: [savedStep],
+  BlameStep: [blamedStep],
   StoreBuckets: [{ type: 'StoreBuckets', buckets: [{ scope: 'n/q', fullAtMs: 5 }] }],
   RaiseLevel: [{ type: 'RaiseLevel', level: 10 }],
   EndWaits: [{ type: 'EndWaits', keys: ['default/a', 'default/b'], notes: ['x', ''] }],
@@ -430,13 +433,12 @@ const firstCases: readonly Case[] = [
   }),
   ofTask('family', { ...task, endReason: 'WAIT_TIMEOUT', extra: { ...plainTask, ...groupParts } }),
   ofTask('copy', { ...task, ...copyParts }),
+  ofTask('steps', { ...task, extra: { ...plainTask, snoozeKind: 'STEPS', steps: storedSteps } }),
   ofTask('ranked', { ...task, extra: { ...plainTask, ...rankedParts } }),
   ofTask('firstError', { ...task, extra: { ...plainTask, ...failedParts } }),
   { name: 'schedule', bytes: encodeSchedule(schedule), value: schedule, read: decodeSchedule },
   { name: 'schedule.lived', bytes: encodeSchedule(lived), value: lived, read: decodeSchedule },
-  ...metas.map(([name, meta]) => {
-    return { name, bytes: encodeMeta(meta), value: meta, read: decodeMeta }
-  }),
+  ...metas.map(([name, value]) => ({ name, bytes: encodeMeta(value), value, read: decodeMeta })),
   { name: 'taskSpec', bytes: encodeSpec(spec), value: spec, read: decodeTaskSpec },
   {
     name: 'scheduleSpec',

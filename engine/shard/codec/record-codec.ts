@@ -134,10 +134,20 @@ export const meta = recordLayout<ShardMeta & Omit<StoredMeta, 'shard' | 'format'
     learnersNext: numbers,
     autoLeave: flag,
   }),
-  counts: optional(listOf(recordLayout(3, { namespace: text, queue: text, counts: numbers })), {
-    since: 0,
-    none: 0,
-  }),
+  counts: optional(
+    listOf(
+      recordLayout(4, {
+        namespace: text,
+        queue: text,
+        counts: numbers,
+        snoozedCount: optional(number, { since: 14 }),
+      }),
+    ),
+    {
+      since: 0,
+      none: 0,
+    },
+  ),
   payloadBytes: optional(verbatim(), { since: 0, none: 0 }),
   creationsUntilMs: optional(number, { since: 0, none: 0 }),
   backfill: optional(recordLayout(2, { belowNumber: number, afterKey: text }), {

@@ -20,6 +20,7 @@ import {
   type TaskExtra,
   type TaskOrigin,
   type TaskRecord,
+  snoozeKinds,
 } from '#machine'
 import {
   attemptOutput,
@@ -46,6 +47,7 @@ import {
   text,
 } from './layout.ts'
 import { origin } from './schedule-codec.ts'
+import { steps } from './step-layout.ts'
 
 const details = recordLayout<AttemptDetails>(7, {
   ...resultDetailFields,
@@ -130,7 +132,7 @@ const lineage = recordLayout<Lineage>(4, {
   partlyDoneBy: optional(text, { since: 14 }),
 })
 
-const extra = recordLayout<TaskExtra>(19, {
+const extra = recordLayout<TaskExtra>(21, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -155,6 +157,8 @@ const extra = recordLayout<TaskExtra>(19, {
   firstStartMs: optional(number, { since: 13 }),
   lineage: optional(lineage, { since: 14 }),
   starter: optional(recordLayout(2, { key: text, number }), { since: 14 }),
+  snoozeKind: optional(oneOf(snoozeKinds, 'snooze kind'), { since: 14 }),
+  steps: optional(steps, { since: 14 }),
 })
 
 /**

@@ -34,6 +34,8 @@ export interface Symptom {
 
 /** Returns the task's symptom, or undefined if the task has neither failed nor expired. */
 export function classifySymptom(task: TaskRecord, spec: Spec): Symptom | undefined {
+  // A task that has snoozed since its last failure is not failing any more.
+  if (task.state === 'RETRYING' && task.extra?.snoozeKind !== undefined) return undefined
   const kind = task.state === 'EXPIRED' ? 'EXPIRED' : failureKindOf(task)
   if (kind === undefined) return undefined
   const status = kind === 'EXPIRED' ? 0 : lastStatusOf(task)

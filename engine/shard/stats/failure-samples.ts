@@ -146,7 +146,8 @@ async function readRetryingSamples(
   await loadEntries(source, entries)
   for (const { key } of entries) {
     const task = source.machine.peekTask(key)
-    const sample = task?.state === 'RETRYING' ? buildFailureSample(task) : undefined
+    const sample =
+      task?.state === 'RETRYING' && !task.extra?.snoozeKind ? buildFailureSample(task) : undefined
     if (task === undefined || sample === undefined) continue
     const queue = siblingKey(key, task.definition.queue)
     const { retrying = sample, firstRetryMs = Infinity } = latest.get(queue) ?? {}

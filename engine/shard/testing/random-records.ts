@@ -27,6 +27,9 @@ import {
   type TaskDefinition,
   type TaskExtra,
   type TaskRecord,
+  snoozeKinds,
+  stepKinds,
+  stepStates,
 } from '#machine'
 import { defaultRetryPolicy, firstRetryPolicy } from '../codec/definition-codec.ts'
 import { arbitraryChild, family, waitPolicy } from './random-families.ts'
@@ -135,6 +138,7 @@ const result = complete<AttemptResult>({
   isInterrupted: maybe(yes),
   isLeaseLost: maybe(yes),
   isUnread: maybe(yes),
+  awaitsSteps: maybe(yes),
   key: maybe(text),
 })
 
@@ -150,6 +154,19 @@ const output = complete<AttemptOutput>({
     }),
   ),
 })
+
+const stepFields = {
+  name: text,
+  kind: fc.constantFrom(...stepKinds),
+  state: fc.constantFrom(...stepStates),
+  result: bytes,
+  error: text,
+  errorType: text,
+  startedAtMs: natural,
+  endedAtMs: natural,
+  task: text,
+  log: output.map(({ log }) => log),
+}
 
 const creation = { key: text, definition, requestHash: natural }
 const additions = { children: list(arbitraryChild(definition)), seals: fc.boolean() }
@@ -220,7 +237,7 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     requestHash: natural,
     memoryMs: natural,
   }),
-  RunTask: complete({ type: typed('RunTask'), ...write, atMs: natural }),
+  RunTask: complete({ type: typed('RunTask'), ...write, atMs: natural, endsSleep: maybe(yes) }),
   RescheduleTask: complete({ type: typed('RescheduleTask'), ...write, fireAtMs: natural }),
   RetryTask: complete({
     type: typed('RetryTask'),
@@ -273,6 +290,14 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     ),
   }),
   ExpireTasks: complete({ type: typed('ExpireTasks'), keys: list(text) }),
+  SaveStep: complete({
+    type: typed('SaveStep'),
+    key: text,
+    token: natural,
+    step: complete(stepFields),
+    child: orUndefined(arbitraryChild(definition)),
+  }),
+  BlameStep: complete({ type: typed('BlameStep'), key: text, token: natural, name: text }),
   StoreBuckets: complete({
     type: typed('StoreBuckets'),
     buckets: list(complete({ scope: text, fullAtMs: natural })),
@@ -398,6 +423,23 @@ const taskExtra = complete<TaskExtra>({
     }),
   ),
   firstStartMs: maybe(natural),
+  snoozeKind: maybe(fc.constantFrom(...snoozeKinds)),
+  steps: maybe(
+    complete({
+      list: list(
+        complete({
+          ...stepFields,
+          token: natural,
+          attemptCount: natural,
+          stepCountAtChange: natural,
+        }),
+      ),
+      resultBytes: natural,
+      bytes: natural,
+      hasUnseenEnd: fc.boolean(),
+      uncaught: text,
+    }),
+  ),
   starter: maybe(complete({ key: text, number: natural })),
   lineage: maybe(
     complete({ id: text, keys: list(text), settledBy: maybe(text), partlyDoneBy: maybe(text) }),

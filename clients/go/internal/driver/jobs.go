@@ -86,6 +86,7 @@ func newApplication() *schedd.Application {
 	report.Handle(app, runReport)
 	double.HandleBatch(app, schedd.BatchHandler[number, doubled]{Size: 3, Wait: 2 * time.Second, Handle: doubleAll})
 	handleGroups(app)
+	scriptJob.Handle(app, runScript)
 	return app
 }
 

@@ -5,6 +5,7 @@
 resources and policies, and `schedd.receiver` receives webhooks.
 """
 
+from schedd import step
 from schedd._async.awaited import AsyncAwaitedJobs
 from schedd._async.client import AsyncClient
 from schedd._async.handles import AsyncHandle
@@ -38,6 +39,7 @@ from schedd._results import (
     TaskUpdate,
 )
 from schedd._settings import Backoff
+from schedd._steps.errors import StepFailed
 from schedd._sync.awaited import AwaitedJobs
 from schedd._sync.client import Client
 from schedd._sync.handles import Handle
@@ -98,6 +100,7 @@ __all__ = [
     "SchedulerWarning",
     "Snooze",
     "Step",
+    "StepFailed",
     "TaskChange",
     "TaskChanges",
     "TaskCount",
@@ -115,4 +118,5 @@ __all__ = [
     "current_task",
     "dedupe",
     "in_job",
+    "step",
 ]

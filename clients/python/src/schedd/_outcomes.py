@@ -74,6 +74,13 @@ class Snooze(Exception):
         self.reset_attempts = reset_attempts
 
 
+class Suspension(Snooze):
+    """Ends the attempt of a job that waits for a sleep or a call. The server sets the time."""
+
+    def __init__(self) -> None:
+        super().__init__(timedelta())
+
+
 class AttemptAborted(BaseException):
     """The handler has to stop. Like CancelledError, it is not caught by `except Exception`."""
 
@@ -115,6 +122,8 @@ def convert_error_to_outcome(
     error: BaseException, cause: Optional[AbortCause], verdict: Optional[Verdict] = None
 ) -> Outcome:
     """Builds the report for an exception. `cause` is set if the attempt was aborted."""
+    if isinstance(error, Suspension):
+        return Outcome("snooze", {"snoozed": {"awaitsSteps": True}})
     if isinstance(error, Snooze):
         return build_snooze(error.until, error.reset_attempts)
     # After an abort, any exception is assumed to result from the abort, except for these two, which

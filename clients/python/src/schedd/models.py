@@ -601,6 +601,20 @@ class GroupProgress:
 
 
 @dataclass(frozen=True)
+class StepSummary:
+    """How far a job with steps has come. GetTaskSteps has the details."""
+
+    total_count: int = 0
+    """The number of stored steps."""
+    sleeping_count: int = 0
+    """How many of them are sleeps that have not ended."""
+    calling_count: int = 0
+    """How many of them are calls that have not ended."""
+    last_name: str = ""
+    """The name of the newest step that waits or, if none does, of the last one that has changed."""
+
+
+@dataclass(frozen=True)
 class Task:
     """One unit of work. The caller sets the fields numbered up to 39. The server sets those from 40
     on, and ignores them in requests. sched.internal.v1.TaskSpec uses the same numbers for the
@@ -757,6 +771,11 @@ class Task:
     content_in_doubt: bool = False
     """True if the payload or target changed after an attempt that may have been processed under the
     same idempotency key. A success then does not prove that the present payload was processed."""
+    snoozed: bool = False
+    """True if the task is between attempts because it has snoozed, sleeps or waits for a call, and
+    not because it failed."""
+    steps: Optional[StepSummary] = None
+    """A summary of the job's steps. It is unset if the task has stored none."""
 
     def decoded(self) -> Any:
         """Decodes `payload` by its content type, to a JSON value, a string or bytes."""
@@ -1259,6 +1278,9 @@ class QueueStats:
     0 means no limit."""
     host_delays: Sequence[HostDelay] = field(default_factory=list)
     """Hosts that READY tasks wait for, those with the most tasks first. At most 20."""
+    snoozed_count: int = 0
+    """How many of `retrying_count` have not failed, but are `snoozed`. It may be too low while
+    retries are READY."""
 
 
 @dataclass(frozen=True)
@@ -1655,6 +1677,54 @@ class GroupPolicy:
     timeout: Optional[timedelta] = None
     """If the parent is still waiting this long after its due time, it fails with WAIT_TIMEOUT. The
     default is 30 days. The range is 1 second to 366 days."""
+
+
+StepKind = Annotated[Literal[
+    "UNSPECIFIED",
+    "RUN",
+    "SLEEP",
+    "ENQUEUE",
+    "CALL",
+], "STEP_KIND_"]
+
+
+StepState = Annotated[Literal[
+    "UNSPECIFIED",
+    "WAITING",
+    "RETRYING",
+    "COMPLETED",
+    "FAILED",
+], "STEP_STATE_"]
+
+
+@dataclass(frozen=True)
+class JobStep:
+    """A stored step of a job."""
+
+    name: str = ""
+    """The step's name, which is unique within its task."""
+    kind: StepKind = "UNSPECIFIED"
+    """What the step does."""
+    state: StepState = "UNSPECIFIED"
+    """How far the step has come."""
+    result: str = ""
+    """The result as JSON, or empty if there is none. Only the FULL view has it."""
+    error: str = ""
+    """The message of the step's last failure. It stays if a later attempt succeeds."""
+    error_type: str = ""
+    """The type of that error. `InvalidStep` means that the step did its work, but that its result
+    could not be stored."""
+    attempt_count: int = 0
+    """How many outcomes of a RUN step's function have been stored. Attempts that timed out or lost
+    their worker store none."""
+    start_time: Optional[datetime] = None
+    """When the step began."""
+    end_time: Optional[datetime] = None
+    """When the step ended or last failed. For a sleep, it is when the sleep ends."""
+    task_id: str = ""
+    """The id of the task that an ENQUEUE or CALL step has created."""
+    log: Sequence[LogLine] = field(default_factory=list)
+    """The last lines that a RUN step has logged. Only the FULL view has them."""
 
 
 @dataclass(frozen=True)

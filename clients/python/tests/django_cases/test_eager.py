@@ -17,9 +17,11 @@ from schedd import (
     RetryAfter,
     SchedulerError,
     Snooze,
+    StepFailed,
     chain,
     current_task,
     in_job,
+    step,
 )
 from schedd.contrib.django import app
 
@@ -189,6 +191,25 @@ class EagerTest(TestCase):
             app.worker()
         with eager(EAGER="False"), pytest.raises(ImproperlyConfigured, match="True or False"):
             count_notes.enqueue()
+
+
+@app.job(retry=Retry(attempts=2))
+def take_steps() -> list[str]:
+    seen = [str(step.run("first", lambda: current_task().attempt_number))]
+    step.sleep("trial", "14d")
+    for doomed in (
+        lambda: step.run("divide", lambda: 1 / 0),
+        lambda: step.call("zero", invert.prepare(0)),
+    ):
+        try:
+            doomed()
+        except StepFailed as failure:
+            seen.append(failure.step)
+    return [*seen, str(current_task().attempt_number)]
+
+
+def test_an_eager_job_takes_its_steps_without_waiting(eager_setting):
+    assert take_steps.enqueue().result() == ["1", "divide", "zero", "3"]
 
 
 class NotEagerTest(TestCase):

@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 from typing import Any, Union
 
 from driver.protocol import MS, Json, write
+from driver.steps import add_scripts
 from schedd import (
     All,
     App,
@@ -22,6 +23,7 @@ from schedd import (
 )
 
 app = App("conformance-python")
+add_scripts(app)
 
 
 @dataclass

@@ -16,7 +16,16 @@ from schedd._inputs import build_update_mask, encode_filter, encode_task
 from schedd._results import BatchResult, CreatedTask, TaskChange, TaskCount, TaskUpdate
 from schedd._retries import escape_id
 from schedd._wire import Json, decode, encode
-from schedd.models import Attempt, Explanation, LogLine, Task, TaskFilter, TaskResult, TaskState
+from schedd.models import (
+    Attempt,
+    Explanation,
+    JobStep,
+    LogLine,
+    Task,
+    TaskFilter,
+    TaskResult,
+    TaskState,
+)
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -109,6 +118,11 @@ class AsyncTasks:
         """Yields the task's retained attempts, newest first."""
         path = f"{self._path(task_id)}/attempts"
         return self._calls.items(path, {"view": view(True)}, "attempts", Attempt)
+
+    def steps(self, task_id: str) -> AsyncIterator[JobStep]:
+        """Yields the steps that a job has stored, in the order in which they began."""
+        path = f"{self._path(task_id)}/steps"
+        return self._calls.items(path, {"view": view(True)}, "steps", JobStep)
 
     async def log(self, task_id: str, *, follow: bool = False) -> AsyncIterator[LogLine]:
         """Yields the handler's log, oldest first. With `follow`, it continues to the task's end."""

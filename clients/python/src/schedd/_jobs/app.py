@@ -397,7 +397,7 @@ class App(Producer):
     def _build_handlers(self) -> dict[str, Handler]:
         handlers: dict[str, Handler] = {}
         surroundings = Surroundings(
-            self._middleware, self._around_coroutine, self._test_id or "", lambda: self.client
+            self._middleware, self._around_coroutine, self._test_id or "", self
         )
         for definition in (job._definition for job in self._jobs.values()):
             if definition.run is None and definition.on_failure is None:

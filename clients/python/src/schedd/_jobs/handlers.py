@@ -15,12 +15,14 @@ from schedd._errors import invalid_argument
 from schedd._jobs.failures import call_failure_handler
 from schedd._jobs.input_form import CONTENT_TYPE_PREFIX, JSON
 from schedd._jobs.job import Definition
-from schedd._jobs.middleware import Around, Invoker, JobRun, Middleware
+from schedd._jobs.middleware import Around, Invoker, JobRun, Middleware, forbids_retry
+from schedd._jobs.producer import Producer
 from schedd._jobs.retry_arguments import store_arguments
 from schedd._jobs.signature import InvalidPayload, to_content
 from schedd._jobs.starts import check_starts
 from schedd._outcomes import UnknownField
-from schedd._sync.client import Client
+from schedd._steps.plans import StepPlans
+from schedd._steps.runner import StepRunner
 from schedd._worker.batches import Batch, check_outcomes
 from schedd._worker.handlers import Handler
 from schedd._worker.task import WorkerTask, current_batch, current_task
@@ -35,7 +37,7 @@ class Surroundings(NamedTuple):
     around: Around
     """Lets a framework wrap each coroutine."""
     once_scope: str
-    get_client: Callable[[], Client]
+    app: Producer
 
 
 class JobHandlers:
@@ -46,11 +48,12 @@ class JobHandlers:
         job.signature.check()
         self._job = job
         self._store = store
+        self._app = surroundings.app
         self._scope = surroundings.once_scope
         self._around = surroundings.around
         self._invoker = Invoker(surroundings.middleware, surroundings.around, job.may_retry)
         self._store_arguments = functools.partial(
-            store_arguments, surroundings.get_client, job.signature
+            store_arguments, lambda: surroundings.app.client, job.signature
         )
         self._has_warned = False
         self._has_warned_of_field = False
@@ -85,6 +88,9 @@ class JobHandlers:
                     args, kwargs = signature.arrange_call(arguments.args, arguments.kwargs)
                     this = JobRun(name, "run", args, kwargs, task, named)
                     task._store_arguments = self._store_arguments
+            is_final = functools.partial(forbids_retry, self._job.may_retry, task)
+            plans = StepPlans(task, is_final, has_once=self._store is not None)
+            task._steps = StepRunner(task, self._app, plans)
             return self._invoker.invoke(run, this)
 
         def check(returned: object) -> object:

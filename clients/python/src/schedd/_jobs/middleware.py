@@ -93,6 +93,9 @@ def forbids_retry(
     exempt = (RetryAfter, Snooze, AttemptAborted, asyncio.CancelledError, InvalidMiddleware)
     if isinstance(error, exempt) or any(start.error is error for start in task._starts):
         return False
+    # A step has already decided whether its own failure is worth a retry.
+    if task._steps is not None and task._steps.plans.stop is error:
+        return False
     try:
         return not may_retry(error)
     except Exception:
@@ -123,18 +126,28 @@ class Invoker:
 
     def invoke(self, function: Callable[..., Any], run: JobRun) -> Any:
         """Returns the function's result or, if it is async, a coroutine for it."""
+        steps = run.task._steps
+
+        def call() -> Any:
+            return function(*run.args, **run.kwargs)
+
+        def await_job(begin: Callable[[], Any]) -> Any:
+            return steps.adrive(begin) if steps else await_fully(begin())
+
+        def around(begin: Callable[[], Any]) -> Any:
+            return self._around(lambda: await_job(begin))
 
         async def await_inside(
             manager: AbstractContextManager[object], begin: Callable[[], Any]
         ) -> object:
             with manager:
-                return run._keep_result(await await_fully(begin()))
+                return run._keep_result(await await_job(begin))
 
         if inspect.iscoroutinefunction(function):
-            return await_inside(self._surround(run), lambda: function(*run.args, **run.kwargs))
+            return await_inside(self._surround(run), call)
         with contextlib.ExitStack() as stack:
             stack.enter_context(self._surround(run))
-            returned = function(*run.args, **run.kwargs)
+            returned = steps.drive(call) if steps else call()
             if not inspect.iscoroutine(returned):
                 return run._keep_result(returned)
             # A decorator can make a coroutine function look like a plain one. The middleware has
@@ -144,7 +157,7 @@ class Invoker:
             if run.task.transaction is not None:
                 # This refuses the coroutine, which could not use this thread's transaction.
                 resolve_result(returned)
-            return run._keep_result(await_from_thread(returned, self._around))
+            return run._keep_result(await_from_thread(returned, around))
 
     def judge(self, task: WorkerTask, error: BaseException) -> None:
         """Marks the error as permanent if `retry_on` rules out a retry."""

@@ -76,6 +76,17 @@ class AttemptContext:
     suspects: Suspects = field(default_factory=Suspects)
 
 
+class _Timeout:
+    """When an attempt times out, on the monotonic clock. Any thread may restart it."""
+
+    def __init__(self, seconds: float) -> None:
+        self._seconds = seconds
+        self.restart()
+
+    def restart(self) -> None:
+        self.ends = monotonic() + self._seconds
+
+
 class WorkerAttempt:
     def __init__(self, context: AttemptContext, assignment: Assignment, asked: float) -> None:
         """`asked` is when the request for the lease was first sent, on the monotonic clock."""
@@ -85,7 +96,8 @@ class WorkerAttempt:
         # The attempt's `deadline_time` is not used, because it is on the server's clock and
         # includes the time for reporting.
         timeout = assignment.task.attempt_timeout
-        self._times_out = monotonic() + (timeout.total_seconds() if timeout else math.inf)
+        self._timeout = _Timeout(timeout.total_seconds() if timeout else math.inf)
+        self._task._renew_timeout = self._timeout.restart
         self._handling: Optional[asyncio.Task[Outcome]] = None
         self._alarm: Optional[asyncio.TimerHandle] = None
         self._overdue_alarm: Optional[asyncio.TimerHandle] = None
@@ -196,9 +208,16 @@ class WorkerAttempt:
         if self._alarm is not None:
             self._alarm.cancel()
         trusted = self._renewed + self._context.lease_seconds * (1 - MARGIN_SHARE)
-        cause: AbortCause = "LEASE_LOST" if trusted < self._times_out else "TIMED_OUT"
-        seconds = min(trusted, self._times_out) - monotonic()
-        self._alarm = asyncio.get_running_loop().call_later(seconds, self.abort, cause)
+        cause: AbortCause = "LEASE_LOST" if trusted < self._timeout.ends else "TIMED_OUT"
+        seconds = min(trusted, self._timeout.ends) - monotonic()
+        self._alarm = asyncio.get_running_loop().call_later(seconds, self._on_alarm, cause)
+
+    def _on_alarm(self, cause: AbortCause) -> None:
+        if cause == "TIMED_OUT" and monotonic() < self._timeout.ends:
+            # A step has restarted the timeout since the alarm was set.
+            self._set_alarm()
+        else:
+            self.abort(cause)
 
     async def _keep_lease(self) -> None:
         interval = min(self._context.lease_seconds / 3, HEARTBEAT_SECONDS_MAX)
@@ -257,7 +276,7 @@ class WorkerAttempt:
         Returns None if a cancelled task's handler is still running. A report would free the task's
         slot in the queue's limits too early.
         """
-        seconds = self._times_out + TIMEOUT_GRACE_SECONDS - monotonic()
+        seconds = self._timeout.ends + TIMEOUT_GRACE_SECONDS - monotonic()
         # If the cluster allows the handler to overrun its timeout, the cluster also ends the
         # attempt when that takes too long.
         is_unbounded = self._task._may_overrun or math.isinf(seconds)

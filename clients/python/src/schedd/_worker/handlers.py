@@ -103,6 +103,9 @@ async def run_attempt(handlers: Handlers, task: WorkerTask) -> Outcome:
         if isinstance(error, GeneratorExit) or is_ctrl_c(error):
             raise
         return _convert_error(handlers, task, error)
+    finally:
+        # The runner refers back to the task, which would keep the payload until a collection.
+        task._steps = None
 
 
 async def _call(handler: OwnHandler, task: WorkerTask, threads: HandlerThreads) -> object:

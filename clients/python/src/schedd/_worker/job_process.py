@@ -8,6 +8,7 @@ runs in a second thread.
 import asyncio
 import contextlib
 import faulthandler
+import functools
 import logging
 import mmap
 import os
@@ -25,7 +26,12 @@ from schedd._worker import process_messages as messages
 from schedd._worker.attempt import RELEASED
 from schedd._worker.handlers import Handler, Prepare, build_handlers, run_attempt
 from schedd._worker.log_capture import LogCapture
-from schedd._worker.output import LINE_CHARACTERS_MAX, AttemptOutput
+from schedd._worker.output import (
+    LINE_CHARACTERS_MAX,
+    AttemptOutput,
+    build_line,
+    copy_to_running_step,
+)
 from schedd._worker.process_messages import AttemptKey, key_of
 from schedd._worker.signals import on_stop_signals
 from schedd._worker.task import WorkerTask
@@ -77,6 +83,7 @@ class _ForwardedOutput(AttemptOutput):
         self._link, self._key = link, key
 
     def add_line(self, level: int, message: str) -> None:
+        copy_to_running_step(build_line(level, message))
         self._link.send(messages.Logged(self._key, level, message[:LINE_CHARACTERS_MAX]))
 
     def set_progress(self, progress: Progress) -> None:
@@ -128,6 +135,7 @@ class _Server:
         for assignment in run.assignments:
             key = (assignment.task.task_id, assignment.attempt.lease_token)
             task = WorkerTask(assignment, _ForwardedOutput(self._link, key), self._stopping)
+            task._renew_timeout = functools.partial(self._link.send, messages.Stepped(key))
             handling = asyncio.ensure_future(run_attempt(self.handlers, task))
             self._attempts[key_of(task)] = (task, handling)
         # The worker has collected this batch already. These callbacks run after the attempts above

@@ -1,11 +1,14 @@
 """Buffers the log and progress of an attempt until a node has confirmed them."""
 
 import collections
+import contextlib
 import json
 import logging
 import math
 import re
 import threading
+from collections.abc import Iterator
+from contextvars import ContextVar
 from datetime import datetime, timezone
 from typing import Any, NamedTuple, Optional
 
@@ -16,6 +19,7 @@ from schedd._wire import Json, encode
 LINES_MAX = 200
 CHARACTERS_MAX = 16_384
 LINE_CHARACTERS_MAX = 2_048
+STEP_LINES_MAX = 20
 # Exceptions are spelled out down to this depth of lists, dicts and causes.
 NESTING_MAX = 5
 
@@ -32,6 +36,48 @@ class OutputUpdate(NamedTuple):
     progress: Optional[Progress]
 
 
+class RunningStep:
+    """A step of a job whose function is running."""
+
+    def __init__(self, name: str, idempotency_key: str, attempt_number: int) -> None:
+        self.name = name
+        self.idempotency_key = idempotency_key
+        """A key that is the same whenever this step of this job runs.
+
+        Pass it to the service that the step calls, because a crash between the work and the storing
+        of its result repeats the work.
+        """
+        self.attempt_number = attempt_number
+        """This is 1 at first, and grows with each stored failure of the step."""
+        self._lines: collections.deque[Json] = collections.deque(maxlen=STEP_LINES_MAX)
+        self._owner: object = None
+
+    @contextlib.contextmanager
+    def _running(self, owner: object) -> Iterator[None]:
+        self._owner, token = owner, running_step.set(self)
+        try:
+            yield
+        finally:
+            self._owner = None
+            running_step.reset(token)
+
+
+running_step: ContextVar[Optional[RunningStep]] = ContextVar("schedd_step", default=None)
+
+
+def build_line(level: int, message: str) -> Json:
+    name = logging.getLevelName(next((one for one in _LEVELS if level >= one), logging.DEBUG))
+    text = message[:LINE_CHARACTERS_MAX].encode(errors="replace").decode()
+    time = encode(datetime, datetime.now(timezone.utc), "time")
+    return {"time": time, "level": f"LOG_LEVEL_{name}", "message": text}
+
+
+def copy_to_running_step(line: Json) -> None:
+    step = running_step.get()
+    if step is not None and step._owner is not None:
+        step._lines.append(line)
+
+
 class AttemptOutput:
     """A thread-safe buffer. Handlers write from any thread, and the event loop reads."""
 
@@ -46,14 +92,12 @@ class AttemptOutput:
 
     def add_line(self, level: int, message: str) -> None:
         """Appends a line. `level` is a level of the `logging` module."""
-        name = logging.getLevelName(next((one for one in _LEVELS if level >= one), logging.DEBUG))
-        text = message[:LINE_CHARACTERS_MAX].encode(errors="replace").decode()
-        time = encode(datetime, datetime.now(timezone.utc), "time")
-        line = {"time": time, "level": f"LOG_LEVEL_{name}", "message": text}
+        line = build_line(level, message)
+        copy_to_running_step(line)
         with self._lock:
             self._line_count += 1
             self._unsent.append({**line, "lineNumber": self._line_count})
-            self._characters += len(text)
+            self._characters += len(line["message"])
             while len(self._unsent) > LINES_MAX or self._characters > CHARACTERS_MAX:
                 self._drop_oldest()
 

@@ -59,13 +59,19 @@ class Progressed(NamedTuple):
     progress: Progress
 
 
+class Stepped(NamedTuple):
+    """Says that the job has stored a step, which restarts its timeout."""
+
+    key: AttemptKey
+
+
 class Done(NamedTuple):
     outcomes: Sequence[Outcome]
     memory_bytes: int
 
 
 ToProcess = Union[Run, Abort, Stopping, Exit]
-ToWorker = Union[Ready, Logged, Progressed, Done]
+ToWorker = Union[Ready, Logged, Progressed, Stepped, Done]
 
 
 def pack(message: Union[ToProcess, ToWorker]) -> bytes:

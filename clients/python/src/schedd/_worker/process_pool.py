@@ -227,11 +227,7 @@ class _Process:
         self._outcomes = self._loop.create_future()
         self.announce_stop()
         self._writer.write(messages.pack(messages.Run([task._assignment for task in tasks])))
-        grace = self._loop.time() + self._settings.kill_after.total_seconds()
-        self._deadlines = {
-            key: grace + (task.record.attempt_timeout or timedelta(days=1)).total_seconds()
-            for key, task in self.tasks.items()
-        }
+        self._deadlines = {key: self._compute_deadline(task) for key, task in self.tasks.items()}
         self._kill_at(max(self._deadlines.values()))
         for key, task in self.tasks.items():
             task._stop.listen(functools.partial(self._abort, key))
@@ -241,6 +237,17 @@ class _Process:
         """Tells the running job that the worker is stopping. `run` tells any later one."""
         if not self._is_ending and any(task.stopping.is_set() for task in self.tasks.values()):
             self._writer.write(messages.pack(messages.Stopping()))
+
+    def _compute_deadline(self, task: WorkerTask) -> float:
+        timeout = task.record.attempt_timeout or timedelta(days=1)
+        return self._loop.time() + (timeout + self._settings.kill_after).total_seconds()
+
+    def _renew_timeout(self, key: AttemptKey) -> None:
+        task = self.tasks.get(key)
+        if task is not None and task._stop.cause is None:
+            task._renew_timeout()
+            self._deadlines[key] = self._compute_deadline(task)
+            self._kill_at(max(self._deadlines.values()))
 
     def _abort(self, key: AttemptKey, cause: AbortCause) -> None:
         if key not in self.tasks or self._is_ending:
@@ -273,6 +280,8 @@ class _Process:
         elif isinstance(message, messages.Progressed):
             if message.key in self.tasks:
                 self.tasks[message.key]._output.set_progress(message.progress)
+        elif isinstance(message, messages.Stepped):
+            self._renew_timeout(message.key)
         elif isinstance(message, messages.Done):
             self._job_count += len(self.tasks)
             self._finish(message.outcomes)

@@ -14,7 +14,7 @@ from schedd._durations import Duration, parse_duration
 from schedd._outcomes import AbortCause, AttemptAborted, NonRetryableError, Verdict
 from schedd._results import Progress
 from schedd._worker.output import AttemptLog, AttemptOutput
-from schedd.models import InFlightAttempt, Task
+from schedd.models import InFlightAttempt, JobStep, Task
 
 PROGRESS_BYTES_MAX = 1024
 
@@ -32,6 +32,8 @@ class Assignment:
     may_ignore_fields: bool = False
     lost_worker_count: int = 0
     """The number of attempts in a row, just before this one, that have lost their worker."""
+    steps: Sequence[JobStep] = ()
+    step_scope: str = ""
 
     @property
     def comparable_form(self) -> str:
@@ -112,6 +114,9 @@ class WorkerTask:
         # It does not wrap the exception, so that the report has its own type and traceback.
         self._verdict: Optional[tuple[BaseException, Verdict]] = None
         self._starts: list[Any] = []
+        # A job that may take steps has its StepRunner here. Each stored step restarts the timeout.
+        self._steps: Any = None
+        self._renew_timeout: Callable[[], None] = lambda: None
         # A job whose arguments `RetryAfter` can change sets this blocking function.
         self._store_arguments: Optional[Callable[[WorkerTask, Mapping[str, object]], None]] = None
         self.log: AttemptLog = AttemptLog(self.task_id, self._output)

@@ -79,6 +79,8 @@ class TaskRun:
         cause = self._attempt._stop.cause
         if isinstance(error, NonRetryableError) or cause in ("CANCELLED", "TERMINATED"):
             return True
+        if self._attempt._steps is not None and self._attempt._steps.is_interrupted:
+            return False
         # Neither a snooze nor a worker's stop uses up an attempt.
         if isinstance(error, Snooze) or cause == "WORKER_STOPPED":
             return False

@@ -18,6 +18,7 @@ from schedd._sync.calls import Calls
 from schedd._wire import Json, without_unset
 from schedd.contrib.django._eager.records import Members, Record
 from schedd.contrib.django._eager.runs import Run
+from schedd.contrib.django._eager.steps import save_created_task, save_step
 
 # A development server runs for days, so older tasks are forgotten once they have ended.
 TASKS_KEPT_MAX = 10_000
@@ -74,6 +75,13 @@ class EagerCluster:
             return {"task": record.to_json(), "ended": record.has_ended}
         if route == ("GET", "attempts"):
             return {"attempts": record.attempts[::-1]}
+        if route == ("GET", "steps"):
+            return {"steps": list(record.steps.values())}
+        if route == ("POST", "saveStep"):
+            save_step(record, fields)
+            return {}
+        if route == ("POST", "enqueueStep"):
+            return self._enqueue_step(record, fields)
         if route == ("POST", "addChildren"):
             return self._add_children(record, fields)
         if route == ("POST", "listAwaited"):
@@ -87,6 +95,15 @@ class EagerCluster:
             record.task.update(fields["task"])
             return {"task": record.to_json()}
         return None
+
+    def _enqueue_step(self, record: Record, fields: Json) -> Json:
+        created, is_call = self._create(fields["task"]), fields["awaitsResult"]
+        run = Run(self._app, self._store)
+        run.finish(created)
+        save_created_task(record, fields["name"], created, is_call=is_call)
+        # A call's failure goes to the calling job. That of an enqueued job must not fail it.
+        record.enqueued_errors += [] if is_call else run.errors
+        return {"taskId": created.task_id}
 
     def _run(self, records: Sequence[Record]) -> Sequence[Record]:
         run = Run(self._app, self._store)

@@ -45,6 +45,9 @@ class Record:
         }
         self.handler: str = task.get("target", {}).get("worker", {}).get("handler", "")
         self.attempts: list[Json] = []
+        self.steps: dict[str, Json] = {}
+        self.enqueued_errors: list[Exception] = []
+        """The exceptions that have ended the jobs which its steps enqueued."""
         self.awaited: Optional[Members] = None
         """Its group, or the siblings that it runs after."""
         self.started: Optional[Members] = None

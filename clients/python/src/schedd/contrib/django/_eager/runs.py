@@ -11,7 +11,8 @@ from schedd._worker.options import FAILURE_SUFFIX
 from schedd._worker.task import Assignment, WorkerTask
 from schedd.contrib.django._eager.attempts import run_eagerly
 from schedd.contrib.django._eager.records import Members, Record, format_now
-from schedd.models import InFlightAttempt, RetryPolicy, Task
+from schedd.contrib.django._eager.steps import count_ended_steps, fail_retrying_steps
+from schedd.models import InFlightAttempt, JobStep, RetryPolicy, Task
 
 # Retries and snoozes do not wait, so a job that waits for a later time would never end.
 RUNS_MAX = 100
@@ -36,6 +37,7 @@ class Run:
             # In a cluster too, the jobs that a failed job has started run all the same.
             self._finish_all(record.started)
         record.end(reason)
+        self.errors += record.enqueued_errors
         if reason != "SUCCEEDED":
             self._call_failure_handler(record)
 
@@ -57,14 +59,18 @@ class Run:
 
     def _attempt_until_ended(self, record: Record) -> str:
         attempts_max = self._find_attempts_max(record)
-        for run in range(1, RUNS_MAX + 1):
-            number = len(record.attempts) + 1
+        run = uncounted = 0
+        while (run := run + 1) <= RUNS_MAX:
+            number, ended_count = len(record.attempts) + 1, count_ended_steps(record)
             # Without a stated number, an attempt is the last unless the job asks for another.
-            is_last = number >= (attempts_max or 1) or run == RUNS_MAX
+            is_last = number - uncounted >= (attempts_max or 1) or run == RUNS_MAX
             task = self._begin_attempt(record, number, is_last)
             handler = self._handlers[record.handler]
             outcome, error = run_eagerly(handler, self._app._fetch_input, task)
             del record.task["inFlightAttempt"]
+            if count_ended_steps(record) > ended_count:
+                # Each step gets all the attempts (STEP-2).
+                run, uncounted, is_last = 1, number - 1, (attempts_max or 1) == 1
             if outcome.verb == "snooze":
                 continue
             fields = without_unset(outcome.fields)
@@ -75,6 +81,9 @@ class Run:
             asks_for_more = attempts_max is None and isinstance(error, RetryAfter)
             is_permanent = fields["failed"].get("permanent")
             if is_permanent or (is_last and not asks_for_more):
+                if fail_retrying_steps(record):
+                    run, uncounted = 0, number
+                    continue
                 self.errors += [error] if error else []
                 return "PERMANENT_ERROR" if is_permanent else "MAX_ATTEMPTS"
         message = f"the job {record.handler} still asks to run later after {RUNS_MAX} eager runs"
@@ -87,9 +96,10 @@ class Run:
         record.task.setdefault("startTime", format_now())
         record.task.update(state="TASK_STATE_RUNNING", attemptCount=number, inFlightAttempt=attempt)
         task = decode(Task, record.to_json())
-        return WorkerTask(
-            Assignment(task, decode(InFlightAttempt, attempt), record.task_id, is_last)
-        )
+        flight, key = decode(InFlightAttempt, attempt), record.task_id
+        steps = [decode(JobStep, one) for one in record.steps.values()]
+        scope = f"{key} {task.create_time}"
+        return WorkerTask(Assignment(task, flight, key, is_last, steps=steps, step_scope=scope))
 
     def _find_attempts_max(self, record: Record) -> Optional[int]:
         """Returns the number of attempts that the task or its queue states, if one does."""

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"schedd.invalid/schedd.git/clients/go/schedd"
+)
+
+type stepScript struct {
+	Actions []stepAction `json:"actions"`
+}
+
+type stepAction struct {
+	Do     string       `json:"do"`
+	Name   string       `json:"name,omitempty"`
+	How    string       `json:"how,omitempty"`
+	Fails  int          `json:"fails,omitempty"`
+	Millis int64        `json:"millis,omitempty"`
+	Size   int          `json:"size,omitempty"`
+	Inner  []stepAction `json:"inner,omitempty"`
+}
+
+var scriptJob = schedd.Define[stepScript, string]("script", schedd.JobOptions{
+	Retry: schedd.RetryPolicy{Waits: []time.Duration{100 * time.Millisecond, 100 * time.Millisecond}},
+})
+
+func runScript(ctx context.Context, job *schedd.Job, in stepScript) (_ string, err error) {
+	answers := make([]string, len(in.Actions))
+	for i, action := range in.Actions {
+		if answers[i], err = action.perform(ctx, job); err != nil {
+			return "", err
+		}
+	}
+	return strings.Join(answers, " "), nil
+}
+
+func (a stepAction) perform(ctx context.Context, job *schedd.Job) (string, error) {
+	switch a.Do {
+	case "run":
+		result, err := schedd.RunStep(ctx, job, a.Name, func(ctx context.Context, step *schedd.Job) (any, error) {
+			return a.work(ctx, job, step)
+		})
+		return fmt.Sprint(result), err
+	case "sleep":
+		return "slept", job.Sleep(ctx, a.Name, time.Duration(a.Millis)*time.Millisecond)
+	case "call":
+		return scriptJob.Call(ctx, job, a.Name, stepScript{a.Inner})
+	case "enqueue":
+		handle, err := scriptJob.EnqueueStep(ctx, job, a.Name, stepScript{a.Inner})
+		if err != nil {
+			return "", err
+		}
+		return handle.ID, nil
+	case "parallel":
+		answers, branches := make([]string, len(a.Inner)), []func(context.Context) error{}
+		for i, inner := range a.Inner {
+			branches = append(branches, func(ctx context.Context) (err error) {
+				answers[i], err = inner.perform(ctx, job)
+				return err
+			})
+		}
+		err := job.Parallel(ctx, branches...)
+		return strings.Join(answers, "|"), err
+	}
+	if a.Do == "first" && job.Attempt > 1 {
+		return "skipped", nil
+	}
+	answer, err := runScript(ctx, job, stepScript{a.Inner})
+	if failed := (*schedd.StepFailed)(nil); a.Do == "try" && errors.As(err, &failed) {
+		return "caught:" + failed.Step, nil
+	}
+	if a.Do == "swallow" && err != nil {
+		return "swallowed", nil
+	}
+	return answer, err
+}
+
+func (a stepAction) work(ctx context.Context, job, step *schedd.Job) (any, error) {
+	step.Log().Info(step.IdempotencyKey)
+	time.Sleep(time.Duration(a.Millis) * time.Millisecond)
+	switch {
+	case a.How == "nested":
+		return nil, job.Sleep(ctx, "inner", 0)
+	case a.How == "unstorable":
+		return math.NaN(), nil
+	case a.How == "permanent" && job.Task.RedriveCount == 0:
+		return nil, schedd.Permanent(errors.New("no"))
+	case step.Attempt <= a.Fails:
+		return nil, errors.New("no")
+	}
+	return fmt.Sprint(a.Name, "@", job.Attempt, strings.Repeat("x", a.Size)), nil
+}

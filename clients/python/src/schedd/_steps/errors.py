@@ -1,0 +1,48 @@
+"""The exceptions of a job's steps."""
+
+from typing import Optional
+
+from schedd._outcomes import NonRetryableError
+
+# An exception's causes and members are searched to this depth, since they may be circular.
+DEPTH_MAX = 5
+
+
+class StepFailed(NonRetryableError):
+    """A step has failed for good. If the job does not catch this, it becomes a dead letter."""
+
+    def __init__(self, step: str, message: str, error_type: str = "") -> None:
+        super().__init__(step, message, error_type)
+        self.step = step
+        self.message = message
+        self.error_type = error_type
+        """The class name of the last exception, or CANCELLED or EXPIRED for a called job."""
+
+    def __str__(self) -> str:
+        return f"the step {self.step} has failed: {self.message}"
+
+
+class InvalidStep(NonRetryableError):
+    """A mistake in the use of steps. It makes the job a dead letter, and cannot be caught."""
+
+    def __init__(self, step: str, why: str) -> None:
+        super().__init__(step, why)
+        self.step = step
+
+    def __str__(self) -> str:
+        return f"the step {self.step} is invalid: {self.args[1]}"
+
+
+class StepPending(BaseException):
+    """A step has no answer in this attempt. `except Exception` does not catch this."""
+
+
+def find_failed_step(error: Optional[BaseException], depth: int = DEPTH_MAX) -> Optional[str]:
+    """Returns the name of the step whose failure has led to the exception, if one has."""
+    if isinstance(error, (StepFailed, InvalidStep)):
+        return error.step
+    if error is None or depth == 0:
+        return None
+    members = getattr(error, "exceptions", ())
+    inner = (error.__cause__ or error.__context__, *(members if isinstance(members, tuple) else ()))
+    return next(filter(None, (find_failed_step(one, depth - 1) for one in inner)), None)

@@ -1,0 +1,28 @@
+// Converts the state machine's refusals about a job's steps to API errors that explain the cause
+// and the fix.
+
+import { SchedulerError } from '#engine/kernel/errors'
+import { limits, type StepFault } from '#machine'
+
+/** The message for each refusal, which follows the name of the task. */
+const sentences: Readonly<Record<StepFault, string>> = {
+  AT_MOST_ONCE:
+    'cannot both have steps and run at most once; put the part that must not repeat into an ' +
+    'at-most-once job, and call that',
+  ORDERED:
+    'has an ordering key, which a sleep or a call would hold up; enqueue a job without one instead',
+  OTHER_KIND: 'has a step of another kind under this name; give the new step a name of its own',
+  TOO_MANY_STEPS: `has ${limits.stepsMax} steps, which is the limit; enqueue a job for the rest`,
+  RESULTS_TOO_LARGE:
+    `would have more than ${limits.stepResultBytesMax >> 10} KiB of step results; store large ` +
+    'values elsewhere, and return their keys',
+  OUTDATED_PAYLOAD: 'has got a new payload during this attempt; its next attempt will use that',
+  NEEDS_NEW_KEY:
+    'has stored steps, which belong to its present payload and need a worker; set ' +
+    'new_idempotency_key (--new-key) to drop them and start from the top',
+}
+
+export function toStepError(fault: StepFault, key: string): SchedulerError {
+  const metadata = { task: key, rule: fault }
+  return new SchedulerError('STEP_REFUSED', `task ${key} ${sentences[fault]}`, { metadata })
+}

@@ -1,0 +1,57 @@
+// The part of a task's record that holds its steps. A step is a named part of a job whose outcome
+// is stored. Every attempt runs the job's handler from the top, and the handler skips the steps
+// that have ended. In the lists of names, a name's position is its stored number.
+
+import type { LogLine } from './log-lines.ts'
+
+export const stepKinds = ['RUN', 'SLEEP', 'ENQUEUE', 'CALL'] as const
+/** Only sleeps and calls can be WAITING, and only RUN steps can be RETRYING. */
+export const stepStates = ['WAITING', 'RETRYING', 'COMPLETED', 'FAILED'] as const
+
+/** The error type of a step that did its work, but whose result cannot be stored. */
+export const invalidStepType = 'InvalidStep'
+
+/** What a worker reports about a step. */
+export interface StepReport {
+  readonly name: string
+  readonly kind: (typeof stepKinds)[number]
+  readonly state: (typeof stepStates)[number]
+  /** The result as JSON. It is empty if there is none. */
+  readonly result: Uint8Array
+  readonly error: string
+  readonly errorType: string
+  readonly startedAtMs: number
+  /** When the step ended or last failed. A sleep has this time from its beginning. */
+  readonly endedAtMs: number
+  /** The key of the task that the step has created, or ''. */
+  readonly task: string
+  readonly log: readonly LogLine[]
+}
+
+export interface StepRecord extends StepReport {
+  /** The lease token of the last attempt that reported on the step. */
+  readonly token: number
+  readonly attemptCount: number
+  /** How many steps the task had when this one last changed. No later step can have preceded it. */
+  readonly stepCountAtChange: number
+}
+
+export interface Steps {
+  /** The steps in the order of their last changes. */
+  readonly list: readonly StepRecord[]
+  readonly resultBytes: number
+  /** The approximate size of the whole list. */
+  readonly bytes: number
+  /** True if a step has ended since the last grant, so that the handler has yet to see that. */
+  readonly hasUnseenEnd: boolean
+  /** The name of the failed step whose error ended the last attempt, or ''. */
+  readonly uncaught: string
+}
+
+export const noSteps: Steps = {
+  list: [],
+  resultBytes: 0,
+  bytes: 0,
+  hasUnseenEnd: false,
+  uncaught: '',
+}

@@ -1,0 +1,40 @@
+// Lets a redriven job continue at the step that failed. Its completed steps stay (STEP-1).
+
+import { isKnownDone } from '../attempts/late-success.ts'
+import { readChild } from '../groups/ancestors.ts'
+import type { TaskRecord } from '../records/records.ts'
+import { noSteps, type StepRecord } from '../records/step-records.ts'
+import { amendSteps, type State } from '../state.ts'
+import { listStepsToRedrive } from './step-failures.ts'
+import { replaceStepList } from './step-list.ts'
+import { collectEndedCalls } from './step-waits.ts'
+
+/** Takes back the failures that ended the job, and calls `redrive` for their failed children. */
+export function redriveSteps(
+  state: State,
+  task: TaskRecord,
+  redrive: (child: TaskRecord) => void,
+): void {
+  collectEndedCalls(state, task)
+  const before = task.extra?.steps ?? noSteps
+  const redriven = new Set(listStepsToRedrive(before))
+  const children: TaskRecord[] = []
+  const list = before.list.flatMap((step): StepRecord[] => {
+    if (!redriven.has(step)) return [step]
+    const child = step.kind === 'CALL' ? readChild(state.tasks, step.task, task.number) : undefined
+    // The handler takes a forgotten step anew. For a call, that creates another child.
+    if (child === undefined || child.state === 'CANCELLED' || child.state === 'EXPIRED') return []
+    children.push(child)
+    return [{ ...step, state: 'WAITING', endedAtMs: 0 }]
+  })
+  amendSteps(state, task, { steps: replaceStepList({ ...before, uncaught: '' }, list) })
+  for (const child of children)
+    if (child.state === 'FAILED' && isSafeToRepeat(child)) redrive(child)
+  // A child may have been redriven by itself, and have completed since.
+  collectEndedCalls(state, task)
+}
+
+/** The other children run again only if a client names them. */
+function isSafeToRepeat(child: TaskRecord): boolean {
+  return child.definition.guarantee === 'AT_LEAST_ONCE' && !isKnownDone(child)
+}

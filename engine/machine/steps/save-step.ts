@@ -1,0 +1,95 @@
+// Applies the commands with which a running attempt stores its steps.
+//   STEP-1. A completed step never changes, and only the lease in force stores a step. A task loses
+//       its completed steps only together with its idempotency key.
+//   STEP-2. Each step gets the task's whole timeout, attempts and maximum age. A loop of a thousand
+//       steps would otherwise have to fit into the limits that were meant for one.
+
+import { keepNewestLines } from '../attempts/attempt-output.ts'
+import type { BlameStep, Outcome, SaveStep, StepFault } from '../command.ts'
+import { addCalledChild } from '../groups/group-commands.ts'
+import { limits } from '../limits.ts'
+import type { Lease, TaskRecord } from '../records/records.ts'
+import { noSteps, type StepRecord, type StepReport } from '../records/step-records.ts'
+import { amendSteps, extendLease, nowMs, ok, type State } from '../state.ts'
+import { hasEnded } from '../tasks/task-rules.ts'
+import { listFailingSteps } from './step-failures.ts'
+import { copyResult, findStep, hasRoomForResult, putSteps } from './step-list.ts'
+
+const stale: Outcome = { ok: false, code: 'STALE_LEASE', version: 0 }
+
+export function saveStep(state: State, { key, token, step, child }: SaveStep): Outcome {
+  const task = state.tasks.read(key)
+  if (!mayStoreSteps(task, token)) return stale
+  const { version } = task
+  const before = findStep(task, step.name)
+  // An attempt runs a step once, so a second report under the same token repeats the first.
+  const isOpen = before === undefined || (before.state === 'RETRYING' && before.token !== token)
+  if (!isOpen && before.kind === step.kind) return ok(version, true)
+  const stepFault = findStepFault(task, step)
+  if (stepFault !== undefined) return { ok: false, code: 'STEP_REFUSED', version, stepFault }
+  const added = child && addCalledChild(state, task, child)
+  if (added?.ok === false) return added
+  const steps = putSteps(task.extra?.steps ?? noSteps, [{ ...mergeReport(before, step), token }])
+  // A step that keeps failing must not get more attempts because its neighbours make progress.
+  const usedCount = Math.max(1, ...listFailingSteps(steps, token).map((one) => one.attemptCount))
+  const renewed = Math.max(0, task.attemptCount - usedCount)
+  if (step.state === 'RETRYING') {
+    const attemptsBefore = Math.min(renewed, task.extra?.attemptsBefore ?? 0)
+    amendSteps(state, task, { steps, attemptsBefore })
+  } else {
+    amendSteps(state, task, { steps, attemptsBefore: renewed, agesFromMs: nowMs(state) })
+    renewTimeout(state, task, task.lease)
+  }
+  return ok(version)
+}
+
+export function blameStep(state: State, { key, token, name }: BlameStep): Outcome {
+  const task = state.tasks.read(key)
+  if (!mayStoreSteps(task, token)) return stale
+  const steps = task.extra?.steps
+  if (steps !== undefined) amendSteps(state, task, { steps: { ...steps, uncaught: name } })
+  return ok(task.version)
+}
+
+/** Tokens are easy to guess, so a worker must not be able to name the attempt of a webhook. */
+export function mayStoreSteps(
+  task: TaskRecord | undefined,
+  token: number,
+): task is TaskRecord & { readonly lease: Lease } {
+  return task?.lease?.token === token && task.lease.worker !== undefined && !hasEnded(task)
+}
+
+export function findStepFault(task: TaskRecord, step: StepReport): StepFault | undefined {
+  const { guarantee, extra } = task.definition
+  const steps = task.extra?.steps ?? noSteps
+  const before = findStep(task, step.name)
+  if (guarantee === 'AT_MOST_ONCE') return 'AT_MOST_ONCE'
+  // The next attempt would combine the new payload with results that came from the old one.
+  if (task.lease?.payloadReplacedAtMs !== undefined) return 'OUTDATED_PAYLOAD'
+  if (step.state === 'WAITING' && extra?.orderingKey !== undefined) return 'ORDERED'
+  if (before !== undefined && before.kind !== step.kind) return 'OTHER_KIND'
+  if (before === undefined && steps.list.length >= limits.stepsMax) return 'TOO_MANY_STEPS'
+  return hasRoomForResult(steps, step.result) ? undefined : 'RESULTS_TOO_LARGE'
+}
+
+/** Combines a report with what the step's earlier attempts have left. */
+function mergeReport(before: StepRecord | undefined, step: StepReport) {
+  const { error, errorType } = step.state === 'COMPLETED' ? (before ?? step) : step
+  const lines = [...(before?.log ?? []), ...step.log].slice(-limits.stepLogLinesMax)
+  return {
+    ...step,
+    error,
+    errorType,
+    result: copyResult(step.result),
+    startedAtMs: (before ?? step).startedAtMs,
+    log: keepNewestLines(lines, limits.logLineCharsMax),
+    attemptCount: step.kind === 'RUN' ? (before?.attemptCount ?? 0) + 1 : 0,
+  }
+}
+
+function renewTimeout(state: State, task: TaskRecord, lease: Lease): void {
+  const deadlineMs = nowMs(state) + task.definition.attemptTimeoutMs + limits.leaseGraceMs
+  // Once an attempt has timed out, its handler has been told to stop, and that is final.
+  if (lease.overrun === 'BEGUN' || deadlineMs <= lease.deadlineMs) return
+  extendLease(state, task, { ...lease, deadlineMs })
+}

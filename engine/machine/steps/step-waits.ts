@@ -1,0 +1,119 @@
+// Suspends and wakes the jobs that wait for sleeps and calls. A suspended job is a snoozed task
+// whose next attempt time follows from its steps, so it has an ordinary timer, holds no lease, and
+// can wait on disk. Waking it too soon is harmless, because its handler suspends it again.
+//   STEP-4. A sleep ends at the first grant at which the shard's clock has reached its time, unless
+//       a client ends it with RunTask. No worker's clock decides.
+//   STEP-5. No job keeps waiting for a call that has ended, even if it ended while the handler ran.
+
+import { cutText } from '../attempts/attempt-output.ts'
+import { findDecidingAttempt } from '../attempts/late-success.ts'
+import { hasCancelledAncestor, parentOf, readChild } from '../groups/ancestors.ts'
+import { limits } from '../limits.ts'
+import type { TaskRecord } from '../records/records.ts'
+import { invalidStepType, noSteps, type StepRecord, type Steps } from '../records/step-records.ts'
+import { addExtra, amendSteps, changeTask, nowMs, type State } from '../state.ts'
+import { dueAtMs, hasEnded, isSuspended } from '../tasks/task-rules.ts'
+import { copyResult, hasRoomForResult, listWaitingSteps, putSteps } from './step-list.ts'
+
+/** Computes when the handler of a suspended job has to run next. */
+export function computeWakeMs(state: State, task: TaskRecord): number {
+  const waiting = listWaitingSteps(task)
+  if (waiting.length === 0) return nowMs(state)
+  const times = waiting.filter(({ kind }) => kind === 'SLEEP').map(({ endedAtMs }) => endedAtMs)
+  const callCount = waiting.length - times.length
+  // Every task needs a timer (TASK-2), although the end of a call does not depend on this one.
+  if (callCount > 0) times.push(nowMs(state) + limits.waitTimeoutMsDefault)
+  if (task.extra?.steps?.hasUnseenEnd === true) {
+    // The handler may be able to continue, but more often it needs the other calls too. Waiting a
+    // little for them saves replaying the job once for each of a thousand calls.
+    times.push(
+      nowMs(state) + Math.min(callCount * limits.wakeDelayMsPerCall, limits.wakeDelayMsMax),
+    )
+  }
+  return Math.max(nowMs(state), Math.min(...times))
+}
+
+/** Prepares the steps for the attempt that is being granted. Call it inside `changeTask`. */
+export function resumeSteps(state: State, task: TaskRecord, before: Steps): void {
+  const steps = endSleeps(before, state.clockMs, state.clockMs)
+  addExtra(task, { steps: { ...steps, hasUnseenEnd: false, uncaught: '' } })
+}
+
+/** Ends a suspended job's next sleep ahead of its time. Call it inside `changeTask`. */
+export function skipNextSleep(state: State, task: TaskRecord): void {
+  const sleeps = listWaitingSteps(task).filter(({ kind }) => kind === 'SLEEP')
+  if (sleeps.length === 0) return
+  const untilMs = Math.min(...sleeps.map(({ endedAtMs }) => endedAtMs))
+  addExtra(task, { steps: endSleeps(task.extra?.steps ?? noSteps, untilMs, nowMs(state)) })
+}
+
+/** Ends the sleeps that last until `untilMs` at most, and records no end later than `atMs`. */
+function endSleeps(steps: Steps, untilMs: number, atMs: number): Steps {
+  const ended = steps.list
+    .filter(
+      (step) => step.kind === 'SLEEP' && step.state === 'WAITING' && step.endedAtMs <= untilMs,
+    )
+    .sort((a, b) => a.endedAtMs - b.endedAtMs)
+    .map((step): StepRecord => {
+      return { ...step, state: 'COMPLETED', endedAtMs: Math.min(step.endedAtMs, atMs) }
+    })
+  return ended.length === 0 ? steps : putSteps(steps, ended)
+}
+
+/** Stores a called child's end as the outcome of its step, unless the step has one already. */
+export function reportEndToCaller(state: State, child: TaskRecord): void {
+  const caller = parentOf(state.tasks, child)
+  // The cancel of a whole family can be undone, and the call then has to continue.
+  if (child.state === 'CANCELLED' && hasCancelledAncestor(state.tasks, child)) return
+  const step = caller && listWaitingSteps(caller).find(({ task }) => task === child.key)
+  if (caller === undefined || step === undefined) return
+  const before = caller.extra?.steps ?? noSteps
+  const ended = { ...step, ...describeCallEnd(before, child), endedAtMs: child.endedAtMs }
+  amendSteps(state, caller, { steps: { ...putSteps(before, [ended]), hasUnseenEnd: true } })
+  wakeIfSooner(state, caller)
+}
+
+/** Catches up with the calls that ended while their job was cancelled or failed (STEP-5). */
+export function collectEndedCalls(state: State, caller: TaskRecord): void {
+  for (const { kind, task } of listWaitingSteps(caller)) {
+    const child = kind === 'CALL' ? readChild(state.tasks, task, caller.number) : undefined
+    if (child !== undefined && hasEnded(child)) reportEndToCaller(state, child)
+  }
+}
+
+/**
+ * Reads the children of a job that has waited as long as it can without news. If the undo of a
+ * cancel was stopped halfway, they may still be cancelled, and will never report.
+ */
+export function recheckSilentCalls(state: State, caller: TaskRecord): void {
+  if (nowMs(state) - caller.updatedAtMs >= limits.waitTimeoutMsDefault)
+    collectEndedCalls(state, caller)
+}
+
+export function wakeIfSooner(state: State, task: TaskRecord): void {
+  if (!isSuspended(task)) return
+  const wakeMs = Math.max(computeWakeMs(state, task), dueAtMs(task.definition))
+  if (wakeMs >= task.nextAttemptAtMs) return
+  changeTask(state, task, task.state, (t) => {
+    t.nextAttemptAtMs = wakeMs
+    addExtra(t, { agesFromMs: wakeMs })
+  })
+}
+
+function describeCallEnd(steps: Steps, child: TaskRecord): Partial<StepRecord> {
+  const { response, details, error = '' } = findDecidingAttempt(child) ?? {}
+  if (child.state !== 'COMPLETED' || response === undefined) {
+    const own = child.state === 'FAILED' ? child.extra?.endNote || error : ''
+    const message = own || `its job has ended as ${child.state}: ${child.endReason}`
+    const errorType = child.state === 'FAILED' ? (details?.errorType ?? '') : child.state
+    return { state: 'FAILED', error: cutText(message, limits.stepErrorCharsMax), errorType }
+  }
+  const isCut = details?.truncated === true
+  if (!isCut && hasRoomForResult(steps, response)) {
+    return { state: 'COMPLETED', result: copyResult(response) }
+  }
+  const why = isCut
+    ? 'its job has completed with a result that was left out, or cut at 64 KiB'
+    : `the results of a job's steps hold ${limits.stepResultBytesMax >> 10} KiB together`
+  return { state: 'FAILED', error: why, errorType: invalidStepType }
+}

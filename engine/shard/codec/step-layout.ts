@@ -1,0 +1,35 @@
+// Declares the stored layouts of a job's steps, in its record and in commands.
+
+import { stepKinds, type StepRecord, type StepReport, type Steps, stepStates } from '#machine'
+import { logLine } from './definition-codec.ts'
+import { bytes, flag, layout, listOf, number, oneOf, recordLayout, text } from './layout.ts'
+
+const reportFields = {
+  name: text,
+  kind: oneOf(stepKinds, 'step kind'),
+  state: oneOf(stepStates, 'step state'),
+  result: bytes,
+  error: text,
+  errorType: text,
+  startedAtMs: number,
+  endedAtMs: number,
+  task: text,
+  log: listOf(logLine),
+}
+
+export const stepReport = layout<StepReport>(reportFields)
+
+const stepRecord = recordLayout<StepRecord>(13, {
+  ...reportFields,
+  token: number,
+  attemptCount: number,
+  stepCountAtChange: number,
+})
+
+export const steps = recordLayout<Steps>(5, {
+  list: listOf(stepRecord),
+  resultBytes: number,
+  bytes: number,
+  hasUnseenEnd: flag,
+  uncaught: text,
+})

@@ -1,0 +1,47 @@
+// Converts a job's steps to messages of the public API.
+
+import { toTimestamp } from '#engine/kernel/wire-time'
+import type { Output } from '#engine/kernel/wire-types'
+import { idOf, listWaitingSteps, type LogLine, type StepRecord, type TaskRecord } from '#machine'
+
+export function summarizeSteps(task: TaskRecord): Output<'StepSummary'> | null {
+  const list = task.extra?.steps?.list
+  if (list === undefined) return null
+  const waiting = listWaitingSteps(task)
+  const callCount = waiting.filter(({ kind }) => kind === 'CALL').length
+  return {
+    totalCount: list.length,
+    sleepingCount: waiting.length - callCount,
+    callingCount: callCount,
+    lastName: (waiting.at(-1) ?? list.at(-1))?.name ?? '',
+  }
+}
+
+/** Results and logs are protected like payloads, so only the FULL view has them. */
+export function stepToWire(step: StepRecord, isFull: boolean): Output<'JobStep'> {
+  const { name, error, errorType, attemptCount } = step
+  return {
+    name,
+    kind: `STEP_KIND_${step.kind}`,
+    state: `STEP_STATE_${step.state}`,
+    result: isFull ? Buffer.from(step.result).toString() : '',
+    error,
+    errorType,
+    attemptCount,
+    startTime: toTimestamp(step.startedAtMs),
+    endTime: toTimestamp(step.endedAtMs),
+    taskId: step.task && idOf(step.task),
+    log: isFull ? step.log.map((line) => logLineToWire(line, 0)) : [],
+  }
+}
+
+export function logLineToWire(line: LogLine, attemptNumber: number): Output<'LogLine'> {
+  const { number: lineNumber, atMs, level, message } = line
+  return {
+    lineNumber,
+    time: toTimestamp(atMs),
+    level: `LOG_LEVEL_${level}`,
+    message,
+    attemptNumber,
+  }
+}

@@ -1,0 +1,78 @@
+// The public types and errors of a job's steps.
+
+import { shareAcrossCopies } from '../base/error-brands.ts'
+import { NonRetryableError } from '../worker/worker-outcomes.ts'
+import type { Duration } from './durations.ts'
+import type { CallOnlyOptions } from './generated-options.ts'
+import type { Member } from './group.ts'
+import type { JobHandle } from './job-handle.ts'
+import type { AfterJson } from './standard-schema.ts'
+
+/**
+ * Divides a job into named steps, whose outcomes the cluster stores. After a failure, a crash or a
+ * wait, the handler starts from the top, and the steps that have ended return at once. Everything
+ * that has an effect, or that may give another answer next time, therefore belongs inside a step.
+ */
+export interface Steps {
+  /**
+   * Runs `work` unless it has succeeded before, and resolves with its result after JSON. An error
+   * ends the attempt without reaching a `catch`, and the step is retried by the job's policy. Once
+   * no retry is left, this rejects with {@link StepFailed}.
+   */
+  run<T>(name: string, work: (step: RunningStep) => T): Promise<AfterJson<Awaited<T>>>
+  /** Waits for a duration or until a time. The job holds no worker's slot meanwhile. */
+  sleep(name: string, until: Duration | Date): Promise<void>
+  /**
+   * Runs `job.with(input)` as a child, and resolves with its result. The job holds no worker's slot
+   * meanwhile. If the child does not complete, this rejects with {@link StepFailed}.
+   */
+  call<Result>(name: string, job: Member<Result>): Promise<Result>
+  /** Enqueues `job.with(input)` once, as an independent job, and does not wait for it. */
+  enqueue<Result>(
+    name: string,
+    job: Member<Result>,
+    options?: StepEnqueueOptions,
+  ): Promise<JobHandle<Result>>
+}
+
+/** The options of `enqueue` that `job.with` does not take. */
+export type StepEnqueueOptions = Pick<CallOnlyOptions, 'id' | 'ifExists' | 'dedupe' | 'orderingKey'>
+
+export interface RunningStep {
+  /**
+   * A key that is the same whenever this step of this job runs. Pass it to the service that the
+   * step calls, because a crash between the work and the storing of its result repeats the work.
+   */
+  readonly idempotencyKey: string
+  /** This is 1 at first, and grows with each stored failure of the step. */
+  readonly attemptNumber: number
+}
+
+/** A step has failed for good. Unless the handler catches this, the job becomes a dead letter. */
+export class StepFailed extends NonRetryableError {
+  static {
+    shareAcrossCopies(StepFailed, 'StepFailed')
+  }
+
+  override readonly name: string = 'StepFailed'
+  readonly step: string
+  /** The name of the step's last error, or CANCELLED or EXPIRED for a called job that ended so. */
+  readonly errorType: string
+
+  constructor(step: string, message: string, errorType = '') {
+    super(`the step ${step} has failed: ${message}`)
+    this.step = step
+    this.errorType = errorType
+  }
+}
+
+/** A mistake in the use of steps. It makes the job a dead letter, and no handler can catch it. */
+export class InvalidStep extends NonRetryableError {
+  override readonly name: string = 'InvalidStep'
+  readonly step: string
+
+  constructor(step: string, why: string) {
+    super(`the step ${step} is invalid: ${why}`)
+    this.step = step
+  }
+}

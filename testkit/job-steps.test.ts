@@ -1,0 +1,149 @@
+// Tests how the steps of a job meet the rest of the product: the clock, limits, edits, reruns and
+// reports. The conformance suite and test-cluster/steps test the steps themselves.
+// Run: slow
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { application, type Job, job, NonRetryableError, Snooze } from '#sdk'
+import { memoryStore } from '#sdk/receiver'
+import { dayMs, startMs, startRecordingCluster } from './testing/recorded-cluster.ts'
+
+async function working(t: TestContext, ...jobs: Job[]) {
+  const cluster = await startRecordingCluster(t, { shards: 2 })
+  const app = application({ name: 'shop', jobs, queues: { single: { limit: { concurrency: 1 } } } })
+  await cluster.schedd.work(app, { concurrency: 1, log() {}, onHandlerError() {} })
+  return cluster
+}
+
+test('a waiting job holds no slot and no limit, and outlasts its maximum age', async (t) => {
+  const options = { queue: 'single', retry: { maxAge: '1h' } }
+  const bill = job('bill', { ...options, run: (): number => clock.now().getTime() })
+  const trial = job('trial', {
+    ...options,
+    async run(_: void, { step }): Promise<number> {
+      const began: string = await step.run('begin', () => clock.now())
+      await step.sleep('trial', '14d')
+      return ((await step.call('bill', bill.with())) - Date.parse(began)) / dayMs
+    },
+  })
+  const { clock, client } = await working(t, bill, trial)
+  const punctual = await trial.enqueue()
+  await clock.advance('1d')
+  const held = await trial.enqueue()
+  assert.match(
+    JSON.stringify(await client.explainTask(punctual.id)),
+    /trial.* sleeps until 2030-01-15/,
+  )
+  await clock.advance('13d')
+  assert.equal((await client.getTask(punctual.id)).state, 'COMPLETED')
+  assert.equal(await punctual.result(), 14)
+  await client.queues.pause('single')
+  await clock.advance('3d')
+  await client.queues.resume('single')
+  await clock.advance('1m')
+  assert.equal(Math.round(await held.result()), 16)
+})
+
+test('a step that fails until the maximum age can be caught', async (t) => {
+  const pay = job('pay', {
+    retry: { maxAge: '1h', minBackoff: '20m', maxBackoff: '20m' },
+    run: (_: void, { step }) => step.run('charge', () => assert.fail('declined')).catch(String),
+  })
+  const { clock } = await working(t, pay)
+  const handle = await pay.enqueue()
+  await clock.advance('2h')
+  assert.equal(await handle.result(), 'StepFailed: the step charge has failed: declined')
+})
+
+test('the winner of a race stays the winner', async (t) => {
+  const answer = job('answer', { run: () => 'answered' })
+  const ask = job('ask', {
+    async run(delay: string, { step }) {
+      const winner = await Promise.race([
+        step.call('ask', answer.with(undefined, { in: delay })),
+        step.sleep('patience', '1h'),
+      ])
+      await step.sleep('rest', '1d')
+      return winner ?? 'timed out'
+    },
+  })
+  const { clock } = await working(t, answer, ask)
+  const handles = await ask.enqueueMany(['10m', '2h'])
+  await clock.advance('2d')
+  assert.deepEqual(await Promise.all(handles.map((one) => one.result())), ['answered', 'timed out'])
+})
+
+test('a rerun keeps the steps of a failed job, and only a new key drops them', async (t) => {
+  const charges: string[] = []
+  const order = job('order', {
+    async run({ item }: { item: string }, { step }) {
+      await step.run('charge', ({ idempotencyKey }) => charges.push(idempotencyKey))
+      if (item === 'gone') throw new NonRetryableError('sold out')
+    },
+  })
+  const { client } = await working(t, order)
+  const handle = await order.enqueue({ item: 'gone' })
+  await assert.rejects(handle.result())
+  await client.call('RerunTask', { taskId: handle.id })
+  await assert.rejects(handle.result(), { attemptCount: 2 })
+  const redrive = (newIdempotencyKey: boolean) => {
+    const overrides = {
+      overridePayload: true,
+      payload: Buffer.from('{"item":"tea"}'),
+      newIdempotencyKey,
+    }
+    return client.call('RedriveDeadLetter', { taskId: handle.id, overrides })
+  }
+  await assert.rejects(redrive(false), { code: 'STEP_REFUSED', message: /--new-key/ })
+  assert.equal(charges.length, 1)
+  await redrive(true)
+  await handle.result()
+  assert.equal(new Set(charges).size, 2)
+})
+
+test('what excludes a step is named before the step runs', async (t) => {
+  const work = t.mock.fn(() => {})
+  const once = job('once', { once: memoryStore(), run: (_: void, { step }) => step.run('a', work) })
+  const nap = job('nap', { run: (_: void, { step }) => step.sleep('a', '1h') })
+  const many = job('many', {
+    run: (_: void, { step }) =>
+      Promise.all(Array.from({ length: 1_001 }, (_, at) => step.run(`${at}`, work))),
+  })
+  await working(t, once, nap, many)
+  await assert.rejects((await once.enqueue()).result(), /a job with once has no steps/)
+  await assert.rejects(
+    (await nap.enqueue(undefined, { orderingKey: 'k' })).result(),
+    /ordering key/,
+  )
+  await assert.rejects((await many.enqueue()).result(), /at most 1000 steps/)
+  assert.equal(work.mock.callCount(), 1_000)
+})
+
+test('snoozed and sleeping jobs are not reported as failed, even after an earlier failure', async (t) => {
+  const wait = job('wait', {
+    retry: { minBackoff: '1s', maxBackoff: '1s' },
+    async run({ how }: { how: string }, { step, attemptNumber }) {
+      if (attemptNumber === 1 || how === 'fail') throw new Error('down')
+      if (how === 'snooze') throw new Snooze('14d')
+      await step.sleep('trial', new Date(startMs + 14 * dayMs))
+    },
+  })
+  const { client, clock } = await working(t, wait)
+  const [snoozer] = await wait.enqueueMany(['snooze', 'sleep', 'fail'].map((how) => ({ how })))
+  await clock.advance('15s')
+  assert.partialDeepStrictEqual(await client.queues.stats('default'), {
+    retryingCount: 3,
+    snoozedCount: 2,
+  })
+  assert.match(
+    JSON.stringify(await client.call('ListProblems', {})),
+    /1 task of queue default failed/,
+  )
+  const { groups } = await client.call('CountFailures', {})
+  assert.deepEqual(
+    groups.map(({ retryingCount }) => retryingCount),
+    ['1'],
+  )
+  await snoozer?.cancel()
+  assert.equal((await client.queues.stats('default')).snoozedCount, 1)
+})

@@ -1,0 +1,86 @@
+// The timeline of a job's steps. A step can be expanded to show its result, its error and its log.
+
+import { type ComponentChildren, h } from 'preact'
+import { absoluteTime, codeBlock, details, resourceLink } from '../controls.ts'
+import { formatEnum } from '../format.ts'
+import type { Message, Task } from '../messages.ts'
+import type { Route } from '../route.ts'
+import { plural } from '../wording.ts'
+import { lineText } from './attempt-log.ts'
+import { renderSpan } from './timeline.ts'
+import { sentence } from './words.ts'
+
+type JobStep = Message<'JobStep'>
+
+const tones: Readonly<Record<string, string>> = {
+  completed: 'good',
+  retrying: 'warn',
+  failed: 'bad',
+}
+
+export function stepTimeline(
+  route: Route,
+  task: Task,
+  steps: readonly JobStep[],
+): ComponentChildren {
+  const lastMs = task.endTime ? Date.parse(task.endTime) : Date.now()
+  const spans = steps.map((step) => {
+    const fromMs = Date.parse(step.startTime ?? '')
+    const untilMs = step.endTime ? Date.parse(step.endTime) : lastMs
+    return { step, title: step.name ?? '', fromMs, untilMs }
+  })
+  const fromMs = Math.min(...spans.map((span) => span.fromMs))
+  const totalMs = Math.max(1, ...spans.map((span) => span.untilMs - fromMs))
+  const items = spans.map((span) => {
+    const line = renderSpan(span, describeState(task, span.step), { fromMs, totalMs })
+    const open = span === spans.at(-1) && span.step.state !== 'STEP_STATE_COMPLETED'
+    const summary = h('summary', { class: 'step' }, line)
+    return h(
+      'li',
+      { key: span.title },
+      h('details', { open }, summary, renderStep(route, span.step)),
+    )
+  })
+  return h('ol', { class: 'task-timeline' }, items)
+}
+
+function describeState(
+  task: Task,
+  { kind, state, attemptCount = 0 }: JobStep,
+): readonly [text: string, tone: string] {
+  const name = formatEnum(state, 'STEP_STATE')
+  if (task.endTime && (name === 'waiting' || name === 'retrying')) return ['unfinished', '']
+  if (name === 'waiting') return [kind === 'STEP_KIND_SLEEP' ? 'sleeping' : name, 'busy']
+  return [
+    attemptCount > 1 ? `${name}, ${plural(attemptCount, 'attempt')}` : name,
+    tones[name] ?? '',
+  ]
+}
+
+function renderStep(route: Route, step: JobStep): ComponentChildren {
+  const { kind, state, taskId, result, log = [] } = step
+  return h(
+    'div',
+    { class: 'exchange' },
+    h(
+      'div',
+      null,
+      details([
+        ['Kind', formatEnum(kind, 'STEP_KIND')],
+        ['Until', kind === 'STEP_KIND_SLEEP' ? absoluteTime(step.endTime) : undefined],
+        ['Task', taskId && resourceLink(route, 'tasks', taskId)],
+        ['Attempts', step.attemptCount],
+        [state === 'STEP_STATE_COMPLETED' ? 'Earlier error' : 'Error', sentence(step.error)],
+        ['Type', step.errorType],
+      ]),
+    ),
+    result && h('div', null, h('h3', null, 'Result'), codeBlock(result, 'Result')),
+    log.length > 0 &&
+      h(
+        'div',
+        { class: 'attempt-log' },
+        h('h3', null, 'Log'),
+        codeBlock(log.map(lineText).join('\n'), 'Log'),
+      ),
+  )
+}
