@@ -32,6 +32,7 @@ import { sdkMutants } from './sdk-mutants.ts'
 import { shardMutants } from './shard-mutants.ts'
 import { stallMutants } from './stall-mutants.ts'
 import { stateFormatMutants } from './state-format-mutants.ts'
+import { stepMutants } from './step-mutants.ts'
 import { storageMutants } from './storage-mutants.ts'
 import { taskApiMutants } from './task-api-mutants.ts'
 
@@ -44,6 +45,7 @@ export const mutants: readonly Mutant[] = [
   ...connectionLimitMutants,
   ...contentMutants,
   ...repairMutants,
+  ...stepMutants,
   ...countingMutants,
   ...creationIndexMutants,
   ...deliveryMutants,

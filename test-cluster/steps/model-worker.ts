@@ -1,0 +1,111 @@
+// A worker of the model. It runs the TypeScript client's own code for attempts, jobs and steps, but
+// polls the virtual cluster. It never notices that it has lost a lease, so the server has to.
+
+import type { MessageOutputs } from '#proto'
+import { AttemptAborted, type RunContext, type SchedulerClient } from '#sdk'
+import type { MethodName, RequestOf, ResponseOf } from '../../sdk/calls/methods.ts'
+import { buildJobHandlers } from '../../sdk/jobs/job-handlers.ts'
+import { type Handlers, WorkerAttempt } from '../../sdk/worker/worker-attempt.ts'
+import type { Scene } from '../sim/scene.ts'
+import type { StepLedger } from './ledger.ts'
+import { ProgramRun, type WorkerProcess } from './program-job.ts'
+import type { ProgramInput } from './programs.ts'
+
+const slotCount = 3
+const ignore = (): void => {}
+const reporting = { started: ignore, progress: () => true, overdue: ignore, failed: ignore }
+const poll = { queues: ['default'], wait: { seconds: 3 }, leaseTtl: { seconds: 5 } }
+
+export class ModelWorker implements WorkerProcess {
+  readonly ledger: StepLedger
+  readonly version: number
+  isDead = false
+  stalledUntilMs = 0
+  readonly #scene: Scene
+  readonly #stopping = new AbortController()
+  readonly #handlers: Handlers
+
+  /** Version 0 stands for an older release, which knows no steps. */
+  constructor(scene: Scene, ledger: StepLedger, version: number) {
+    this.#scene = scene
+    this.ledger = ledger
+    this.version = version
+    const run = (input: unknown, context: unknown): Promise<number> =>
+      new ProgramRun(this, input as ProgramInput, context as RunContext).finish()
+    const client = { call: this.#sendStep.bind(this) } as unknown as SchedulerClient
+    const rest = { middleware: [], batchWaitMsMax: 0, warnOnce: ignore }
+    this.#handlers = buildJobHandlers({ name: 'program', declaration: { run }, client, ...rest })
+    const workerId = `w-${version}-${scene.cluster.queue.count}`
+    for (let slot = 0; slot < slotCount; slot += 1) void this.#serve(workerId)
+  }
+
+  stop(): void {
+    this.#stopping.abort(new AttemptAborted('WORKER_STOPPED'))
+  }
+
+  readonly work = async (ms: number): Promise<void> => {
+    await this.#scene.pass((ms + 1) / 1_000)
+    while (this.#scene.nowMs < this.stalledUntilMs) await this.#scene.pass(0.5)
+    if (this.isDead) await new Promise(ignore)
+  }
+
+  async #serve(workerId: string): Promise<void> {
+    const labels = this.version === 0 ? {} : { 'schedd/steps': '1' }
+    while (!this.#stopping.signal.aborted) {
+      const leased = await this.#call('LeaseTasks', { ...poll, workerId, labels }).catch(ignore)
+      for (const assignment of leased?.assignments ?? [])
+        await this.#attempt(assignment).catch(ignore)
+    }
+  }
+
+  async #attempt(assignment: MessageOutputs['WorkerAssignment']): Promise<void> {
+    const attempt = new WorkerAttempt(assignment, this.#stopping.signal)
+    const { taskId, leaseToken } = attempt
+    const report = { taskId, leaseToken }
+    if (this.version === 0) {
+      this.ledger.check(!assignment.task?.steps, `STEP-6: an older worker has got ${taskId}`)
+      await this.#call('SnoozeTask', { report, snoozed: { delay: { seconds: 1 } } })
+      return
+    }
+    const token = Number(leaseToken)
+    if (!this.ledger.isOvertaken(taskId, token))
+      this.ledger.confirmed.newestTokens.set(taskId, token)
+    const renew = async (): Promise<void> => {
+      for (await this.work(1_500); attempt.outcome === undefined; await this.work(1_500)) {
+        await this.#call('HeartbeatTask', { report })
+      }
+    }
+    renew().catch(ignore)
+    attempt.outcome = await attempt.run(this.#handlers, reporting)
+    const { completed, failed, snoozed } = attempt.outcome
+    this.ledger.check(failed?.errorType !== 'InvalidStep', `${taskId}: ${failed?.message}`)
+    if (failed?.interrupted) this.ledger.note('a stop between steps')
+    if (completed) await this.#call('CompleteTask', { report, completed })
+    if (failed) await this.#call('FailTask', { report, failed })
+    if (snoozed) await this.#call('SnoozeTask', { report, snoozed })
+  }
+
+  async #sendStep(method: 'SaveStep', request: RequestOf<'SaveStep'>): Promise<object> {
+    const { ledger } = this
+    // The real time that a step has taken would keep a seed from being replayed.
+    const { runTime: _, ...timeless } = request
+    const { taskId = '', name, result } = request
+    const token = Number(request.leaseToken)
+    const isStale = ledger.isOvertaken(taskId, token)
+    if (isStale) ledger.note('a stale step')
+    const answer = await this.#call(method, timeless)
+    ledger.check(!isStale, `STEP-1: a stale worker has stored ${taskId} ${name}`)
+    if (result !== undefined) ledger.confirmed.stored.set(`${taskId} ${name}`, token)
+    return answer
+  }
+
+  #call<M extends MethodName>(method: M, request: RequestOf<M>): Promise<ResponseOf<M>> {
+    return this.#whileAlive<ResponseOf<M>>(() => this.#scene.call(method, request))
+  }
+
+  /** The worker may stall or die before it sends a call, and before it reads the answer. */
+  async #whileAlive<T>(call: () => Promise<T>): Promise<T> {
+    await this.work(0)
+    return await call().finally(() => this.work(0))
+  }
+}
