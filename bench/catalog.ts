@@ -30,6 +30,7 @@ import { schedules } from './scenarios/schedules.ts'
 import { single } from './scenarios/single.ts'
 import { singleSchedules } from './scenarios/single-schedules.ts'
 import { steady } from './scenarios/steady.ts'
+import { sleepers, steps } from './scenarios/steps.ts'
 import { sustained } from './scenarios/sustained.ts'
 
 export const scenarios: readonly Scenario[] = [
@@ -55,6 +56,8 @@ export const scenarios: readonly Scenario[] = [
   schedules,
   reads,
   queries,
+  steps,
+  sleepers,
   growth,
   agedMidnight,
   agedRemovals,

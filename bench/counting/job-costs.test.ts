@@ -108,3 +108,20 @@ test('a loop of enqueues without a worker adds few writes to its own', () =>
       enqueue('counted'),
     )
   }))
+
+test('a step takes one commit', () =>
+  playScene({ nodes: 1, timing: {}, disk: { writeMs: 0, syncMs: 0 } }, async (scene) => {
+    await scene.call('CreateTask', { task: { taskId: 'job', ...job } })
+    await scene.pass(5)
+    const { assignments } = await scene.call('LeaseTasks', { workerId: 'one', queues: ['default'] })
+    const lease = { taskId: 'job', leaseToken: assignments[0]?.attempt?.leaseToken ?? '' }
+    await assertCosts(
+      scene,
+      { commits: 1.05, fsyncs: 1.05, peerMessages: 0, ms: 0.3 },
+      async () => {
+        for (let at = 0; at < jobCount; at += 1) {
+          await scene.call('SaveStep', { ...lease, name: `step-${at}`, result: '1' })
+        }
+      },
+    )
+  }))
