@@ -28,6 +28,22 @@ export const stepMutants: readonly Mutant[] = [
     effect: 'a job waits a month for a call that has ended',
   },
   {
+    id: 'restore-doubts-every-sleeper',
+    rule: 'RESTORED-4',
+    file: 'engine/machine/attempts/grants.ts',
+    find: '    noteIfSleptThroughLostPeriod(state, task)',
+    replace: '',
+    effect: 'after a restore, the at-most-once calls of all sleeping jobs fail',
+  },
+  {
+    id: 'new-sleep-ends-doubt',
+    rule: 'RESTORED-4',
+    file: 'engine/machine/steps/save-step.ts',
+    find: '  markIfMayHaveRunBeforeRestore(state, task)',
+    replace: '',
+    effect: 'a job that repeats a sleep after a restore also repeats an at-most-once call',
+  },
+  {
     id: 'old-worker-gets-steps',
     rule: 'STEP-6',
     file: 'engine/api/workers/step-guard.ts',

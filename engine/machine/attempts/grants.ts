@@ -10,7 +10,7 @@ import { cancelIfAncestorCancelled } from '../groups/barriers.ts'
 import type { EndWaits, ExpireTasks, GrantLeases, Outcome } from '../command.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
-import { failIfInDoubt } from '../tasks/lost-period.ts'
+import { failIfInDoubt, noteIfSleptThroughLostPeriod } from '../tasks/lost-period.ts'
 import { cancelIfFailureIsOver } from '../tasks/outdated-failures.ts'
 import { isOutOfTurn } from '../dispatch/ordering-waits.ts'
 import { requeue } from '../dispatch/queue-assignment.ts'
@@ -64,7 +64,10 @@ function tryGrant(
   // reuse its fencing token (LEASE-2).
   if (lastToken === token) return false
   assert(lastToken < token, 'LEASE-2: tokens grow', () => ({ key, lastToken, token }))
-  if (isSuspended(task)) recheckSilentCalls(state, task)
+  if (isSuspended(task)) {
+    recheckSilentCalls(state, task)
+    noteIfSleptThroughLostPeriod(state, task)
+  }
   const { definition } = task
   const { id, nodeId } = session
   const { start, worker } = command

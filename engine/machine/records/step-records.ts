@@ -46,6 +46,8 @@ export interface Steps {
   readonly hasUnseenEnd: boolean
   /** The name of the failed step whose error ended the last attempt, or ''. */
   readonly uncaught: string
+  /** The end of a restore's lost period, if the job has slept through all of it (RESTORED-4). */
+  readonly sleptThroughMs?: number | undefined
 }
 
 export const noSteps: Steps = {

@@ -11,6 +11,7 @@ import { limits } from '../limits.ts'
 import type { Lease, TaskRecord } from '../records/records.ts'
 import { noSteps, type StepRecord, type StepReport } from '../records/step-records.ts'
 import { amendSteps, extendLease, nowMs, ok, type State } from '../state.ts'
+import { markIfMayHaveRunBeforeRestore } from '../tasks/lost-period.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
 import { listFailingSteps } from './step-failures.ts'
 import { copyResult, findStep, hasRoomForResult, putSteps } from './step-list.ts'
@@ -29,6 +30,8 @@ export function saveStep(state: State, { key, token, step, child }: SaveStep): O
   if (stepFault !== undefined) return { ok: false, code: 'STEP_REFUSED', version, stepFault }
   const added = child && addCalledChild(state, task, child)
   if (added?.ok === false) return added
+  // The old cluster may have begun the same sleep earlier, and have gone past it (RESTORED-4).
+  markIfMayHaveRunBeforeRestore(state, task)
   const steps = putSteps(task.extra?.steps ?? noSteps, [{ ...mergeReport(before, step), token }])
   // A step that keeps failing must not get more attempts because its neighbours make progress.
   const usedCount = Math.max(1, ...listFailingSteps(steps, token).map((one) => one.attemptCount))

@@ -9,6 +9,8 @@
 //       there.
 //   RESTORED-3. An AT_MOST_ONCE run whose jitter was drawn before the restored point, and ends
 //       after the lost period, is not in doubt, even if a pause has made its task anew.
+//   RESTORED-4. A job that has slept through the whole lost period took no step in it, so the
+//       children that it calls or starts afterwards are not in doubt.
 
 import { ancestorsOf } from '../groups/ancestors.ts'
 import { awaitsSlot, type Stage, stageOf } from '../records/family-records.ts'
@@ -19,11 +21,13 @@ import {
   addExtra,
   addFamily,
   amendFamily,
+  amendSteps,
   changeTask,
   markEnded,
   nowMs,
   type State,
 } from '../state.ts'
+import { listWaitingSteps } from '../steps/step-list.ts'
 import { dueAtMs, isWaiting } from './task-rules.ts'
 
 const endNote = 'it may have run in the cluster that this one was restored from'
@@ -65,6 +69,22 @@ export function markIfMayHaveRunBeforeRestore(
   const isOnce = task.definition.guarantee === 'AT_MOST_ONCE'
   if (isOnce ? isInDoubt(state, was) : mayHaveRun(state, was)) {
     amendFamily(state, task, { isInDoubt: true })
+  }
+}
+
+/**
+ * Notes that a suspended job, which is about to wake, cannot have woken in the old cluster
+ * (RESTORED-4). Its due time alone would put it in doubt, since that lies before its first step.
+ */
+export function noteIfSleptThroughLostPeriod(state: State, task: TaskRecord): void {
+  const [untilMs, steps] = [state.lostPeriod?.untilMs, task.extra?.steps]
+  if (!untilMs || steps === undefined || steps.hasUnseenEnd || task.nextAttemptAtMs <= untilMs) {
+    return
+  }
+  const waits = listWaitingSteps(task)
+  const areLater = waits.every(({ kind, endedAtMs }) => kind === 'SLEEP' && endedAtMs > untilMs)
+  if (waits.length > 0 && areLater && mayHaveRun(state, task)) {
+    amendSteps(state, task, { steps: { ...steps, sleptThroughMs: untilMs } })
   }
 }
 
@@ -150,6 +170,8 @@ export function mayHaveRunBeforeRestore(state: State, task: TaskRecord): boolean
 function mayHaveRun(state: State, task: TaskRecord): boolean {
   const { number, definition, origin, extra } = task
   if (extra?.family?.isInDoubt === true) return true
+  const sleptThroughMs = extra?.steps?.sleptThroughMs
+  if (sleptThroughMs !== undefined && sleptThroughMs === state.lostPeriod?.untilMs) return false
   if (isRestored(state, number)) {
     // A redrive has overwritten the original due time, so assume that the task may have run.
     return (extra?.redriveCount ?? 0) > 0 || isBeforeLostPeriodEnd(state, dueAtMs(definition))

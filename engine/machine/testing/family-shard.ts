@@ -88,12 +88,16 @@ export class Shard {
     return this.stateOf(id)
   }
 
-  run(id: string, outcome: AttemptResult['outcome'] = 'SUCCEEDED'): void {
+  run(
+    id: string,
+    outcome: AttemptResult['outcome'] = 'SUCCEEDED',
+    more: Partial<AttemptResult> = {},
+  ): void {
     assert.equal(this.grant(id), 'RUNNING')
     const { number: task, lease } = this.task(id)
     const answer = { outcome, status: 0, error: '', response: new Uint8Array(0) }
     const times = { startedAtMs: 0, endedAtMs: 0, retryAfterMs: 0, jitter: 0 }
-    const results = [{ task, token: lease?.token ?? 0, ...answer, ...times }]
+    const results = [{ task, token: lease?.token ?? 0, ...answer, ...times, ...more }]
     this.apply({ type: 'CompleteAttempts', sessionId: 1, results })
   }
 

@@ -2,7 +2,17 @@
 
 import { stepKinds, type StepRecord, type StepReport, type Steps, stepStates } from '#machine'
 import { logLine } from './definition-codec.ts'
-import { bytes, flag, layout, listOf, number, oneOf, recordLayout, text } from './layout.ts'
+import {
+  bytes,
+  flag,
+  layout,
+  listOf,
+  number,
+  oneOf,
+  optional,
+  recordLayout,
+  text,
+} from './layout.ts'
 
 const reportFields = {
   name: text,
@@ -26,10 +36,11 @@ const stepRecord = recordLayout<StepRecord>(13, {
   stepCountAtChange: number,
 })
 
-export const steps = recordLayout<Steps>(5, {
+export const steps = recordLayout<Steps>(6, {
   list: listOf(stepRecord),
   resultBytes: number,
   bytes: number,
   hasUnseenEnd: flag,
   uncaught: text,
+  sleptThroughMs: optional(number, { since: 14 }),
 })

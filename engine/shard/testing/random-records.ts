@@ -438,6 +438,7 @@ const taskExtra = complete<TaskExtra>({
       bytes: natural,
       hasUnseenEnd: fc.boolean(),
       uncaught: text,
+      sleptThroughMs: maybe(natural),
     }),
   ),
   starter: maybe(complete({ key: text, number: natural })),
