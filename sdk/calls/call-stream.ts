@@ -20,6 +20,8 @@ const frequentMethods: ReadonlySet<string> = new Set([
   'CancelTask',
   'GetTask',
   'WaitTask',
+  'SaveStep',
+  'EnqueueStep',
 ])
 
 /** A larger request gains little from the stream, and would delay the calls behind it. */
