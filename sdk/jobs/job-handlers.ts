@@ -162,7 +162,7 @@ function buildRunner(job: ServedJob): Runner {
   ) => {
     const attempt = createAttempt(job, task, plain)
     const step = new StepRunner(job, attempt.context, assigned)
-    const context = extendContext(attempt.context, { transaction, step })
+    const context = Object.assign(attempt.context, { transaction, step })
     const call: JobCall = {
       job: name,
       kind: digest ? 'digest' : 'run',

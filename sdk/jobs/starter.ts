@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { SchedulerClient } from '../client.ts'
 import { SchedulerError } from '../base/errors.ts'
 import { type ChildInput, claimName, type GroupPolicy } from '../tasks/group-client.ts'
+import { runningStepLog } from '../worker/worker-output.ts'
 import { findWatch } from '../worker/worker-signal.ts'
 import type { WorkerContext, WorkerTask } from '../worker/worker-types.ts'
 import { all, toGroupContent, type GroupMember, Members } from './group.ts'
@@ -31,6 +32,11 @@ export class Starter {
 
   readonly start = (what: Members | GroupMember): Promise<void> => {
     if (this.#isOver) throw new InvalidGroup('start was called after its handler had returned')
+    // Starts are numbered. A later attempt skips a stored step, so the next start would get this
+    // one's number, and its children would be mistaken for those that exist.
+    if (runningStepLog.getStore()?.owner === this.#task) {
+      throw new InvalidGroup('a step cannot start children: call start outside the step')
+    }
     const started = this.#send(what instanceof Members ? what : all([what]), this.#starts.length)
     started.catch(() => {
       this.hasFailed = true

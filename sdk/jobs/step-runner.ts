@@ -132,7 +132,7 @@ export class StepRunner implements Steps {
     act: (name: string, stored: StoredStep | undefined) => Promise<T | typeof unsettled>,
   ): Promise<T> {
     const flow = this.#flow
-    if (runningStepLog.getStore()?.owner === this) {
+    if (runningStepLog.getStore()?.owner === this.#context.task) {
       const error = new InvalidStep(given, 'it is inside another step; move it out of that one')
       flow.fail(error)
       throw error
@@ -178,8 +178,9 @@ export class StepRunner implements Steps {
     work: (step: RunningStep) => unknown,
   ): Promise<string> {
     const hash = createHash('sha256').update(`${this.#assigned?.stepScope}\n${name}`)
-    const step = { idempotencyKey: hash.digest('hex').slice(0, 32), attemptNumber }
-    const log: StepLog = { owner: this, lines: [] }
+    const { lastAttempt } = this.#context
+    const step = { idempotencyKey: hash.digest('hex').slice(0, 32), attemptNumber, lastAttempt }
+    const log: StepLog = { owner: this.#context.task, lines: [] }
     const fromMs = monotonicMs()
     const [ran] = await Promise.allSettled([runningStepLog.run(log, async () => await work(step))])
     log.owner = undefined
@@ -241,11 +242,22 @@ export class StepRunner implements Steps {
       const request = { ...this.#identify(), name, task, awaitsResult: options === undefined }
       return this.#persist(() => planned.queues().send(() => client.call('EnqueueStep', request)))
     })
+    this.#renewAttempts()
     return created.taskId
   }
 
   async #save(step: Saved): Promise<void> {
     await this.#persist(() => this.#job.client.call('SaveStep', { ...this.#identify(), ...step }))
+    if (!step.uncaught) this.#renewAttempts()
+  }
+
+  /** After a stored step, this attempt counts as the first, unless a step has failed (STEP-2). */
+  #renewAttempts(): void {
+    const { lastAttempt, task } = this.#context
+    if (!lastAttempt || this.hasStopped || task.retry?.maxAttempts === 1) return
+    Object.assign(this.#context, { lastAttempt: false })
+    // The worker reads the assignment for `onHandlerError`.
+    Object.assign(this.#assigned ?? {}, { lastAttempt: false })
   }
 
   #identify() {

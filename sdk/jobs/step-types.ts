@@ -46,6 +46,8 @@ export interface RunningStep {
   readonly idempotencyKey: string
   /** This is 1 at first, and grows with each stored failure of the step. */
   readonly attemptNumber: number
+  /** If true, a failure of the step is final. Its retries may also end by age if this is false. */
+  readonly lastAttempt: boolean
 }
 
 /** A step has failed for good. Unless the handler catches this, the job becomes a dead letter. */

@@ -30,7 +30,7 @@ const reportEveryMs = 1_000
 
 /** The lines that the function of a job's step has logged. They are also stored with that step. */
 export interface StepLog {
-  /** Identifies the attempt while the function runs. A callback may outlive the function. */
+  /** This is the attempt's task while the function runs. A callback may outlive that. */
   owner: object | undefined
   readonly lines: Line[]
 }

@@ -67,6 +67,15 @@ export const stepCases: Readonly<Record<string, (scene: StepCaseContext) => Prom
     assert.match([...keys].join(), /^[0-9a-f]{32},[0-9a-f]{32},[0-9a-f]{32}$/)
   },
 
+  async 'the last attempt of one step is the first of the next'(scene) {
+    const actions = [run('a', { how: 'last', fails: 2 }), run('b', { how: 'last' })]
+    assert.equal(await play(scene, actions), 'true false')
+  },
+
+  async 'a step cannot start children'(scene) {
+    assert.match(await play(scene, [run('a', { how: 'start' })]), /a step cannot start children/)
+  },
+
   async 'a handler catches only the last failure of a step'(scene) {
     const doomed = [
       run('a', { fails: 9 }),

@@ -39,7 +39,8 @@ type Job struct {
 	// Attempt counts from 1.
 	Attempt int
 	// LastAttempt means that a failure ends the task. False does not guarantee another attempt,
-	// because the task may reach its maximum age first.
+	// because the task may reach its maximum age first. A stored step renews the attempts, and
+	// updates this field. Inside [Job.Parallel], read it from the step's own Job.
 	LastAttempt bool
 	// IdempotencyKey is the same for all attempts of a task. Deduplicate side effects by it.
 	IdempotencyKey string

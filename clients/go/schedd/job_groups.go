@@ -71,6 +71,11 @@ func (j *Job) Start(ctx context.Context, members Members) (err error) {
 	if s == nil {
 		return errNoWorker
 	}
+	// Starts are numbered. A later attempt skips a stored step, so the next start would get this one's
+	// number, and its children would be mistaken for those that exist.
+	if j.stepLog != nil || j.steps.findBranch(ctx).isInStep {
+		return newPermanentError("InvalidGroup", errors.New("a step cannot start children: call Start outside the step"))
+	}
 	s.Lock()
 	turn, prefix := len(s.errors), positionMark
 	if turn == 0 {

@@ -46,9 +46,9 @@ func (e *StepFailed) Error() string {
 // a crash or a wait, the handler starts from the top. Everything that has an effect, or that may give
 // another answer next time, therefore belongs inside a step.
 //
-// work gets a copy of the job with the step's own IdempotencyKey, Attempt and log. Pass that key to
-// the service that it calls, because a crash before the result is stored repeats the work. If work
-// fails, RunStep returns [ErrSuspended] while the job's policy allows a retry, and then [*StepFailed].
+// work gets a copy of the job with the step's own IdempotencyKey, Attempt, LastAttempt and log. Pass
+// that key to the service that it calls, because a crash before the result is stored repeats the work.
+// If work fails, RunStep returns [ErrSuspended] while the job's policy allows a retry, and then [*StepFailed].
 func RunStep[Out any](ctx context.Context, job *Job, name string, work func(ctx context.Context, step *Job) (Out, error)) (result Out, err error) {
 	err = job.takeStep(ctx, name, StepKindRun, func(name string, stored JobStep) (err error) {
 		if stored.State != StepStateCompleted {
@@ -138,6 +138,7 @@ func (j *Job) Parallel(ctx context.Context, branches ...func(ctx context.Context
 		}()
 	}
 	running.Wait()
+	j.refreshLastAttempt(outer)
 	if outer.isHalted.Load() {
 		return ErrSuspended
 	}
@@ -160,7 +161,7 @@ func (d *Definition[In, Out]) createInStep(caller *Job, name string, awaitsResul
 
 // runAndSave runs a step's function, and returns its result as JSON once that is stored (CLIENT-41).
 func runAndSave[Out any](ctx context.Context, job *Job, name string, attempt int, work func(context.Context, *Job) (Out, error)) (string, error) {
-	s, step, began := job.steps, *job, time.Now()
+	s, step, began := job.steps, job.copyForStep(), time.Now()
 	key := sha256.Sum256([]byte(s.scope + "\n" + name))
 	step.IdempotencyKey, step.Attempt, step.stepLog = fmt.Sprintf("%x", key[:16]), attempt, newOutput()
 	result, err := callThrough(context.WithValue(ctx, s, &branch{isInStep: true}), nil, nil, func(ctx context.Context) (Out, error) {

@@ -43,6 +43,8 @@ type steps struct {
 	uses                map[string]nameUse
 	busyCount, newCount int
 	isOver              bool
+	// isRenewed means that a stored step has given the job further attempts (STEP-2).
+	isRenewed bool
 	// stop is the error with which a step has ended the attempt, whatever the handler returns.
 	stop error
 }
@@ -98,6 +100,7 @@ func (j *Job) takeStep(ctx context.Context, given string, kind StepKind, act fun
 	}
 	own := s.findBranch(ctx)
 	if isAlone, mayBegin := s.begin(own); mayBegin {
+		defer j.refreshLastAttempt(own)
 		defer s.end()
 		err := j.checkSteps(given, own)
 		if err == nil {
@@ -242,8 +245,37 @@ func (j *Job) sendStep(verb, name string, fields object) (taskID string, err err
 	err = retryThroughOutages(attempt, func() error { return client.call(context.WithoutCancel(attempt), r, &answer) })
 	if err == nil {
 		j.steps.restartTimeout()
+		if fields["uncaught"] == nil && j.Task.RetryPolicy.MaxAttempts != 1 {
+			j.steps.renewAttempts()
+		}
 	}
 	return answer.TaskID, err
+}
+
+// renewAttempts notes that this attempt now counts as the first, unless a step has failed in it.
+func (s *steps) renewAttempts() {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.isRenewed = s.isRenewed || s.stop == nil
+}
+
+// refreshLastAttempt updates the public field, but not while parallel steps could be reading it.
+func (j *Job) refreshLastAttempt(own *branch) {
+	s := j.steps
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if own == &s.root && s.busyCount == 0 && s.isRenewed && j.LastAttempt {
+		j.LastAttempt = false
+	}
+}
+
+// copyForStep returns the Job that a step's function gets.
+func (j *Job) copyForStep() Job {
+	j.steps.mutex.Lock()
+	defer j.steps.mutex.Unlock()
+	step := *j
+	step.LastAttempt = j.LastAttempt && !j.steps.isRenewed
+	return step
 }
 
 func newStepError(name, errorType, message string) error {

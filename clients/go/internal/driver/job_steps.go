@@ -86,12 +86,16 @@ func (a stepAction) work(ctx context.Context, job, step *schedd.Job) (any, error
 	switch {
 	case a.How == "nested":
 		return nil, job.Sleep(ctx, "inner", 0)
+	case a.How == "start":
+		return nil, job.Start(ctx, schedd.Members{})
 	case a.How == "unstorable":
 		return math.NaN(), nil
 	case a.How == "permanent" && job.Task.RedriveCount == 0:
 		return nil, schedd.Permanent(errors.New("no"))
 	case step.Attempt <= a.Fails:
 		return nil, errors.New("no")
+	case a.How == "last":
+		return job.LastAttempt || step.LastAttempt, nil
 	}
 	return fmt.Sprint(a.Name, "@", job.Attempt, strings.Repeat("x", a.Size)), nil
 }

@@ -9,10 +9,12 @@ from typing import Any
 from driver.protocol import MS, Json
 from schedd import App, Job, NonRetryableError, Retry, StepFailed, current_task, step
 
+apps: list[App] = []
 jobs: dict[str, "Job[..., Any]"] = {}
 
 
 def add_scripts(app: App) -> None:
+    apps.append(app)
     retry = Retry(after=["100ms", "100ms"])
     jobs["blocking"] = app.job(name="script", retry=retry)(perform)
     jobs["async"] = app.job(name="async-script", retry=retry)(aperform)
@@ -23,12 +25,16 @@ def conclude(action: Json) -> Any:
     task.log.info(own.idempotency_key)
     if how == "nested":
         step.sleep("inner", "0s")
+    if how == "start":
+        apps[0].start_jobs(jobs["blocking"].prepare([]))
     if how == "unstorable":
         return math.nan
     if how == "permanent" and task.record.redrive_count == 0:
         raise NonRetryableError("no")
     if own.attempt_number <= action.get("fails", 0):
         raise RuntimeError("no")
+    if how == "last":
+        return str(task.last_attempt).lower()
     return f"{action['name']}@{task.attempt_number}" + "x" * action.get("size", 0)
 
 

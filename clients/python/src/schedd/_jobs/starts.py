@@ -11,6 +11,7 @@ from typing import Optional, Union
 from schedd._errors import SchedulerError
 from schedd._jobs.groups import All, Children, Member
 from schedd._outcomes import NonRetryableError
+from schedd._worker.output import running_step
 from schedd._worker.task import WorkerTask
 
 
@@ -22,6 +23,11 @@ class Start:
     """One call of `start_jobs`. Send its children inside a `with` block, which records errors."""
 
     def __init__(self, task: WorkerTask, what: Union[All, Member]) -> None:
+        # Starts are numbered. A later attempt skips a stored step, so the next start would get this
+        # one's number, and its children would be mistaken for those that exist.
+        step = running_step.get()
+        if step is not None and task._steps is not None and step._owner is task._steps:
+            raise InvalidGroup("a step cannot start children: call start_jobs outside the step")
         members = what if isinstance(what, All) else All([what])
         self.policy = members._policy
         self.error: Optional[Exception] = RuntimeError("start_jobs has not finished: wait for it")

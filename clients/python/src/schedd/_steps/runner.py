@@ -266,3 +266,6 @@ class StepRunner:
                 raise
         else:
             task._renew_timeout()
+            # This attempt now counts as the first, unless a step has failed in it (STEP-2).
+            if task.last_attempt and self.plans.stop is None and "uncaught" not in request.fields:
+                task.last_attempt = task._has_one_attempt

@@ -117,6 +117,8 @@ class WorkerTask:
         # A job that may take steps has its StepRunner here. Each stored step restarts the timeout.
         self._steps: Any = None
         self._renew_timeout: Callable[[], None] = lambda: None
+        policy = assignment.task.retry_policy
+        self._has_one_attempt = policy is not None and policy.max_attempts == 1
         # A job whose arguments `RetryAfter` can change sets this blocking function.
         self._store_arguments: Optional[Callable[[WorkerTask, Mapping[str, object]], None]] = None
         self.log: AttemptLog = AttemptLog(self.task_id, self._output)

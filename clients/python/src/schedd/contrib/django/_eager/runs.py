@@ -65,12 +65,13 @@ class Run:
             # Without a stated number, an attempt is the last unless the job asks for another.
             is_last = number - uncounted >= (attempts_max or 1) or run == RUNS_MAX
             task = self._begin_attempt(record, number, is_last)
+            task._has_one_attempt = (attempts_max or 1) == 1
             handler = self._handlers[record.handler]
             outcome, error = run_eagerly(handler, self._app._fetch_input, task)
             del record.task["inFlightAttempt"]
             if count_ended_steps(record) > ended_count:
                 # Each step gets all the attempts (STEP-2).
-                run, uncounted, is_last = 1, number - 1, (attempts_max or 1) == 1
+                run, uncounted, is_last = 1, number - 1, task._has_one_attempt
             if outcome.verb == "snooze":
                 continue
             fields = without_unset(outcome.fields)
