@@ -19,6 +19,8 @@ export async function withDbos<T>(measure: (runSteps: RunSteps) => Promise<T>): 
   await installPeerPackages()
   const { DBOS } = await peerPackage<{ DBOS: Dbos }>('@dbos-inc/dbos-sdk')
   const server = await startTunedPostgres()
+  await using started = new AsyncDisposableStack()
+  started.defer(() => server.stop())
   try {
     const workflow: RunSteps = async (stepCount) => {
       for (let at = 0; at < stepCount; at += 1) {
@@ -31,6 +33,6 @@ export async function withDbos<T>(measure: (runSteps: RunSteps) => Promise<T>): 
     await DBOS.launch()
     return await measure(runSteps)
   } finally {
-    await DBOS.shutdown({ deregister: true }).finally(() => server.stop())
+    await DBOS.shutdown({ deregister: true })
   }
 }

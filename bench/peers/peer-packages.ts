@@ -3,7 +3,7 @@
 // install.
 
 import { execFile } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -16,10 +16,12 @@ const stamp = join(folder, 'node_modules', '.package-lock.json')
 export const pythonPackages = join(folder, 'node_modules', '.python')
 
 /**
- * Installs the libraries unless they are present. Rejects with {@link MissingTool} if that fails.
+ * Installs the libraries if they are missing or older than their lock file. Rejects with
+ * {@link MissingTool} if that fails.
  */
 export async function installPeerPackages(): Promise<void> {
-  if (existsSync(stamp)) return
+  const lockedMs = statSync(join(folder, 'package-lock.json')).mtimeMs
+  if (existsSync(stamp) && statSync(stamp).mtimeMs >= lockedMs) return
   await install('npm', ['ci', '--ignore-scripts', '--omit=optional', '--no-audit', '--no-fund'])
 }
 

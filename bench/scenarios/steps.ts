@@ -146,7 +146,11 @@ async function measureSleepers(lab: Lab, options: ScenarioOptions): Promise<Scen
 
   const meter = await lab.startMeter()
   const worker = await app.start({ concurrency: 100, log() {} })
-  await forEachId((id) => lab.client.runTask(id)).finally(() => worker.stop())
+  try {
+    await forEachId((id) => lab.client.runTask(id))
+  } finally {
+    await worker.stop()
+  }
   const costs = await meter.lap()
   meter.stop()
   const asleep = await readMemory()

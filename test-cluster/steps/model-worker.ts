@@ -106,6 +106,10 @@ export class ModelWorker implements WorkerProcess {
   /** The worker may stall or die before it sends a call, and before it reads the answer. */
   async #whileAlive<T>(call: () => Promise<T>): Promise<T> {
     await this.work(0)
-    return await call().finally(() => this.work(0))
+    try {
+      return await call()
+    } finally {
+      await this.work(0)
+    }
   }
 }
