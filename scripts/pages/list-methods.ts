@@ -39,7 +39,8 @@ const head = `
 # API methods
 
 Every call of \`sched.v1\`, with its REST path, its required [role](../operate/security.md#roles)
-and an example. [API conventions](api.md) apply to all of them, and the linked \`.proto\` files
+and, unless the path suffices, an example.
+[API conventions](api.md) apply to all of them, and the linked \`.proto\` files
 describe every field. An example is a request line and a JSON body; curl sends it like this:
 
 <!-- needs: access -->
@@ -107,7 +108,8 @@ function formatMethod(method: ApiMethod): string {
     `${where}. Role: ${describeRequiredRole(`${service}/${name}`)}.`,
     comment,
   ]
-  if (example !== undefined) {
+  // An example without a body or a query would only repeat the route.
+  if (example !== undefined && ((example.body ?? '{}') !== '{}' || example.path.includes('?'))) {
     const lines = [`${example.verb} ${example.path}`, example.body ?? []].flat()
     parts.push(['```http', ...lines, '```'].join('\n'))
   }
