@@ -168,7 +168,8 @@ func runAndSave[Out any](ctx context.Context, job *Job, name string, attempt int
 		return work(ctx, &step)
 	})
 	save := func(field string, outcome any) error {
-		fields := object{field: outcome, "runTime": time.Since(began)}
+		// The client would warn that a short, unrounded time lacks its unit.
+		fields := object{field: outcome, "runTime": time.Since(began).Round(time.Millisecond)}
 		if logged, _ := step.stepLog.unsent(); logged != nil {
 			fields["log"] = logged.Log[max(0, len(logged.Log)-stepLogLinesMax):]
 		}

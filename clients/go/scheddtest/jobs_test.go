@@ -44,7 +44,7 @@ func TestJobs(t *testing.T) {
 		{"pools", pools}, {"middleware", middleware}, {"retries", namedErrors}, {"health", health},
 		{"chain", chain}, {"broken", brokenChain}, {"results", anyResult}, {"arguments", anyArgument},
 		{"fields", unknownFields}, {"later", laterChain}, {"last", laterLastStep}, {"fragile", panickingInput},
-		{"steps", newerSteps}, {"foreign", foreignSchedules}, {"moved", movedSchedules}, {"fortnight", fortnight},
+		{"steps", newerSteps}, {"foreign", foreignSchedules}, {"moved", movedSchedules},
 	} {
 		t.Run(one.name, func(t *testing.T) { one.run(t, cluster, &schedd.Application{Name: one.name}) })
 	}

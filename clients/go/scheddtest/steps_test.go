@@ -4,6 +4,7 @@ package scheddtest_test
 
 import (
 	"context"
+	"os"
 	"testing"
 	"time"
 
@@ -11,7 +12,12 @@ import (
 	"schedd.invalid/schedd.git/clients/go/scheddtest"
 )
 
-func fortnight(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Application) {
+// This has a cluster of its own, because the retries that other cases leave would run for days.
+func TestFortnight(t *testing.T) {
+	if os.Getenv("SCHEDD_TESTING_BIN") == "" {
+		t.Skip("SCHEDD_TESTING_BIN is not set; npm test -- clients/go sets it")
+	}
+	cluster, app := scheddtest.Start(t, "--attempt-wait", "1m"), &schedd.Application{Name: "trials"}
 	bill, trial := schedd.Define[time.Time, int]("bill-days"), schedd.Define[none, int]("trial")
 	bill.Handle(app, func(_ context.Context, _ *schedd.Job, since time.Time) (int, error) {
 		return int(cluster.Now().Sub(since) / day), nil
@@ -29,8 +35,10 @@ func fortnight(t *testing.T, cluster *scheddtest.Cluster, app *schedd.Applicatio
 		return bill.Call(ctx, job, "bill", began)
 	})
 	cluster.Work(app)
+	began := time.Now()
 	handle := must(trial.Enqueue(t.Context(), app.Client, none{}))
 	catchUp(t, cluster, func() bool { return must(app.Client.Tasks.Get(t.Context(), handle.ID)).Snoozed })
 	cluster.Advance(14 * day)
 	expect(t, must(handle.Result(t.Context())), "14")
+	t.Log("the fortnight took", time.Since(began))
 }
