@@ -125,6 +125,8 @@ def test_a_result_is_read_from_the_outbox(schedd, monkeypatch):
     result.refresh()
     assert result.status == "FAILED"
     assert "no such queue" in result.errors[0].traceback
+    # After the cluster has closed, this would bring its id back, and turn eager mode off.
+    monkeypatch.undo()
 
 
 def test_a_large_argument_is_refused_while_the_transaction_can_roll_back(schedd):
