@@ -13,8 +13,13 @@ const readsPerStepMax = 512
 const timersPerStepMax = 16_384
 /** Nothing passes in a lane before this many of its tasks were read. */
 const sampleSize = 64
-/** While other shards load, one with more than `from` due timers takes only such small steps. */
-const yieldingStep = { from: 4_096, reads: 8, timers: 32 } as const
+/** A shard with more due timers than this takes many steps to queue them. */
+const manyTimers = 4_096
+/**
+ * Those steps are shortened to these shares, so that peers do not find the node slow, and so that
+ * the shards which are still loading get most of the CPU.
+ */
+const shortSteps = { usual: 1 / 4, besideLoad: 1 / 16 } as const
 /** Under a lasting overload the backlog never empties, so the work ends after this many tasks. */
 const newTasksMax = 100_000
 
@@ -34,8 +39,8 @@ interface Sorting {
   checkedCount: number
   /** Whether all due timers have been loaded and queued. New tasks are found only then. */
   isCollected: boolean
-  /** Whether this shard has loaded a backlog, and leaves the CPU to others that are loading. */
-  isYielding: boolean
+  /** The share of a full step that the shard takes until then. */
+  stepShare: number
 }
 
 export class InheritedBacklog {
@@ -53,8 +58,7 @@ export class InheritedBacklog {
   get readsMax(): number | undefined {
     if (this.#sorting === undefined) return undefined
     // Long steps would slow down the loading of timers, which needs many turns of the event loop.
-    if (this.#sorting.isYielding) return yieldingStep.reads
-    if (!this.#sorting.isCollected) return sampleSize
+    if (!this.#sorting.isCollected) return sampleSize * this.#sorting.stepShare
     return Math.max(sampleSize, Math.floor(readsPerStepMax / this.#led.shardCount))
   }
 
@@ -84,10 +88,9 @@ export class InheritedBacklog {
     const machine = this.#machine()
     // After a restart, the backlog's timers may still be on their way from the disk.
     if (machine.loadedUntilMs <= sorting.untilMs) return
-    sorting.isYielding = machine.uncollectedCount() > yieldingStep.from && this.#led.isAnyLoading
-    const timersMax = sorting.isYielding
-      ? yieldingStep.timers
-      : Math.ceil(timersPerStepMax / this.#led.shardCount)
+    if (machine.uncollectedCount() <= manyTimers) sorting.stepShare = 1
+    else sorting.stepShare = this.#led.isAnyLoading ? shortSteps.besideLoad : shortSteps.usual
+    const timersMax = Math.ceil((sorting.stepShare * timersPerStepMax) / this.#led.shardCount)
     sorting.isCollected = machine.collectDue(timersMax, asOfMs) < timersMax
     const isLoaded = !machine.paging.timers.isLoadingBacklog
     const isSorted = isLoaded && sorting.isCollected && machine.readyCount < sampleSize
@@ -110,7 +113,7 @@ export class InheritedBacklog {
       newKeys,
       checkedCount: 0,
       isCollected: false,
-      isYielding: false,
+      stepShare: 1,
     }
     this.#machine().setCollectListener((key, dueMs) => {
       if (dueMs > untilMs) newKeys.push(key)
