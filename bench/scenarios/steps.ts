@@ -135,9 +135,12 @@ async function measureSleepers(lab: Lab, options: ScenarioOptions): Promise<Scen
     await lab.quiet(restMs)
   }
   // A restart drops the garbage of the work before it, which differs between the two readings.
+  // It also reads LevelDB's log into memory, and only the second restart finds that log empty.
   const readMemory = async (): Promise<number> => {
-    if (!options.smoke) await lab.restart()
-    await lab.quiet(restMs)
+    for (let left = options.smoke ? 0 : 2; left > 0; left -= 1) {
+      await lab.restart()
+      await lab.quiet(restMs)
+    }
     return lab.ownMemoryBytes() / 2 ** 20
   }
   await app.declare()
