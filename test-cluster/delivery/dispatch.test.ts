@@ -186,3 +186,26 @@ for (const { name, hostOf, connections = null } of bursts) {
       assert.ok(delayMs <= (1_000 * burstCount) / perSecondMin, `p99 ${delayMs} ms`)
     }))
 }
+
+test('congested handshakes hold tasks back, but the node reports all its slots (REUSE-8)', () =>
+  playScene({ ...stealing, nodes: 1 }, async (scene) => {
+    scene.isCongested = true
+    await scene.createTasks('t', 1)
+    await scene.pass(2)
+    assert.equal(scene.requests().length, 0)
+    assert.equal((await scene.call('GetNode', { nodeId: 1 })).node?.attemptSlots, slots)
+    scene.isCongested = false
+    await scene.pass(0.3)
+    assert.equal(scene.requests().length, 1, 'no attempt has to end first')
+  }))
+
+for (const connectAhead of [true, false]) {
+  const options = { nodes: 1, shards: 1, idleConnectionsMax: 1_000, webhook: { connectAhead } }
+  test(`a node obeys webhook.connectAhead: ${connectAhead}`, () =>
+    playScene(options, async (scene) => {
+      const scheduleTime = toTimestamp(scene.nowMs + 20_000)
+      await scene.createTasks('t', 150, (at) => ({ ...webhookTo(`h${at}`), scheduleTime }))
+      await scene.awaitArrivals('t', 150)
+      assert.equal(scene.urlsConnectedAhead.length, connectAhead ? 150 : 0)
+    }))
+}

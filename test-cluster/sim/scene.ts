@@ -83,6 +83,9 @@ export async function playScene(
 export class Scene {
   readonly cluster: VirtualCluster
   readonly deaths: { readonly node: number; readonly atMs: number }[] = []
+  readonly urlsConnectedAhead: string[] = []
+  /** While this is set, no executor has room, as if many hosts waited for a handshake. */
+  isCongested = false
   readonly #requests: SceneRequest[] = []
   readonly #options: SceneOptions
   #callCount = 0
@@ -250,14 +253,16 @@ export class Scene {
       refill()
       return { cut: () => void clock.after(1, () => finish?.('losesAnswer')) }
     }
+    const countRoom = (): number => (this.isCongested ? 0 : limits.concurrency - inFlight)
     return {
       get inFlight() {
         return inFlight
       },
       get room() {
-        return limits.concurrency - inFlight
+        return countRoom()
       },
       start,
+      connectAhead: (all) => this.urlsConnectedAhead.push(...all.map(({ webhook }) => webhook.url)),
       stop: async () => {},
     }
   }

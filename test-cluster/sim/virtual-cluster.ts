@@ -40,6 +40,8 @@ export interface Settings {
   /** Nodes pay this multiple of the costs in virtual-cpu.ts. By default computing is free. */
   readonly cpuSlowdown?: number
   readonly backlog?: MachineContext['plan']['backlog']
+  /** Without this budget, the nodes never connect ahead. */
+  readonly idleConnectionsMax?: number
 }
 
 export class VirtualCluster {
@@ -153,12 +155,15 @@ export class VirtualCluster {
   private buildMachineContext(
     executor: MachineContext['executor'],
     shards: number,
-    { replicationFactor, webhook = {}, timing = slowTicks, zones, location, backlog }: Settings,
+    settings: Settings,
   ): MachineContext {
+    const { replicationFactor, webhook = {}, timing = slowTicks, zones, location } = settings
+    const { backlog, idleConnectionsMax } = settings
     const { queue, machines, violations, network, prng } = this
     const log = { segmentBytesMax: 1 << 20, growthBytes: 0, sealedSegmentsMax: 4 }
     return {
       plan: { ...drawPlan(0), log, backlog },
+      idleConnectionsMax,
       queue,
       executor,
       location,

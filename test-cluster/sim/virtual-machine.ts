@@ -31,6 +31,7 @@ import { type PeerContext, VirtualPeers } from './virtual-peers.ts'
 /** What a machine needs from the simulation. */
 export interface MachineContext {
   readonly plan: SimulationPlan
+  readonly idleConnectionsMax?: number | undefined
   readonly queue: EventQueue
   readonly trace: Trace
   readonly peers: PeerContext
@@ -348,6 +349,7 @@ export class VirtualProcess {
     const { machine, sim } = this
     const { prng, disk, cpu } = machine
     const { backlog } = sim.plan
+    const { idleConnectionsMax } = sim
     const clock = processClock(
       machine.clock,
       (delayMs, act) => this.schedule(delayMs, act),
@@ -359,6 +361,7 @@ export class VirtualProcess {
       random,
       ...(sim.location && { backups: sim.location.seenBy(this) }),
       ...(backlog && { backlogBudget: () => backlog }),
+      ...(idleConnectionsMax !== undefined && { idleConnectionsMax: () => idleConnectionsMax }),
       watchEventLoop: () => cpu?.watchUtilization() ?? (() => machine.utilization),
       openDirectory: (request) => this.openDirectory(request),
       openState: async () => {

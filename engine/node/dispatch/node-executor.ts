@@ -34,6 +34,8 @@ export interface NodeExecutorOptions {
   readonly ttlMs: number
   readonly clock: Clock
   readonly executor: Executor
+  /** Returns the configured number of slots. */
+  readonly slotsMax: () => number
   readonly slowStart: SlowStart
   readonly targets?: TargetGuard
   readonly connections?: HostConnections
@@ -91,6 +93,7 @@ export class NodeExecutor {
     return Math.min(executor.room, slowStart.room(clock.monotonicMs())) - this.reserved
   }
 
+  /** Counts the slots that are usable now. Congested handshakes reduce them (REUSE-8). */
   get concurrency(): number {
     return this.options.executor.room + this.options.executor.inFlight
   }
@@ -105,7 +108,7 @@ export class NodeExecutor {
     for (const { group, runningCount } of this.sessions.values()) {
       if (!this.options.isLedHere(group)) forOthers += runningCount
     }
-    return { running: this.options.executor.inFlight, forOthers, slots: this.concurrency }
+    return { running: this.options.executor.inFlight, forOthers, slots: this.options.slotsMax() }
   }
 
   /** Aborts the attempts under these leases, or requests their end. */

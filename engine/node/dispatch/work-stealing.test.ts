@@ -167,6 +167,7 @@ async function start(t: TestContext): Promise<Fixture> {
   const executor = new NodeExecutor({
     ...identity,
     executor: elsewhere,
+    slotsMax: () => 8,
     isLedHere,
     random: () => 0,
     onResult: () => {},

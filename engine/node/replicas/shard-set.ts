@@ -106,6 +106,7 @@ export class ShardSet {
     this.executing = new NodeExecutor({
       ...session,
       executor: node.executor,
+      slotsMax: () => node.config.webhook.concurrency,
       connections: this.limits.connections,
       slowStart,
       tracer: node.environment.tracer,
