@@ -21,7 +21,11 @@ export async function finishAttempts(node: NodeParts): Promise<void> {
   const { self, executor, shards, config } = node
   const { stopTimeoutMs } = config.timing
   node.emit({ type: 'stopping', attempts: executor.inFlight, stopTimeoutMs })
-  handOverAll(self, [...shards.handles(), node.metadata.handle])
+  handOverAll(
+    self,
+    [...shards.handles(), node.metadata.handle],
+    (peer) => node.peers.get(peer)?.isDraining === false,
+  )
   await executor.stop(stopTimeoutMs)
 }
 
@@ -32,7 +36,7 @@ export async function finishAttempts(node: NodeParts): Promise<void> {
 export async function leaveShards(node: NodeParts, isHealthy: () => boolean): Promise<void> {
   const isAlone = node.nodeIds().length === 1
   const { self, clock, shards } = node
-  handOverAll(self, shards.handles())
+  handOverAll(self, shards.handles(), (peer) => node.peers.get(peer)?.isDraining === false)
   const sinceMs = clock.monotonicMs()
   const isBusy = (): boolean => {
     const waitedMs = clock.monotonicMs() - sinceMs

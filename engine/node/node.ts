@@ -290,6 +290,10 @@ export class SchedNode implements NodeParts {
       ],
       isFit: (peer) =>
         this.isAlive(peer) && !this.isDrained(peer) && this.peers.get(peer)?.isDraining === false,
+      isHealthy: (peer) =>
+        this.isAlive(peer) &&
+        !this.isDrained(peer) &&
+        this.peers.get(peer)?.vitals?.aside === false,
       isDrained: () => this.isDrained() || this.finishing !== undefined,
       load: this.background.load,
     })

@@ -36,6 +36,8 @@ export interface LeadershipsOptions {
   readonly replicas: () => readonly Replica[]
   /** Whether a peer is alive and takes leaderships. */
   readonly isFit: (peer: NodeId) => boolean
+  /** Whether a peer is alive, healthy and not drained, although it may be loading its backlog. */
+  readonly isHealthy?: (peer: NodeId) => boolean
   /** An operator has drained this node or is stopping it, so it should lead nothing. */
   readonly isDrained: () => boolean
   readonly load: Pick<LoadMeter, 'defers'>
@@ -81,9 +83,13 @@ export class Leaderships {
   }
 
   private shed(): void {
-    const { self, replicas, isFit } = this.options
-    const isUrgent = this.options.aside.isUrgent || this.options.isDrained()
-    giveWay(self, isUrgent ? replicas() : this.listMovable(), isFit)
+    const { self, replicas, aside, isFit, isHealthy } = this.options
+    const isUrgent = aside.isUrgent || this.options.isDrained()
+    for (const replica of isUrgent ? replicas() : this.listMovable()) {
+      if (giveWay(self, [replica], isFit) > 0) continue
+      // A loading peer serves most queues, but a node with a grave symptom may serve none.
+      if (aside.isUrgent && isHealthy) giveWay(self, [replica], isHealthy)
+    }
   }
 
   /** Returns the leaderships that may move without an urgent reason (NODE-6, NODE-8). */
@@ -163,6 +169,13 @@ function handOver(
 }
 
 /** Before a stop: transfers every leadership, however far the best follower lags. */
-export function handOverAll(self: NodeId, handles: readonly RaftGroupHandle[]): void {
-  for (const handle of handles) handOver(handle, (node) => node !== self, Infinity)
+export function handOverAll(
+  self: NodeId,
+  handles: readonly RaftGroupHandle[],
+  isPreferred: (peer: NodeId) => boolean,
+): void {
+  for (const handle of handles) {
+    if (handOver(handle, (node) => node !== self && isPreferred(node))) continue
+    handOver(handle, (node) => node !== self, Infinity)
+  }
 }
