@@ -1,6 +1,6 @@
 // Lists the benchmarks of the recorded run, which measures a version before its release.
 
-export const lastRelease = '0.8.0'
+export const lastRelease = '0.9.0'
 
 export interface Step {
   /** The arguments of `npm run bench`, or of `npm run bench:simulated`. */
@@ -25,9 +25,14 @@ const simulateGrowth = (nodes: number, shards: number): Step =>
   )
 
 export const plan = {
+  'steady-realistic': { command: 'steady --realistic --nodes 1 --rate 400', passes: 1 },
+  'steady-plain': { command: 'steady --nodes 1 --rate 1700', passes: 1 },
+  'midnight-realistic': {
+    command: 'midnight --realistic --nodes 1 --peer bullmq-always',
+    passes: 1,
+  },
   midnight: { command: `midnight ${against}`, once: bullMq, passes: 3 },
   'sustained-200': { command: `${steady} ${against}`, passes: 3 },
-  'sustained-120': { command: `${steady} --rate 2000 ${against}`, passes: 1 },
   overload: { command: `${steady} --rate 6000 --producers 16`, once: against, passes: 3 },
   removals: { command: 'aged-removals --nodes 1', once: against, passes: 3 },
   burst: { command: `burst --tasks 50000 ${against}`, once: bullMq, passes: 3 },

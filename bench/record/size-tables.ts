@@ -1,45 +1,26 @@
 // Builds the manual's tables about large stores and large clusters.
 
 import type { Row } from '../../scripts/pages/generated-page.ts'
-import { lastRelease, type StepName } from './plan.ts'
-import {
-  type Aim,
-  combine,
-  convertFor,
-  divide,
-  type Read,
-  type Series,
-  showMedian,
-} from './series.ts'
+import type { StepName } from './plan.ts'
+import { combine, convertFor, divide, type Read, type Series, showMedian } from './series.ts'
 
 const growthSteps = ['growth-3', 'growth-6', 'growth-9'] as const
 const idleFigure = 'idle: busiest thread'
 
-function comparePair(label: string, [one, other]: readonly [Series, Series], aim: Aim = {}): Row {
-  const cells = [one, other].map((each) => showMedian(convertFor(label, each)))
-  return [label, ...cells, showMedian(divide(one, other), aim), aim.atMost ?? '']
-}
-
 function agedStore(read: Read): Row[] {
-  const disks = (name: string) => [read('aged-cloud', name), read('aged-warm', name)] as const
-  const sizes = (name: string) => [read('start-30', name), read('start-1', name)] as const
-  const versions = (name: string) =>
-    [read('transfer', name), read('transfer', name, lastRelease)] as const
-  const delays = disks('dispatch delay p99')
+  const lines = [
+    ["midnight's p99 delay with a warm cache (s)", 'aged-warm', 'dispatch delay p99'],
+    ['on an imitated cloud disk (s)', 'aged-cloud', 'dispatch delay p99'],
+    ['a cold start (s)', 'start-1', 'ready after'],
+    ['with 30 million tasks (s)', 'start-30', 'ready after'],
+    ['the live heap after it (MiB)', 'start-30', 'live heap'],
+    ['a backup (s)', 'transfer', 'backup: time'],
+    ['its size (MiB)', 'transfer', 'backup: size'],
+    ['moving four replicas (s)', 'transfer', '4 moves: time'],
+  ] as const
   return [
-    ['', 'measured', 'compared with', 'ratio', 'aim'],
-    comparePair("midnight's p99 delay: imitated cloud disk ÷ warm cache (s)", delays, {
-      atMost: 1.25,
-    }),
-    comparePair('a cold start: 30 million tasks ÷ 1.2 million (s)', sizes('ready after'), {
-      atMost: 1.5,
-    }),
-    comparePair('the live heap after it (MiB)', sizes('live heap')),
-    comparePair(`a backup ÷ ${lastRelease} (s)`, versions('backup: time'), { atMost: 0.4 }),
-    comparePair('its size (MiB)', versions('backup: size')),
-    comparePair(`moving four replicas ÷ ${lastRelease} (s)`, versions('4 moves: time'), {
-      atMost: 0.4,
-    }),
+    ['', 'one run'],
+    ...lines.map(([label, step, name]) => [label, showMedian(convertFor(label, read(step, name)))]),
   ]
 }
 
@@ -51,7 +32,7 @@ function growth(read: Read): Row[] {
     const capacity = (step: StepName): Series =>
       combine(read(step, idleFigure), read(step, figure), (idle, cost) => (100 - idle) / cost)
     const ratio = divide(capacity('growth-9'), capacity('growth-3'))
-    return [label, ...cells(figure), showMedian(ratio, { atLeast: 2.4 })]
+    return [label, ...cells(figure), showMedian(ratio)]
   }
   return [
     ['real nodes', 3, 6, 9, 'ratio'],

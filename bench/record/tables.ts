@@ -1,7 +1,7 @@
 // Says which recorded figures each table of the manual shows, and which aims they have.
 
 import type { Row } from '../../scripts/pages/generated-page.ts'
-import { lastRelease, type StepName } from './plan.ts'
+import type { StepName } from './plan.ts'
 import type { Recording } from './recording.ts'
 import {
   type Aim,
@@ -27,16 +27,16 @@ const peer = 'BullMQ or Celery'
 const replicatedPeer = 'BullMQ with replicas'
 const webhookPeers = ['bullmq-always', 'bullmq-replicas']
 
-/** Each scene has a label, and the aims for the ratios of one and of three nodes to the peer. */
+/** Each scene has a label. */
 const scenes = [
-  ['enqueue', 'Node: enqueue in a loop', 0.5, 0.2],
-  ['result', 'Node: await each result', 0.6, 0.25],
-  ['backlog-1', 'Node: a backlog, 1 slot', 0.5, 0.2],
-  ['backlog-10', 'Node: 10 slots', 1, 0.4],
-  ['backlog-100', 'Node: 100 slots', 1.25, 0.7],
-  ['python-enqueue', 'Python: enqueue in a loop', 0.8, 0.35],
-  ['python-result', 'Python: await each result', 0.8, 0.4],
-  ['python-backlog', 'Python: a backlog, 4 processes', 1, 0.6],
+  ['enqueue', 'Node: enqueue in a loop'],
+  ['result', 'Node: await each result'],
+  ['backlog-1', 'Node: a backlog, 1 slot'],
+  ['backlog-10', 'Node: 10 slots'],
+  ['backlog-100', 'Node: 100 slots'],
+  ['python-enqueue', 'Python: enqueue in a loop'],
+  ['python-result', 'Python: await each result'],
+  ['python-backlog', 'Python: a backlog, 4 processes'],
 ] as const
 
 const costLines: readonly Line[] = [
@@ -44,18 +44,17 @@ const costLines: readonly Line[] = [
   ['memory (MiB)', 'memory'],
 ]
 
-/** Compares a step with the last release, and with both kinds of BullMQ if they took part. */
+/** Compares a step with both kinds of BullMQ if they took part. */
 function compareSides(step: StepName, lines: readonly Line[]): BuildTable {
   return (read, { steps }) => {
     const peers = webhookPeers.filter((id) => steps[step]?.sides[id] !== undefined)
     const rows = lines.map(([label, figure, aim]) => {
       const of = (side?: string): Series => convertFor(label, readWorst(read, step, figure, side))
-      const ratio = showSpread(divide(of(), of(lastRelease)))
       const others = peers.map((id) => showMedian(of(id)))
-      return [label, showSpread(of(), aim), showMedian(of(lastRelease)), ratio, ...others]
+      return [label, showSpread(of(), aim), ...others]
     })
     const names = peers.length > 0 ? ['BullMQ', replicatedPeer] : []
-    return [['', 'schedd', lastRelease, 'ratio', ...names], ...rows]
+    return [['', 'schedd', ...names], ...rows]
   }
 }
 
@@ -65,8 +64,8 @@ function readWorst(read: Read, step: StepName, figure: string, side?: string): S
   return combine(of('minute 1'), of('minute 2'), Math.max)
 }
 
-const steadyLines = (deliveredMin = 0): Line[] => [
-  ['delivered in the second minute', 'minute 2: delivered', { atLeast: deliveredMin }],
+const steadyLines: readonly Line[] = [
+  ['delivered in the second minute', 'minute 2: delivered'],
   ['p99 dispatch delay (s)', 'worst minute: delay p99', delayAim],
   ['p99 of creations (ms)', 'worst minute: creation p99', callAim],
   ['p99 of cancels (ms)', 'worst minute: cancel p99', callAim],
@@ -103,18 +102,11 @@ const jobRates: BuildTable = (read) => {
 }
 
 const jobRatios: BuildTable = (read) => [
-  ['', 'one node ÷ peer', 'aim', 'three nodes ÷ peer', 'aim', `three nodes ÷ ${lastRelease}`],
-  ...scenes.map(([scene, label, oneAim, threeAim]) => {
+  ['', 'one node ÷ peer', 'three nodes ÷ peer'],
+  ...scenes.map(([scene, label]) => {
     const rate = (side: string): Series => read('everyday', `${scene}: rate`, side)
-    const [one, three] = [rate('one node'), rate('three nodes')]
-    return [
-      label,
-      showSpread(divide(one, rate(peer)), { atLeast: oneAim }),
-      oneAim,
-      showSpread(divide(three, rate(peer)), { atLeast: threeAim }),
-      threeAim,
-      showSpread(divide(three, rate(`three nodes of ${lastRelease}`))),
-    ]
+    const compare = (side: string): string => showSpread(divide(rate(side), rate(peer)))
+    return [label, compare('one node'), compare('three nodes')]
   }),
 ]
 
@@ -125,7 +117,6 @@ const slowCalls: BuildTable = (read) => {
   return [
     ['% of the time', ...states],
     ['one node, 200,000 a minute', ...shares('sustained-200')],
-    ['one node, 120,000 a minute', ...shares('sustained-120')],
     ['three nodes, midnight', ...shares('midnight')],
   ]
 }
@@ -140,13 +131,12 @@ export const tables: Readonly<Record<string, BuildTable>> = {
   'job rates': jobRates,
   'job ratios': jobRatios,
   sustained: compareSides('sustained-200', [
-    ...steadyLines(),
+    ...steadyLines,
     ['main thread per task (µs)', 'CPU of it main threads'],
     ...costLines,
   ]),
-  'lighter load': compareSides('sustained-120', steadyLines()),
   overload: compareSides('overload', [
-    ...steadyLines(180_000),
+    ...steadyLines,
     ['p99 delay in the second minute (s)', 'minute 2: delay p99'],
   ]),
   midnight: compareSides('midnight', [
@@ -176,10 +166,6 @@ export const tables: Readonly<Record<string, BuildTable>> = {
   removals: compareSides('removals', [
     ['webhooks per second without removals', 'without removals'],
     ['beside removals', 'beside removals'],
-    ['beside ÷ without', 'beside ÷ without', { atLeast: 0.7 }],
-    ['tasks removed meanwhile', 'removed during the burst'],
-    ['CPU per webhook beside removals (µs)', 'CPU nodes until at rest'],
-    ['of it the main thread (µs)', 'CPU of it main threads'],
   ]),
   failover: (read) => {
     const of = (figure: string): string => showMedian(read('failover', figure))
