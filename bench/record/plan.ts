@@ -25,7 +25,7 @@ const simulateGrowth = (nodes: number, shards: number): Step =>
   )
 
 export const plan = {
-  'steady-realistic': { command: 'steady --realistic --nodes 1 --rate 400', passes: 1 },
+  'steady-realistic': { command: 'steady --realistic --nodes 1 --rate 230', passes: 1 },
   'steady-plain': { command: 'steady --nodes 1 --rate 1700', passes: 1 },
   'midnight-realistic': {
     command: 'midnight --realistic --nodes 1 --peer bullmq-always',
