@@ -17,6 +17,8 @@ export const spikeLimits = { delayMs: 190, windowMs: 20_000 } as const
 
 export interface PeerState {
   readonly lastSeenMs: number
+  /** True if Raft's messages do not reach the peer, although it answers pings. */
+  readonly isStreamStalled: boolean
   readonly sessionId: number
   readonly version: string
   /** True if the peer is giving up its leaderships, or wants no further one yet. */
@@ -58,7 +60,7 @@ export class PeerRegistry {
   }
 
   /** Records a ping answer. Returns whether the peer's process has changed. */
-  recordPong(peer: NodeId, pong: WirePong, receivedMs: number): 'same' | 'first' | 'restarted' {
+  recordPong(peer: NodeId, pong: WirePong, receivedMs: number, isStreamStalled = false): 'same' | 'first' | 'restarted' {
     const before = this.states.get(peer)
     this.failures.delete(peer)
     const { sessionId, version, draining: isDraining, commandLevel } = pong
@@ -66,6 +68,7 @@ export class PeerRegistry {
     const isDiskFull = pong.diskFull === true
     this.states.set(peer, {
       lastSeenMs,
+      isStreamStalled,
       sessionId,
       version,
       isDraining,
@@ -98,9 +101,9 @@ export class PeerRegistry {
 
   listLinks(): WireLink[] {
     const nowMs = this.clock.monotonicMs()
-    return [...this.states].map(([node, { lastSeenMs, vitals }]) => ({
+    return [...this.states].map(([node, { lastSeenMs, isStreamStalled, vitals }]) => ({
       node,
-      silentMs: Math.min(Math.round(nowMs - lastSeenMs), silentMsMax),
+      silentMs: isStreamStalled ? silentMsMax : Math.min(Math.round(nowMs - lastSeenMs), silentMsMax),
       delayMs: this.roundTrips.get(node)?.delayMs ?? 0,
       spikeCount: this.roundTrips.get(node)?.spikes.count(nowMs) ?? 0,
       isolated: vitals?.isolated === true,

@@ -4,7 +4,6 @@
 // serving, and stays only until the last results are recorded.
 
 import { pause } from '#base/clock'
-import { handOverAll } from './replicas/leaderships.ts'
 import type { NodeParts } from './replicas/shard-set.ts'
 
 /** After the last attempt ends, its result gets this long to be recorded. */
@@ -18,14 +17,10 @@ const pollMs = 20
  * `timing.stopTimeoutMs`.
  */
 export async function finishAttempts(node: NodeParts): Promise<void> {
-  const { self, executor, shards, config } = node
+  const { executor, shards, config } = node
   const { stopTimeoutMs } = config.timing
   node.emit({ type: 'stopping', attempts: executor.inFlight, stopTimeoutMs })
-  handOverAll(
-    self,
-    [...shards.handles(), node.metadata.handle],
-    (peer) => node.peers.get(peer)?.isDraining === false,
-  )
+  node.leaderships.handOverAll([...shards.handles(), node.metadata.handle])
   await executor.stop(stopTimeoutMs)
 }
 
@@ -35,8 +30,8 @@ export async function finishAttempts(node: NodeParts): Promise<void> {
  */
 export async function leaveShards(node: NodeParts, isHealthy: () => boolean): Promise<void> {
   const isAlone = node.nodeIds().length === 1
-  const { self, clock, shards } = node
-  handOverAll(self, shards.handles(), (peer) => node.peers.get(peer)?.isDraining === false)
+  const { clock, shards } = node
+  node.leaderships.handOverAll(shards.handles())
   const sinceMs = clock.monotonicMs()
   const isBusy = (): boolean => {
     const waitedMs = clock.monotonicMs() - sinceMs

@@ -17,6 +17,7 @@ import {
   createCancelledError,
   convertCallError,
   invalidArgument,
+  isTimeout,
   SchedulerError,
 } from '../base/errors.ts'
 import { type Method, methodOf, type ResponseOf } from './methods.ts'
@@ -42,6 +43,8 @@ const channelOptions: ChannelOptions = {
 }
 
 const probeTimeoutMs = 2_000
+/** A call that times out sooner says nothing about its socket. */
+const silenceMsMin = 1_000
 /**
  * A channel that has not connected after this long is replaced. gRPC itself waits for minutes at an
  * address whose machine has vanished, and does not resolve the name again meanwhile.
@@ -58,8 +61,18 @@ export interface UnaryOptions extends Pick<CallInfo, 'requestId'> {
 export interface ConnectionOptions {
   readonly security: ClientSecurity
   readonly batchesInFlightMax: number
-  /** Whether any node has answered this client. All its connections share this object. */
-  readonly contact?: { hasAnswered: boolean }
+  readonly contact?: Contact
+}
+
+/** What a client has learned from all of its connections, which share this object. */
+interface Contact {
+  hasAnswered: boolean
+  /**
+   * When the latest call began that timed out on an open socket. A firewall that has forgotten that
+   * socket has probably forgotten all that have been quiet since. Trying them one by one would use
+   * up a call's deadline, so each is replaced before its next use.
+   */
+  suspectBeforeMs?: number
 }
 
 export class Connection {
@@ -75,7 +88,9 @@ export class Connection {
   private connectingSinceMs: number | undefined
   private readonly metadata: () => Metadata
   private readonly usesTls: boolean
-  private readonly contact: { hasAnswered: boolean }
+  private readonly contact: Contact
+  /** When the channel was created, or last brought an answer. */
+  private provenMs = monotonicMs()
   private readonly probeAbort = new AbortController()
   private isClosed = false
   readonly batchSlots: Slots
@@ -123,6 +138,7 @@ export class Connection {
     this.streamer.close()
     this.channel.close()
     this.channel = this.newChannel()
+    this.provenMs = monotonicMs()
     this.connectingSinceMs = undefined
   }
 
@@ -145,6 +161,8 @@ export class Connection {
       if (this.isClosed) {
         throw new SchedulerError('CLOSED', 'the connection is closed', { tryAgain: 'yes' })
       }
+      if (this.provenMs < (this.contact.suspectBeforeMs ?? -Infinity)) this.reconnect()
+      const [startedMs, wasConnected] = [monotonicMs(), this.isConnected]
       const encoded: EncodedCall = {
         method,
         request: encodeRequest(method, request),
@@ -152,9 +170,13 @@ export class Connection {
         timeoutMs: Math.max(1, options.timeoutMs),
         done: (error, answer) => {
           signal?.removeEventListener('abort', abort)
-          if (error === null && answer !== undefined) resolve(answer)
-          else if (signal?.aborted === true) reject(createCancelledError(signal, callInfo))
-          else reject(this.toSchedulerError(error ?? { code: 13, details: 'no answer' }, callInfo))
+          if (error === null) this.provenMs = monotonicMs()
+          if (error === null && answer !== undefined) return resolve(answer)
+          if (signal?.aborted === true) return reject(createCancelledError(signal, callInfo))
+          const failure = this.toSchedulerError(error ?? { code: 13, details: 'no answer' }, callInfo)
+          if (wasConnected && isTimeout(failure) && monotonicMs() - startedMs >= silenceMsMin)
+            this.contact.suspectBeforeMs = Math.max(startedMs, this.contact.suspectBeforeMs ?? 0)
+          reject(failure)
         },
       }
       const call = this.streamer.tryStart(encoded) ?? this.startUnary(encoded)

@@ -362,6 +362,7 @@ export class VirtualProcess {
       ...(sim.location && { backups: sim.location.seenBy(this) }),
       ...(backlog && { backlogBudget: () => backlog }),
       ...(idleConnectionsMax !== undefined && { idleConnectionsMax: () => idleConnectionsMax }),
+      readThreadCpuMs: () => cpu?.busyMs ?? 0,
       watchEventLoop: () => cpu?.watchUtilization() ?? (() => machine.utilization),
       openDirectory: (request) => this.openDirectory(request),
       openState: async () => {

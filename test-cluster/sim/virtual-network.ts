@@ -49,6 +49,11 @@ const nothing = (): void => {}
 export class VirtualNetwork {
   /** The Raft groups whose entries and votes are all lost. */
   readonly silencedGroups: Set<number> = new Set()
+  /**
+   * The connections that lose all packets, named `from to kind`. The kind is `frames` or `calls`.
+   * The value says whether the connections that replace them stall too.
+   */
+  readonly stalls: Map<string, 'once' | 'always'> = new Map()
   networkFaults: NetworkFaults = noNetworkFaults
   /** If true, snapshot streams often break in the middle. */
   breaksStreams = false
@@ -146,6 +151,10 @@ export class VirtualNetwork {
     return !isCut && cloggedUntilMs <= this.queue.nowMs
   }
 
+  replaceConnection(name: string): void {
+    if (this.stalls.get(name) === 'once') this.stalls.delete(name)
+  }
+
   clog(from: number, to: number, untilMs: number): void {
     const link = this.link(from, to)
     link.cloggedUntilMs = Math.max(link.cloggedUntilMs, untilMs)
@@ -157,6 +166,7 @@ export class VirtualNetwork {
 
   healAll(): void {
     this.breaksStreams = false
+    this.stalls.clear()
     for (const link of this.links.values()) {
       link.isCut = false
       link.cloggedUntilMs = 0

@@ -21,8 +21,10 @@ import {
   snapshotToWire,
   type WireSnapshotMeta,
 } from '#engine/cluster/transport/raft-codec'
+import { StreamProgress } from '#engine/cluster/transport/stream-progress'
 import {
   frameFromWire,
+  peerChannelOptions,
   peerService,
   type WireCall,
   type WireCallAnswer,
@@ -60,6 +62,9 @@ const refusedAfterMs = 1
 const reconnectMs = 100
 /** The time that a sender waits for the answer to a snapshot. */
 const keepaliveMs = 5_000
+/** gRPC replaces a silent connection after this long. */
+const deadChannelMs =
+  peerChannelOptions['grpc.keepalive_time_ms'] + peerChannelOptions['grpc.keepalive_timeout_ms']
 
 /** What the network needs of its process. */
 export interface PeerProcess {
@@ -97,6 +102,8 @@ export class VirtualPeers implements PeerNetwork {
   private readonly refusing = new Set<NodeId>()
   /** Functions that abort the outgoing snapshot transfers, for when the process dies. */
   private readonly streams = new Set<() => void>()
+  /** The streams of frames that have lost a write in a stall. All others get their receipts. */
+  private readonly stalled = new Map<NodeId, StreamProgress>()
 
   constructor(sim: PeerContext, process: PeerProcess, options: PeerTransportOptions) {
     this.sim = sim
@@ -195,7 +202,29 @@ export class VirtualPeers implements PeerNetwork {
     for (const [to, frame] of queued) this.sendFrame(to, frame)
   }
 
+  private losesFrame(to: NodeId): boolean {
+    const { stalls } = this.sim.network
+    if (stalls.size === 0 || !stalls.has(`${this.options.self} ${to} frames`)) return false
+    if (!this.stalled.has(to)) this.stalled.set(to, new StreamProgress())
+    this.stalled.get(to)?.recordWrite()
+    return true
+  }
+
+  /** Counts a pong as a real link does, and returns whether the stream has stalled. */
+  private checkStream(to: NodeId): boolean {
+    const progress = this.stalled.get(to)
+    if (progress === undefined) return false
+    const name = `${this.options.self} ${to} frames`
+    if (!this.sim.network.stalls.has(name)) progress.recordReceipt()
+    if (progress.recordPong()) {
+      this.sim.network.replaceConnection(name)
+      this.handler?.onUnreachable(to)
+    }
+    return progress.isStalled
+  }
+
   private sendFrame(to: NodeId, frame: Frame): void {
+    if (this.losesFrame(to)) return
     const { network, prng, codecEvery } = this.sim
     const arriving =
       prng.range(0, codecEvery) === 0 ? throughCodec(this.options.self, to, frame) : frame
@@ -224,8 +253,9 @@ export class VirtualPeers implements PeerNetwork {
 
   // ----------------------------------------------------------------------------------------- calls
 
-  call(to: NodeId, request: WireCall, timeoutMs: number): Promise<WireCallAnswer> | undefined {
+  call(to: NodeId, request: WireCall, timeoutMs: number, isBrief = false): Promise<WireCallAnswer> | undefined {
     if (!this.peers.some(({ node }) => node === to)) return undefined
+    if (isBrief && this.losesFrame(to)) return this.ask(to, timeoutMs, () => new Promise(() => {}))
     const codec = peerService.Call
     const sent = codec.requestDeserialize(codec.requestSerialize(request))
     const { self, incarnation } = this.options
@@ -254,6 +284,10 @@ export class VirtualPeers implements PeerNetwork {
     const { self } = this.options
     return new Promise((resolve, reject) => {
       this.process.schedule(timeoutMs, () => reject(new Error('DEADLINE_EXCEEDED')))
+      if (network.stalls.size > 0 && network.stalls.has(`${self} ${to} calls`)) {
+        this.process.schedule(deadChannelMs, () => network.replaceConnection(`${self} ${to} calls`))
+        return
+      }
       const arrive = (): void => {
         const peer = this.target(to)
         if (peer === undefined) {
@@ -300,7 +334,7 @@ export class VirtualPeers implements PeerNetwork {
           if (answer.tombstone !== undefined) this.options.onTombstone(answer.tombstone)
           return
         }
-        this.options.onPong(node, answer, { sentMs, receivedMs: clock.monotonicMs() })
+        this.options.onPong(node, answer, { sentMs, receivedMs: clock.monotonicMs() }, this.checkStream(node))
       },
       () => this.options.onPingFailed?.(node, { reason: 'no answer' }),
     )

@@ -8,17 +8,21 @@
 //
 // The receiver answers the hello with one byte, `welcome`, or closes the connection. If it also
 // accepts calls on this connection (stream-calls.ts), it then sends an empty piece, and later their
-// responses. Releases up to 0.5.0 accept no calls, and ignore all but the first byte.
+// responses. Releases up to 0.5.0 accept no calls, and ignore all but the first byte. From 0.10.0
+// on, the receiver also sends a `receipt` for the hello, and for whatever arrives later (NODE-10).
 //
 // Other peer traffic uses gRPC, where a frame would take two or three turns of each event loop
 // instead of one (docs/internals/design/replication.md).
 
 import type { Socket } from 'node:net'
 import { crc32 } from 'node:zlib'
+import { receiptDelayMs, StreamProgress } from './stream-progress.ts'
 
 /** Distinguishes these connections from gRPC's, which begin with `PRI * HTTP/2.0`. */
 export const preamble: Buffer = Buffer.from('sched frames 1\r\n')
 const welcome = 1
+/** Older senders read this as the response to a call that they have not made, and ignore it. */
+const receipt = Buffer.alloc(6)
 const headBytes = 8
 /** The maximum size of a piece. Senders split frames at 8 MiB, unless one entry is larger. */
 export const pieceBytesMax: number = 64 << 20
@@ -50,13 +54,16 @@ export function openFrames(
   socket: Socket,
   hello: Hello,
   onEnd: (isRefused: boolean) => void,
-  onAnswer: (piece: Buffer) => void = () => {},
+  link: { readonly onAnswer?: (piece: Buffer) => void; readonly progress?: StreamProgress } = {},
 ): FrameWriter {
+  const { onAnswer, progress = new StreamProgress() } = link
+  let getsReceipts = false
   let isRefused = false
   let isWelcome = false
   let takesCalls = false
   const answers = new PieceReader((piece) => {
-    if (takesCalls) onAnswer(piece)
+    if (piece.equals(receipt)) getsReceipts = true
+    else if (takesCalls) onAnswer?.(piece)
     takesCalls = true
   })
   socket.setTimeout(connectTimeoutMs, () => socket.destroy())
@@ -64,6 +71,7 @@ export function openFrames(
   socket.on('data', (chunk: Buffer) => {
     const bytes = isWelcome ? chunk : chunk.subarray(1)
     isWelcome = true
+    progress.recordReceipt()
     try {
       answers.push(bytes)
     } catch {
@@ -75,13 +83,17 @@ export function openFrames(
   })
   socket.on('end', () => socket.destroy())
   socket.on('close', () => onEnd(isRefused))
+  progress.recordWrite()
   socket.write(preamble)
   writePiece(socket, Buffer.from(JSON.stringify(hello)))
   return {
     get takesCalls() {
       return takesCalls
     },
-    write: (frame, taken) => writePiece(socket, frame, taken),
+    write(frame, taken) {
+      if (getsReceipts) progress.recordWrite()
+      writePiece(socket, frame, taken)
+    },
     close: () => socket.destroy(),
   }
 }
@@ -142,8 +154,16 @@ export function readFrames(
     if (taken === undefined) return void socket.destroy()
     socket.write(Buffer.of(welcome))
     writePiece(socket, Buffer.alloc(0))
+    writePiece(socket, receipt)
   })
+  let receiptTimer: NodeJS.Timeout | undefined
+  const confirm = (): void => {
+    receiptTimer = undefined
+    if (take !== undefined && socket.writable) writePiece(socket, receipt)
+  }
   socket.on('data', (chunk: Buffer) => {
+    // Part of a frame counts too, since a large one may take long on a slow link.
+    receiptTimer ??= setTimeout(confirm, receiptDelayMs).unref()
     try {
       if (!socket.destroyed) pieces.push(chunk)
     } catch (error) {

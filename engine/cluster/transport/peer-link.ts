@@ -20,6 +20,7 @@ import { type FrameWriter, openFrames } from './frame-stream.ts'
 import type { WireBeat } from './heartbeat-codec.ts'
 import type { WireMessage } from './raft-codec.ts'
 import { streamCallBytesMax, StreamCalls } from './stream-calls.ts'
+import { StreamProgress } from './stream-progress.ts'
 import {
   originKey,
   peerChannelOptions,
@@ -87,6 +88,7 @@ export class PeerLink {
   readonly options: PeerLinkOptions
   /** Identifies this node and its cluster on every call. */
   private readonly origin = new Metadata()
+  readonly progress = new StreamProgress()
   private client: Client
   private stream: FrameWriter | undefined
   private calls: StreamCalls | undefined
@@ -125,20 +127,24 @@ export class PeerLink {
       this.reopenTimer = setTimeout(() => this.open(), reopenDelayMs)
     }
     const hello = { clusterId, node: self, incarnation }
-    const stream = openFrames(socket, hello, onEnd, (answer) => calls.handleAnswer(answer))
+    const stream = openFrames(socket, hello, onEnd, {
+ onAnswer: (answer) => calls.handleAnswer(answer), progress: this.progress })
     this.calls = calls
     this.stream = stream
   }
 
-  /** Records that the peer has answered a ping. */
-  recordResponse(): void {
+  /** Records that the peer has answered a ping. Returns true if that ends a stalled stream. */
+  recordResponse(): boolean {
     this.lastResponseMs = this.options.clock.monotonicMs()
+    const isDead = this.progress.recordPong()
+    if (isDead) this.stream?.close()
+    return isDead
   }
 
   /** Called periodically: drops the connections to a silent peer. */
   reconnectIfSilent(): void {
     if (this.options.clock.monotonicMs() - this.lastResponseMs < silentMsMax) return
-    this.recordResponse()
+    this.lastResponseMs = this.options.clock.monotonicMs()
     this.stream?.close()
     // gRPC's keepalive detects a dead channel only once it is connected. A channel that is still
     // connecting has no timeout, and resolves the name again only after a failure, which a vanished

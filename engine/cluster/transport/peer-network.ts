@@ -72,6 +72,7 @@ export interface PeerTransportOptions {
     peer: NodeId,
     pong: WirePong,
     times: { sentMs: number; receivedMs: number },
+    isStreamStalled: boolean,
   ) => void
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }

@@ -180,7 +180,7 @@ export class PeerTransport implements PeerNetwork {
   }
 
   private ping(link: PeerLink): void {
-    const { clock, onPong, onPingFailed } = this.options
+    const { clock, onPong, onPingFailed, warn } = this.options
     const { node } = link.options
     const sentMs = clock.monotonicMs()
     link.ping(this.pingRequest(), pingTimeoutMs).then(
@@ -188,9 +188,9 @@ export class PeerTransport implements PeerNetwork {
         if (this.closed) return
         // After a change of addresses, a different node may answer at this peer's old address.
         if (pong.node !== node) return onPingFailed?.(node, { reason: `it is node ${pong.node}` })
-        link.recordResponse()
+        if (link.recordResponse()) warn('a stalled connection was replaced', { peer: node })
         if (this.noteVersion(node, pong.version) !== undefined) return
-        onPong(node, pong, { sentMs, receivedMs: clock.monotonicMs() })
+        onPong(node, pong, { sentMs, receivedMs: clock.monotonicMs() }, link.progress.isStalled)
       },
       (error: unknown) => {
         onPingFailed?.(node, { reason: (error as ServiceError).details ?? String(error) })

@@ -9,6 +9,9 @@ export const loadLimits = {
   saturated: 0.7,
   /** From this utilization on, slow writes are blamed on the thread, and not on the disk. */
   blamed: 0.8,
+  /** A saturated thread is starved if it gets less than this share of a core within the window. */
+  starvedCpuShare: 0.2,
+  cpuWindowMs: 1_000,
   /** An attempt is late if it starts this long after it was due. Averages cover as long. */
   lateMs: 500,
   /** Fewer late starts make no peak, so that a node which hardly works is not excused by one. */

@@ -17,6 +17,8 @@ import { loadLimits } from './load-limits.ts'
 export interface LoadSample {
   /** The share of the time since the last sample in which the thread was working. */
   readonly utilization: number
+  /** The CPU time that the thread has used since its start. */
+  readonly cpuMs?: number
   /** The unflushed changes and the followers' unapplied entries, as shares of their bounds. */
   readonly flushes: number
   readonly entries: number
@@ -56,6 +58,8 @@ export class LoadMeter {
   /** The time since that peak, in multiples of its length. */
   #rest = Number.POSITIVE_INFINITY
   #lateCount = 0
+  #cpu = { atMs: Number.NEGATIVE_INFINITY, usedMs: 0 }
+  #workingUntilMs = Number.NEGATIVE_INFINITY
   #latePerSecond = 0
 
   constructor(clock: Clock) {
@@ -68,7 +72,7 @@ export class LoadMeter {
     if (delayMs >= loadLimits.lateMs) this.#lateCount += count
   }
 
-  sample({ utilization, flushes, entries, createdBatches = 0 }: LoadSample): void {
+  sample({ utilization, cpuMs = 0, flushes, entries, createdBatches = 0 }: LoadSample): void {
     const { lateMs, latePerSecond, postponeMsMax, calmMs, saturated } = loadLimits
     const nowMs = this.#clock.monotonicMs()
     const elapsedMs = Math.max(1, nowMs - this.#sampledAtMs)
@@ -78,6 +82,7 @@ export class LoadMeter {
     this.utilization += weight * (utilization - this.utilization)
     this.#latePerSecond += weight * ((this.#lateCount * 1_000) / elapsedMs - this.#latePerSecond)
     this.#lateCount = 0
+    this.#measureWork(nowMs, cpuMs)
     this.isPeak = this.#isBusy && this.#latePerSecond >= latePerSecond
     if (this.isPeak) this.#calmAtMs = nowMs + calmMs
     // Peaks with no calm between them count as one, since some work waits for that calm.
@@ -90,6 +95,23 @@ export class LoadMeter {
     this.stepMs = this.isPeak
       ? this.#scaleStep(utilization, createdBatches / elapsedMs)
       : loadLimits.stepMs
+  }
+
+  /**
+   * Whether the thread has lately been full of its own work, of whatever kind. A starved thread has
+   * no idle time either, but gets little CPU time.
+   */
+  get isWorkingHard(): boolean {
+    return this.#clock.monotonicMs() < this.#workingUntilMs
+  }
+
+  #measureWork(nowMs: number, usedMs: number): void {
+    const { cpuWindowMs, saturated, starvedCpuShare, calmMs } = loadLimits
+    const elapsedMs = nowMs - this.#cpu.atMs
+    if (elapsedMs < cpuWindowMs) return
+    const isStarved = usedMs - this.#cpu.usedMs < starvedCpuShare * elapsedMs
+    if (this.utilization >= saturated && !isStarved) this.#workingUntilMs = nowMs + calmMs / 2
+    this.#cpu = { atMs: nowMs, usedMs }
   }
 
   #scaleStep(utilization: number, createdBatchesPerMs: number): number {

@@ -119,7 +119,8 @@ export class DispatchLoop {
 
   #measure(utilization: number): void {
     const createdBatches = this.#createdCount / this.#node.config.webhook.batchSize
-    const sample = { utilization, createdBatches, flushes: 0, entries: 0 }
+    const cpuMs = this.#node.environment.readThreadCpuMs?.() ?? 0
+    const sample = { utilization, cpuMs, createdBatches, flushes: 0, entries: 0 }
     for (const { local } of this.#shards.values()) {
       sample.flushes = Math.max(sample.flushes, local.replica.flusher.policy.debt)
       sample.entries = Math.max(sample.entries, local.handle.backlogShare)

@@ -14,14 +14,17 @@ export const clockOffsetMsMax = 200
 
 /**
  * Returns how far this node's clock is ahead of a majority of `nodes`, which include this one. The
- * result is negative if the clock is behind, and 0 if it is not wrong.
+ * result is negative if the clock is behind, and 0 if it is not wrong. If it `wasWrong`, silent
+ * nodes count against it, so that it does not seem to recover when a witness stops.
  */
 export function measureClockSkew(
   quorum: Pick<ClockQuorum, 'peers'>,
   nodes: readonly NodeId[],
+  wasWrong = false,
 ): number {
   const peers = quorum.peers().filter(({ node }) => nodes.includes(node))
-  const majority = Math.floor(nodes.length / 2) + 1
+  const silentCount = wasWrong ? nodes.length - 1 - peers.length : 0
+  const majority = Math.max(1, Math.floor(nodes.length / 2) + 1 - silentCount)
   const behind = peers.filter(({ offsetMs, errorMs }) => offsetMs + errorMs < -clockOffsetMsMax)
   const ahead = peers.filter(({ offsetMs, errorMs }) => offsetMs - errorMs > clockOffsetMsMax)
   for (const side of [behind, ahead]) {

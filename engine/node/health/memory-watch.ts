@@ -61,6 +61,10 @@ export class MemoryWatch {
     }
   }
 
+  get isHeapCritical(): boolean {
+    return (this.#trends.get('heap')?.level ?? 0) > 1
+  }
+
   listShortages(): MemoryShortage[] {
     return this.latest.flatMap((use) => {
       const level = this.#trends.get(use.kind)?.level ?? 0

@@ -126,19 +126,25 @@ export class NodeHealth {
       isSaturated: background.load.utilization >= loadLimits.blamed,
     }
     const disk = findSlowDisk(comparison, this.disk)
-    // A node that is slow because of its own peak would only pass the peak on (NODE-8).
-    const isExcused = background.load.defers('handover')
+    // A node that is slow because of its own work would only pass that work on (NODE-8). One that
+    // is short of memory may be busy with collecting garbage instead.
+    const isWorking = background.load.isWorkingHard && !this.memory.isHeapCritical
+    const isExcused = isWorking || background.load.defers('handover')
     const loss = findPacketLoss(comparison, this.#countStalls(clock.monotonicMs()))
-    const symptoms = {
-      link: findBadLink(comparison, nodes),
+    const ofDisk = {
       disk: isExcused && !this.disk.isStalling ? undefined : disk,
+      space: this.#node.withdrawal.symptom,
+    }
+    const ofPeers = {
+      link: findBadLink(comparison, nodes),
       answers: isExcused
         ? undefined
         : (findSlowAnswers(comparison, this.aside.has('answers')) ?? loss),
-      clock: findWrongClock(measureClockSkew(clocks, this.#node.nodeIds())),
-      space: this.#node.withdrawal.symptom,
-      keys: findLackingKeys(comparison),
+      clock: findWrongClock(measureClockSkew(clocks, this.#node.nodeIds(), this.aside.has('clock'))),
+      keys: findLackingKeys(comparison, this.aside.has('keys')),
     }
+    // A node that hears nobody cannot tell whether it has recovered.
+    const symptoms = living.length === 0 && nodes.length > 1 ? ofDisk : { ...ofDisk, ...ofPeers }
     this.aside.update(clock.monotonicMs(), symptoms, this.#countHeads(nodes.length, living))
     this.#isDiskSuspect = disk !== undefined && disk.severity !== 'SHARED'
 

@@ -30,8 +30,9 @@ function findLink(from: WireVitals | undefined, to: number): WireLink | undefine
 }
 
 /** Returns whether both ends get answers. A firewall may let only one of them connect. */
-export function isLinked({ self, peers }: Comparison, peer: number): boolean {
+export function isLinked({ self, own, peers }: Comparison, peer: number): boolean {
   if (peer === self) return true
+  if ((findLink(own, peer)?.silentMs ?? 0) >= peerAliveMs) return false
   const theirs = peers.get(peer)
   if (theirs === undefined) return peers.has(peer)
   return (findLink(theirs, self)?.silentMs ?? Infinity) < peerAliveMs
@@ -98,9 +99,11 @@ export function findSlowAnswers(comparison: Comparison, wasSlow = false): Sympto
   const { self, peers, noiseMs, isSaturated = false } = comparison
   // A starved node answers faster once it has shed its work, but that is no recovery.
   const toleratedMs = wasSlow ? noiseMs / 4 : 2 * noiseMs
+  // A single peer has nobody to compare this node with. It cannot accuse it, but can clear it.
   const findsMeSlow = (peer: WireVitals | undefined): boolean =>
-    (findLink(peer, self)?.delayMs ?? 0) > toleratedMs + oddFactor * findLeastDelayMs(peer, self)
-  if (peers.size < 2 || ![...peers.values()].every(findsMeSlow)) return undefined
+    (findLink(peer, self)?.delayMs ?? 0) >
+    toleratedMs + (peers.size > 1 ? oddFactor * findLeastDelayMs(peer, self) : 0)
+  if (peers.size < (wasSlow ? 1 : 2) || ![...peers.values()].every(findsMeSlow)) return undefined
   const cause = isSaturated ? ', because its main thread is busy' : ''
   return {
     text: `it answers much more slowly than its peers${cause}`,
@@ -147,9 +150,9 @@ export function findWrongClock(aheadMs: number): Symptom | undefined {
   }
 }
 
-export function findLackingKeys({ own, peers }: Comparison): Symptom | undefined {
-  if (!own.lacksKeys || ![...peers.values()].some((peer) => peer?.lacksKeys === false))
-    return undefined
+export function findLackingKeys({ own, peers }: Comparison, didLack = false): Symptom | undefined {
+  const isOdd = didLack || [...peers.values()].some((peer) => peer?.lacksKeys === false)
+  if (!own.lacksKeys || !isOdd) return undefined
   return {
     text: 'it cannot open secrets that other nodes can',
     remedy: 'give it the same key files',

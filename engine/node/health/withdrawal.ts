@@ -40,6 +40,8 @@ export class Withdrawal {
   readonly #node: Node
   #phase: Phase = 'UNDECIDED'
   #doubtCount = 0
+  /** It lasts until the disk has room, since a node that rejoins for a majority is still full. */
+  #hasLeft = false
 
   constructor(node: Node) {
     this.#node = node
@@ -50,13 +52,13 @@ export class Withdrawal {
   }
 
   get symptom(): Symptom | undefined {
-    if (this.#phase !== 'LEAVING' && !this.isWithdrawn) return undefined
+    if (!this.#hasLeft) return undefined
     const text = 'its disk is too full to store new tasks'
     return { text, remedy: 'make room on it', patienceMs: 0, severity: 'GRAVE' }
   }
 
   backgroundJobs(): BackgroundJob[] {
-    const isEnabled = (): boolean => this.#node.diskSpace.isFull || this.#phase !== 'STORING'
+    const isEnabled = (): boolean => this.#node.diskSpace.isFull || this.#hasLeft || this.#phase !== 'STORING'
     return [
       { name: 'withdraw if full', everyMs: checkEveryMs, isEnabled, run: () => this.#check() },
     ]
@@ -109,6 +111,7 @@ export class Withdrawal {
     const { self, diskSpace, cluster } = this.#node
     if (!diskSpace.isFull) {
       this.#phase = 'STORING'
+      this.#hasLeft = false
       return
     }
     const living = this.#node.nodeIds().filter((id) => this.#node.isAlive(id))
@@ -118,6 +121,7 @@ export class Withdrawal {
     reports.delete(self)
     if (own !== undefined && this.#isDispensable(own, reports) && !wouldShrink(own, reports)) {
       this.#doubtCount = 0
+      this.#hasLeft = true
       const isLeading = own.groups.some(({ group, leads }) => leads && group !== metadataGroupId)
       this.#phase = isLeading ? 'LEAVING' : 'WITHDRAWN'
       return

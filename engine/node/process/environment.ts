@@ -81,6 +81,8 @@ export interface NodeEnvironment {
    * 1. If it is absent, the event loop counts as idle.
    */
   watchEventLoop?(): () => number
+  /** Returns the CPU time that the main thread has used since its start. */
+  readThreadCpuMs?(): number
   /** If this is absent, memory never runs short. */
   readonly measureMemory?: () => Promise<MemoryUse[]>
   /** Returns the memory for the node's waiting tasks. If it is absent, there is no limit. */
@@ -132,6 +134,10 @@ export const realEnvironment: NodeEnvironment = {
       last = performance.eventLoopUtilization()
       return performance.eventLoopUtilization(last, before).utilization
     }
+  },
+  readThreadCpuMs: () => {
+    const { user, system } = process.threadCpuUsage()
+    return (user + system) / 1_000
   },
   measureMemory,
   backlogBudget: (replicaCount) => computeBacklogBudget(readBacklogBytes(), replicaCount),

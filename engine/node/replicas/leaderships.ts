@@ -82,6 +82,17 @@ export class Leaderships {
     return this.options.replicas().filter(({ isLoading }) => isLoading === true)
   }
 
+  /**
+   * Transfers these leaderships before a stop, however far the best follower lags. A peer that
+   * stands aside gets one only if no other can take it.
+   */
+  handOverAll(handles: readonly RaftGroupHandle[]): void {
+    const { self, isFit } = this.options
+    for (const handle of handles) {
+      if (!handOver(handle, isFit, Infinity)) handOver(handle, (node) => node !== self, Infinity)
+    }
+  }
+
   private shed(): void {
     const { self, replicas, aside, isFit, isHealthy } = this.options
     const isUrgent = aside.isUrgent || this.options.isDrained()
@@ -166,16 +177,4 @@ function handOver(
   if (target === undefined || lastIndex - target.match > lagMax) return false
   handle.transferLeadership(target.node)
   return true
-}
-
-/** Before a stop: transfers every leadership, however far the best follower lags. */
-export function handOverAll(
-  self: NodeId,
-  handles: readonly RaftGroupHandle[],
-  isPreferred: (peer: NodeId) => boolean,
-): void {
-  for (const handle of handles) {
-    if (handOver(handle, (node) => node !== self && isPreferred(node))) continue
-    handOver(handle, (node) => node !== self, Infinity)
-  }
 }

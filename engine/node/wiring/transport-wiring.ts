@@ -66,10 +66,10 @@ export function connectPeers(
     versionRefusal: (peer, theirs) =>
       node.startedMetadata && checkNodeVersion(node.startedMetadata.client, peer, theirs),
     onPingFailed: (peer, failure) => node.peers.recordFailure(peer, failure),
-    onPong: (peer, pong, times) => {
+    onPong: (peer, pong, times, isStreamStalled) => {
       node.clocks.observe(peer, { ...times, peerWallMs: pong.wallMs })
       node.shards.stealer.recordBacklogs(pong.surplusShards) // released name
-      const process = node.peers.recordPong(peer, pong, times.receivedMs)
+      const process = node.peers.recordPong(peer, pong, times.receivedMs, isStreamStalled)
       node.peers.recordRoundTrip(peer, times.receivedMs - times.sentMs)
       if (process !== 'same') node.shards.sessionsChanged()
       if (process === 'restarted') node.emit({ type: 'peerRestarted', peer })

@@ -117,10 +117,13 @@ class Transport:
             for _, _, connection in inherited:
                 connection.close()
         with self._lock:
-            while self._idle:
-                peer, since, connection = self._idle.pop()
+            for at in reversed(range(len(self._idle))):
+                peer, since, connection = self._idle[at]
                 is_fresh = monotonic() - since < IDLE_SECONDS_MAX
-                if peer == endpoint and is_fresh and not _is_readable(connection):
+                if is_fresh and peer != endpoint:
+                    continue
+                del self._idle[at]
+                if is_fresh and not _is_readable(connection):
                     return connection
                 connection.close()
         return None

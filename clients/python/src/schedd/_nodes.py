@@ -11,14 +11,14 @@ from urllib.parse import urlsplit
 from schedd._blocking import Transport
 from schedd._clock import monotonic
 from schedd._errors import invalid_argument
-from schedd._http import Endpoint, NoAnswer, format_request
+from schedd._http import IDLE_SECONDS_MAX, Endpoint, NoAnswer, format_request
 
 PROBE_SECONDS_MAX = 2.0
 PROBE_GAP_SECONDS = 1.0
 
 
 class Nodes:
-    """The cluster's endpoints. Calls use one node until it fails, as any node can forward them."""
+    """The cluster's endpoints. Any node can forward a call, so no shard map is needed."""
 
     def __init__(
         self, endpoints: Union[str, Sequence[str]], tls: Union[bool, ssl.SSLContext]
@@ -30,6 +30,7 @@ class Nodes:
         if not self._all:
             raise invalid_argument("endpoints", "give at least one, such as 127.0.0.1:7402")
         self.current = self._all[0]
+        self._picked_at = float("-inf")
         # This maps each avoided node to the time of its next probe. Threads share it without a
         # lock, which a fork could leave locked. At worst, a race causes one more probe.
         self._avoided: dict[Endpoint, float] = {}
@@ -38,18 +39,29 @@ class Nodes:
             self.tls = tls if isinstance(tls, ssl.SSLContext) else ssl.create_default_context()
 
     def pick_first(self) -> Endpoint:
-        """Returns the node for a new call."""
+        """Returns the node for a new call.
+
+        Frequent calls go to the nodes in turn, so that an import does not load just one. Rare calls
+        stay with one node, because its connection would expire before its next turn.
+        """
         self._start_due_probes()
+        earlier, self._picked_at = self._picked_at, monotonic()
+        if (self._picked_at - earlier) * len(self._all) < IDLE_SECONDS_MAX:
+            self.current = self._find_next(self.current) or self.current
         return self.current
+
+    def _find_next(self, after: Endpoint) -> Optional[Endpoint]:
+        at = self._all.index(after) + 1
+        in_turn = self._all[at:] + self._all[:at]
+        return next((one for one in in_turn if one not in self._avoided), None)
 
     def fail_over(self, failed: Endpoint, *, has_answered: bool) -> Endpoint:
         """Returns the next node to try. Concurrent failures advance the current node only once."""
-        at = self._all.index(failed)
-        in_turn = self._all[at + 1 :] + self._all[: at + 1]
         if not has_answered and len(self._all) > 1:
             self._avoided.setdefault(failed, monotonic() + PROBE_GAP_SECONDS)
         self._start_due_probes()
-        following = next((one for one in in_turn if one not in self._avoided), in_turn[0])
+        neighbour = self._all[(self._all.index(failed) + 1) % len(self._all)]
+        following = self._find_next(failed) or neighbour
         if self.current == failed:
             self.current = following
         return following
