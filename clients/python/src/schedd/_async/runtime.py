@@ -99,11 +99,14 @@ class _Pool:
         self.idle: list[tuple[float, _Connection]] = []
 
     def take_idle(self, endpoint: Endpoint) -> Optional[_Connection]:
-        while self.idle:
-            since, connection = self.idle.pop()
+        for at in reversed(range(len(self.idle))):
+            since, connection = self.idle[at]
             is_fresh = monotonic() - since < IDLE_SECONDS_MAX
+            if is_fresh and connection.endpoint != endpoint:
+                continue
+            del self.idle[at]
             is_open = not connection.reader.at_eof() and not connection.writer.is_closing()
-            if connection.endpoint == endpoint and is_fresh and is_open:
+            if is_fresh and is_open:
                 return connection
             connection.writer.transport.abort()
         return None
