@@ -186,7 +186,9 @@ export async function startNode(
   try {
     await adminPort.openEarly()
     node = await openWhenDiskHasRoom(options, log, start)
+    node.isOpeningPorts = true
     served = await serve(node, log, security, adminPort)
+    node.isOpeningPorts = false
   } catch (error) {
     // Close this first, so that it is closed even if the node fails to stop.
     security.close()

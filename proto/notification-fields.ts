@@ -88,6 +88,7 @@ export const notificationRows = {
     missedRuns: { label: 'Missed runs', section: 'advanced' },
     lowDisks: { label: 'Low disks', section: 'advanced', since: 12 },
     failingBackups: { label: 'Failing backups', section: 'advanced', since: 12 },
+    problems: { label: 'Any problem', section: 'advanced', since: 14 },
     fireAfter: {
       flag: '--fire-after <duration>',
       help: 'notify when a condition has held this long (default: 1m)',
@@ -170,6 +171,16 @@ export const notificationRows = {
     minFailures: {
       flag: '--min-failed-backups <count>', help: 'failed backups in a row (default: 1)',
       label: 'Failed backups in a row', hint: '1',
+    },
+  },
+  ProblemsCondition: {
+    minSeverity: {
+      flag: '--min-severity <level>', help: 'mildest problem: warning (default), error or critical',
+      label: 'Mildest problem',
+    },
+    scope: {
+      flag: '--problem-scope <scope>', label: 'Problems of',
+      help: 'namespace, cluster (default: the namespace and the nodes) or all',
     },
   },
 } satisfies Partial<FieldTable>

@@ -1,43 +1,24 @@
-// `schedctl cluster health` runs a list of checks on the cluster's status, and sets an exit code
-// for scripts. Operators use its `--wait` between the steps of a rolling restart.
+// `schedctl cluster health` prints the cluster's findings, and sets an exit code for scripts.
+// Operators use its `--wait` between the steps of a rolling restart.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MessageOutputs } from '#proto'
+import { classifyReleasedWarning, createFinding, describePause, formatNode, judgeStatus, listNodeVersions } from '#proto/findings'
 import { command } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { toProtoJson } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { parseOptionalDuration, formatDuration, spanToMs } from '../input/times.ts'
+import { parseOptionalDuration } from '../input/times.ts'
 import { noteProblems } from './problems.ts'
 
-/**
- * A replica that is at most this many log entries behind is healthy, since it catches up quickly.
- */
-const lagMax = 10_000
-/** A node whose clock is off by more than this fails the clock check. */
-const clockOffsetMsMax = 200
-/** A shard whose clock lags by more than this needs attention. */
-const shardLateMsMax = 5_000
 const pollMs = 500
-/** If more shards than this have the same problem, only their number is printed. */
-const shardsNamedMax = 3
 
 type Status = MessageOutputs['GetClusterStatusResponse']
 type Node = Status['nodes'][number]
+type Finding = Pick<MessageOutputs['Finding'], 'check' | 'message' | 'blocksRestart' | 'nodeId'>
 
-interface Check {
-  readonly about: string
-  /** The reasons why the check fails. The list is empty if it passes. */
-  readonly problems: readonly string[]
-  /** The text that is printed if the check passes. */
-  readonly summary: string
-  /** Warnings are printed, but they neither fail the check nor prolong --wait. */
-  readonly warnings?: readonly string[]
-  /** The nodes that could not be checked. `summary` does not apply to them. */
-  readonly unknown?: readonly Node[]
-}
-
-const noAnswer: Check = { about: 'answer', summary: '', problems: ['no node answers'] }
+/** The checks are printed in this order, after any that only a newer server knows. */
+const checkOrder = 'majority replicas nodes versions clocks access machines backups dispatch disks memory receivers'.split(' ')
 
 export const healthCommand = command({
   usage: 'health',
@@ -60,21 +41,21 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
       if (isLast) throw error
       return undefined
     })
-    const checks = status === undefined ? [] : runChecks(status)
-    const isHealthy = status !== undefined && checks.every(({ problems }) => problems.length === 0)
-    if (status === undefined || (!isHealthy && !isLast)) {
+    const findings = status === undefined ? [] : listFindings(status)
+    const obstacle = findings.find(({ blocksRestart }) => blocksRestart)
+    if (status === undefined || (obstacle !== undefined && !isLast)) {
       // Report each failing check once, which explains a long wait without filling the screen.
-      const { about, problems } = checks.find((check) => check.problems.length > 0) ?? noAnswer
-      // This line lacks the name of the check, to which "none" would refer.
-      const problem = problems[0]?.replace(' none: ', ' no majority: ')
-      if (!reported.has(about)) out.note(`waiting: ${problem}`)
-      reported.add(about)
+      const { check = '', message = 'no node answers' } = obstacle ?? {}
+      const heading = check === 'majority' ? 'waiting for a majority' : 'waiting'
+      if (!reported.has(check)) out.note(`${heading}: ${message}`)
+      reported.add(check)
       await sleep(pollMs)
       continue
     }
     const json = await toProtoJson('GetClusterStatusResponse', status)
-    if (!(await out.printDocument(json))) for (const line of formatChecks(checks)) out.line(line)
-    if (!isHealthy) process.exitCode = isServed(status) ? exitCodes.failed : exitCodes.unavailable
+    if (!(await out.printDocument(json))) for (const line of formatChecks(status, findings)) out.line(line)
+    const isServed = findings.every(({ check }) => check !== 'majority')
+    if (obstacle !== undefined) process.exitCode = isServed ? exitCodes.failed : exitCodes.unavailable
     else if (out.isTable && options.wait === undefined) await noteTaskProblems(session)
     return
   }
@@ -90,262 +71,69 @@ async function noteTaskProblems(session: Session): Promise<void> {
   noteProblems(session, answer?.summaries ?? [])
 }
 
-function formatChecks(checks: readonly Check[]): readonly string[] {
-  return checks.flatMap(({ about, problems, summary, warnings = [], unknown = [] }) => {
-    const lines = [
-      ...problems.map((problem) => `!!  ${about.padEnd(9)} ${problem}`),
-      ...warnings.map((warning) => `!   ${about.padEnd(9)} ${warning}`),
-    ]
-    if (lines.length > 0) return lines
-    if (unknown.length === 0) return [`ok  ${about.padEnd(9)} ${summary}`]
-    const ids = formatNodeIds(unknown)
-    return [`?   ${about.padEnd(9)} unknown for node ${ids}; on the others, ${summary}`]
-  })
+export function listFindings(status: Status): readonly Finding[] {
+  const all = status.findings.length > 0 ? status.findings : deriveFindings(status)
+  return all.toSorted((a, b) => compareChecks(a.check, b.check))
 }
 
-const listRaftGroups = ({ directory, shards }: Status) => [
-  ...(directory === null ? [] : [directory]),
-  ...shards,
-]
+const compareChecks = (a: string, b: string): number => checkOrder.indexOf(a) - checkOrder.indexOf(b)
 
-const isServed = (status: Status): boolean =>
-  listRaftGroups(status).every(({ available }) => available)
-
-function runChecks(status: Status): readonly Check[] {
-  const { nodes } = status
-  const down = nodes.filter(({ alive }) => !alive)
+/** Derives the findings of a server before 0.10.0, which sends some of them only as sentences. */
+function deriveFindings(status: Status): Finding[] {
+  const refusal = /, and writes are refused$/.exec(status.warnings[0] ?? '')?.[0] ?? ''
+  const damages = status.warnings.filter((text) => text.includes(' has quarantined '))
+  const readWarning = (node: Node, text: string): Finding =>
+    createFinding(classifyReleasedWarning(text), `${formatNode(node)}: ${text}`, { nodeId: node.nodeId })
   return [
-    checkMajorities(status),
-    checkReplicas(status),
-    {
-      about: 'nodes',
-      summary: `all ${nodes.length} are up`,
-      problems: [
-        ...down.map(
-          (node) => `${formatNode(node)} is down${describeMissingReplicas(status, node.nodeId)}`,
-        ),
-        ...nodes.flatMap((node) =>
-          node.warnings.map((warning) => `${formatNode(node)}: ${warning}`),
-        ),
-      ],
-    },
-    checkVersions(status),
-    checkClocks(status),
-    // These are only warnings, because --wait has to pass between the restarts that roll out access
-    // control.
-    ...buildWarningCheck('access', status.accessWarnings),
-    // These are only warnings, because a cluster on too few machines can still be upgraded node by
-    // node.
-    ...buildWarningCheck('machines', status.placementWarnings),
-    // These are only warnings, because fixing the backups may itself require a rolling restart.
-    ...buildWarningCheck('backups', status.backupWarnings),
-    // A pause is only a warning, because --wait has to pass between the restarts of a paused
-    // cluster.
-    ...buildWarningCheck('dispatch', status.paused ? [describePause(status)] : []),
-    checkDisks(status),
-    ...describeFaultTolerance(status),
+    ...judgeStatus(status),
+    ...status.nodes.flatMap((node) => node.warnings.map((text) => readWarning(node, text))),
+    ...damages.map((text) => createFinding('FILES_DAMAGED', text)),
+    ...status.accessWarnings.map((text) => createFinding('ACCESS', text)),
+    ...status.placementWarnings.map((text) => createFinding('PLACEMENT', text)),
+    ...status.backupWarnings.map((text) => createFinding('BACKUPS', text)),
+    ...(status.paused ? [createFinding('PAUSED', describePause(status.pause) + refusal)] : []),
   ]
 }
 
-/** This never fails, because a cluster may be small on purpose. Older servers do not report it. */
-function describeFaultTolerance({ faultTolerance: tolerance }: Status): Check[] {
-  if (tolerance === null) return []
-  const summary = [tolerance.summary, tolerance.advice].filter(Boolean).join('; ')
-  const warnings = tolerance.machineCount === 0 ? [summary] : []
-  return [{ about: 'tolerance', summary, problems: [], warnings }]
-}
-
-const buildWarningCheck = (about: string, warnings: readonly string[]): Check[] =>
-  warnings.length > 0 ? [{ about, summary: '', problems: [], warnings }] : []
-
-function checkDisks({ nodes, warnings }: Status): Check {
-  const isMeasured = ({ alive, diskUsedBytes }: Node): boolean => alive && Number(diskUsedBytes) > 0
-  // Servers before 0.8.0 send no threshold, so they are judged as their own schedctl would.
-  const findThreshold = (node: Node): number =>
-    Number(node.diskWantedFreeBytes) || Math.max(2 ** 30, Number(node.diskUsedBytes))
-  const isLow = (node: Node): boolean =>
-    node.diskFull || Number(node.diskFreeBytes) < findThreshold(node)
-  return {
-    about: 'disks',
-    summary: 'all have enough free space',
-    problems: nodes
-      .filter((node) => isMeasured(node) && isLow(node))
-      .map((node) => {
-        const mebibytes = Math.floor(Number(node.diskFreeBytes) / 2 ** 20)
-        const advice = node.diskFull
-          ? 'new work is refused until you free some'
-          : 'free some, or it will stop'
-        return `${formatNode(node)} has ${mebibytes} MiB left: ${advice}`
-      }),
-    warnings: warnings.filter((warning) => warning.includes(' has quarantined ')),
-    unknown: nodes.filter((node) => !isMeasured(node)),
-  }
-}
-
-/**
- * Checks the nodes' versions. Mixed versions pass, because a rolling upgrade runs --wait after each
- * node.
- */
-function checkVersions({ nodes, clusterVersion: inForce }: Status): Check {
-  const about = 'versions'
-  const running = nodes.filter(({ alive }) => alive)
-  const all = listNodeVersions(running)
-  const unknown = nodes.filter(({ alive }) => !alive)
-  // Include the nodes that are down: the cluster refuses a node that is too old, so it looks down.
-  const problems = nodes
-    .filter(({ version }) => version !== '' && compareVersions(version, inForce) < 0)
-    .map(
-      (node) =>
-        `${formatNode(node)} runs ${node.version}, but the cluster uses ${inForce}: upgrade it`,
-    )
-  if (all.length > 1) {
-    const where = all.map((version) => {
-      const ids = formatNodeIds(running.filter((node) => node.version === version))
-      return `${version} on node ${ids}`
-    })
-    return { about, summary: `an upgrade is under way: ${where.join('; ')}`, problems, unknown }
-  }
-  const [only = 'nothing'] = all
-  const summary = `all nodes run ${only}`
-  const isPending = inForce !== '' && compareVersions(inForce, only) < 0
-  const pending = `${summary}; "schedctl cluster finalize" ends the upgrade from ${inForce}`
-  return { about, summary, problems, unknown, warnings: isPending ? [pending] : [] }
-}
-
-const compareVersions = (a: string, b: string): number =>
-  a.localeCompare(b, 'en', { numeric: true })
-
-/** The distinct versions of the nodes, oldest first. */
-export function listNodeVersions(nodes: Status['nodes']): readonly string[] {
-  const known = nodes.map(({ version }) => version).filter((version) => version !== '')
-  return [...new Set(known)].sort(compareVersions)
-}
-
-function describeMissingReplicas({ shards }: Status, node: number): string {
-  const lacking = shards.filter(({ replicas: all }) => all.some(({ nodeId }) => nodeId === node))
-  if (lacking.length === 0) return ''
-  return `: ${formatShardList(lacking)} ${lacking.length === 1 ? 'lacks' : 'lack'} a replica`
-}
-
-function describePause({ pause, warnings }: Status): string {
-  const why = pause === null || pause.reason === '' ? '' : ` (${pause.reason})`
-  const expiry = pause?.until ? ' or the pause expires' : ''
-  const refusal = /, and writes are refused$/.exec(warnings[0] ?? '')?.[0] ?? ''
-  return `is paused${why}: nothing starts until "schedctl cluster resume"${expiry}${refusal}`
-}
-
-function checkMajorities(status: Status): Check {
-  const lost = listRaftGroups(status).filter(({ available }) => !available)
-  const down = status.nodes.filter(({ alive }) => !alive)
-  // Most such outages are temporary, so do not suggest a forced recovery, which can lose data.
-  const remedy = (group: (typeof lost)[number]): string => {
-    const voters = group.replicas.filter(({ role }) => role !== 'REPLICA_ROLE_LEARNER')
-    const silent = voters.filter(({ nodeId }) => down.some((node) => node.nodeId === nodeId))
-    if (silent.length === 0 || 2 * silent.length < voters.length) {
-      return 'no leader is elected yet; if that lasts, read the logs of the nodes'
-    }
-    const log = `the log of node ${status.answeringNodeId}`
-    return `start node ${formatNodeIds(down)}, or see in ${log} why it gets no answer`
-  }
-  return {
-    about: 'majority',
-    summary: `the metadata group and all ${status.shards.length} shards have one, and a leader`,
-    problems: groupByMessage(lost, remedy).map(
-      ({ shards, what }) => `${formatShardList(shards)} ${chooseHasOrHave(shards)} none: ${what}`,
-    ),
-  }
-}
-
-function checkReplicas(status: Status): Check {
-  const wanted = status.nodes.length === 1 ? 1 : status.replicationFactor
-  // A node that is down is reported once, under "nodes", and not for each of its replicas.
-  const down = new Set(status.nodes.filter(({ alive }) => !alive).map(({ nodeId }) => nodeId))
-  const groups = listRaftGroups(status)
-  // Shard 0 is the metadata group. It is on every node, as a voter or a learner, so the replication
-  // factor does not apply to it.
-  const few = groups.filter(({ shardId, replicas: all }) => shardId !== 0 && all.length < wanted)
-  const found = groups.flatMap(({ shardId, replicas: all }) =>
-    all
-      .filter(({ nodeId }) => !down.has(nodeId))
-      .map((replica) => ({
-        shardId,
-        what: describeReplicaProblem(shardId, replica),
-        on: replica.nodeId,
-      })),
-  )
-  return {
-    about: 'replicas',
-    summary: `${down.size === 0 ? 'all' : 'all others'} are present and caught up`,
-    problems: [
-      ...groupByMessage(few, ({ replicas: all }) => String(all.length)).map(
-        ({ shards, what }) =>
-          `${formatShardList(shards)} ${chooseHasOrHave(shards)} ${what} of ${wanted} replicas`,
-      ),
-      ...groupByMessage(
-        found.filter(({ what }) => what !== ''),
-        ({ what, on }) => `on node ${on} is ${what}`,
-      ).map(({ shards, what }) => {
-        const state = shards.length === 1 ? what : what.replace(' is ', ' are ')
-        return `${formatShardList(shards)} ${state}`
-      }),
-    ],
-  }
-}
-
-type Replica = Status['shards'][number]['replicas'][number]
-
-/** Describes what is wrong with a replica, or returns an empty string if it is healthy. */
-function describeReplicaProblem(shardId: number, replica: Replica): string {
-  const { alive, role, lagEntries, installingSnapshot } = replica
-  if (!alive) return 'not answering'
-  if (installingSnapshot) return 'being rebuilt'
-  if (role === 'REPLICA_ROLE_LEARNER' && shardId !== 0) return 'new'
-  return Number(lagEntries) > lagMax ? `more than ${lagMax} entries behind` : ''
-}
-
-/** Groups shards with the same problem, so that they share a line. */
-function groupByMessage<Item extends { readonly shardId: number }>(
-  items: readonly Item[],
-  say: (item: Item) => string,
-): readonly { readonly what: string; readonly shards: readonly Item[] }[] {
-  return [...Map.groupBy(items, say)].map(([what, shards]) => ({ what, shards }))
-}
-
-const chooseHasOrHave = ({ length }: readonly unknown[]): string => (length === 1 ? 'has' : 'have')
-
-function formatShardList(shards: readonly { readonly shardId: number }[]): string {
-  const { length } = shards.filter(({ shardId }) => shardId !== 0)
-  if (length <= shardsNamedMax)
-    return shards.map(({ shardId }) => raftGroupName(shardId)).join(', ')
-  return `${length < shards.length ? 'the metadata group and ' : ''}${length} shards`
-}
-
-function checkClocks({ nodes, shards }: Status): Check {
-  const off = nodes.flatMap((node) => {
-    const ms = spanToMs(node.clockOffset)
-    if (!node.alive || Math.abs(ms) <= clockOffsetMsMax) return []
-    return [`${formatNode(node)} is ${Math.round(ms)} ms off: check its time synchronization`]
+function formatChecks(status: Status, findings: readonly Finding[]): readonly string[] {
+  const passes = describePasses(status)
+  const found = Map.groupBy(findings, ({ check }) => check)
+  const checks = [...new Set([...Object.keys(passes), ...found.keys()])].sort(compareChecks)
+  const lines = checks.flatMap((check) => {
+    const own = found.get(check)
+    if (own) return own.map((one) => formatLine(one.blocksRestart ? '!!' : '!', check, one.message))
+    const [summary = '', unknown = []] = passes[check] ?? []
+    if (unknown.length === 0) return formatLine('ok', check, summary)
+    const exception = `unknown for node ${formatNodeIds(unknown)}`
+    return formatLine('?', check, `${exception}; on the others, ${summary}`)
   })
-  const late = shards.filter(
-    ({ available, clockLag }) => available && spanToMs(clockLag) > shardLateMsMax,
-  )
-  const latestMs = Math.max(...late.map(({ clockLag }) => spanToMs(clockLag)))
-  const delay = formatDuration(latestMs)
-  const one = late.length === 1 ? `is ${delay} late` : `are late, by ${delay} at most`
-  const problems = late.length === 0 ? off : [...off, `${formatShardList(late)} ${one}`]
-  return {
-    about: 'clocks',
-    summary: 'they agree',
-    problems,
-    unknown: nodes.filter(({ alive }) => !alive),
-  }
+  if (status.faultTolerance === null) return lines
+  // This never fails, because a cluster may be small on purpose.
+  const { summary, advice, machineCount } = status.faultTolerance
+  const text = [summary, advice].filter(Boolean).join('; ')
+  return [...lines, formatLine(machineCount === 0 ? '!' : 'ok', 'tolerance', text)]
 }
 
-export const raftGroupName = (shardId: number): string =>
-  shardId === 0 ? 'the metadata group' : `shard ${shardId}`
+const formatLine = (mark: string, check: string, text: string): string =>
+  `${mark.padEnd(3)} ${check.padEnd(9)} ${text}`
+
+/** Returns the text of each check without findings, and the nodes that it cannot speak for. */
+function describePasses({ nodes, shards }: Status): Record<string, [string, Node[]?]> {
+  const [up, down] = [nodes.filter(({ alive }) => alive), nodes.filter(({ alive }) => !alive)]
+  const unmeasured = nodes.filter((node) => !node.alive || Number(node.diskUsedBytes) === 0)
+  const versions = listNodeVersions(up)
+  const locate = (version: string): string =>
+    `${version} on node ${formatNodeIds(up.filter((node) => node.version === version))}`
+  const mixed = `an upgrade is under way: ${versions.map(locate).join('; ')}`
+  return {
+    majority: [`the metadata group and all ${shards.length} shards have one, and a leader`],
+    replicas: [`${down.length === 0 ? 'all' : 'all others'} are present and caught up`],
+    nodes: [`all ${nodes.length} are up`],
+    versions: [versions.length > 1 ? mixed : `all nodes run ${versions[0] ?? 'nothing'}`, down],
+    clocks: ['they agree', down],
+    disks: ['all have enough free space', unmeasured],
+  }
+}
 
 const formatNodeIds = (nodes: readonly Node[]): string =>
   nodes.map(({ nodeId }) => nodeId).join(', ')
-
-const formatNode = ({ nodeId, zone }: Node): string =>
-  zone === '' ? `node ${nodeId}` : `node ${nodeId} (${zone})`

@@ -1,5 +1,6 @@
 // `schedctl cluster …`: status, health, pause, resume, replicas, rebalance, finalize, recover.
 
+import { listNodeVersions, raftGroupName } from '#proto/findings'
 import type { MessageOutputs } from '#proto'
 import { command, type Options, required } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
@@ -8,7 +9,7 @@ import { list, nodeColumns, shardColumns, state } from '../views/task-kinds.ts'
 import { followOperation } from '../session/operation-wait.ts'
 import { toProtoJson } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
-import { raftGroupName, healthCommand, listNodeVersions } from './cluster-health.ts'
+import { healthCommand } from './cluster-health.ts'
 import { pauseCommand } from './cluster-pause.ts'
 import { parseNodeId } from './node.ts'
 

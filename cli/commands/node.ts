@@ -8,6 +8,7 @@ import { followOperation } from '../session/operation-wait.ts'
 import { toProtoJsonList, toProtoJson } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
 import { withoutUndefined } from '../input/values.ts'
+import { listFindings } from './cluster-health.ts'
 
 const nodeOptions = {
   '--name <name>': 'display name',
@@ -99,7 +100,9 @@ export const nodeCommands = [
     async run(session, options, id) {
       const { host, reason = '', requestId: given } = options
       const started = []
-      for (const nodeId of await resolveNodeIds(session, { id, host })) {
+      const nodeIds = await resolveNodeIds(session, { id, host })
+      await warnIfUnsafe(session, nodeIds)
+      for (const nodeId of nodeIds) {
         const requestId = given === undefined || host === undefined ? given : `${given}-${nodeId}`
         started.push(await session.call('DrainNode', { nodeId, reason }, { requestId }))
       }
@@ -119,6 +122,15 @@ export const nodeCommands = [
     },
   }),
 ]
+
+/** A drain is harmless, but it usually precedes a stop. */
+async function warnIfUnsafe(session: Session, nodeIds: readonly number[]): Promise<void> {
+  const status = await session.call('GetClusterStatus', {}).catch(() => undefined)
+  for (const { blocksRestart, nodeId, check, message } of status ? listFindings(status) : []) {
+    if (blocksRestart && !nodeIds.includes(nodeId))
+      session.out.note(`warning: a stop may be unsafe (${check}): ${message}`)
+  }
+}
 
 /** Returns the given node id, or the ids of all nodes on `host` that are not being removed. */
 async function resolveNodeIds(

@@ -29,7 +29,7 @@ export const ruleCommands = [
     examples: [
       'rule create everything --channel team',
       'rule create billing --queue billing --on dead-letters,late-tasks --channel on-call',
-      'rule create cluster --on low-disks,failing-backups --channel on-call',
+      'rule create problems --on problems --problem-scope all --channel on-call',
     ],
     options: onOption,
     read: (options) => readRule(options),

@@ -3,6 +3,8 @@
 import { readDuration, readMoment } from '#proto/read'
 import { UsageError } from '../process/failure.ts'
 
+export { formatDuration, spanToMs } from '#proto/read'
+
 /** Parses a duration such as `1m30s`, `500ms`, `2h`, `7d`, `2w` or `PT10M` into milliseconds. */
 export function parseDuration(text: string, option: string): number {
   const read = readDuration(text)
@@ -59,12 +61,6 @@ export function parseOptionalTimestamp(text: string | undefined, option: string)
   return text === undefined ? null : msToSpan(parseTime(text, option).getTime())
 }
 
-export function spanToMs(
-  span: { readonly seconds: unknown; readonly nanos: number } | null,
-): number {
-  return span === null ? 0 : Number(span.seconds) * 1_000 + span.nanos / 1e6
-}
-
 /** A protobuf Timestamp or Duration. */
 export interface Span {
   readonly seconds: number
@@ -101,20 +97,6 @@ function formatRelativeTime(ms: number): string {
   if (Math.abs(ms) < nowishMs) return 'now'
   const span = formatDuration(Math.abs(ms))
   return ms >= 0 ? `in ${span}` : `${span} ago`
-}
-
-/** Formats a duration with at most two units and drops the rest: `3m12s`, `2d4h`, `850ms`. */
-export function formatDuration(ms: number): string {
-  if (ms < 1_000) return `${Math.round(ms)}ms`
-  const parts = [
-    ['d', Math.floor(ms / 86_400_000)],
-    ['h', Math.floor(ms / 3_600_000) % 24],
-    ['m', Math.floor(ms / 60_000) % 60],
-    ['s', Math.floor(ms / 1_000) % 60],
-  ] as const
-  const first = parts.findIndex(([, count]) => count > 0)
-  const shown = parts.slice(first, first + 2).filter(([, count]) => count > 0)
-  return shown.map(([unit, count]) => `${count}${unit}`).join('')
 }
 
 export function parseOptionalSpan(text: string | undefined, option: string): Span | null {

@@ -51,6 +51,11 @@ export async function init(out: Output, options: InitOptions): Promise<void> {
   out.line(`\n${describeBackups(config, files)}`)
   const copy = `${files.pathOf(recoveryFileName)} to a safe place: a restore needs it.`
   out.line(isNew ? `Copy ${copy}` : `Run "schedd recovery-file", and copy ${copy}`)
+  out.line(
+    '\nTo be told of problems, such as a dead node, run "schedctl channel create" and then\n' +
+      '"schedctl rule create problems --on problems --problem-scope all --channel NAME".\n' +
+      'With Prometheus, load deploy/monitoring/alerts.yaml (docs/operate/monitoring.md).',
+  )
   printJoinCommands(out, config, machines)
 }
 

@@ -94,7 +94,9 @@ function listRuleProblems(rule: Json): string[] {
 
 function describeConditions(rule: Json): string[] {
   const { deadLetters, failingReceivers, lateTasks, pausedSchedules, missedRuns } = rule
-  const { lowDisks, failingBackups } = rule
+  const { lowDisks, failingBackups, problems } = rule
+  const { minSeverity = 'WARNING', scope = 'CLUSTER' } = object(problems)
+  const [mildest, whose] = [minSeverity, scope].map((one) => text(one).split('_').at(-1))
   const failedBackups = text(object(failingBackups)['minFailures'] ?? 1)
   const skips = object(missedRuns)['ignoreOverlap'] ? 'skipped but for overlap' : 'skipped'
   const { minFailures = 5, minPercent = 50 } = object(failingReceivers)
@@ -108,6 +110,7 @@ function describeConditions(rule: Json): string[] {
     missedRuns && `missed-runs: expired or ${skips}`,
     lowDisks && `low-disks: ${object(lowDisks)['onlyFull'] ? 'only full ones' : 'low or full'}`,
     failingBackups && `failing-backups: ${failedBackups} or more in a row`,
+    problems && `problems: ${mildest} or worse, scope ${whose}`.toLowerCase(),
   ].filter((what) => typeof what === 'string')
 }
 

@@ -13,6 +13,16 @@ groups:
           summary: Prometheus has no schedd target, so no other schedd alert can fire.
           runbook: docs/operate/runbooks.md#scheddnotmonitored
 
+      - alert: ScheddProblems
+        # This covers whatever "schedctl problems" lists, except deliberate pauses. Add a matcher
+        # such as level="critical" to hear of less.
+        expr: sum by (job, level) (schedd_problems{kind!~"(cluster|namespace)_paused"}) > 0
+        for: 10m
+        labels: { severity: '{{ if eq $labels.level "critical" }}critical{{ else }}warning{{ end }}' }
+        annotations:
+          summary: 'Problems of {{ $labels.job }} with the severity {{ $labels.level }}: {{ $value }}.'
+          runbook: docs/operate/runbooks.md#scheddproblems
+
       - alert: ScheddShardWithoutLeader
         # The metadata group, shard 0, needs a leader too. Followers vouch for a leader that is not
         # scraped; nodes of version 0.5.0 report only whether they lead.

@@ -34,7 +34,7 @@ import { withAudit } from './audit/audit-trail.ts'
 import { backupMethods } from './backup/backup-service.ts'
 import type { ApiNode } from './cluster/api-node.ts'
 import { clusterMethods, shardMap } from './cluster/cluster-service.ts'
-import { viewCluster } from './cluster/cluster-view.ts'
+import { readFindings } from './cluster/cluster-findings.ts'
 import { maintenanceMethods } from './cluster/maintenance-service.ts'
 import { nodeMethods } from './cluster/node-service.ts'
 import { pauseMethods } from './cluster/pause-service.ts'
@@ -173,7 +173,7 @@ export function buildApiHandlers(node: ApiNode): Api {
   const audits = new AuditService(metadata)
   const maps = new ShardMaps({ self: node.self, clock: node.clock, read: () => shardMap(node) })
   const sender = new ChannelSender({ ...context, config: () => node.config, route })
-  const reader = new ProblemReader({ ...context, workers, viewCluster: () => viewCluster(node) })
+  const reader = new ProblemReader({ ...context, workers, readFindings: () => readFindings(node) })
   const methods: Handlers = {
     ...taskService({ ...context, workers }, () => node.nodeIds().length),
     ...resourceHandlers({

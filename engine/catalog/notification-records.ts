@@ -22,6 +22,7 @@ export const conditions = [
   'MISSED_RUNS',
   'LOW_DISKS',
   'FAILING_BACKUPS',
+  'PROBLEMS',
 ] as const
 export type Condition = (typeof conditions)[number]
 export type Severity = 'info' | 'warning' | 'error' | 'critical'

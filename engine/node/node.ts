@@ -121,6 +121,8 @@ export class SchedNode implements NodeParts {
   /** The first phase of a graceful stop, once it has begun. `stopping` marks the second. */
   private finishing: Promise<void> | undefined
   stopping = false
+  /** True while the ports for clients are being opened, which may end after the shards answer. */
+  isOpeningPorts = false
 
   constructor(options: {
     readonly config: NodeConfig

@@ -53,3 +53,23 @@ function parseIso8601(text: string): number | undefined {
   const isValid = /^P([\d.]+W)?([\d.]+D)?(T(?=.)([\d.]+H)?([\d.]+M)?([\d.]+S)?)?$/i.test(text)
   return isValid ? parseUnits(text.toLowerCase().replaceAll(/[pt]/g, '')) : undefined
 }
+
+/** Formats a duration with at most two units and drops the rest: `3m12s`, `2d4h`, `850ms`. */
+export function formatDuration(ms: number): string {
+  if (ms < 1_000) return `${Math.round(ms)}ms`
+  const parts = [
+    ['d', Math.floor(ms / 86_400_000)],
+    ['h', Math.floor(ms / 3_600_000) % 24],
+    ['m', Math.floor(ms / 60_000) % 60],
+    ['s', Math.floor(ms / 1_000) % 60],
+  ] as const
+  const first = parts.findIndex(([, count]) => count > 0)
+  const shown = parts.slice(first, first + 2).filter(([, count]) => count > 0)
+  return shown.map(([unit, count]) => `${count}${unit}`).join('')
+}
+
+export function spanToMs(
+  span: { readonly seconds: unknown; readonly nanos: number } | null,
+): number {
+  return span === null ? 0 : Number(span.seconds) * 1_000 + span.nanos / 1e6
+}

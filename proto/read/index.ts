@@ -2,7 +2,7 @@
 // anything unambiguous, and refuse the rest with a reason and an example.
 
 export { readChoice } from './choice.ts'
-export { readDuration } from './duration.ts'
+export { formatDuration, readDuration, spanToMs } from './duration.ts'
 export { readJson } from './json.ts'
 export { type Bounds, readInteger, readNumber } from './number.ts'
 export { type Reading, quoteInput } from './reading.ts'

@@ -442,7 +442,7 @@ const configuration: Readonly<Record<string, View>> = {
     output: 'NotificationRule',
     isArgument: true,
     order: `description labels queue channels severity disabled deadLetters failingReceivers
-      lateTasks pausedSchedules missedRuns lowDisks failingBackups`,
+      lateTasks pausedSchedules missedRuns lowDisks failingBackups problems`,
     fields: {
       namespace: noNamespace,
       ruleId: required,
@@ -454,6 +454,7 @@ const configuration: Readonly<Record<string, View>> = {
       missedRuns: condition('missedRuns'),
       lowDisks: condition('lowDisks'),
       failingBackups: condition('failingBackups'),
+      problems: condition('problems'),
       fireAfter: ruleMs,
       resolveAfter: ruleMs,
       groupInterval: ruleMs,

@@ -37,6 +37,7 @@ function engineRule(height: number): FolderRule {
     'storage/index.ts',
     'proto/index.ts',
     'proto/field-list.ts',
+    'proto/findings.ts',
     'proto/limits.ts',
     'engine/machine/index.ts',
     // The threads that send webhooks import this file directly, to avoid loading the state machine.
@@ -69,6 +70,7 @@ export const importTable: Readonly<Record<string, FolderRule>> = {
       'sdk/index.ts',
       'proto/index.ts',
       'proto/field-list.ts',
+      'proto/findings.ts',
       'proto/read/index.ts',
       'engine/index.ts',
       'engine/kernel/free-ports.ts',

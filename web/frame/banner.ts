@@ -3,15 +3,15 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { ApiError, apiEvents, get, path } from '../api.ts'
-import { summarizeWarnings } from '../cluster/causes.ts'
+import { renderCauses } from '../cluster/causes.ts'
 import { resumeCluster } from '../cluster/pause.ts'
 import type { Status } from '../cluster/status.ts'
 import { callout, loading, page, pauseText, pill } from '../controls.ts'
 import { formatEnum } from '../format.ts'
 import { isOffline, type Live, useEvent, useLive } from '../live.ts'
+import type { Listing } from '../overview/verdict.ts'
 import { linkTo, type Route } from '../route.ts'
 import type { PageProps } from '../session.ts'
-import { capitalized } from '../wording.ts'
 import { clockTime } from '../zone.ts'
 
 /** Renders the cluster's state as one word. The state is "ok" only while tasks can start. */
@@ -38,10 +38,11 @@ export function health({ value, error }: Live<Status>, route: Route): ComponentC
  */
 export function banners(
   { value = {}, error }: Live<Status>,
+  problems: Listing | undefined,
   props: PageProps,
   more: ComponentChildren,
 ): ComponentChildren {
-  const content = isOffline(error) ? renderOfflineBanner(value) : renderClusterBanners(value, props)
+  const content = isOffline(error) ? renderOfflineBanner(value) : renderClusterBanners(value, problems, props)
   return h('div', { class: 'banners', 'aria-live': 'polite' }, content, more)
 }
 
@@ -62,10 +63,9 @@ function renderOfflineBanner({
   return callout('bad', text, others)
 }
 
-function renderClusterBanners(status: Status, { route, session }: PageProps): ComponentChildren {
+function renderClusterBanners(status: Status, problems: Listing | undefined, { route, session }: PageProps): ComponentChildren {
   // These two pages list the causes themselves.
   const isListed = route.page === 'overview' || route.page === 'cluster'
-  const [cause] = isListed || status.health === 'CLUSTER_HEALTH_OK' ? [] : summarizeWarnings(status)
   const more = h(
     'a',
     { class: 'button', href: linkTo(route, { page: 'cluster' }) },
@@ -78,8 +78,7 @@ function renderClusterBanners(status: Status, { route, session }: PageProps): Co
     h('span', { 'aria-live': 'off' }, pauseText(status.pause)),
   ]
   return [
-    cause &&
-      callout(cause.tone, [h('strong', null, `${capitalized(cause.title)}. `), cause.detail], more),
+    !isListed && status.health !== 'CLUSTER_HEALTH_OK' && renderCauses(problems, more)[0],
     status.paused === true &&
       route.page !== 'overview' &&
       callout('warn', paused, resumeCluster(session)),

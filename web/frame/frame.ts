@@ -61,7 +61,7 @@ export function Frame(props: NavigationProps): ComponentChildren {
     h(
       'main',
       { id: 'content', ref: main, tabIndex: -1 },
-      banners(status, props, freeze.banner),
+      banners(status, problems.value, props, freeze.banner),
       h(
         Frozen.Provider,
         { value: freeze.isFrozen },

@@ -84,6 +84,7 @@ function alertTable(alerts: readonly Alert[], route: Route): ComponentChildren {
       const href = linkTo(route, { page: 'cluster' })
       if (condition === 'ALERT_CONDITION_LOW_DISKS') return h('a', { href }, `node ${id}`)
       if (condition === 'ALERT_CONDITION_FAILING_BACKUPS') return h('a', { href }, 'backups')
+      if (condition === 'ALERT_CONDITION_PROBLEMS') return h('a', { href: linkTo(route, { page: 'overview' }) }, id)
       return h('a', { href: linkTo(route, { page: `${kind}s`, id }) }, id)
     }
     const lines = subjects.map(({ id = '', detail, kind = usual }) =>
@@ -137,6 +138,7 @@ function ruleTable(rules: readonly Rule[]): ComponentChildren {
       rule.missedRuns && 'missed runs',
       rule.lowDisks && 'low disks',
       rule.failingBackups && 'failing backups',
+      rule.problems && 'any problem',
     ].filter(Boolean)
     const where = rule.queue === undefined ? 'all queues' : `queue ${rule.queue}`
     const notes = [`${where}; tells ${rule.channels?.join(', ')}`, ...(rule.warnings ?? [])]

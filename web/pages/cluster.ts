@@ -1,15 +1,15 @@
 // The cluster page: what is wrong, the nodes, and the replicas and leader of each shard.
 
 import { type ComponentChildren, h } from 'preact'
+import { useContext } from 'preact/hooks'
 import { apiEvents, get, invoke, path } from '../api.ts'
 import { ActivityCharts } from '../cluster/activity.ts'
-import { summarizeWarnings } from '../cluster/causes.ts'
+import { renderCauses } from '../cluster/causes.ts'
 import { pauseCluster } from '../cluster/pause.ts'
 import { shardLegend, shardMap } from '../cluster/shard-map.ts'
 import type { Status } from '../cluster/status.ts'
 import {
   Action,
-  callout,
   card,
   errorAlert,
   loaded,
@@ -22,6 +22,7 @@ import {
 import { bytes, count, durationMs, formatSpan, formatEnum } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
+import { Problems } from '../overview/problems.ts'
 import { schedctl } from '../schedctl.ts'
 import type { PageProps } from '../session.ts'
 import { capitalized, plural } from '../wording.ts'
@@ -40,6 +41,7 @@ export function Cluster({ session }: PageProps): ComponentChildren {
     get<'GetClusterStatusResponse'>('/v1/cluster/status', {}, signal),
   )
   useEvent(apiEvents, 'changed', reload)
+  const problems = useContext(Problems)
   if (status === undefined) return pendingPage(error)
   const { nodes = [], shards = [], directory = {}, paused = false } = status
   const changed = session.mayCall('ClusterService/DrainNode') ? reload : undefined
@@ -54,7 +56,7 @@ export function Cluster({ session }: PageProps): ComponentChildren {
     { title: ['Cluster ', pill(paused && health === 'ok' ? 'paused' : health)], lead },
     !paused && pauseCluster(session),
     errorAlert(error),
-    causeList(status),
+    causeList(status, renderCauses(problems.value)),
     renderFaultTolerance(status),
     card('Nodes', nodeTable(status, changed)),
     card({ title: 'Shards', note: shardLegend }, shardMap([directory, ...shards], nodes, changed)),
@@ -70,12 +72,8 @@ function renderFaultTolerance({ faultTolerance }: Status): ComponentChildren {
   return h('p', null, headline, advice !== '' && `${capitalized(advice)}.`)
 }
 
-function causeList(status: Status): ComponentChildren {
-  const { warnings = [] } = status
-  const causes = summarizeWarnings(status).map(({ tone, title, detail }) =>
-    callout(tone, [h('strong', null, `${capitalized(title)}. `), detail]),
-  )
-  if (causes.length === 0) return null
+function causeList({ warnings = [] }: Status, causes: ComponentChildren[]): ComponentChildren {
+  if (causes.length + warnings.length === 0) return null
   const all = h(
     'details',
     { class: 'warnings' },

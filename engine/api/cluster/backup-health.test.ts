@@ -4,8 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NodeReport } from '#engine/cluster/metadata/node-status'
-import { findBackupProblems } from '../problems/backup-problems.ts'
-import { listBackupWarnings } from './backup-health.ts'
+import { listBackupFindings, listBackupWarnings } from './backup-health.ts'
 
 const nowMs = 3_600_000
 const good = { consecutiveFailures: 0, succeededId: 'b', succeededMs: 1 }
@@ -62,8 +61,8 @@ test('a reload is advised while a backup is broken, but not once it has been rep
   const lastBreak = { backupId: 'b', reason: '', atMs: nowMs, restorableMs: 0, count: 1 }
   const advise = (succeededId: string): string => {
     const schedule = { ...good, succeededId, lastBreak }
-    const warnings = listBackupWarnings(new Map([[1, { backup: on }]]), schedule, nowMs)
-    return findBackupProblems(warnings)[0]?.words().remedy ?? ''
+    const [found] = listBackupFindings(new Map([[1, { backup: on }]]), schedule, nowMs)
+    return found?.problem?.remedy ?? ''
   }
   assert.match(advise('b'), /reload the nodes/)
   assert.match(advise('c'), /^Find out what broke it/)

@@ -1,8 +1,9 @@
-// Builds the cluster status's warnings about backups. They appear when a restore would lose more
+// Builds the cluster's findings about backups. They appear when a restore would lose more
 // data than the backup settings lead an operator to expect.
 
 import type { BackupSchedule } from '#engine/catalog/backup-schedule'
 import type { NodeReport } from '#engine/cluster/metadata/node-status'
+import { createFinding, type Finding } from '#proto/findings'
 import { listRecoveryFileWarnings } from './recovery-file-health.ts'
 
 /**
@@ -16,7 +17,7 @@ const archiveAgeMsMax = 60_000
  */
 const breakShownMs = 3_600_000
 
-export interface BackupWarning {
+interface BackupWarning {
   /** Identifies the warning while its numbers and reasons change. */
   readonly id: string
   readonly title: string
@@ -29,7 +30,7 @@ export interface BackupWarning {
 }
 
 /** Running without backups is a choice, so this is part of the health but is not a problem. */
-export const noBackupsWarning: BackupWarning = {
+const noBackupsWarning: BackupWarning = {
   id: 'none',
   title: 'no backups are scheduled',
   detail: 'set backup.location and backup.every, or nothing survives the loss of all disks',
@@ -46,8 +47,20 @@ type Schedule = Pick<
 >
 type NodeBackup = NonNullable<NodeReport['backup']> & { readonly id: number }
 
-export const formatBackupWarning = ({ title, detail }: BackupWarning): string =>
-  `${title}: ${detail}`
+export function listBackupFindings(...facts: Parameters<typeof listBackupWarnings>): Finding[] {
+  return listBackupWarnings(...facts).map((warning) => {
+    const { id, title, detail, isSevere } = warning
+    const { remedy = 'Fix the backup location or the settings, and reload the nodes.' } = warning
+    const words = { title, detail: `Backups: ${detail}.`, remedy, command: 'backup list' }
+    return createFinding('BACKUPS', `${title}: ${detail}`, {
+      subject: id,
+      severity: isSevere === true ? 'ERROR' : 'WARNING',
+      brief: title,
+      problem: { id: `backups/${id}`, ...words },
+      ...(warning === noBackupsWarning && { severity: 'INFO', warnings: [] }),
+    })
+  })
+}
 
 export function listBackupWarnings(
   reports: ReadonlyMap<number, Pick<NodeReport, 'backup'>>,

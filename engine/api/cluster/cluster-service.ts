@@ -4,15 +4,14 @@
 import { type NodeId, type RaftGroupId, nodeOf } from '#base/brand'
 import {
   clusterPauseInForce,
-  formatPauseWarning,
-  refusesWrites,
 } from '#engine/catalog/cluster-pause'
-import { drainOf, hostOf, invitationOf, metadataGroupId } from '#engine/cluster/metadata/topology'
+import { drainOf, getWantedMembers, hostOf, invitationOf, metadataGroupId } from '#engine/cluster/metadata/topology'
 import { versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import { apiLimits } from '#proto'
+import { type Finding, type FindingKind, isReplicating, isVoter, raftGroupName } from '#proto/findings'
 import { findActiveOperation, findOperationByRequestId } from '../operations/operation-service.ts'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
@@ -30,17 +29,15 @@ import {
   findNode,
   replicaUnfitError,
 } from './api-node.ts'
+import { listFindings } from './cluster-findings.ts'
 import {
-  raftGroupName,
   type ShardView,
-  isVoter,
   viewCluster,
   viewNode,
   viewShard,
 } from './cluster-view.ts'
 import { compareStateHashes } from './compare-state-hashes.ts'
 import { assessFaultTolerance } from './fault-tolerance.ts'
-import { placementWarnings } from './machine-rule.ts'
 import type { UnversionedMap } from './shard-maps.ts'
 
 /** Ids are padded to this length, so that page tokens sort numerically. */
@@ -49,26 +46,34 @@ const idDigits = 10
 export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
   async GetClusterStatus({ node }, { omitShards }) {
     const state = node.topology
-    const { nodes, groups, health, warnings, accessWarnings, backupWarnings } =
-      await viewCluster(node)
+    const view = await viewCluster(node)
+    const { nodes, groups } = view
+    const findings = listFindings(node, view)
+    const select = (...kinds: FindingKind[]) => findings.filter(({ kind }) => kinds.includes(kind))
+    const listMessages = (kind: FindingKind) => select(kind).map(({ message }) => message)
+    const lacks = groups.flatMap((group) => describeMissingVoters(node, group))
+    const isDegraded = lacks.length > 0 || select('NODE_DOWN', 'REPLICAS_UNPLACED').length > 0
+    // A stopping node is not ready either, but it still knows the cluster's health.
+    const isServed = (node.isReady || node.isShuttingDown) && select('NO_MAJORITY').length === 0
+    // A node whose link or clock fails replicates well, but only while all others are there.
+    const sick = new Set(select('NODE_SICK', 'NODE_STOPPING').map((one) => one.nodeId))
     const pause = clusterPauseInForce(node.resources.table, node.quorumBoundedClock.wallMs())
-    const refusal = refusesWrites(node.resources.table) ? ', and writes are refused' : ''
     return {
       clusterId: state.clusterName,
       clusterVersion: versionInForce(state, node.resources.table).version,
       answeringNodeId: node.self,
       answerTime: toTimestamp(node.clock.wallMs()),
-      // A stopping node is not ready either, but it still knows the cluster's health.
-      health: node.isReady || node.isShuttingDown ? health : 'CLUSTER_HEALTH_UNAVAILABLE',
-      warnings: pause === null ? warnings : [formatPauseWarning(pause) + refusal, ...warnings],
-      accessWarnings,
-      backupWarnings,
-      placementWarnings: placementWarnings(state),
+      health: `CLUSTER_HEALTH_${isServed ? (isDegraded ? 'DEGRADED' : 'OK') : 'UNAVAILABLE'}`,
+      findings: findings.map(findingToWire),
+      warnings: [...findings.flatMap(({ warnings }) => warnings), ...lacks],
+      accessWarnings: listMessages('ACCESS'),
+      backupWarnings: listMessages('BACKUPS'),
+      placementWarnings: listMessages('PLACEMENT'),
       faultTolerance: assessFaultTolerance({
         members: state.nodes
           .filter(({ id }) => invitationOf(state, id) === undefined)
           .map((one) => ({ ...one, machine: hostOf(one), isAlive: node.isAlive(one.id) })),
-        voters: groups.map(({ replicas }) => replicas.filter(isVoter)),
+        voters: groups.map(({ replicas }) => replicas.filter(isVoter).map((one) => ({ ...one, counts: isReplicating(one) && !sick.has(one.nodeId) }))),
         replicationFactor: state.replicationFactor,
       }),
       paused: pause !== null,
@@ -170,6 +175,19 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
   },
 }
 
+function findingToWire({ kind, severity, ...finding }: Finding) {
+  const { nodeId, shardIds, subject, message, blocksRestart, check } = finding
+  const rest = { nodeId, shardIds, subject, message, blocksRestart, check }
+  return { kind: `FINDING_KIND_${kind}`, severity: `ALERT_SEVERITY_${severity}`, ...rest } as const
+}
+
+function describeMissingVoters({ topology }: ApiNode, shard: ShardView): string[] {
+  const wanted = getWantedMembers(topology, shard.shardId as RaftGroupId).voters.length
+  const missing = wanted - shard.replicas.filter((one) => isVoter(one) && isReplicating(one)).length
+  if (!shard.available || missing <= 0) return []
+  return [`${raftGroupName(shard.shardId)} lacks ${missing} of its voting replicas`]
+}
+
 async function transferLeadership(
   node: ApiNode,
   shard: ShardView,
@@ -223,7 +241,7 @@ function checkNodeId(node: ApiNode, id: number): void {
 const toSortKey = (id: number): string => String(id).padStart(idDigits, '0')
 
 function isUnhealthy({ available, wellPlaced, replicas }: ShardView): boolean {
-  return !available || !wellPlaced || replicas.some(({ alive }) => !alive)
+  return !available || !wellPlaced || !replicas.every(isReplicating)
 }
 
 /** Builds the map of shards to their leaders and replicas, as far as this node knows them. */

@@ -1,9 +1,8 @@
-// Assembles the cluster's status and health from the status reports of all nodes. Facts about a
+// Assembles the cluster's nodes and shards from the status reports of all nodes. Facts about a
 // Raft group come from its leader, and facts about a node come from that node. Heartbeats supply
 // the rest.
 
 import { type RaftGroupId, memberId, type NodeId } from '#base/brand'
-import { readBackupSchedule } from '#engine/catalog/backup-schedule'
 import { isStillChanging } from '#engine/cluster/metadata/raft-group-status'
 import {
   clockLagMs,
@@ -27,27 +26,12 @@ import { invalid } from '#engine/kernel/violations'
 import { toDuration, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import type { Duration__Output } from '#proto'
+import { isVoter } from '#proto/findings'
 import { computeWantedFreeBytes } from '#storage'
-import { accessWarnings } from './access-warnings.ts'
 import type { ApiNode } from './api-node.ts'
-import {
-  type BackupWarning,
-  formatBackupWarning,
-  listBackupWarnings,
-  noBackupsWarning,
-} from './backup-health.ts'
-import { type DiskWarning, formatDiskWarning, listDiskWarnings } from './disk-warnings.ts'
-import { formatMemoryWarning, listMemoryWarnings, type MemoryWarning } from './memory-warnings.ts'
-import { placementWarnings } from './machine-rule.ts'
 import { toTransferMessage } from '../operations/transfer-view.ts'
 
-/**
- * A larger clock offset produces a warning. It is not an error, because leases and due times still
- * hold.
- */
-const clockWarningMs = 200
-
-type NodeView = Output<'Node'>
+export type NodeView = Output<'Node'>
 export type ShardView = Output<'Shard'>
 export type ReplicaView = Output<'Replica'>
 
@@ -55,17 +39,7 @@ export interface ClusterView {
   readonly nodes: readonly NodeView[]
   /** The Raft groups, indexed by id. The metadata group comes first, followed by the shards. */
   readonly groups: readonly ShardView[]
-  readonly health: 'CLUSTER_HEALTH_OK' | 'CLUSTER_HEALTH_DEGRADED' | 'CLUSTER_HEALTH_UNAVAILABLE'
-  readonly warnings: readonly string[]
-  /** The subset of `warnings` about access control. */
-  readonly accessWarnings: readonly string[]
-  /** The warnings about backups. All but the one that none are scheduled are in `warnings`. */
-  readonly backupWarnings: readonly string[]
-  readonly backupProblems: readonly BackupWarning[]
-  /** The nodes that are short of disk space. They are in `warnings` too. */
-  readonly disks: readonly DiskWarning[]
-  /** The nodes that are short of memory. They are in `warnings` too. */
-  readonly memory: readonly MemoryWarning[]
+  readonly reports: NodeReports
 }
 
 export async function viewCluster(node: ApiNode): Promise<ClusterView> {
@@ -74,37 +48,7 @@ export async function viewCluster(node: ApiNode): Promise<ClusterView> {
   const ids = [metadataGroupId, ...state.placement.map((_, i) => (i + 1) as RaftGroupId)]
   const raftGroups = ids.map((raftGroup) => buildShardView(node, reports, raftGroup))
   const nodes = state.nodes.map((one) => buildNodeView(node, one, reports.get(one.id), raftGroups))
-  const ofAccess = accessWarnings(
-    state.nodes.map(({ id, client, admin }) => {
-      const { rootKeyId, exposures } = reports.get(id) ?? {}
-      return { id, addresses: [client, admin], rootKeyId, exposures }
-    }),
-  )
-  const disks = listDiskWarnings(reports)
-  const memory = listMemoryWarnings(reports)
-  const warnings = [
-    ...disks.map(formatDiskWarning),
-    ...memory.map(formatMemoryWarning),
-    ...collectWarnings(node, reports, raftGroups),
-    ...placementWarnings(state),
-    ...ofAccess,
-  ]
-  const schedule = readBackupSchedule(node.resources.table)
-  const ofBackups = listBackupWarnings(reports, schedule, node.quorumBoundedClock.wallMs())
-  const backupProblems = ofBackups.filter((warning) => warning !== noBackupsWarning)
-  warnings.push(...backupProblems.map(formatBackupWarning))
-  const backups = { backupWarnings: ofBackups.map(formatBackupWarning), backupProblems }
-  const health = computeHealth(node, raftGroups)
-  return {
-    nodes,
-    groups: raftGroups,
-    health,
-    warnings,
-    accessWarnings: ofAccess,
-    disks,
-    memory,
-    ...backups,
-  }
+  return { nodes, groups: raftGroups, reports }
 }
 
 export async function viewNode(node: ApiNode, id: number): Promise<NodeView | null> {
@@ -126,11 +70,6 @@ export async function collectReports(node: ApiNode, ids?: readonly number[]): Pr
   const answers = await Promise.all(ids.map((id) => node.cluster.tryCall(id, 'status', {})))
   return new Map(ids.flatMap((id, at) => (answers[at] ? [[id, answers[at]]] : [])))
 }
-
-export const raftGroupName = (id: number): string =>
-  id === 0 ? 'the metadata group' : `shard ${id}`
-
-export const isVoter = ({ role }: ReplicaView): boolean => role !== 'REPLICA_ROLE_LEARNER'
 
 // ----------------------------------------------------------------------------------------- nodes
 
@@ -169,6 +108,7 @@ function buildNodeView(
     diskFreeBytes: String(report?.diskFreeBytes ?? 0),
     diskWantedFreeBytes: String(computeWantedFreeBytes(report?.diskUsedBytes ?? 0)),
     diskFull: report?.isDiskFull === true,
+    withdrawn: report?.isWithdrawn === true,
     memoryBytes: String(report?.memoryBytes ?? 0),
     fsyncP99: toPreciseDuration(report?.writeP99Ms),
     roundTrip: toPreciseDuration(sample?.roundTripMs),
@@ -204,10 +144,13 @@ function buildShardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGrou
   )
   ofRaftGroup.sort((a, b) => b.term - a.term || Number(b.leads) - Number(a.leads))
   const best = ofRaftGroup.find(({ leads }) => leads) ?? ofRaftGroup[0]
-  const leader = best?.leads ? best.id : 0
+  // A late report is no outage. The followers know whether that node still leads them.
+  const isLate = (id: number): boolean => node.isAlive(id) && !reports.has(id)
+  const leader = best?.leads ? best.id : best && isLate(best.leader) ? best.leader : 0
   const replicas = buildReplicaViews(node, reports, raftGroup, best)
   const voting = replicas.filter(isVoter)
-  const living = voting.filter(({ alive }) => alive)
+  const living = voting.filter(({ alive, nodeId }) => alive || isLate(nodeId))
+  const isUnknown = replicas.length > 0 && replicas.every(({ nodeId }) => isLate(nodeId))
   const tasks = best?.tasks
   return {
     shardId: raftGroup,
@@ -216,7 +159,7 @@ function buildShardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGrou
     commitIndex: String(best?.commit ?? 0),
     appliedIndex: String(best?.applied ?? 0),
     stateBytes: String(best?.stateBytes ?? 0),
-    available: leader !== 0 && 2 * living.length > voting.length,
+    available: isUnknown || (leader !== 0 && 2 * living.length > voting.length),
     wellPlaced: isWellPlaced(state, raftGroup),
     membershipChanging: isStillChanging(
       best,
@@ -260,11 +203,16 @@ function buildReplicaViews(
     const stateHash = own?.tasks?.digest
     const installing = own?.members.find((each) => each.transfer?.installing === true)
     const transfer = (installing ?? member)?.transfer
+    // Only a leader knows what the other members have stored.
+    const match = (leader === 0 ? own?.last : member?.match) ?? 0
+    const lag = Math.max(0, (best?.last ?? 0) - match)
+    const isWithdrawn = raftGroup !== metadataGroupId && reports.get(id)?.isWithdrawn === true
     return {
       nodeId: id,
       role: roleOf(id === leader, member),
-      matchIndex: String(member?.match ?? 0),
-      lagEntries: String(Math.max(0, (best?.last ?? 0) - (member?.match ?? 0))),
+      matchIndex: String(match),
+      lagEntries: String(lag),
+      stalled: isWithdrawn || (leader !== 0 && member?.heard === false && lag > 0),
       lastContactTime: toTimestamp(heard.get(id) ?? 0),
       installingSnapshot: member?.takesSnapshot === true || installing !== undefined,
       ...(transfer && { transfer: toTransferMessage(transfer) }),
@@ -299,85 +247,6 @@ function isWellPlaced(state: Topology, raftGroup: RaftGroupId): boolean {
   const placed = state.placement[raftGroup - 1] ?? state.nodes.map(({ id }) => id)
   const zones = new Set(placed.map((id) => zoneOf.get(id)))
   return zones.size === Math.min(new Set(zoneOf.values()).size, placed.length)
-}
-
-// ---------------------------------------------------------------------------------------- health
-
-function computeHealth(node: ApiNode, shards: readonly ShardView[]): ClusterView['health'] {
-  if (shards.some(({ available }) => !available)) return 'CLUSTER_HEALTH_UNAVAILABLE'
-  const areAlive = node.topology.nodes.every(({ id }) => node.isAlive(id))
-  const isWhole = shards.every(
-    (shard) => countMissingVoters(node, shard) === 0 && countUnplacedReplicas(node, shard) === 0,
-  )
-  return areAlive && isWhole ? 'CLUSTER_HEALTH_OK' : 'CLUSTER_HEALTH_DEGRADED'
-}
-
-/** Counts the replicas that should vote, but are not voters yet or do not answer. */
-function countMissingVoters(node: ApiNode, { shardId, replicas }: ShardView): number {
-  const wanted = getWantedMembers(node.topology, shardId as RaftGroupId).voters.length
-  const voting = replicas.filter((replica) => isVoter(replica) && replica.alive)
-  return Math.max(0, wanted - voting.length)
-}
-
-/**
- * Counts the replicas that the replication factor calls for but that are assigned to no node. It is
- * always 0 in a single-node cluster.
- */
-function countUnplacedReplicas({ topology: state }: ApiNode, { shardId }: ShardView): number {
-  const placed = state.placement[shardId - 1]
-  if (placed === undefined || state.nodes.length === 1) return 0
-  return Math.max(0, state.replicationFactor - placed.length)
-}
-
-function collectWarnings(
-  node: ApiNode,
-  reports: NodeReports,
-  shards: readonly ShardView[],
-): string[] {
-  const warnings: string[] = []
-  for (const { id, zone } of node.topology.nodes) {
-    const where = zone === '' ? `node ${id}` : `node ${id} (${zone})`
-    if (!node.isAlive(id)) warnings.push(`${where} does not answer${replacementNotice(node, id)}`)
-    else if (!reports.has(id))
-      warnings.push(`${where} is alive, but did not report its status in time`)
-    for (const warning of reports.get(id)?.warnings ?? []) warnings.push(`${where}: ${warning}`)
-    const refused = node.peers.failureOf(id as NodeId)
-    if (refused?.version !== undefined) warnings.push(refused.reason)
-    if (reports.get(id)?.quarantinedCount) {
-      warnings.push(`${where} has quarantined damaged files: check its disk, then delete them`)
-    }
-    const offsetMs = node.clocks.peers().find((each) => each.node === id)?.offsetMs ?? 0
-    if (Math.abs(offsetMs) > clockWarningMs) {
-      const offset = `${Math.round(offsetMs)} ms`
-      warnings.push(`${where}: its clock is off by ${offset}; check its time service`)
-    }
-  }
-  for (const shard of shards) {
-    const name = raftGroupName(shard.shardId)
-    if (!shard.available) warnings.push(`${name} has no leader with a majority`)
-    else {
-      const missing = countMissingVoters(node, shard)
-      if (missing > 0) warnings.push(`${name} lacks ${missing} of its voting replicas`)
-      const unplaced = countUnplacedReplicas(node, shard)
-      if (unplaced > 0) {
-        const remedy = 'with enough machines "schedctl cluster rebalance" adds them'
-        warnings.push(`${name} has ${unplaced} replica(s) less than it should: ${remedy}`)
-      }
-    }
-  }
-  return warnings
-}
-
-/**
- * Returns the text which says that an unreachable node's replicas will be rebuilt elsewhere
- * (cluster/metadata/replacer.ts), or '' if they will not.
- */
-function replacementNotice({ config, topology: state }: ApiNode, node: number): string {
-  const { replaceAfterMs } = config.cluster
-  const isHeld = state.placement.some((nodes) => nodes.includes(node))
-  if (!isHeld || replaceAfterMs === 0 || drainOf(state, node) !== undefined) return ''
-  const span = `${Math.round(replaceAfterMs / 1_000)} s`
-  return `; after ${span} its replicas go to nodes that can take them (cluster.replaceAfterMs)`
 }
 
 /**

@@ -32,7 +32,7 @@ for (const { may, advice, ...scene } of cases) {
     }))
     const voters = groups
       .split(' ')
-      .map((ids) => Array.from(ids, Number).map((nodeId) => ({ nodeId, alive: nodeId !== down })))
+      .map((ids) => Array.from(ids, Number).map((nodeId) => ({ nodeId, counts: nodeId !== down })))
     const found = assessFaultTolerance({ members, voters, replicationFactor: factor })
     assert.deepEqual([found.machineCount, found.zoneCount], may)
     assert.match(found.advice, advice)

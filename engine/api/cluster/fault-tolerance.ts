@@ -1,6 +1,6 @@
 // Works out how many machines or zones may fail now without stopping any Raft group, and the next
-// step that raises those numbers. It counts the voters that answer, not the replication factor, and
-// assumes that the worst possible machines fail.
+// step that raises those numbers. It assumes that the worst possible machines fail.
+//   HEALTH-2. A voter counts only while it replicates and its node is not sick.
 
 import { safeMachinesMin } from '#engine/cluster/metadata/topology'
 import type { Output } from '#engine/kernel/wire-types'
@@ -16,7 +16,7 @@ export interface Layout {
   /** The nodes that have joined the cluster. */
   readonly members: readonly Member[]
   /** The voters of each Raft group, including the metadata group. */
-  readonly voters: readonly (readonly { readonly nodeId: number; readonly alive: boolean }[])[]
+  readonly voters: readonly (readonly { readonly nodeId: number; readonly counts: boolean }[])[]
   readonly replicationFactor: number
 }
 
@@ -36,7 +36,7 @@ export function assessFaultTolerance(layout: Layout): Output<'FaultTolerance'> {
 function countTolerated({ members, voters }: Layout, domain: 'machine' | 'zone'): number {
   const domains = new Map(members.map((member) => [member.id, member[domain]]))
   const counts = voters.map((all) => {
-    const living = all.filter(({ alive }) => alive)
+    const living = all.filter((voter) => voter.counts)
     const byDomain = Map.groupBy(living, ({ nodeId }) => domains.get(nodeId))
     let left = living.length
     let count = 0
@@ -60,6 +60,8 @@ function advise(layout: Layout, machineCount: number, zoneCount: number): string
   const { members, replicationFactor } = layout
   const down = members.filter(({ isAlive }) => !isAlive).map(({ id }) => id)
   if (down.length > 0) return `start node ${down.join(', ')}`
+  const unfit = new Set(layout.voters.flat().flatMap((one) => (one.counts ? [] : one.nodeId)))
+  if (unfit.size > 0) return `node ${[...unfit].join(', ')} must first be healthy and caught up`
   const machines = new Set(members.map(({ machine }) => machine)).size
   const grow = (count: number): string => {
     const replicas =

@@ -21,7 +21,8 @@ import {
   buildFitnessCheck,
   replicaUnfitError,
 } from './api-node.ts'
-import { raftGroupName, isVoter, viewCluster, viewNode } from './cluster-view.ts'
+import { isVoter, raftGroupName } from '#proto/findings'
+import { viewCluster, viewNode } from './cluster-view.ts'
 import { checkNode, mergeNodeUpdate } from './node-input.ts'
 
 /** A node that was added with AddNode has to start and join within this time. */

@@ -21,7 +21,8 @@ import {
   buildFitnessCheck,
   replicaUnfitError,
 } from './api-node.ts'
-import { isVoter, viewCluster, viewShard } from './cluster-view.ts'
+import { isVoter } from '#proto/findings'
+import { viewCluster, viewShard } from './cluster-view.ts'
 import { assertMayHold } from './machine-rule.ts'
 import { previewMoves } from './planned-moves.ts'
 

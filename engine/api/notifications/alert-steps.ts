@@ -10,7 +10,7 @@
 //       until the condition fires again. A channel gets only the latest message, not a backlog.
 
 import type { Alert, Condition, Delivery } from '#engine/catalog/notification-records'
-import { type Finding, subjectsNamedMax } from './findings.ts'
+import { type Evaluation, subjectsNamedMax } from './conditions.ts'
 import type { AlertPolicy } from './rule-input.ts'
 
 /**
@@ -24,7 +24,7 @@ export interface Streak {
   readonly seenMs: number | undefined
 }
 
-export function nextStreak(before: Streak | undefined, found: Finding, nowMs: number): Streak {
+export function nextStreak(before: Streak | undefined, found: Evaluation, nowMs: number): Streak {
   const isMet = found.subjectCount > 0
   if (!isMet && !found.isComplete) return { isMet: false, forMs: 0, ...before, seenMs: undefined }
   const forMs = before?.isMet === isMet ? before.forMs + nowMs - (before.seenMs ?? nowMs) : 0
@@ -34,7 +34,7 @@ export function nextStreak(before: Streak | undefined, found: Finding, nowMs: nu
 export interface Step {
   readonly condition: Condition
   readonly policy: AlertPolicy
-  readonly found: Finding
+  readonly found: Evaluation
   readonly streak: Streak
   /** The current wall-clock time. */
   readonly nowMs: number
@@ -98,14 +98,14 @@ function reviseAlert(alert: Alert, nowMs: number): Alert {
   return { ...alert, revision: alert.revision + 1, revisedMs: nowMs, deliveries }
 }
 
-function hasGrown(alert: Alert, found: Finding): boolean {
+function hasGrown(alert: Alert, found: Evaluation): boolean {
   if (found.subjectCount > alert.subjectCount) return true
   // Old dead letters or missed runs keep an alert open, which could hide a flood of new ones. So a
   // doubling of their number also counts as growth.
   const isOfLosses = alert.condition === 'DEAD_LETTERS' || alert.condition === 'MISSED_RUNS'
   if (isOfLosses && found.weight >= 2 * alert.weight) return true
-  // A disk that was low is now full, so the cluster has begun to refuse work.
-  if (alert.condition === 'LOW_DISKS' && found.weight > alert.weight) return true
+  // The severity has risen, as when a disk that was low is now full.
+  if (['LOW_DISKS', 'PROBLEMS'].includes(alert.condition) && found.weight > alert.weight) return true
   // The list of subjects is truncated, so a name that is new in it may only have moved up in rank.
   if (alert.subjectCount > subjectsNamedMax) return false
   return found.subjects.some(({ id }) => !alert.subjects.some((known) => known.id === id))

@@ -12,13 +12,14 @@ import {
 import type { ResourceRecord } from '#engine/catalog/resource-table'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { joinKey } from '#machine'
+import type { Finding } from '#proto/findings'
+import type { ProblemReader } from '../problems/problem-reader.ts'
 import { ProblemList } from '../problems/problem-list.ts'
 import { listCriteria } from '../problems/problem.ts'
 import { Survey, type SurveyContext } from '../problems/survey.ts'
 import { createLeaderJob } from '../service/leader-job.ts'
 import { closeAlert, nextAlert, nextStreak, type Streak } from './alert-steps.ts'
-import type { NodeAnswers } from './cluster-findings.ts'
-import { conditionField, evaluateCondition, type Observation } from './findings.ts'
+import { conditionField, evaluateCondition, type Observation } from './conditions.ts'
 import { buildAlertPolicy } from './rule-input.ts'
 import type { StateWriter, StateWriterOptions } from './state-writer.ts'
 
@@ -38,8 +39,8 @@ const failure = 'notification rules could not be evaluated; the next round tries
 
 export interface EvaluatorOptions extends StateWriterOptions, SurveyContext {
   readonly writer: StateWriter
-  /** Asks every node for its status. */
-  readonly askNodes: () => Promise<NodeAnswers>
+  readonly readFindings: () => Promise<readonly Finding[]>
+  readonly problems: ProblemReader
 }
 
 /** What this node has observed of one condition since it became leader. */
@@ -116,7 +117,10 @@ export class Evaluator {
         ? new Survey([])
         : await Survey.take(this.options, query, evaluatorLimits.timeoutMs)
     const watchesCluster = rules.some((rule) => rule.lowDisks || rule.failingBackups)
-    const nodes: NodeAnswers = watchesCluster ? await this.options.askNodes() : new Map()
+    const findings = watchesCluster ? await this.options.readFindings() : []
+    const problems = rules.some((rule) => rule.problems)
+      ? (await this.options.problems.read({ needsForecast: false })).list.listRanked()
+      : []
     const { table } = store
     const scene = {
       survey,
@@ -127,7 +131,7 @@ export class Evaluator {
       forecast: new Map(),
     }
     const list = readsAll ? new ProblemList(scene) : undefined
-    return { scene, nodes, isAcknowledged: (problem) => list?.isAcknowledged(problem) === true }
+    return { scene, findings, problems, isAcknowledged: (problem) => list?.isAcknowledged(problem) === true }
   }
 
   private nextState(

@@ -46,6 +46,7 @@ const conditionFields = [
   'missed_runs',
   'low_disks',
   'failing_backups',
+  'problems',
 ]
 
 export function checkRule(v: Violations, rule: RuleMessage): void {
@@ -64,7 +65,7 @@ export function checkRule(v: Violations, rule: RuleMessage): void {
     if (channels.indexOf(channel) < position) v.add(field, 'is a duplicate; name each channel once')
   }
   const ofTasks = deadLetters ?? failingReceivers ?? lateTasks ?? pausedSchedules ?? rule.missedRuns
-  if (!ofTasks && !rule.lowDisks && !rule.failingBackups) {
+  if (!ofTasks && !rule.lowDisks && !rule.failingBackups && !rule.problems) {
     v.add('rule', `watches nothing: set at least one of ${conditionFields.join(', ')}`)
   }
   const counts = { min: 0, max: apiLimits.deadLetterCountMax }
@@ -82,6 +83,10 @@ export function checkRule(v: Violations, rule: RuleMessage): void {
     const repeats = { min: repeatIntervalMsMin, max: spanMsMax }
     checkDuration(at('repeat_interval'), rule.repeatInterval, repeats)
   }
+  if (typeof rule.problems?.minSeverity === 'number')
+    v.add('rule.problems.min_severity', 'must be WARNING, ERROR or CRITICAL')
+  if (typeof rule.problems?.scope === 'number')
+    v.add('rule.problems.scope', 'must be NAMESPACE, CLUSTER or ALL')
   if (typeof rule.severity !== 'string') {
     v.add('rule.severity', 'must be INFO, WARNING, ERROR or CRITICAL')
   }

@@ -98,11 +98,12 @@ function assertMayWatch(
   next: RuleMessage,
   { caller }: CallContext,
 ): void {
+  const scope = next.problems?.scope ?? 'PROBLEM_SCOPE_NAMESPACE'
   const isAdded =
-    (next.lowDisks && !before?.lowDisks) || (next.failingBackups && !before?.failingBackups)
+ (scope !== 'PROBLEM_SCOPE_NAMESPACE' && scope !== before?.problems?.scope) ||    (next.lowDisks && !before?.lowDisks) || (next.failingBackups && !before?.failingBackups)
   if (!isAdded || caller === undefined || callerHasRole(caller, 'ROLE_VIEWER', undefined)) return
   const message =
-    `${caller.actor} may not watch the disks or the backups: ` +
+    `${caller.actor} may not watch the disks, the backups or problems outside its namespace: ` +
     'it needs the role viewer in all namespaces'
   const metadata = { role: 'viewer', namespace: '' }
   throw new SchedulerError('PERMISSION_DENIED', message, { metadata })

@@ -3,21 +3,13 @@
 //   PROBLEM-1. Data that could not be read is itself a problem, which cannot be acknowledged. So
 //       the list is empty only if every shard has responded in full.
 
-import { hash53 } from '#engine/kernel/hash'
-import { formatBackupWarning } from '../cluster/backup-health.ts'
-import type { ClusterView } from '../cluster/cluster-view.ts'
-import { formatDiskWarning } from '../cluster/disk-warnings.ts'
-import { formatMemoryWarning } from '../cluster/memory-warnings.ts'
+import type { Finding } from '#proto/findings'
 import { lateDefaultMs } from '../forecast/prediction.ts'
-import { findBackupProblems } from './backup-problems.ts'
-import { findDiskProblems } from './disk-problems.ts'
-import { findMemoryProblems } from './memory-problems.ts'
 import {
   formatCount,
   formatNames,
   type Problem,
   type ProblemSeverity,
-  joinSentences,
   type ProblemText,
 } from './problem.ts'
 import type { Survey } from './survey.ts'
@@ -86,81 +78,50 @@ export function findIncompleteChecks(survey: Survey, isForecastMissing: boolean)
   return problems
 }
 
-/** Converts the cluster's health to problems. */
-export function findHealthProblems(view: ClusterView): Problem[] {
-  const listedApart = new Set([
-    ...view.backupProblems.map(formatBackupWarning),
-    ...view.disks.map(formatDiskWarning),
-    ...view.memory.map(formatMemoryWarning),
-  ])
-  const warnings = view.warnings.filter((warning) => !listedApart.has(warning))
-  return [
-    ...findNodeProblems({ ...view, warnings }),
-    ...findBackupProblems(view.backupProblems),
-    ...findDiskProblems(view.disks),
-    ...findMemoryProblems(view.memory),
-  ]
+const degraded = { ...clusterSubject, kind: 'CLUSTER_DEGRADED' } as const
+const command = 'cluster health'
+
+const isLoss = ({ kind, severity }: Finding): boolean =>
+  severity !== 'INFO' && ['NODE_DOWN', 'NO_MAJORITY', 'REPLICA_BEHIND'].includes(kind)
+
+/** Converts the cluster's findings to problems. A pause has its own, which everybody may see. */
+export function findHealthProblems(findings: readonly Finding[]): Problem[] {
+  const problems = findings.flatMap((finding): Problem[] => {
+    const { kind, nodeId, subject, severity, warnings, problem } = finding
+    if (severity === 'INFO' || kind === 'PAUSED' || isLoss(finding)) return []
+    const name = [kind.toLowerCase().replaceAll('_', '-'), nodeId, subject].filter(Boolean)
+    const id = problem?.id ?? `cluster-warning/${name.join('-')}`
+    const [title = '', ...more] = warnings
+    const detail = more.length === 0 ? '' : `And ${more.length} more like it.`
+    const words = () => problem ?? { title, detail, remedy: "See the cluster's health.", command }
+    return [{ ...degraded, id, severity, count: 0, words }]
+  })
+  return findings.some(isLoss) ? [summarizeLosses(findings.filter(isLoss)), ...problems] : problems
 }
 
-/** Matches the health warnings that are only consequences of a node being down. */
-const nodeDownWarning =
-  /^node \d+( \(.*\))? does not answer| has no leader | lacks \d+ of its voting/
-
-/**
- * Converts the cluster's health warnings to problems. A node that is down causes a warning for each
- * of its shards, and all of these become one problem.
- */
-export function findNodeProblems({
-  nodes,
-  groups,
-  warnings,
-}: Pick<ClusterView, 'nodes' | 'groups' | 'warnings'>): Problem[] {
-  const common = { ...clusterSubject, kind: 'CLUSTER_DEGRADED' } as const
-  const command = 'cluster health'
-  const others = warnings.filter((warning) => !nodeDownWarning.test(warning))
-  // Group the warnings by their text without numbers, except node ids. That merges the same warning
-  // from many shards, and keeps a problem's id stable when only its numbers change.
-  const byText = Map.groupBy(others, (text) => text.replaceAll(/(?<!node \d*)\d+/g, ''))
-  const problems = [...byText].map(([text, [title = '', ...more]]): Problem => {
-    const detail = more.length === 0 ? '' : `And ${more.length} more like it.`
-    const words = () => ({ title, detail, remedy: "See the cluster's health.", command })
-    return {
-      ...common,
-      id: `cluster-warning/${hash53(text).toString(36)}`,
-      severity: 'WARNING',
-      count: 0,
-      words,
-    }
+/** Dead nodes, and the replicas and majorities that are lost with them, are one problem. */
+function summarizeLosses(losses: readonly Finding[]): Problem {
+  const byKind = Object.groupBy(losses, ({ kind }) => kind)
+  const down = byKind.NODE_DOWN?.map(({ nodeId }) => String(nodeId)) ?? []
+  const stopped = byKind.NO_MAJORITY?.flatMap(({ shardIds }) => shardIds) ?? []
+  const shards = stopped.filter((id) => id !== 0)
+  const names = shards.length > 0 ? [describeShards(shards)] : []
+  if (stopped.includes(0)) names.push('the metadata group')
+  const absent = down.length === 1 ? `node ${down.join()} does` : `nodes ${formatNames(down)} do`
+  const missing = stopped.length > 0 ? 'part of the cluster has no leader' : 'replicas are missing'
+  const behind = byKind.REPLICA_BEHIND?.map(({ message }) => message).join('; ')
+  const words = () => ({
+    title: down.length > 0 ? `${absent} not answer` : missing,
+    detail:
+      stopped.length > 0
+        ? `No leader, so work waits: ${names.join(' and ')}.`
+        : `Still working, with fewer replicas${behind ? `: ${behind}` : ''}.`,
+    remedy:
+      down.length > 0
+        ? 'Bring the nodes back.'
+        : 'All nodes answer, so look for one that is slow or is catching up.',
+    command,
   })
-  if (others.length === warnings.length) return problems
-  const down = nodes.filter(({ alive }) => alive !== true).map(({ nodeId }) => String(nodeId))
-  const stopped = groups.filter(({ available }) => !available).map(({ shardId }) => shardId)
-  const words = () => {
-    const shards = stopped.filter((id) => id !== 0)
-    const names = [
-      shards.length > 0 && describeShards(shards),
-      stopped.includes(0) && 'the metadata group',
-    ]
-    const absent =
-      down.length === 1
-        ? `node ${down.join()} does not answer`
-        : `nodes ${formatNames(down)} do not answer`
-    const missing =
-      stopped.length > 0 ? 'part of the cluster has no leader' : 'replicas are missing'
-    return {
-      title: down.length > 0 ? absent : missing,
-      detail: joinSentences(
-        stopped.length > 0
-          ? `No leader, so work waits: ${names.filter(Boolean).join(' and ')}.`
-          : 'Still working, with fewer replicas.',
-      ),
-      remedy:
-        down.length > 0
-          ? 'Bring the nodes back.'
-          : 'All nodes answer, so look for one that is slow or is catching up.',
-      command,
-    }
-  }
   const severity = stopped.length > 0 ? 'CRITICAL' : 'WARNING'
-  return [{ ...common, id: 'nodes-down', severity, count: down.length, words }, ...problems]
+  return { ...degraded, id: 'nodes-down', severity, count: down.length, words }
 }

@@ -7,7 +7,7 @@
 import type { Clock } from '#base/clock'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
 import { keyPrefix } from '#machine'
-import type { ClusterView } from '../cluster/cluster-view.ts'
+import type { Finding } from '#proto/findings'
 import { forecastLimits, minuteMs } from '../forecast/forecast-input.ts'
 import { isLowerBound } from '../forecast/forecast-notes.ts'
 import { predict } from '../forecast/forecast-service.ts'
@@ -37,7 +37,9 @@ export const problemLimits = {
 
 export interface ReaderContext extends SurveyContext, Pick<ResourceContext, 'store' | 'view'> {
   /** Reads the health of the nodes. If it is absent, node problems are not reported. */
-  readonly viewCluster?: () => Promise<ClusterView>
+  readonly readFindings?: () => Promise<readonly Finding[]>
+  /** A forecast that is kept up to date anyway. It serves the reads that need none of their own. */
+  readonly knownForecast?: { readonly latePeriods: readonly LatePeriod[] }
 }
 
 interface Forecast {
@@ -57,7 +59,7 @@ export interface Reading {
 
 export class ProblemReader {
   private readonly options: ReaderContext
-  private readonly surveys: SingleFlightCache<readonly [Survey, ClusterView | undefined]>
+  private readonly surveys: SingleFlightCache<readonly [Survey, readonly Finding[] | undefined]>
   private readonly forecasts: SingleFlightCache<Forecast | undefined>
   private readonly calendarUsers: SingleFlightCache<CalendarUsers>
 
@@ -66,7 +68,7 @@ export class ProblemReader {
     const limits = new LimitView({ table: () => context.store.table })
     this.options = context
     this.surveys = new SingleFlightCache(context.clock, surveyAgeMsMax, () =>
-      Promise.all([this.takeSurvey(), context.viewCluster?.()]),
+      Promise.all([this.takeSurvey(), context.readFindings?.()]),
     )
     this.calendarUsers = new SingleFlightCache(context.clock, forecastAgeMsMax, () =>
       findCalendarUsers(context, listEndingCalendars(context.view, context.clock.wallMs())),
@@ -81,25 +83,26 @@ export class ProblemReader {
    * problem has an immediate effect.
    */
   async read({ needsForecast = true } = {}): Promise<Reading> {
-    const { view, store, clock } = this.options
-    const [survey, cluster] = await this.surveys.get()
+    const { view, store, clock, knownForecast } = this.options
+    const [survey, findings = []] = await this.surveys.get()
     const isAnswered = survey.unreadShards.length === 0
     const forecast = isAnswered && needsForecast ? await this.forecasts.get() : undefined
     const ends = isAnswered ? listEndingCalendars(view, clock.wallMs()) : []
     const users: CalendarUsers = ends.length > 0 ? await this.calendarUsers.get() : new Map()
+    const periods = forecast?.periods ?? knownForecast?.latePeriods ?? []
     const scene = {
       survey,
       view,
       table: store.table,
       criteria: listCriteria,
       nowMs: clock.wallMs(),
-      forecast: Map.groupBy(forecast?.periods ?? [], ({ capacity }) => capacity.scope),
+      forecast: Map.groupBy(periods, ({ capacity }) => capacity.scope),
     }
     const gaps = findIncompleteChecks(survey, needsForecast && forecast === undefined)
     const list = new ProblemList(scene, [
       ...gaps,
       ...findCalendarProblems(ends, users, scene.nowMs),
-      ...(cluster ? findHealthProblems(cluster) : []),
+      ...findHealthProblems(findings),
     ])
     const isWhole = gaps.length === 0 && forecast?.isWhole !== false
     return { list, completeAtMs: isWhole ? (forecast?.atMs ?? scene.nowMs) : 0 }

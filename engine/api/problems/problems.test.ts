@@ -10,7 +10,8 @@ import { waitListKey } from '#machine'
 import { wholeMessage } from '#proto'
 import { target } from '../testing/notification-fixture.ts'
 import { ProblemFixture } from '../testing/problem-fixture.ts'
-import { findNodeProblems, findIncompleteChecks } from './cluster-problems.ts'
+import { createFinding, judgeStatus } from '#proto/findings'
+import { findHealthProblems, findIncompleteChecks } from './cluster-problems.ts'
 import { findLateTasks } from './queue-problems.ts'
 import { QueueTotals, Survey } from './survey.ts'
 
@@ -271,31 +272,21 @@ test('a dead node is one problem, whatever number of shards it leaves short', ()
       replicas: [],
     }),
   )
-  const warnings = [
-    'node 3 (c) does not answer',
-    'node 1: its clock is off by 250 ms',
-    'node 2: its clock is off by 300 ms',
-    'shard 1 lacks 1 of its voting replicas',
-    'shard 2 has no leader with a majority',
-  ]
-  const nodes = [1, 2, 3].map((nodeId) => wholeMessage('Node', { nodeId, alive: nodeId < 3 }))
-  const found = findNodeProblems({ nodes, groups, warnings })
+  const judge = (ms: number) => {
+    const clockOffset = { seconds: '0', nanos: ms * 1e6 }
+    const nodes = [1, 2, 3].map((nodeId) => wholeMessage('Node', { nodeId, alive: nodeId < 3, clockOffset }))
+    return findHealthProblems(judgeStatus(wholeMessage('GetClusterStatusResponse', { nodes, shards: groups })))
+  }
+  const off = 'its clock is off by 250 ms; check its time service'
   assert.deepEqual(
-    found.map(({ severity, words }) => `${severity} ${words().title}`),
-    ['CRITICAL node 3 does not answer', `WARNING ${warnings[1]}`, `WARNING ${warnings[2]}`],
+    judge(250).map(({ severity, words }) => `${severity} ${words().title}`),
+    ['CRITICAL node 3 does not answer', `WARNING node 1: ${off}`, `WARNING node 2: ${off}`],
   )
-  const [later] = findNodeProblems({
-    nodes: [],
-    groups: [],
-    warnings: ['node 1: its clock is off by 9 ms'],
-  })
-  assert.equal(later?.id, found[1]?.id)
+  assert.equal(judge(300)[1]?.id, judge(250)[1]?.id)
 })
 
 test('the remedy fits a node that is only slow, and a queue that only its receiver holds', () => {
-  const nodes = [wholeMessage('Node', { nodeId: 1, alive: true })]
-  const warnings = ['shard 1 lacks 1 of its voting replicas']
-  const [missing] = findNodeProblems({ nodes, groups: [], warnings })
+  const [missing] = findHealthProblems([createFinding('REPLICA_BEHIND', 'shard 1 is new')])
   assert.match(missing?.words().remedy ?? '', /one that is slow/)
 
   const queue = Object.assign(new QueueTotals({ namespace: 'a', id: 'q' }), { lateMs: hourMs })

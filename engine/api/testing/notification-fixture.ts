@@ -17,7 +17,7 @@ import { overloaded } from '#engine/kernel/errors'
 import { apiCodec, type MessageName } from '#proto'
 import { ChannelSender } from '../notifications/channel-sender.ts'
 import { channelMethods } from '../notifications/channel-service.ts'
-import type { NodeAnswers } from '../notifications/cluster-findings.ts'
+import type { Finding } from '#proto/findings'
 import { notificationJobs } from '../notifications/notification-jobs.ts'
 import { AcknowledgementSweeper } from '../problems/acknowledgement-sweeper.ts'
 import { ProblemReader } from '../problems/problem-reader.ts'
@@ -79,8 +79,7 @@ export class NotificationFixture {
   readonly context
   /** If true, the cluster has a second shard on another node, which refuses every call. */
   isShardDown = false
-  /** What the nodes report about their disks and backups. */
-  nodes: NodeAnswers = new Map()
+  findings: readonly Finding[] = []
   timeoutMs = 30_000
   /** The caller of every request, or undefined to run without access control. */
   caller: Caller | undefined
@@ -119,7 +118,7 @@ export class NotificationFixture {
         this.workerListCount += 1
         return this.workers
       },
-      askNodes: async () => this.nodes,
+      readFindings: async () => this.findings,
       keyring: new Keyring({ keyFile: 'key', oldKeyFiles: [] }, key, random),
       config: () => ({
         cluster: { name: 'test' },
@@ -130,7 +129,7 @@ export class NotificationFixture {
     const { context } = this
     const sender = new ChannelSender(context)
     const reader = new ProblemReader(context)
-    this.jobs = notificationJobs(context)
+    this.jobs = notificationJobs({ ...context, problems: reader })
     this.handlers = {
       ...serve('NotificationService', { ...context, sender }, channelMethods),
       ...serve('NotificationService', { ...context, reader }, problemMethods),
@@ -200,7 +199,7 @@ export class NotificationFixture {
    */
   failOver(): void {
     this.jobs[1].stop()
-    this.jobs = notificationJobs(this.context)
+    this.jobs = notificationJobs({ ...this.context, problems: new ProblemReader(this.context) })
   }
 
   evaluate(): Promise<void> {

@@ -11,6 +11,7 @@ import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
 import type { Fingerprints } from '#engine/kernel/recovery-stamp'
 import { liveStates, taskStates } from '#machine'
+import type { FindingKind } from '#proto/findings'
 import type { RaftGroupHandle } from '#raft/host'
 import { isQuarantined } from '#storage'
 
@@ -38,6 +39,13 @@ export interface MemoryShortage extends MemoryUse {
   readonly isCritical: boolean
 }
 
+/** Something that a node has found out about itself. */
+export interface NodeFinding {
+  readonly kind: FindingKind
+  readonly subject?: string
+  readonly text: string
+}
+
 export interface NodeReport extends DiskReport {
   readonly startedMs: number
   readonly memoryBytes: number
@@ -61,6 +69,9 @@ export interface NodeReport extends DiskReport {
   readonly load?: { readonly utilization: number; readonly isPeak: boolean; readonly debt: number }
   /** When each peer last answered the node's ping, by the node's own clock. */
   readonly heard?: readonly (readonly [node: number, atMs: number])[]
+  /** Versions before 0.10.0 omit it. */
+  readonly findings?: readonly NodeFinding[]
+  /** The texts of the findings that block a restart. An older `cluster health` fails on each. */
   readonly warnings: readonly string[]
   /** One report for each Raft group of which the node has a replica. */
   readonly groups: readonly RaftGroupReport[]

@@ -59,6 +59,7 @@ const wording = {
   missed_runs: { noun: 'schedule', title: 'missed runs', command: 'problems' },
   low_disks: { noun: 'node', title: 'low disk space', command: 'problems' },
   failing_backups: { noun: 'check', title: 'failing backups', command: 'problems' },
+  problems: { noun: 'problem', title: 'attention needed', command: 'problems' },
 } as const
 
 /**

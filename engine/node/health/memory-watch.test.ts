@@ -7,8 +7,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { listMemoryWarnings } from '#engine/api/cluster/memory-warnings'
-import { findMemoryProblems } from '#engine/api/problems/memory-problems'
+import { listMemoryFindings } from '#engine/api/cluster/memory-findings'
 import { measureSystem } from '../process/memory-use.ts'
 import { MemoryWatch } from './memory-watch.ts'
 
@@ -19,8 +18,8 @@ test('a shortage is listed once it lasts, and ends only when it is clearly over'
     for (let at = 0; at < count; at += 1) {
       watch.observe([{ kind: 'heap', usedBytes: percent, limitBytes: 100 }])
     }
-    const reports = new Map([[2, { memoryShortages: watch.listShortages(), groups: [] }]])
-    return findMemoryProblems(listMemoryWarnings(reports)).map((one) => `${one.id} ${one.severity}`)
+    const report = { memoryShortages: watch.listShortages(), groups: [] }
+    return listMemoryFindings(2, report).map((one) => `${one.problem?.id} ${one.severity}`)
   }
   assert.deepEqual(listAfter(2, 90), [])
   assert.deepEqual(listAfter(50, 69), [])

@@ -47,7 +47,7 @@ test('ASIDE-2: neither a stall nor a rare symptom makes a node stand aside', () 
   assert.equal(f.show(slow, 60_000, 30_000), false)
   for (let i = 0; i < 20; i += 1)
     assert.equal(f.show(undefined, 4_000) || f.show(slow, 1_600), false)
-  assert.deepEqual([f.logged, f.aside.listWarnings()], [[], []])
+  assert.deepEqual([f.logged, f.aside.listFindings()], [[], []])
 })
 
 test('ASIDE-3: the rest doubles with each relapse, up to a bound', () => {
@@ -63,7 +63,7 @@ test('ASIDE-4: a slow node leads on if it is needed, but a gravely sick one does
   const f = new Fixture()
   f.headcount.peersAside = 1
   assert.equal(f.show(slow, 5_000), false)
-  assert.deepEqual(f.aside.listWarnings(), ['it is slow: fix it'])
+  assert.equal(f.aside.listFindings()[0]?.text, 'it is slow: fix it')
   f.headcount.nodes = 5
   assert.deepEqual([f.show(slow, 200), f.aside.isUrgent], [true, false])
   f.headcount.isLastResort = true

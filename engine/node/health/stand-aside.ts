@@ -8,6 +8,8 @@
 //   ASIDE-4. A node that is merely slow does not step aside if more than half of the nodes would
 //       then stand aside. It also returns at once if no other node is left to lead.
 
+import type { NodeFinding } from '#engine/cluster/metadata/node-status'
+
 export const asideLimits = {
   checkEveryMs: 200,
   /** One check counts for at most this much time (ASIDE-2). */
@@ -83,9 +85,9 @@ export class StandAside {
     return this.#ailments.get(kind)?.isAside === true
   }
 
-  listWarnings(): string[] {
-    return [...this.#ailments.values()].flatMap(({ confirmed, isAside }) =>
-      confirmed === undefined ? [] : describeSymptom(confirmed, isAside),
+  listFindings(): NodeFinding[] {
+    return [...this.#ailments].flatMap(([subject, { confirmed, isAside }]) =>
+      confirmed ? { kind: 'NODE_SICK', subject, text: describeSymptom(confirmed, isAside) } : [],
     )
   }
 

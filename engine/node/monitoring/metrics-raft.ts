@@ -8,12 +8,10 @@ import {
 } from '#engine/cluster/metadata/node-status'
 import { metadataGroupId } from '#engine/cluster/metadata/topology'
 import { rowBudgetOf } from '#engine/shard/row-budget'
+import { lagEntriesMax } from '#proto/findings'
 import type { MetricsPage, Sample } from './metrics-page.ts'
 import { hasLeader } from '../health/outage-watch.ts'
 import type { NodeParts } from '../replicas/shard-set.ts'
-
-/** A replica that is more than this many entries behind its leader counts as missing. */
-const lagEntriesMax = 10_000
 
 export function addRaftMetrics(page: MetricsPage, node: NodeParts): void {
   addShards(page, node)
@@ -78,6 +76,7 @@ function countMissingReplicas(node: NodeParts, { group, members, last }: RaftGro
   const healthy = voters.filter(
     (voter) =>
       node.peers.isAlive(voter.node as NodeId) &&
+      (voter.heard || voter.match === last) &&
       !voter.takesSnapshot &&
       last - voter.match <= lagEntriesMax,
   )

@@ -19,6 +19,7 @@ import { addForecastMetrics } from './metrics-forecast.ts'
 import { addNetworkMetrics } from './metrics-network.ts'
 import { MetricsPage, type Sample } from './metrics-page.ts'
 import { addQueueMetrics } from './metrics-queues.ts'
+import { createProblemMetrics } from './metrics-problems.ts'
 import { addRaftMetrics } from './metrics-raft.ts'
 import type { SchedNode } from '../node.ts'
 
@@ -37,9 +38,11 @@ export function createMetricsCollector(
   { log, health, refusals, security }: MetricsSources,
 ): () => Promise<string> {
   const disk = new DiskMetrics(node)
+  const addProblemMetrics = createProblemMetrics(node)
   return async () => {
     const page = new MetricsPage()
     await disk.refresh()
+    await addProblemMetrics(page)
     await addQueueMetrics(page, node)
     // Nothing is awaited until all values are read, so that a deprecated metric and its replacement
     // have the same value.

@@ -10,14 +10,16 @@ import { createRecoveryStampJob } from '#engine/api/backup/recovery-stamp-job'
 import { CalendarChanges } from '#engine/api/calendars/calendar-changes'
 import { CalendarRefresher } from '#engine/api/calendars/calendar-follower'
 import { IcalDownloads } from '#engine/api/calendars/ical-download'
+import type { ApiNode } from '#engine/api/cluster/api-node'
+import { readFindings } from '#engine/api/cluster/cluster-findings'
 import { createRebalanceJob } from '#engine/api/cluster/auto-rebalance'
 import { DeclarationApplier } from '#engine/api/config/waiting-declarations'
 import { ForecastWatch } from '#engine/api/forecast/forecast-watch'
-import type { NodeAnswers } from '#engine/api/notifications/cluster-findings'
 import { notificationJobs } from '#engine/api/notifications/notification-jobs'
 import { operationSteps } from '#engine/api/operation-steps'
 import { OperationRunner } from '#engine/api/operations/operation-runner'
 import { AcknowledgementSweeper } from '#engine/api/problems/acknowledgement-sweeper'
+import { ProblemReader } from '#engine/api/problems/problem-reader'
 import { QueueWatch } from '#engine/api/queues/queue-watch'
 import { Trimmer } from '#engine/api/queues/trimmer'
 import { resourceHandlers, type ResourceServicesContext } from '#engine/api/resource-handlers'
@@ -67,12 +69,13 @@ export function startMetadataGroup(
 export interface LeaderWork {
   readonly jobs: readonly BackgroundJob[]
   readonly forecast: ForecastWatch
+  readonly problems: ProblemReader
   readonly backups: BackupChecker
   /** Aborts the downloads and notifications that are in flight. */
   abortRequests(): void
 }
 
-export function createLeaderWork(node: NodeParts): LeaderWork {
+export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
   const { router, cluster, clock, warn, background, metadata: raftGroup } = node
   const { client } = raftGroup
   const context = {
@@ -123,11 +126,13 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
   const forecast = new ForecastWatch({ ...context, mayEmit })
   const downloads = new IcalDownloads(context)
   const calendars = new CalendarRefresher({ ...context, downloads })
+  const ofHealth = { ...context, readFindings: () => readFindings(node) }
+  const problems = new ProblemReader({ ...ofHealth, knownForecast: forecast })
   const [evaluator, dispatcher] = notificationJobs({
-    ...context,
+    ...ofHealth,
     keyring: node.keyring,
     config: () => node.config,
-    askNodes: () => askNodes(node),
+    problems,
   })
   const jobs = [
     { name: 'start operations', run: () => operations.startOperations() },
@@ -157,13 +162,7 @@ export function createLeaderWork(node: NodeParts): LeaderWork {
     downloads.stop()
     dispatcher.stop()
   }
-  return { jobs, forecast, backups: checker, abortRequests }
-}
-
-async function askNodes(node: NodeParts): Promise<NodeAnswers> {
-  const ask = async (id: NodeId) =>
-    [id, node.peers.isAlive(id) ? await node.cluster.tryCall(id, 'status', {}) : undefined] as const
-  return new Map(await Promise.all(node.nodeIds().map(ask)))
+  return { jobs, forecast, problems, backups: checker, abortRequests }
 }
 
 function createDeclarationApplier(

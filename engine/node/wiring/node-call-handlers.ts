@@ -52,6 +52,8 @@ interface DiskUsage {
 
 interface Node extends NodeParts {
   readonly isShuttingDown: boolean
+  readonly isReady: boolean
+  readonly isOpeningPorts: boolean
   readonly reclaimer: SpaceReclaimer
   readonly leaderWork: LeaderWork | undefined
 }
@@ -111,16 +113,19 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
   const raftGroups = [raftGroupReport(self, node.metadata.handle)]
   for (const shard of shards.locals.values())
     raftGroups.push(raftGroupReport(self, shard.handle, shard))
-  const warnings = [...health.aside.listWarnings(), ...node.executor.listWarnings()]
+  const findings = health.aside.listFindings()
   for (const id of findMissingKeyIds(node.keyring, node.resources.table)) {
-    warnings.push(`it can not open secrets under the key ${id}: add it to secrets.oldKeyFiles`)
+    const text = `it can not open secrets under the key ${id}: add it to secrets.oldKeyFiles`
+    findings.push({ kind: 'NODE_SICK', subject: `key-${id}`, text })
   }
   const memory = measureResidentMemory()
-  if (memory.warning !== undefined) warnings.push(memory.warning)
-  // This fails `cluster health`, so that a rolling restart does not stop the next node too early.
-  if (node.isShuttingDown) warnings.push('it is stopping')
-  const drain = drainOf(node.topology, self)
-  if (drain) warnings.push(`it is drained${drain.reason === '' ? '' : `: ${drain.reason}`}`)
+  if (memory.warning) findings.push({ kind: 'NODE_SICK', subject: 'files', text: memory.warning })
+  if (node.isShuttingDown) findings.push({ kind: 'NODE_STOPPING', text: 'it is stopping' })
+  else if (!node.isReady || node.isOpeningPorts)
+    findings.push({ kind: 'NODE_STARTING', text: 'it is not ready yet' })
+  const reason = drainOf(node.topology, self)?.reason
+  if (reason !== undefined)
+    findings.push({ kind: 'NODE_DRAINED', text: `it is drained${reason && `: ${reason}`}` })
   const { utilization, isPeak, debt } = node.background.load
   return {
     startedMs: node.startedMs,
@@ -139,7 +144,8 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
       fingerprints: fingerprintSettings(node.config),
       proof: node.leaderWork?.backups.proof,
     },
-    warnings,
+    findings: [...findings, ...node.executor.listWarnings().map((text) => ({ kind: 'HOST_UNREACHABLE' as const, text }))],
+    warnings: findings.map(({ text }) => text),
     attempts: shards.executing.status(),
     writeP99Ms: health.disk.times.p99Ms(),
     load: { utilization, isPeak, debt },

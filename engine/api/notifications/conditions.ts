@@ -7,17 +7,19 @@ import { compareText } from '#base/order'
 import type { Condition, RuleMessage, Subject } from '#engine/catalog/notification-records'
 import { toSingleLine } from '#engine/delivery/notifications/notification'
 import { durationMs } from '#engine/kernel/wire-time'
+import type { Finding } from '#proto/findings'
+import type { RankedProblem } from '../problems/problem-list.ts'
 import type { Criteria, Problem } from '../problems/problem.ts'
 import { findDeadLetters, findFailingAttempts, findLateTasks } from '../problems/queue-problems.ts'
 import type { ProblemInputs } from '../problems/scene.ts'
 import { findMissedRuns, findPausedSchedules } from '../problems/schedule-problems.ts'
 import type { QueueTotals } from '../problems/survey.ts'
 import {
-  type ClusterFinding,
+  type ClusterMatch,
+  findAnyProblems,
   findFailingBackups,
   findLowDisks,
-  type NodeAnswers,
-} from './cluster-findings.ts'
+} from './cluster-conditions.ts'
 import { ruleLimits } from './rule-input.ts'
 
 /** The maximum number of subjects that a message names. Further subjects are only counted. */
@@ -26,7 +28,7 @@ export const subjectsNamedMax = 10
 const detailCharsMax = 200
 
 /** The result of evaluating one condition of one rule once. */
-export interface Finding {
+export interface Evaluation {
   /** The worst affected subjects, at most `subjectsNamedMax`. */
   readonly subjects: readonly Subject[]
   readonly subjectCount: number
@@ -48,11 +50,12 @@ export const conditionField = {
   MISSED_RUNS: 'missedRuns',
   LOW_DISKS: 'lowDisks',
   FAILING_BACKUPS: 'failingBackups',
+  PROBLEMS: 'problems',
 } as const satisfies Record<Condition, keyof RuleMessage>
 
 const finders: Readonly<
   Record<
-    Exclude<Condition, 'LOW_DISKS' | 'FAILING_BACKUPS'>,
+    Exclude<Condition, 'LOW_DISKS' | 'FAILING_BACKUPS' | 'PROBLEMS'>,
     (queue: QueueTotals, scene: ProblemInputs) => Problem[]
   >
 > = {
@@ -65,8 +68,9 @@ const finders: Readonly<
 
 export interface Observation {
   readonly scene: ProblemInputs
-  /** It is empty unless a rule watches the disks or the backups. */
-  readonly nodes: NodeAnswers
+  /** These two are empty unless a rule needs them. */
+  readonly findings: readonly Finding[]
+  readonly problems: readonly RankedProblem[]
   readonly isAcknowledged: (problem: Problem) => boolean
 }
 
@@ -75,13 +79,14 @@ export interface Observation {
  * previous evaluation.
  */
 export function evaluateCondition(
-  { scene, nodes, isAcknowledged }: Observation,
+  { scene, findings, problems, isAcknowledged }: Observation,
   rule: RuleMessage,
   condition: Condition,
   wasFound: (id: string) => boolean,
-): Finding {
-  if (condition === 'LOW_DISKS') return toFinding(findLowDisks(nodes, rule, wasFound))
-  if (condition === 'FAILING_BACKUPS') return toFinding(findFailingBackups(nodes, rule, scene))
+): Evaluation {
+  if (condition === 'LOW_DISKS') return toEvaluation(findLowDisks(findings, rule, wasFound))
+  if (condition === 'FAILING_BACKUPS') return toEvaluation(findFailingBackups(findings, rule, scene))
+  if (condition === 'PROBLEMS') return toEvaluation(findAnyProblems(problems, rule, wasFound))
   const all = scene.survey.queuesOf(rule.namespace)
   const queues = rule.queue === '' ? [...all.values()] : [all.get(rule.queue) ?? []].flat()
   const own = { ...scene, criteria: buildCriteria(rule, wasFound) }
@@ -99,11 +104,11 @@ export function evaluateCondition(
   }
 }
 
-function toFinding({ subjects, isSevere, isComplete }: ClusterFinding): Finding {
+function toEvaluation({ subjects, weight, isComplete }: ClusterMatch): Evaluation {
   return {
-    subjects: subjects.slice(0, subjectsNamedMax),
+    subjects: subjects.slice(0, subjectsNamedMax).map(({ id, detail }) => ({ id: toSingleLine(id, detailCharsMax), detail: toSingleLine(detail, detailCharsMax) })),
     subjectCount: subjects.length,
-    weight: isSevere ? 2 : 1,
+    weight,
     ids: new Set(subjects.map(({ id }) => id)),
     isComplete,
   }

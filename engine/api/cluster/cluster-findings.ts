@@ -1,0 +1,82 @@
+// Builds the one list of what is wrong with the cluster's own parts. Every view shows this list.
+//
+//   reports ─▶ status ─▶ findings ─┬─▶ the status's warnings and tolerance, `cluster health`
+//                                  └─▶ problems ─▶ the dashboard, notifications, `schedd_problems`
+
+import { readBackupSchedule } from '#engine/catalog/backup-schedule'
+import { clusterPauseInForce, formatPauseWarning, refusesWrites } from '#engine/catalog/cluster-pause'
+import type { NodeFinding, NodeReport } from '#engine/cluster/metadata/node-status'
+import { drainOf } from '#engine/cluster/metadata/topology'
+import { versionInForce } from '#engine/cluster/metadata/version-in-force'
+import { classifyReleasedWarning, createFinding, describePause, type Finding, formatNode, judgeStatus } from '#proto/findings'
+import { accessWarnings } from './access-warnings.ts'
+import type { ApiNode } from './api-node.ts'
+import { listBackupFindings } from './backup-health.ts'
+import { type ClusterView, type NodeView, viewCluster } from './cluster-view.ts'
+import { placementWarnings } from './machine-rule.ts'
+import { listMemoryFindings } from './memory-findings.ts'
+
+export const readFindings = async (node: ApiNode): Promise<Finding[]> =>
+  listFindings(node, await viewCluster(node))
+
+export function listFindings(node: ApiNode, { nodes, groups, reports }: ClusterView): Finding[] {
+  const { topology, self: answeringNodeId } = node
+  const { table } = node.resources
+  const [directory = null, ...shards] = groups
+  const { replicationFactor } = topology
+  const clusterVersion = versionInForce(topology, table).version
+  const status = { nodes, directory, shards, replicationFactor, clusterVersion, answeringNodeId }
+  const unreported = nodes.map(({ nodeId }) => nodeId).filter((id) => !reports.has(id))
+  const access = topology.nodes.map(({ id, client, admin }) => {
+    const { rootKeyId, exposures } = reports.get(id) ?? {}
+    return { id, addresses: [client, admin], rootKeyId, exposures }
+  })
+  const toFindings = (kind: Finding['kind'], texts: readonly string[]): Finding[] =>
+    texts.map((text, at) => createFinding(kind, text, { subject: String(at + 1) }))
+  return [
+    ...findPause(node),
+    ...judgeStatus(status, unreported).map((finding) => announceReplacement(node, finding)),
+    ...nodes.flatMap((one) => (one.alive ? readReport(one, reports.get(one.nodeId)) : [])),
+    ...toFindings('PLACEMENT', placementWarnings(topology)),
+    ...toFindings('ACCESS', accessWarnings(access)),
+    ...listBackupFindings(reports, readBackupSchedule(table), node.quorumBoundedClock.wallMs()),
+  ]
+}
+
+function findPause({ resources: { table }, quorumBoundedClock }: ApiNode): Finding[] {
+  const pause = clusterPauseInForce(table, quorumBoundedClock.wallMs())
+  if (pause === null) return []
+  const refusal = refusesWrites(table) ? ', and writes are refused' : ''
+  const more = { severity: 'CRITICAL', warnings: [formatPauseWarning(pause) + refusal] } as const
+  return [createFinding('PAUSED', describePause(pause) + refusal, more)]
+}
+
+function readReport(node: NodeView, report: NodeReport | undefined): Finding[] {
+  const { nodeId } = node
+  const name = formatNode(node)
+  const late = `${name} is alive, but did not report its status in time`
+  if (report === undefined) return [createFinding('REPORT_LATE', late, { nodeId })]
+  const damage = `${name} has quarantined damaged files: check its disk, then delete them`
+  const own = report.findings ?? report.warnings.map(readReleasedWarning)
+  return [
+    ...own.map(({ kind, subject = '', text }) =>
+      createFinding(kind, `${name}: ${text}`, { nodeId, subject }),
+    ),
+    ...listMemoryFindings(nodeId, report),
+    ...(report.quarantinedCount ? [createFinding('FILES_DAMAGED', damage, { nodeId })] : []),
+  ]
+}
+
+function readReleasedWarning(text: string, at: number): NodeFinding {
+  return { kind: classifyReleasedWarning(text), subject: String(at + 1), text }
+}
+
+/** Adds that a dead node's replicas will be rebuilt elsewhere (cluster/metadata/replacer.ts). */
+function announceReplacement({ config, topology }: ApiNode, finding: Finding): Finding {
+  const { replaceAfterMs } = config.cluster
+  const isHeld = finding.kind === 'NODE_DOWN' && finding.shardIds.length > 0
+  if (!isHeld || replaceAfterMs === 0 || drainOf(topology, finding.nodeId)) return finding
+  const span = `${Math.round(replaceAfterMs / 1_000)} s`
+  const notice = 'its replicas go to nodes that can take them (cluster.replaceAfterMs)'
+  return { ...finding, warnings: finding.warnings.map((one) => `${one}; after ${span} ${notice}`) }
+}

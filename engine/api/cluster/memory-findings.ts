@@ -1,0 +1,52 @@
+// Describes a node's shortages of memory, and what would end them.
+
+import type { MemoryShortage, NodeReport } from '#engine/cluster/metadata/node-status'
+import { createFinding, type Finding } from '#proto/findings'
+
+type Report = Pick<NodeReport, 'memoryShortages' | 'groups'>
+
+const toMib = (bytes: number): number => Math.round(bytes / 2 ** 20)
+
+export function listMemoryFindings(nodeId: number, report: Report): Finding[] {
+  return (report.memoryShortages ?? []).map((shortage) => {
+    const { kind, usedBytes, limitBytes, isCritical } = shortage
+    const use = `${toMib(usedBytes)} of ${toMib(limitBytes)} MiB`
+    const title = `node ${nodeId} is short of memory: its ${kind} uses ${use}`
+    const id = `memory/${nodeId}/${kind}`
+    return createFinding('MEMORY_SHORT', title, {
+      nodeId,
+      subject: kind,
+      severity: isCritical ? 'CRITICAL' : 'WARNING',
+      // The work of a stopped peer could end this node too. A machine may be full by design.
+      blocksRestart: isCritical && kind !== 'machine',
+      problem: { id, title, ...explain(shortage, report), command: 'node list' },
+    })
+  })
+}
+
+function explain(shortage: MemoryShortage, { groups }: Report) {
+  const { kind, usedBytes, limitBytes, ownBytes = 0 } = shortage
+  const count = (state: 'ready' | 'leases'): string =>
+    groups.reduce((sum, { tasks }) => sum + (tasks?.[state] ?? 0), 0).toLocaleString('en')
+  const held = `${count('ready')} due and ${count('leases')} running tasks`
+  if (kind === 'heap') {
+    return {
+      detail: `The node holds ${held}. It aborts when its heap is full.`,
+      remedy:
+        `Restart it with NODE_OPTIONS=--max-old-space-size=${2 * toMib(limitBytes)} and enough ` +
+        'memory for that, or run fewer large tasks at once.',
+    }
+  }
+  const enlarge = kind === 'container' ? "Raise the container's memory limit" : 'Add memory'
+  const risk = 'The kernel may kill the node when nothing is left.'
+  if (ownBytes < usedBytes / 2) {
+    return {
+      detail: `The node itself takes only ${toMib(ownBytes)} MiB. ${risk}`,
+      remedy: `${enlarge}, or move the other programs away.`,
+    }
+  }
+  return {
+    detail: `The node takes ${toMib(ownBytes)} MiB, and holds ${held}. ${risk}`,
+    remedy: `${enlarge}, or run fewer large tasks at once.`,
+  }
+}
