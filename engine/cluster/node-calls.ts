@@ -3,11 +3,12 @@
 
 import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
-import type { Attempt, AttemptReport } from '#engine/delivery/attempt'
+import type { Notification, SendOptions, SendResult } from '#engine/delivery/notifications/notification'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { HistoryPart, HistoryQuery } from '#engine/shard/history/history-sums'
 import type { ShardCoverage, ShardSteps } from '#engine/shard/history/node-history'
 import type { Call } from '#engine/scheduler/shard-calls'
+import type { OfferedLease } from '#engine/scheduler/steal-calls'
 import type { IndexedStateHash } from '#engine/shard/state-hash-ring'
 import type { RevokedLease } from '#machine'
 import type { ArchiveProgressReport } from './backup/archive-progress.ts'
@@ -63,33 +64,23 @@ export interface NodeCallTable {
    * the call is lost, the attempts merely run to their end.
    */
   revoke: Call<{ group: RaftGroupId; leases: readonly RevokedLease[] }, void>
-  /** Asks whether the node would send an attempt whose host the caller cannot reach. */
-  openRelay: Call<object, RelayTicket>
-  /** Starts that attempt, or waits a little for its report. */
-  pollRelay: Call<RelayPoll, RelayAnswer>
+  /** Asks the node to steal an attempt that the caller cannot send. */
+  offerLease: Call<LeaseOffer, OfferAnswer>
+  /** Sends a message of an alert, after the caller has failed to. */
+  notify: Call<{ channel: string; notification: Notification; options: SendOptions }, SendResult>
 }
 
-export interface RelayTicket {
-  /** It is absent if the node has no room. */
-  readonly ticket?: string
-  /** The answering node's monotonic clock. */
-  readonly nowMs: number
+export interface LeaseOffer {
+  readonly group: RaftGroupId
+  readonly destination: string
+  readonly lease: OfferedLease
 }
 
-export interface RelayPoll {
-  readonly ticket: string
-  /** It is repeated until a poll has been answered. */
-  readonly attempt?: Attempt
-  /** The request must not be sent after this time on the called node's monotonic clock. */
-  readonly sendByMs: number
-  readonly cutReason?: string | undefined
-}
-
-export interface RelayAnswer {
-  readonly isRunning: boolean
-  /** It is absent while the attempt runs, and if the ticket is unknown. */
-  readonly report?: AttemptReport | undefined
-  readonly nowMs: number
+export interface OfferAnswer {
+  /** Unless it is TAKEN, the node has left the lease alone. */
+  readonly outcome: 'TAKEN' | 'BUSY' | 'REFUSED'
+  /** True if the node has lately delivered to this destination what others could not. */
+  readonly isReached: boolean
 }
 
 export interface StateHashAnswer {

@@ -1,6 +1,5 @@
 // The interface between the scheduler and the executors that send webhooks and broker messages. It
-// defines the attempts that the scheduler starts and the reports that it gets back. Both travel
-// between nodes on a detour (node/dispatch/detours.ts), so their property names are a wire format.
+// defines the attempts that the scheduler starts and the reports that it gets back.
 
 import type { AttemptResult, ResultDetails } from '#machine'
 import type { LeaseDeadline } from './lease-deadline.ts'

@@ -42,9 +42,6 @@ import { createHost, type Host } from '#raft/host'
 import type { LogStore, RecoveredRaftGroup } from '#raft/host/ports'
 import type { DataDirectory, StateStore } from '#storage'
 import { createArchiver } from './wiring/backup-wiring.ts'
-import { createDetours, createRelayDesk } from './wiring/detour-wiring.ts'
-import type { DetourExecutor } from './dispatch/detours.ts'
-import type { RelayDesk } from './dispatch/relay-desk.ts'
 import { NodeHealth } from './health/node-health.ts'
 import { Withdrawal } from './health/withdrawal.ts'
 import { DiskSpace } from './health/disk-space.ts'
@@ -79,8 +76,7 @@ export class SchedNode implements NodeParts {
   private nodeIdCache = { of: [] as readonly unknown[], ids: [] as readonly NodeId[] }
   readonly router: Router
   readonly shards: ShardSet
-  readonly executor: DetourExecutor
-  readonly relays: RelayDesk
+  readonly executor: Executor
   readonly health: NodeHealth
   readonly keyring: Keyring
   readonly connections: ConnectionRegistry
@@ -175,9 +171,7 @@ export class SchedNode implements NodeParts {
       secrets,
       warn: this.warn,
     })
-    const ownExecutor = this.createExecutor(secrets)
-    this.executor = createDetours(this, ownExecutor)
-    this.relays = createRelayDesk(this, ownExecutor)
+    this.executor = this.createExecutor(secrets)
     this.health = new NodeHealth(this)
     this.records = new MemberRecords(store)
     this.incarnations = new PeerIncarnations(store, onFatal)
@@ -409,7 +403,7 @@ export class SchedNode implements NodeParts {
    */
   reconfigure(config: NodeConfig): void {
     this.config = config
-    this.executor.configure(config.webhook)
+    this.executor.configure?.(config.webhook)
   }
 
   get metadata(): MetadataGroup {

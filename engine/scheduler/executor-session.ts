@@ -69,7 +69,27 @@ export interface SessionReport {
 /** Checks and records disabled webhook targets, to which nothing is sent any more. */
 export type TargetGuard = Pick<DisabledTargets, 'refusalOf' | 'disable'>
 
+type Done = (report: AttemptReport) => void
+
+/** An attempt for which this node has the lease. */
+export interface Sending {
+  readonly group: RaftGroupId
+  readonly task: TaskRecord
+  readonly attempt: Attempt
+  /** If a peer has offered the attempt to this node, the nodes that have tried it in vain. */
+  readonly failedNodes: readonly number[] | undefined
+  /** Sends it from this node. */
+  readonly send: (done: Done) => RunningAttempt
+}
+
+/** Decides which node sends an attempt (node/dispatch/egress-failover.ts). */
+export interface Egress {
+  start(sending: Sending, done: Done): RunningAttempt
+}
+
 interface ExecutorSessionOptions {
+  /** If this is absent, every attempt is sent from this node. */
+  readonly egress?: Egress
   readonly group: RaftGroupId
   readonly sessionId: number
   readonly nodeId: number
@@ -163,14 +183,14 @@ export class ExecutorSession {
   }
 
   /** Starts a granted task. `task` and `shard` must be current. */
-  start(task: TaskRecord, shard: ShardFacts): void {
+  start(task: TaskRecord, shard: ShardFacts, failedNodes?: readonly number[]): void {
     const { lease, number } = task
     if (lease === undefined || lease.sessionId !== this.sessionId) return
     // Ignore a grant that arrives late, when the task already runs under this or a newer lease.
     if ((this.running.get(number)?.token ?? 0) >= lease.token) return
     const prepared = this.prepare(task, shard)
     if ('outcome' in prepared) this.finish(number, lease.token, prepared)
-    else this.run(task, lease.token, prepared)
+    else this.run(task, lease.token, prepared, failedNodes)
   }
 
   /** Builds the task's attempt, or returns a report that says why it must not be sent. */
@@ -222,13 +242,17 @@ export class ExecutorSession {
     }
   }
 
-  private run(task: TaskRecord, token: number, { attempt, rules }: PreparedAttempt): void {
+  private run(task: TaskRecord, token: number, { attempt, rules }: PreparedAttempt, failedNodes: Sending['failedNodes']): void {
     const { number, key } = task
     this.running.get(number)?.run.cut('it was granted again')
-    const ticket = attempt.webhook && this.options.connections?.begin(hostOfTask(task))
-    const connectionsMax = ticket?.ownLimit
-    const limited = connectionsMax === undefined ? attempt : { ...attempt, connectionsMax }
-    const run = this.options.executor.start(limited, (report) => {
+    let ticket: ReturnType<HostConnections['begin']> | undefined
+    const send = (onReport: Done): RunningAttempt => {
+      ticket = attempt.webhook && this.options.connections?.begin(hostOfTask(task))
+      const connectionsMax = ticket?.ownLimit
+      const limited = connectionsMax === undefined ? attempt : { ...attempt, connectionsMax }
+      return this.options.executor.start(limited, onReport)
+    }
+    const done: Done = (report) => {
       const judged = evaluateRetryRules(rules, report)
       ticket?.end(judged)
       if (report.leaders !== undefined && attempt.message?.destination.type === 'KAFKA') {
@@ -244,7 +268,9 @@ export class ExecutorSession {
       if (judged.outcome === 'SUCCEEDED') this.onSuccess?.(key, token)
       if (judged.outcome === 'TARGET_DISABLED') this.disable(attempt, judged.error)
       this.finish(number, token, snoozeIfUnsent(task, judged), key)
-    })
+    }
+    const { group, egress } = this.options
+    const run = egress?.start({ group, task, attempt, failedNodes, send }, done) ?? send(done)
     // The callback above can use `running`, because `start` never calls it synchronously.
     const running: Running = { token, run, isRevoked: false }
     this.running.set(number, running)
@@ -374,7 +400,7 @@ function targetOf({ namespace, webhook }: Attempt): TargetName | undefined {
 
 const nothing = new Uint8Array(0)
 
-function buildNotSentReport(clock: Clock, why: string): AttemptReport {
+export function buildNotSentReport(clock: Clock, why: string): AttemptReport {
   const nowMs = clock.wallMs()
   return {
     outcome: 'NOT_SENT',

@@ -191,12 +191,18 @@ export class GrantPlanner {
 
   /** Plans the grants for the nodes that have asked to steal work. */
   planRemote(asOfMs: number, startedMs: number): WorkPlan | undefined {
-    const { hosts, stealing } = this.#options
-    return stealing.plan(asOfMs, (count) => {
+    const { hosts, holds, stealing } = this.#options
+    const take = (count: number): TaskRecord[] => {
       this.#remoteLanes.begin(startedMs)
       const taken = this.#takeStartable(this.#remoteLanes, count, asOfMs)
       hosts.markRemote(taken)
       return taken
+    }
+    return stealing.plan(asOfMs, take, (task) => {
+      for (const queues of this.#resources) queues.carryOver(task)
+      hosts.markRemote([task])
+      const { queue, extra } = task.definition
+      return holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) === undefined
     })
   }
 

@@ -15,6 +15,17 @@ export interface StealRequest {
    * True if a response was lost, so the session may hold leases for which no attempt is running.
    */
   readonly isInDoubt: boolean
+  /** The node also asks for these tasks. Leaders before 0.10.0 ignore them. */
+  readonly offered?: readonly OfferedLease[]
+}
+
+/** A lease under which its holder has sent nothing, and which it wants another node to take. */
+export interface OfferedLease {
+  readonly key: string
+  readonly sessionId: number
+  readonly token: number
+  /** The nodes that have tried this attempt in vain. */
+  readonly failedNodes: readonly number[]
 }
 
 export interface StealAnswer {
@@ -25,6 +36,8 @@ export interface StealAnswer {
   /** This is the shard's `ShardMeta.stampedFrom`. Leaders before 0.8.0 have none. */
   readonly stampedFrom?: number | undefined
   readonly hasMore: boolean
+  /** The keys of the offered leases that have been released. */
+  readonly released?: readonly string[]
   /** The leases that the session already held. They are listed only if `isInDoubt` was set. */
   readonly standing: readonly { readonly task: number; readonly token: number }[]
 }

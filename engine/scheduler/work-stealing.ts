@@ -2,16 +2,21 @@
 // and answers them only after the grant is applied (LEADER-2).
 //   LEADER-8. Tasks go to other nodes only while this node's own slots are full: the local executor
 //       is the shortest path.
+//   STEAL-6. A lease that its holder offers is released and granted again in one entry. Its task
+//       therefore keeps its place, its attempt and its permits, and pays no rate limit twice.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
+  ageBeginsMs,
   type Command,
   contentBytes,
+  dueAtMs,
   type Machine,
   isTooLateToStart,
   type TaskRecord,
 } from '#machine'
 import { CallQueue, type PendingCall } from './call-queue.ts'
+import { buildNotSentReport } from './executor-session.ts'
 import type { StealAnswer, StealRequest } from './steal-calls.ts'
 import { WaitReports } from './wait-reports.ts'
 import {
@@ -38,6 +43,8 @@ interface WorkStealingOptions extends Omit<LeaderContext, 'wakeAt'> {
 
 /** Takes up to `count` ready tasks, the most urgent first. */
 type Take = (count: number) => readonly TaskRecord[]
+/** Is told of a task whose lease is about to move, and returns whether it may start again now. */
+type Move = (task: TaskRecord) => boolean
 type StealCall = PendingCall<StealRequest, StealAnswer>
 
 export class WorkStealingSource {
@@ -80,16 +87,19 @@ export class WorkStealingSource {
   }
 
   /** Divides the backlog among the requesting nodes in proportion to their free slots. */
-  plan(asOfMs: number, take: Take): WorkPlan | undefined {
+  plan(asOfMs: number, take: Take, move: Move = () => true): WorkPlan | undefined {
     const reports = this.reports.plan()
     if (this.calls.size === 0) return reports
     const calls = this.calls.takeAll()
     const wanted = calls.reduce((sum, { request }) => sum + request.count, 0)
     const ready = this.options.isFull() ? this.options.machine().readyCount : 0
     const given = Math.min(ready, wanted, stealLimits.grantsPerEntryMax)
+    const moving = new Set<string>()
     const grants = calls.map((call) => {
       const part = wanted === 0 ? 0 : Math.ceil((given * call.request.count) / wanted)
-      return this.planGrant(call, this.takeUpTo(part, take), asOfMs)
+      const offered = this.findOffered(call.request, moving, asOfMs)
+      const tasks = { taken: this.takeUpTo(part, take), offered, moved: offered.filter(move) }
+      return this.planGrant(call, tasks, asOfMs)
     })
     return mergePlans([reports, ...grants])
   }
@@ -106,15 +116,34 @@ export class WorkStealingSource {
     return tasks
   }
 
-  private planGrant(call: StealCall, taken: readonly TaskRecord[], asOfMs: number): WorkPlan {
+  /** Returns the offered tasks that can move. Two nodes may ask for the same one. */
+  private findOffered({ offered = [] }: StealRequest, moving: Set<string>, asOfMs: number) {
+    return offered.flatMap(({ key, sessionId, token }) => {
+      const task = this.options.machine().readTask(key)
+      const isHeld = task?.lease?.sessionId === sessionId && task.lease.token === token
+      if (!isHeld || moving.has(key) || wouldEndIfReleased(task, asOfMs)) return []
+      moving.add(key)
+      return task
+    })
+  }
+
+  private buildRelease({ number: task, lease }: TaskRecord): Command {
+    const { sessionId = 0, token = 0 } = lease ?? {}
+    const report = buildNotSentReport(this.options.clock, 'it was left to another node')
+    return { type: 'CompleteAttempts', sessionId, results: [{ task, token, jitter: 0, ...report }] }
+  }
+
+  private planGrant(call: StealCall, { taken, offered, moved }: Record<'taken' | 'offered' | 'moved', readonly TaskRecord[]>, asOfMs: number): WorkPlan {
     const { sessionId, nodeId, ttlMs, isInDoubt } = call.request
     // No scheduler entry is in flight now, so every earlier grant has been applied.
     const held = isInDoubt ? this.options.machine().leasesOf(sessionId) : []
     const standing = held.map(({ number, token }) => ({ task: number, token }))
     const { level } = this.options.machine()
     const late = taken.filter((task) => isTooLateToStart(task, asOfMs, level)).map(({ key }) => key)
-    const granted = taken.filter((task) => !isTooLateToStart(task, asOfMs, level))
+    const granted = [...taken.filter((task) => !isTooLateToStart(task, asOfMs, level)), ...moved]
     const commands: Command[] = late.length === 0 ? [] : [{ type: 'ExpireTasks', keys: late }]
+    commands.push(...offered.map((task) => this.buildRelease(task)))
+    const released = offered.map(({ key }) => key)
     if (granted.length > 0) {
       this.longestTtlMs = Math.max(this.longestTtlMs, ttlMs)
       const keys = granted.map(({ key }) => key)
@@ -123,7 +152,7 @@ export class WorkStealingSource {
     }
     return {
       commands: commands.map(commandToFields),
-      bytes: taken.length * itemBytes,
+      bytes: (taken.length + 2 * offered.length) * itemBytes,
       settle: (error, outcomes) => {
         const machine = this.options.machine()
         if (error !== undefined) {
@@ -132,10 +161,18 @@ export class WorkStealingSource {
         }
         const tasks = settleGrant(machine, granted, outcomes.at(-1), readTask)
         const { clockMs, stampedFrom } = machine
-        call.resolve({ tasks, clockMs, stampedFrom, hasMore: this.hasBacklog, standing })
+        call.resolve({ tasks, clockMs, stampedFrom, hasMore: this.hasBacklog, standing, released })
       },
     }
   }
+}
+
+/** Such a task is better served by its holder's failure, which is recorded and may be retried. */
+function wouldEndIfReleased(task: TaskRecord, asOfMs: number): boolean {
+  const { startDeadlineMs, retry } = task.definition
+  const hasDeadline = startDeadlineMs > 0 && task.attemptCount === 1 && !task.extra?.snoozeCount
+  if (hasDeadline && asOfMs > dueAtMs(task.definition) + startDeadlineMs) return true
+  return retry.maxAgeMs > 0 && asOfMs > ageBeginsMs(task) + retry.maxAgeMs
 }
 
 const readTask = (machine: Machine, key: string): TaskRecord | undefined => machine.readTask(key)

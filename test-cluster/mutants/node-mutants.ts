@@ -240,8 +240,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'late-answer-begun',
     rule: 'STEAL-2',
     file: 'engine/node/dispatch/work-stealer.ts',
-    find: 'if (session.settledCount === settledCount) {',
-    replace: 'if (session.settledCount >= settledCount) {',
+    find: 'if (session.settledCount === settledCount ||',
+    replace: 'if (session.settledCount >= settledCount ||',
     effect: 'what a node gave back when it led is sent all the same: twice',
   },
   {

@@ -20,6 +20,7 @@ import {
   type Notification,
   toSingleLine,
   redactSecrets,
+  type SendOptions,
   type SendResult,
 } from '#engine/delivery/notifications/notification'
 import { type JsonPost, postJson } from '#engine/delivery/notifications/post-json'
@@ -53,14 +54,6 @@ export interface ChannelSenderOptions {
       readonly proxiedHosts: readonly string[]
     }
   }
-}
-
-export interface SendOptions {
-  readonly timeoutMs: number
-  /** The timeout for email channels. It defaults to `timeoutMs`. */
-  readonly mailTimeoutMs?: number
-  /** The recipients who already received this email in an earlier attempt. */
-  readonly reached?: readonly string[]
 }
 
 export class ChannelSender {

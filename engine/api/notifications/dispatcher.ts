@@ -4,6 +4,8 @@
 //       that dies in between causes a repeat with the same id, never a loss.
 //   NOTIFY-4. A channel has at most one message in flight. So a "resolved" message cannot overtake
 //       its alert, and a channel that is down is tried once per backoff however many alerts wait.
+//   NOTIFY-7. After each failure another node sends for the channel, since the cause may be the
+//       sender's own route (EGRESS-2).
 
 import {
   type Alert,
@@ -12,6 +14,7 @@ import {
   type RuleState,
   decodeRuleState,
 } from '#engine/catalog/notification-records'
+import type { NodeCalls, NodeCallTable } from '#engine/cluster/node-calls'
 import type { Notification, SendResult } from '#engine/delivery/notifications/notification'
 import { hash53 } from '#engine/kernel/hash'
 import { idOf, namespaceOf, siblingKey } from '#machine'
@@ -43,7 +46,11 @@ export const dispatchLimits = {
 export interface DispatcherOptions extends StateWriterOptions {
   readonly writer: StateWriter
   readonly sender: ChannelSender
+  readonly cluster?: Pick<NodeCalls, 'call'>
+  readonly listPeers?: () => readonly number[]
 }
+
+type Message = NodeCallTable['notify']['request']
 
 interface PendingMessage {
   /** The key of the rule that raised the alert. */
@@ -68,10 +75,11 @@ interface Backoff {
 
 export class Dispatcher {
   private readonly options: DispatcherOptions
-  /** The unsent messages. This map and the next two are indexed by the channel's key. */
+  /** The unsent messages. This map and the next three are indexed by the channel's key. */
   private pendingByChannel = new Map<string, PendingMessage[]>()
   private readonly sending = new Map<string, Sending>()
   private readonly backoffs = new Map<string, Backoff>()
+  private readonly senderTurns = new Map<string, number>()
   private readonly waits = new MessageWaits()
   private read: { readonly table: object; readonly generation: number } | undefined
   private isStopped = false
@@ -124,8 +132,8 @@ export class Dispatcher {
     this.pendingByChannel = Map.groupBy(all, ({ key, delivery }) =>
       siblingKey(key, delivery.channel),
     )
-    for (const channel of this.backoffs.keys()) {
-      if (!this.pendingByChannel.has(channel)) this.backoffs.delete(channel)
+    for (const map of [this.backoffs, this.senderTurns]) {
+      for (const channel of map.keys()) if (!this.pendingByChannel.has(channel)) map.delete(channel)
     }
     this.waits.keepOnly(new Set(all.map(({ name }) => name)))
     return this.pendingByChannel
@@ -148,7 +156,7 @@ export class Dispatcher {
 
   /** Sends one of the channel's pending messages and records the result. It never rejects. */
   private async sendNext(channel: string): Promise<void> {
-    const { store, sender, clock, leads, warn } = this.options
+    const { store, clock, leads, warn } = this.options
     const { sendTimeoutMs, mailTimeoutMs, backoffMsMin, backoffMsMax, retryAfterMsMax } =
       dispatchLimits
     const failures = this.backoffOf(channel)?.failures ?? 0
@@ -173,7 +181,8 @@ export class Dispatcher {
         mailTimeoutMs,
         reached: this.waits.recipientsReached(name),
       }
-      const sent = await sender.send(owed.delivery.channel, this.buildNotification(owed), options)
+      const notification = this.buildNotification(owed)
+      const sent = await this.sendInTurn(channel, { channel: owed.delivery.channel, notification, options })
       if (this.isStopped) return
       const result = this.waits.recordAttempt({ name, version, nowMs: clock.monotonicMs() }, sent)
       // Do not back off if the relay only deferred some recipients: it works for the others.
@@ -191,6 +200,24 @@ export class Dispatcher {
       if (this.isStopped) return
       warn('a notification could not be sent or recorded', { channel, error: String(error) })
     }
+  }
+
+  /** Sends a message from this node, which need not be the leader. */
+  sendHere({ channel, notification, options }: Message): Promise<SendResult> {
+    return this.options.sender.send(channel, notification, options)
+  }
+
+  private async sendInTurn(channel: string, message: Message): Promise<SendResult> {
+    const { cluster, listPeers } = this.options
+    const turn = this.senderTurns.get(channel) ?? 0
+    const peers = listPeers?.() ?? []
+    const peer = peers[(turn % (peers.length + 1)) - 1]
+    const timeoutMs = dispatchLimits.mailTimeoutMs + dispatchLimits.sendTimeoutMs
+    const asked = peer === undefined ? undefined : cluster?.call(peer, 'notify', message, timeoutMs)
+    // If the peer is too old or has just died, this node takes its turn.
+    const result = (await asked?.catch(() => undefined)) ?? (await this.sendHere(message))
+    if (!result.isDelivered) this.senderTurns.set(channel, turn + 1)
+    return result
   }
 
   private buildNotification({ key, alert, delivery }: PendingMessage): Notification {

@@ -2,12 +2,12 @@
 // the resulting messages.
 
 import { ChannelSender, type ChannelSenderOptions } from './channel-sender.ts'
-import { Dispatcher } from './dispatcher.ts'
+import { Dispatcher, type DispatcherOptions } from './dispatcher.ts'
 import { Evaluator, type EvaluatorOptions } from './evaluator.ts'
 import { StateWriter } from './state-writer.ts'
 
 export function notificationJobs(
-  context: Omit<EvaluatorOptions, 'writer'> & ChannelSenderOptions,
+  context: Omit<EvaluatorOptions & DispatcherOptions, 'writer' | 'sender'> & ChannelSenderOptions,
 ): readonly [Evaluator, Dispatcher] {
   const shared = { ...context, writer: new StateWriter(context) }
   return [new Evaluator(shared), new Dispatcher({ ...shared, sender: new ChannelSender(context) })]

@@ -28,6 +28,14 @@ export interface Notification {
   readonly subjects: readonly Subject[]
 }
 
+export interface SendOptions {
+  readonly timeoutMs: number
+  /** The timeout for email channels. It defaults to `timeoutMs`. */
+  readonly mailTimeoutMs?: number
+  /** The recipients who already received this email in an earlier attempt. */
+  readonly reached?: readonly string[]
+}
+
 /**
  * The result of sending a notification. `error` never contains a secret. A mail can count as
  * delivered and still have an error, if some of its recipients were refused.

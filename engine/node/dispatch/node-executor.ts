@@ -12,6 +12,7 @@ import type { Executor } from '#engine/delivery/attempt'
 import type { HostConnections } from '#engine/delivery/host-connections'
 import type { Slots } from '#engine/kernel/load/dispatch-window'
 import {
+  type Egress,
   ExecutorSession,
   type SessionReport,
   type TargetGuard,
@@ -36,6 +37,7 @@ export interface NodeExecutorOptions {
   readonly executor: Executor
   /** Returns the configured number of slots. */
   readonly slotsMax: () => number
+  readonly egress?: Egress
   readonly slowStart: SlowStart
   readonly targets?: TargetGuard
   readonly connections?: HostConnections

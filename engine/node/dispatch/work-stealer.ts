@@ -11,14 +11,17 @@
 
 import type { RaftGroupId } from '#base/brand'
 import { pause } from '#base/clock'
+import type { OfferAnswer } from '#engine/cluster/node-calls'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { StealAnswer } from '#engine/scheduler/steal-calls'
+import type { OfferedLease, StealAnswer } from '#engine/scheduler/steal-calls'
 import type { TaskRecord } from '#machine'
 import type { NodeExecutor, NodeExecutorOptions } from './node-executor.ts'
 
 export const stealLimits = {
   /** The maximum number of tasks in one request. */
   orderMax: 128,
+  /** The maximum number of offered leases in one request. It bounds the size of the response. */
+  offersMax: 32,
   /** One in this many slots is never used for stolen work. */
   ownPart: 8,
   /** The minimum interval between requests to one shard. */
@@ -50,7 +53,11 @@ export interface WorkStealerOptions
   readonly onFatal: (error: unknown) => void
 }
 
+type Offer = PromiseWithResolvers<OfferAnswer['outcome']> & { readonly lease: OfferedLease }
+
 export class WorkStealer {
+  /** The leases that peers have offered, and that have not been requested yet. Each has a slot. */
+  private readonly offers = new Map<RaftGroupId, Offer[]>()
   private readonly options: WorkStealerOptions
   /** When each advertised backlog expires. */
   private readonly backlogs = new Map<RaftGroupId, number>()
@@ -84,6 +91,15 @@ export class WorkStealer {
     this.startLoop(raftGroup)
   }
 
+  /** Takes a lease that its holder cannot use. It rejects if the outcome is unknown. */
+  async takeOffered(raftGroup: RaftGroupId, lease: OfferedLease): Promise<OfferAnswer['outcome']> {
+    if (this.isStopped || this.options.executor.slots.reserve(1) === 0) return 'BUSY'
+    const offer: Offer = { ...Promise.withResolvers(), lease }
+    this.offers.set(raftGroup, [...(this.offers.get(raftGroup) ?? []), offer])
+    this.startLoop(raftGroup)
+    return await offer.promise
+  }
+
   stop(): void {
     this.isStopped = true
   }
@@ -93,24 +109,28 @@ export class WorkStealer {
     this.looping.add(raftGroup)
     this.stealLoop(raftGroup)
       .catch((error: unknown) => this.options.onFatal(error))
-      .finally(() => this.looping.delete(raftGroup))
   }
 
   /**
-   * Sends one request at a time, for as long as the shard has a backlog or idle leases need to be
-   * checked.
+   * Sends one request at a time, for as long as the shard has a backlog or offered leases, or
+   * idle leases need to be checked.
    */
   private async stealLoop(raftGroup: RaftGroupId): Promise<void> {
-    while (!this.isStopped && !this.options.isLedHere(raftGroup)) {
+    while (!this.isStopped) {
+      if (this.options.isLedHere(raftGroup)) {
+        this.backlogs.delete(raftGroup)
+        this.needsLeaseCheck.delete(raftGroup)
+      }
       const hasBacklog = (this.backlogs.get(raftGroup) ?? 0) > this.options.clock.monotonicMs()
       const isInDoubt = this.needsLeaseCheck.has(raftGroup) && this.options.isSettled(raftGroup)
+      const mustAsk = isInDoubt || Boolean(this.offers.get(raftGroup)?.length)
       if (!hasBacklog) this.backlogs.delete(raftGroup)
-      if (!hasBacklog && !isInDoubt) return
+      if (!hasBacklog && !mustAsk) break
       const count = hasBacklog ? this.room : 0
-      if (count > 0 || isInDoubt) await this.requestTasks(raftGroup, count, isInDoubt)
+      if (count > 0 || mustAsk) await this.requestTasks(raftGroup, count, isInDoubt)
       await pause(this.options.clock, stealLimits.orderEveryMs)
     }
-    this.needsLeaseCheck.delete(raftGroup)
+    this.looping.delete(raftGroup)
   }
 
   /** The share of free slots for one shard with a backlog. */
@@ -126,20 +146,25 @@ export class WorkStealer {
     wanted: number,
     isInDoubt: boolean,
   ): Promise<void> {
-    const { nodeId, sessionId, ttlMs, clock, router, executor } = this.options
+    const { nodeId, sessionId, ttlMs, clock, router, executor, isLedHere } = this.options
     const { slots } = executor
     const session = executor.sessionWith(raftGroup)
     const { settledCount } = session
     const count = slots.reserve(wanted)
     const askedAtMs = clock.monotonicMs()
     const deadlineMs = askedAtMs + stealLimits.orderTimeoutMs
-    const order = { nodeId, sessionId, ttlMs, count, isInDoubt }
+    const offers = this.offers.get(raftGroup)?.splice(0, stealLimits.offersMax) ?? []
+    const offered = offers.map(({ lease }) => lease)
+    const order = { nodeId, sessionId, ttlMs, count, isInDoubt, offered }
+    const wasLedHere = isLedHere(raftGroup)
     this.requesting.add(raftGroup)
     try {
       const answer = await router().call(raftGroup, 'steal', order, deadlineMs)
       if (answer.tasks.length > 0) session.recordRenewal(askedAtMs)
-      if (session.settledCount === settledCount) {
-        this.startGranted(raftGroup, answer)
+      for (const { lease, resolve } of offers) resolve(answer.released?.includes(lease.key) ? 'TAKEN' : 'REFUSED')
+      // A leader's own grants change the count all the time, but its replica shows every release.
+      if (session.settledCount === settledCount || (wasLedHere && isLedHere(raftGroup))) {
+        this.startGranted(raftGroup, answer, offered)
         if (isInDoubt) this.needsLeaseCheck.delete(raftGroup)
       } else {
         // This node became the shard's leader during the request, and may have released these
@@ -149,6 +174,7 @@ export class WorkStealer {
       }
       if (!answer.hasMore) this.backlogs.delete(raftGroup)
     } catch (error) {
+      for (const { reject } of offers) reject(error)
       if (!(error instanceof SchedulerError)) throw error
       this.backlogs.delete(raftGroup)
       if (error.tryAgain === 'sameRequestId') this.needsLeaseCheck.add(raftGroup)
@@ -156,11 +182,11 @@ export class WorkStealer {
       else if (error.tryAgain === 'no') this.needsLeaseCheck.delete(raftGroup)
     } finally {
       this.requesting.delete(raftGroup)
-      slots.release(count)
+      slots.release(count + offers.length)
     }
   }
 
-  private startGranted(raftGroup: RaftGroupId, answer: StealAnswer): void {
+  private startGranted(raftGroup: RaftGroupId, answer: StealAnswer, offered: readonly OfferedLease[]): void {
     const { tasks, standing } = answer
     const session = this.options.executor.sessionWith(raftGroup)
     for (const { task, token } of standing) {
@@ -168,8 +194,8 @@ export class WorkStealer {
     }
     for (const task of tasks) {
       const now = this.options.newest(raftGroup, task)
-      if (now === undefined) continue
-      session.start(now, answer)
+      if (now === undefined || session.isRunning(now.number, now.lease?.token ?? 0)) continue
+      session.start(now, answer, offered.find(({ key }) => key === task.key)?.failedNodes)
       this.takenCount += 1
     }
   }

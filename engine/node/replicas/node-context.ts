@@ -13,6 +13,7 @@ import type { NodeCalls } from '#engine/cluster/node-calls'
 import type { PeerRegistry } from '#engine/cluster/peer-registry'
 import type { Router } from '#engine/cluster/router'
 import type { PeerNetwork } from '#engine/cluster/transport/peer-network'
+import type { Executor } from '#engine/delivery/attempt'
 import type { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import type { NodeConfig } from '#engine/kernel/config'
 import type { ClockQuorum } from '#engine/scheduler/clock-quorum'
@@ -20,8 +21,6 @@ import type { StateFormat } from '#engine/shard/codec/record-codec'
 import type { Membership, RaftConfig, RestoredState, SnapshotMeta } from '#raft/core'
 import type { Host } from '#raft/host'
 import type { DataDirectory, StateStore } from '#storage'
-import type { DetourExecutor } from '../dispatch/detours.ts'
-import type { RelayDesk } from '../dispatch/relay-desk.ts'
 import type { NodeHealth } from '../health/node-health.ts'
 import type { Withdrawal } from '../health/withdrawal.ts'
 import type { DiskSpace } from '../health/disk-space.ts'
@@ -55,8 +54,7 @@ export interface NodeContext {
   readonly withdrawal: Withdrawal
   readonly scrubber: Scrubber
   readonly archiver: Archiver
-  readonly executor: DetourExecutor
-  readonly relays: RelayDesk
+  readonly executor: Executor
   readonly health: NodeHealth
   readonly transport: PeerNetwork
   readonly leaderships: Leaderships

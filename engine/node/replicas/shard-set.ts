@@ -25,6 +25,7 @@ import type { RaftGroupHandle } from '#raft/host'
 import { TaskCounters } from '../counters/metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
 import { NodeLimits } from './node-limits.ts'
+import { EgressFailover } from '../dispatch/egress-failover.ts'
 import { NodeExecutor } from '../dispatch/node-executor.ts'
 import {
   createBackfillJob,
@@ -63,6 +64,7 @@ export class ShardSet {
   readonly leases: LeaseUpkeep
   readonly slowStart: SlowStart
   readonly executing: NodeExecutor
+  readonly egress: EgressFailover
   readonly stealer: WorkStealer
   readonly counters: TaskCounters
   readonly backlog: BacklogWatch
@@ -103,8 +105,22 @@ export class ShardSet {
       clock,
       router: () => node.router,
     }
+    this.egress = new EgressFailover({
+      ...session,
+      self: node.self,
+      cluster: () => node.cluster,
+      listPeers: () => listSendingPeers(node),
+      // The allowed hosts and the secrets come from the metadata, so it must have caught up.
+      steal: async (raftGroup, lease) =>
+        node.startedMetadata?.isCurrent === true && !node.isDrained()
+          ? await this.stealer.takeOffered(raftGroup, lease)
+          : 'REFUSED',
+      warn: node.warn,
+      onFatal: node.onFatal,
+    })
     this.executing = new NodeExecutor({
       ...session,
+      egress: this.egress,
       executor: node.executor,
       slotsMax: () => node.config.webhook.concurrency,
       connections: this.limits.connections,
@@ -317,6 +333,19 @@ export class ShardSet {
     for (const { local } of this.shards.values()) await local.replica.stop()
     await this.history.saveNow()
   }
+}
+
+/**
+ * Lists the peers that could send for this node. Other zones come first, because a zone's nodes
+ * usually share their way out. Equal peers follow in a ring, so work does not come straight back.
+ */
+export function listSendingPeers({ self, topology: { nodes }, peers }: NodeContext): NodeId[] {
+  const at = nodes.findIndex(({ id }) => id === self)
+  const candidates = [...nodes.slice(at + 1), ...nodes.slice(0, Math.max(0, at))].map(({ id, zone }) => {
+    const isDraining = peers.get(id as NodeId)?.isDraining === true
+    return { id: id as NodeId, rank: 2 * Number(isDraining) + Number(zone === nodes[at]?.zone) }
+  })
+  return candidates.sort((a, b) => a.rank - b.rank).flatMap(({ id }) => (peers.isAlive(id) ? id : []))
 }
 
 function agingMs(queue: QueueMessage | undefined): number {

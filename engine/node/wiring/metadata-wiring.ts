@@ -15,6 +15,7 @@ import { readFindings } from '#engine/api/cluster/cluster-findings'
 import { createRebalanceJob } from '#engine/api/cluster/auto-rebalance'
 import { DeclarationApplier } from '#engine/api/config/waiting-declarations'
 import { ForecastWatch } from '#engine/api/forecast/forecast-watch'
+import type { Dispatcher } from '#engine/api/notifications/dispatcher'
 import { notificationJobs } from '#engine/api/notifications/notification-jobs'
 import { operationSteps } from '#engine/api/operation-steps'
 import { OperationRunner } from '#engine/api/operations/operation-runner'
@@ -36,7 +37,7 @@ import type { LoggedEvent } from '#engine/shard/event-log'
 import { fingerprintKeys } from '#engine/kernel/recovery-stamp'
 import { createStoreOpener } from './backup-wiring.ts'
 import type { RunningMember } from '../replicas/replica-manager.ts'
-import type { NodeParts } from '../replicas/shard-set.ts'
+import { listSendingPeers, type NodeParts } from '../replicas/shard-set.ts'
 
 export function startMetadataGroup(
   node: NodeParts,
@@ -70,6 +71,7 @@ export interface LeaderWork {
   readonly jobs: readonly BackgroundJob[]
   readonly forecast: ForecastWatch
   readonly problems: ProblemReader
+  readonly dispatcher: Dispatcher
   readonly backups: BackupChecker
   /** Aborts the downloads and notifications that are in flight. */
   abortRequests(): void
@@ -133,6 +135,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     keyring: node.keyring,
     config: () => node.config,
     problems,
+    listPeers: () => listSendingPeers(node),
   })
   const jobs = [
     { name: 'start operations', run: () => operations.startOperations() },
@@ -162,7 +165,7 @@ export function createLeaderWork(node: NodeParts & ApiNode): LeaderWork {
     downloads.stop()
     dispatcher.stop()
   }
-  return { jobs, forecast, problems, backups: checker, abortRequests }
+  return { jobs, forecast, problems, dispatcher, backups: checker, abortRequests }
 }
 
 function createDeclarationApplier(

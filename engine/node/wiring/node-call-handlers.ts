@@ -102,8 +102,13 @@ export function nodeCallHandlers(node: Node): NodeCallHandlers {
     recover: ({ order }) => storeOrder(node.store, order),
     restart: () => void clock.after(restartAfterMs, () => node.emit({ type: 'restart' })),
     pauseBarrier: ({ timeoutMs }) => pauseBarrier(node, timeoutMs),
-    openRelay: () => node.relays.open(),
-    pollRelay: (poll) => node.relays.poll(poll),
+    offerLease: (offer) => shards.egress.answerOffer(offer),
+    notify: async (message) => {
+      if (node.leaderWork === undefined) throw createNotServedError('the metadata group')
+      // The channel may just have been changed.
+      await node.resources.refresh(message.options.timeoutMs)
+      return await node.leaderWork.dispatcher.sendHere(message)
+    },
     revoke: ({ group, leases }) => shards.executing.revoke(group, leases),
   }
 }
@@ -144,7 +149,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
       fingerprints: fingerprintSettings(node.config),
       proof: node.leaderWork?.backups.proof,
     },
-    findings: [...findings, ...node.executor.listWarnings().map((text) => ({ kind: 'HOST_UNREACHABLE' as const, text }))],
+    findings: [...findings, ...shards.egress.listFindings()],
     warnings: findings.map(({ text }) => text),
     attempts: shards.executing.status(),
     writeP99Ms: health.disk.times.p99Ms(),

@@ -446,6 +446,14 @@ export class ResourceQueues {
       this.planned.set(task.key, { key: task.key, permit, task: task.number })
   }
 
+  /** Keeps a running task's permit for the new lease that the planned entry grants (STEAL-6). */
+  carryOver({ key }: TaskRecord): void {
+    const leased = this.leased.get(key)
+    if (leased === undefined) return
+    this.leased.delete(key)
+    this.planned.set(key, leased)
+  }
+
   /** Marks the permits of these tasks as used by another node, which has stolen the work. */
   markRemote(tasks: readonly TaskRecord[]): void {
     for (const { key } of tasks) {

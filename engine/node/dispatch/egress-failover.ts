@@ -1,0 +1,234 @@
+// Moves attempts away from a node that cannot send them. The node offers its lease to a peer, which
+// steals it (scheduler/work-stealing.ts). The peer's try is also the probe that tells a dead
+// receiver from a lost route, a firewall or a broken resolver here. No leadership moves, so one
+// tenant's firewall does not disturb the others.
+//   EGRESS-1. An attempt that has certainly sent nothing counts only if no peer takes it. Until
+//       then, neither retry rules nor circuit breakers see its failure.
+//   EGRESS-2. A request that may have arrived always counts, but its retry goes to another node.
+//   EGRESS-3. A node never sends under a lease that a peer may have taken.
+
+import type { NodeId, RaftGroupId } from '#base/brand'
+import { type Clock, pause } from '#base/clock'
+import type { NodeFinding } from '#engine/cluster/metadata/node-status'
+import type { LeaseOffer, NodeCalls, OfferAnswer } from '#engine/cluster/node-calls'
+import type { AttemptReport, RunningAttempt } from '#engine/delivery/attempt'
+import { setBounded } from '#engine/kernel/caches'
+import { SchedulerError } from '#engine/kernel/errors'
+import { buildNotSentReport, type Sending } from '#engine/scheduler/executor-session'
+import type { OfferedLease } from '#engine/scheduler/steal-calls'
+import { hostOfTask } from '#engine/shard/task-host'
+import { isUndelivered } from '#engine/shard/task-output'
+import { idOf } from '#machine'
+
+const egressLimits = {
+  /** The time until this node tries a destination itself again. It doubles with each try. */
+  restMsMin: 5_000,
+  restMsMax: 40_000,
+  /** A node that could not send refuses its peers' offers for this long. */
+  refusalMs: 5_000,
+  /** A destination is forgotten after this long without a failure or an offer. */
+  forgetMs: 100_000,
+  /** An attempt that no peer has room for waits this long before it is given back. */
+  crowdedMs: 500,
+  /** Two offers and the wait for a connection must fit into the lease's ten spare seconds. */
+  offerMs: 2_000,
+  /** The most nodes that try one attempt. */
+  nodesMax: 3,
+  destinationsMax: 1_000,
+} as const
+
+/** What this node knows about a destination that it or a peer has trouble with. */
+interface Destination {
+  notedAtMs: number
+  refusesUntilMs: number
+  /** True if this node has delivered what a peer could not, and has not failed since. */
+  isReached: boolean
+  /** The peer that reaches the destination, and gets the attempts until this node does too. */
+  helper?: Helper | undefined
+}
+
+interface Helper {
+  readonly node: NodeId
+  restMs: number
+  probeAtMs: number
+  /**
+   * True once this node has failed again. A single failure proves nothing, since the receiver may
+   * have come up between the two tries.
+   */
+  isNeeded?: boolean
+}
+
+interface Options {
+  readonly self: NodeId
+  readonly sessionId: number
+  readonly clock: Clock
+  readonly cluster: () => NodeCalls
+  /** Returns the peers that could send, the most promising first. */
+  readonly listPeers: () => readonly NodeId[]
+  readonly steal: (group: RaftGroupId, lease: OfferedLease) => Promise<OfferAnswer['outcome']>
+  readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
+  readonly onFatal: (error: unknown) => void
+}
+
+export class EgressFailover {
+  /** The number of attempts that peers have taken from this node. */
+  movedCount = 0
+  readonly #options: Options
+  readonly #destinations = new Map<string, Destination>()
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** Runs an attempt here or gives it to a peer. In that case its report is NOT_SENT. */
+  start(sending: Sending, done: (report: AttemptReport) => void): RunningAttempt {
+    const { self, clock, listPeers, onFatal } = this.#options
+    const helper = this.#find(sending)?.helper
+    let own: RunningAttempt | undefined
+    let isCut = false
+    const offer = (peers: readonly NodeId[], failedNodes: number[], otherwise: () => void): void => {
+      this.#offer(sending, peers, failedNodes)
+        .then((isGone) => isGone || isCut ? done(buildNotSentReport(clock, 'it was left to another node')) : otherwise())
+        .catch(onFatal)
+    }
+    const tryHere = (): void => {
+      own = sending.send((report) => {
+        own = undefined
+        if (!isCut) this.#record(sending, report, helper)
+        if (isCut || !mayMove(sending, report)) return done(report)
+        const failedNodes = [...(sending.failedNodes ?? []), self]
+        const peers = listPeers().filter((peer) => !failedNodes.includes(peer))
+        if (peers.length === 0 || failedNodes.length >= egressLimits.nodesMax) done(report)
+        else offer(peers, failedNodes, () => done(report))
+      })
+    }
+    const better = this.#listBetterPeers(sending, helper)
+    if (better === undefined) tryHere()
+    else offer(better, [], tryHere)
+    return {
+      cut(why) {
+        isCut = true
+        own?.cut(why)
+      },
+    }
+  }
+
+  async answerOffer({ group, destination, lease }: LeaseOffer): Promise<OfferAnswer> {
+    const known = this.#note(destination)
+    const isFailing = known.notedAtMs < known.refusesUntilMs
+    const outcome = isFailing ? 'REFUSED' : await this.#options.steal(group, lease)
+    return { outcome, isReached: known.isReached }
+  }
+
+  /** Forgets old trouble. Without any, an attempt does not have to work out its destination. */
+  sweep(): void {
+    const oldestMs = this.#options.clock.monotonicMs() - egressLimits.forgetMs
+    for (const [name, { notedAtMs }] of this.#destinations)
+      if (notedAtMs < oldestMs) this.#destinations.delete(name)
+  }
+
+  listFindings(): NodeFinding[] {
+    const [first, ...others] = [...this.#destinations].filter(([, { helper }]) => helper?.isNeeded)
+    if (first === undefined) return []
+    const hosts = `${idOf(first[0])}${others.length === 0 ? '' : ` and ${others.length} more`}`
+    const remedy = 'check its routes, DNS and firewall'
+    const text = `it cannot reach ${hosts}, so its peers send for it: ${remedy}`
+    return [{ kind: 'HOST_UNREACHABLE', text }]
+  }
+
+  /** Returns the peers that should get the attempt before this node has tried it, if any. */
+  #listBetterPeers({ task, failedNodes }: Sending, helper: Helper | undefined) {
+    const { self, clock, listPeers } = this.#options
+    // A node tries whatever it has taken, or an attempt could circle for ever.
+    if (failedNodes !== undefined) return undefined
+    if (helper !== undefined && clock.monotonicMs() < helper.probeAtMs) return listPeers()
+    if (isUnanswered(task.attempts.at(-1))) {
+      const countTimeouts = (node: NodeId): number =>
+        task.attempts.filter((one) => one.nodeId === node && isUnanswered(one)).length
+      return listPeers().filter((peer) => countTimeouts(peer) < countTimeouts(self))
+    }
+    if (helper === undefined) return undefined
+    helper.restMs = Math.min(2 * helper.restMs, egressLimits.restMsMax)
+    helper.probeAtMs = clock.monotonicMs() + helper.restMs
+    return undefined
+  }
+
+  /** Offers the lease to two peers at most, and returns whether this node must give it up. */
+  async #offer(sending: Sending, peers: readonly NodeId[], failedNodes: readonly number[]) {
+    const { clock, sessionId } = this.#options
+    const { restMsMin: restMs, nodesMax, crowdedMs } = egressLimits
+    const { group, task, attempt } = sending
+    const destination = nameDestination(sending)
+    const lease = { key: task.key, sessionId, token: attempt.token, failedNodes }
+    const known = this.#note(destination)
+    const isHelper = (peer: NodeId): number => Number(peer === known.helper?.node)
+    let mustRelease = false
+    for (const node of peers.toSorted((a, b) => isHelper(b) - isHelper(a)).slice(0, nodesMax - 1)) {
+      const answer = await this.#ask(node, { group, destination, lease })
+      if (answer?.isReached) known.helper ??= { node, restMs, probeAtMs: known.notedAtMs + restMs }
+      else if (known.helper?.node === node) known.helper = undefined
+      if (answer?.outcome === 'TAKEN') {
+        this.movedCount += 1
+        return true
+      }
+      // A silent peer may have taken the lease (EGRESS-3), and a busy one could send it later.
+      mustRelease ||= answer === undefined || (answer.outcome === 'BUSY' && answer.isReached)
+    }
+    if (mustRelease) await pause(clock, crowdedMs)
+    return mustRelease
+  }
+
+  #ask(peer: NodeId, offer: LeaseOffer): Promise<OfferAnswer | undefined> {
+    const asked = this.#options.cluster().call(peer, 'offerLease', offer, egressLimits.offerMs)
+    return asked.catch((error: unknown) => {
+      const isOlder = error instanceof SchedulerError && error.code === 'UNIMPLEMENTED'
+      return isOlder ? { outcome: 'REFUSED', isReached: false } : undefined
+    })
+  }
+
+  /** `helper` is the one that the destination had when the try began. */
+  #record(sending: Sending, report: AttemptReport, helper: Helper | undefined): void {
+    if (report.outcome === 'SUCCEEDED' || report.status > 0) {
+      const known = this.#find(sending)
+      if (known === undefined) return
+      known.helper = undefined
+      known.refusesUntilMs = -Infinity
+      known.isReached ||= sending.failedNodes !== undefined
+    } else if (mayMove(sending, report) || isUnanswered(report)) {
+      const destination = nameDestination(sending)
+      const known = this.#note(destination)
+      known.isReached = false
+      if (!isUnanswered(report)) known.refusesUntilMs = known.notedAtMs + egressLimits.refusalMs
+      if (helper === undefined || helper !== known.helper || helper.isNeeded) return
+      helper.isNeeded = true
+      const fields = { destination, peer: helper.node, error: report.error }
+      this.#options.warn('a peer sends to a destination that this node cannot reach', fields)
+    }
+  }
+
+  #find(sending: Sending): Destination | undefined {
+    return this.#destinations.size > 0 ? this.#destinations.get(nameDestination(sending)) : undefined
+  }
+
+  #note(name: string): Destination {
+    const known = this.#destinations.get(name) ?? { notedAtMs: 0, refusesUntilMs: -Infinity, isReached: false }
+    known.notedAtMs = this.#options.clock.monotonicMs()
+    setBounded(this.#destinations, name, known, egressLimits.destinationsMax)
+    return known
+  }
+}
+
+/** A credential may need a token from another host, so it makes a destination of its own. */
+function nameDestination({ task, attempt: { webhook } }: Sending): string {
+  return hostOfTask(task) + (webhook?.credential ? ` with credential ${webhook.credential}` : '')
+}
+
+/** A node gets no help with a request that its own configuration forbids. */
+function mayMove({ failedNodes }: Sending, { outcome, details }: AttemptReport): boolean {
+  if (outcome !== 'FAILED_RETRYABLE' || !isUndelivered(details?.kind)) return false
+  return details?.kind !== 'BLOCKED' || failedNodes !== undefined
+}
+
+function isUnanswered(end: { readonly outcome: string; readonly status: number } | undefined) {
+  return (end?.outcome === 'TIMED_OUT' || end?.outcome === 'BROKEN_OFF') && end.status === 0
+}
