@@ -107,7 +107,11 @@ export function listChoosableParts(message: DefinedMessage): [name: string, labe
  * A new notification rule has these conditions only if the user asks for them. They concern the
  * whole cluster, so otherwise every team's rule would report the same disk.
  */
-export const clusterConditions: ReadonlySet<string> = new Set(['lowDisks', 'failingBackups', 'problems'])
+export const clusterConditions: ReadonlySet<string> = new Set([
+  'lowDisks',
+  'failingBackups',
+  'problems',
+])
 
 /** The name of the choosable part that holds the field, if there is one. */
 export function findChoosablePart({ parent }: ListedField): string | undefined {

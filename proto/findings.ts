@@ -52,14 +52,24 @@ export interface Finding extends Omit<MessageOutputs['Finding'], 'kind' | 'sever
   readonly problem?: Readonly<Record<'id' | 'title' | 'detail' | 'remedy' | 'command', string>>
 }
 
-type Node = MessageOutputs['Node']
-type Shard = MessageOutputs['Shard']
-type Status = Pick<
-  MessageOutputs['GetClusterStatusResponse'],
-  'nodes' | 'directory' | 'shards' | 'replicationFactor' | 'clusterVersion' | 'answeringNodeId'
->
+type Node = Omit<MessageOutputs['Node'], 'warnings'>
+type Replica = MessageOutputs['Replica']
+type Shard = Omit<MessageOutputs['Shard'], 'replicas'> & { readonly replicas: readonly Replica[] }
 
-export function createFinding(kind: FindingKind, message: string, more?: Partial<Finding>): Finding {
+interface Status {
+  readonly nodes: readonly Node[]
+  readonly directory: Shard | null
+  readonly shards: readonly Shard[]
+  readonly replicationFactor: number
+  readonly clusterVersion: string
+  readonly answeringNodeId: number
+}
+
+export function createFinding(
+  kind: FindingKind,
+  message: string,
+  more?: Partial<Finding>,
+): Finding {
   // In a rolling upgrade, a newer node may report a kind that this version does not know.
   if (!(kind in kinds)) return createFinding('NODE_SICK', message, more)
   const [check, effect] = kinds[kind]
@@ -74,7 +84,9 @@ export function judgeStatus(status: Status, lateNodeIds: readonly number[] = [])
   const reporting = up.filter(({ nodeId }) => !lateNodeIds.includes(nodeId))
   return [
     ...up.flatMap(findLowDisk),
-    ...status.nodes.flatMap((node) => (node.alive ? findClockOffset(node) : reportDown(status, node))),
+    ...status.nodes.flatMap((node) =>
+      node.alive ? findClockOffset(node) : reportDown(status, node),
+    ),
     ...findLostMajorities(status, groups),
     ...findUnplacedReplicas(status),
     ...reporting.flatMap(({ nodeId }) => findReplicasBehind(status, groups, nodeId)),
@@ -94,7 +106,8 @@ export function findLowDisk(node: Node): Finding[] {
   const advice = diskFull ? `${effect} until you free some` : 'free some, or it will stop'
   const brief = `${left} of disk space left${diskFull ? `, so ${effect}` : ''}`
   const title = `node ${nodeId} has ${brief}`
-  let detail = 'Shortly before the disk is full, the node withdraws or the cluster refuses new work.'
+  let detail =
+    'Shortly before the disk is full, the node withdraws or the cluster refuses new work.'
   if (withdrawn) detail = 'The other nodes accept work for as long as they all run.'
   else if (diskFull) detail = 'Backfills wait. Deliveries, schedules, cancels and deletes continue.'
   const remedy = 'Delete tasks, or enlarge the disk.'
@@ -167,8 +180,6 @@ function findReplicasBehind(status: Status, groups: readonly Shard[], nodeId: nu
     return createFinding('REPLICA_BEHIND', `${subject} ${state}`, more)
   })
 }
-
-type Replica = MessageOutputs['Replica']
 
 function explainLag({ alive, installingSnapshot, stalled, lagEntries }: Replica): string {
   if (!alive) return 'not answering'

@@ -242,6 +242,18 @@ test('health reports each check, and sets the exit code', async () => {
   assert.equal(waited.stderr, 'waiting: shard 1 on node 2 is more than 10000 entries behind\n')
 })
 
+test("health and drain follow the server's findings, also those of a newer server", async () => {
+  const note = { check: 'future', message: 'a note' }
+  const obstacle = { check: 'memory', message: 'it is full', nodeId: 2, blocksRestart: true }
+  node.answers = { GetClusterStatus: { findings: [note] } }
+  const noted = await run(['cluster', 'health'])
+  assert.deepEqual([noted.code, lines(noted.stdout)[0]], [0, '!   future    a note'])
+  const DrainNode = { operation: { operationId: 'op1', state: 'OPERATION_STATE_SUCCEEDED' } }
+  node.answers = { GetClusterStatus: { findings: [note, obstacle] }, DrainNode }
+  assert.equal((await run(['cluster', 'health'])).code, exitCodes.failed)
+  assert.match((await run(['node', 'drain', '1'])).stderr, /may be unsafe \(memory\): it is full/)
+})
+
 test('a node that is down is one line, and versions that differ are no trouble', async () => {
   // Otherwise a rolling upgrade would wait forever, and a single cause would be buried in 17 lines.
   const alive = { alive: true, diskUsedBytes: 1, diskFreeBytes: 2 ** 40 }

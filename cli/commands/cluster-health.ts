@@ -3,7 +3,14 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MessageOutputs } from '#proto'
-import { classifyReleasedWarning, createFinding, describePause, formatNode, judgeStatus, listNodeVersions } from '#proto/findings'
+import {
+  classifyReleasedWarning,
+  createFinding,
+  describePause,
+  formatNode,
+  judgeStatus,
+  listNodeVersions,
+} from '#proto/findings'
 import { command } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { toProtoJson } from '../output/output.ts'
@@ -18,7 +25,10 @@ type Node = Status['nodes'][number]
 type Finding = Pick<MessageOutputs['Finding'], 'check' | 'message' | 'blocksRestart' | 'nodeId'>
 
 /** The checks are printed in this order, after any that only a newer server knows. */
-const checkOrder = 'majority replicas nodes versions clocks access machines backups dispatch disks memory receivers'.split(' ')
+const checkOrder =
+  'majority replicas nodes versions clocks access machines backups dispatch disks memory receivers'.split(
+    ' ',
+  )
 
 export const healthCommand = command({
   usage: 'health',
@@ -53,9 +63,11 @@ async function health(session: Session, options: { readonly wait?: string }): Pr
       continue
     }
     const json = await toProtoJson('GetClusterStatusResponse', status)
-    if (!(await out.printDocument(json))) for (const line of formatChecks(status, findings)) out.line(line)
+    if (!(await out.printDocument(json)))
+      for (const line of formatChecks(status, findings)) out.line(line)
     const isServed = findings.every(({ check }) => check !== 'majority')
-    if (obstacle !== undefined) process.exitCode = isServed ? exitCodes.failed : exitCodes.unavailable
+    if (obstacle !== undefined)
+      process.exitCode = isServed ? exitCodes.failed : exitCodes.unavailable
     else if (out.isTable && options.wait === undefined) await noteTaskProblems(session)
     return
   }
@@ -76,14 +88,17 @@ export function listFindings(status: Status): readonly Finding[] {
   return all.toSorted((a, b) => compareChecks(a.check, b.check))
 }
 
-const compareChecks = (a: string, b: string): number => checkOrder.indexOf(a) - checkOrder.indexOf(b)
+const compareChecks = (a: string, b: string): number =>
+  checkOrder.indexOf(a) - checkOrder.indexOf(b)
 
 /** Derives the findings of a server before 0.10.0, which sends some of them only as sentences. */
 function deriveFindings(status: Status): Finding[] {
   const refusal = /, and writes are refused$/.exec(status.warnings[0] ?? '')?.[0] ?? ''
   const damages = status.warnings.filter((text) => text.includes(' has quarantined '))
   const readWarning = (node: Node, text: string): Finding =>
-    createFinding(classifyReleasedWarning(text), `${formatNode(node)}: ${text}`, { nodeId: node.nodeId })
+    createFinding(classifyReleasedWarning(text), `${formatNode(node)}: ${text}`, {
+      nodeId: node.nodeId,
+    })
   return [
     ...judgeStatus(status),
     ...status.nodes.flatMap((node) => node.warnings.map((text) => readWarning(node, text))),

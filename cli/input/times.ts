@@ -1,6 +1,6 @@
 // Parses and formats times and durations.
 
-import { readDuration, readMoment } from '#proto/read'
+import { formatDuration, readDuration, readMoment } from '#proto/read'
 import { UsageError } from '../process/failure.ts'
 
 export { formatDuration, spanToMs } from '#proto/read'

@@ -3,7 +3,11 @@
 
 import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
-import type { Notification, SendOptions, SendResult } from '#engine/delivery/notifications/notification'
+import type {
+  Notification,
+  SendOptions,
+  SendResult,
+} from '#engine/delivery/notifications/notification'
 import { SchedulerError } from '#engine/kernel/errors'
 import type { HistoryPart, HistoryQuery } from '#engine/shard/history/history-sums'
 import type { ShardCoverage, ShardSteps } from '#engine/shard/history/node-history'

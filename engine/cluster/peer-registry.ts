@@ -60,7 +60,12 @@ export class PeerRegistry {
   }
 
   /** Records a ping answer. Returns whether the peer's process has changed. */
-  recordPong(peer: NodeId, pong: WirePong, receivedMs: number, isStreamStalled = false): 'same' | 'first' | 'restarted' {
+  recordPong(
+    peer: NodeId,
+    pong: WirePong,
+    receivedMs: number,
+    isStreamStalled = false,
+  ): 'same' | 'first' | 'restarted' {
     const before = this.states.get(peer)
     this.failures.delete(peer)
     const { sessionId, version, draining: isDraining, commandLevel } = pong
@@ -103,7 +108,9 @@ export class PeerRegistry {
     const nowMs = this.clock.monotonicMs()
     return [...this.states].map(([node, { lastSeenMs, isStreamStalled, vitals }]) => ({
       node,
-      silentMs: isStreamStalled ? silentMsMax : Math.min(Math.round(nowMs - lastSeenMs), silentMsMax),
+      silentMs: isStreamStalled
+        ? silentMsMax
+        : Math.min(Math.round(nowMs - lastSeenMs), silentMsMax),
       delayMs: this.roundTrips.get(node)?.delayMs ?? 0,
       spikeCount: this.roundTrips.get(node)?.spikes.count(nowMs) ?? 0,
       isolated: vitals?.isolated === true,

@@ -242,7 +242,12 @@ export class ExecutorSession {
     }
   }
 
-  private run(task: TaskRecord, token: number, { attempt, rules }: PreparedAttempt, failedNodes: Sending['failedNodes']): void {
+  private run(
+    task: TaskRecord,
+    token: number,
+    { attempt, rules }: PreparedAttempt,
+    failedNodes: Sending['failedNodes'],
+  ): void {
     const { number, key } = task
     this.running.get(number)?.run.cut('it was granted again')
     let ticket: ReturnType<HostConnections['begin']> | undefined

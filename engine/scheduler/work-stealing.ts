@@ -133,7 +133,11 @@ export class WorkStealingSource {
     return { type: 'CompleteAttempts', sessionId, results: [{ task, token, jitter: 0, ...report }] }
   }
 
-  private planGrant(call: StealCall, { taken, offered, moved }: Record<'taken' | 'offered' | 'moved', readonly TaskRecord[]>, asOfMs: number): WorkPlan {
+  private planGrant(
+    call: StealCall,
+    { taken, offered, moved }: Record<'taken' | 'offered' | 'moved', readonly TaskRecord[]>,
+    asOfMs: number,
+  ): WorkPlan {
     const { sessionId, nodeId, ttlMs, isInDoubt } = call.request
     // No scheduler entry is in flight now, so every earlier grant has been applied.
     const held = isInDoubt ? this.options.machine().leasesOf(sessionId) : []

@@ -173,7 +173,10 @@ export class Connection {
           if (error === null) this.provenMs = monotonicMs()
           if (error === null && answer !== undefined) return resolve(answer)
           if (signal?.aborted === true) return reject(createCancelledError(signal, callInfo))
-          const failure = this.toSchedulerError(error ?? { code: 13, details: 'no answer' }, callInfo)
+          const failure = this.toSchedulerError(
+            error ?? { code: 13, details: 'no answer' },
+            callInfo,
+          )
           if (wasConnected && isTimeout(failure) && monotonicMs() - startedMs >= silenceMsMin)
             this.contact.suspectBeforeMs = Math.max(startedMs, this.contact.suspectBeforeMs ?? 0)
           reject(failure)

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { describe, test, type TestContext } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
@@ -35,6 +35,33 @@ describe('avoided nodes', { concurrency: true, timeout: 60_000 }, () => {
     await client.connect()
     for (; seen.lastIndexOf('GetTask') < 1; await sleep(pollMs)) await client.getTask('a')
     assert.deepEqual(seen.slice(0, 4), ['GetTask', 'GetShardMap', 'GetShardMap', 'GetShardMap'])
+  })
+
+  test('one timeout replaces all the sockets that a firewall has forgotten', async (t) => {
+    const node = await startNode(t, () => ({ task, shardMap: { shardCount: 1 } }))
+    const sockets: Socket[] = []
+    t.after(() => sockets.map((socket) => socket.destroy()))
+    const startFirewall = async (): Promise<string> => {
+      const server = createServer((socket) => {
+        const onward = connect(Number(node.address.split(':')[1]), '127.0.0.1')
+        for (const one of [socket, onward]) sockets.push(one.on('error', () => {}))
+        socket.pipe(onward).pipe(socket)
+      })
+      t.after(() => server.close())
+      await once(server.listen(0, '127.0.0.1'), 'listening')
+      return `127.0.0.1:${(server.address() as AddressInfo).port}`
+    }
+    const endpoints = [await startFirewall(), await startFirewall()]
+    const client = new SchedulerClient({
+      endpoints,
+      attemptTimeoutMs: 1_500,
+      retry: { attemptsMax: 2 },
+    })
+    t.after(() => client.close())
+    await client.connect()
+    for (let count = 0; count < 4; count += 1) await client.getTask('a')
+    for (const socket of sockets) socket.unpipe()
+    await client.getTask('a')
   })
 
   test('a node that stands aside gets calls only if no other is left', async (t) => {

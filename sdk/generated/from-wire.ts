@@ -79,6 +79,7 @@ import type {
   PausedSchedulesCondition,
   PausePolicy,
   Problem,
+  ProblemsCondition,
   Queue,
   QueueKey,
   QueueStats,
@@ -1003,6 +1004,13 @@ export function failingBackupsConditionOf(
   }
 }
 
+export function problemsConditionOf(wire: MessageOutputs['ProblemsCondition']): ProblemsCondition {
+  return {
+    minSeverity: optionalName('ALERT_SEVERITY_', wire.minSeverity) ?? 'ERROR',
+    scope: optionalName('PROBLEM_SCOPE_', wire.scope) ?? 'CLUSTER',
+  }
+}
+
 export function alertSubjectOf(wire: MessageOutputs['AlertSubject']): AlertSubject {
   return {
     id: wire.id,
@@ -1052,6 +1060,7 @@ export function notificationRuleOf(wire: MessageOutputs['NotificationRule']): No
     missedRuns: wire.missedRuns && missedRunsConditionOf(wire.missedRuns),
     lowDisks: wire.lowDisks && lowDisksConditionOf(wire.lowDisks),
     failingBackups: wire.failingBackups && failingBackupsConditionOf(wire.failingBackups),
+    problems: wire.problems && problemsConditionOf(wire.problems),
     etag: wire.etag,
     createTime: dateOf(wire.createTime),
     updateTime: dateOf(wire.updateTime),

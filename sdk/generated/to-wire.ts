@@ -63,6 +63,7 @@ import type {
   PausedSchedulesConditionInput,
   PausePolicyInput,
   PayloadFilter,
+  ProblemsConditionInput,
   QueueInput,
   QueueSettings,
   Quotas,
@@ -865,6 +866,15 @@ export function failingBackupsConditionToWire(
   }
 }
 
+export function problemsConditionToWire(
+  input: ProblemsConditionInput,
+): MessageInputs['ProblemsCondition'] {
+  return {
+    minSeverity: wireEnum('ALERT_SEVERITY_', input.minSeverity),
+    scope: wireEnum('PROBLEM_SCOPE_', input.scope),
+  }
+}
+
 export function notificationRuleToWire(
   input: Partial<RuleInput>,
 ): MessageInputs['NotificationRule'] {
@@ -893,6 +903,7 @@ export function notificationRuleToWire(
     failingBackups: input.failingBackups
       ? failingBackupsConditionToWire(input.failingBackups)
       : null,
+    problems: input.problems ? problemsConditionToWire(input.problems) : null,
   }
 }
 
@@ -910,6 +921,7 @@ export const notificationRulePaths: Paths<RuleSettings> = {
   missedRuns: 'missed_runs',
   lowDisks: 'low_disks',
   failingBackups: 'failing_backups',
+  problems: 'problems',
   fireAfterMs: 'fire_after',
   resolveAfterMs: 'resolve_after',
   groupIntervalMs: 'group_interval',

@@ -1196,6 +1196,14 @@ export interface FailingBackupsConditionInput {
   readonly minFailures?: number
 }
 
+/** The list of problems has an entry that nobody has acknowledged. */
+export interface ProblemsConditionInput {
+  /** Milder problems do not count. By default all do. */
+  readonly minSeverity?: AlertSeverity
+  /** Whose problems count. Every scope but NAMESPACE needs the role viewer in all namespaces. */
+  readonly scope?: ProblemScope
+}
+
 /** The fields of {@link RuleInput} that an update can change. */
 export interface RuleSettings {
   /** Part of every message, for example a link to a runbook. At most 1024 characters. */
@@ -1250,6 +1258,8 @@ export interface RuleSettings {
    * namespaces.
    */
   readonly failingBackups?: FailingBackupsConditionInput | null
+  /** If set, the rule alerts on every listed problem of a given severity, such as a dead node. */
+  readonly problems?: ProblemsConditionInput | null
 }
 
 /**
@@ -3137,7 +3147,15 @@ export interface FailingBackupsCondition {
   readonly minFailures: number
 }
 
-/** A queue, schedule, node or backup check that meets a condition. */
+/** The list of problems has an entry that nobody has acknowledged. */
+export interface ProblemsCondition {
+  /** Milder problems do not count. By default all do. */
+  readonly minSeverity: AlertSeverity
+  /** Whose problems count. Every scope but NAMESPACE needs the role viewer in all namespaces. */
+  readonly scope: ProblemScope
+}
+
+/** A queue, schedule, node, backup check or problem that meets a condition. */
 export interface AlertSubject {
   /** Its id. */
   readonly id: string
@@ -3239,6 +3257,8 @@ export interface NotificationRule {
    * namespaces.
    */
   readonly failingBackups: FailingBackupsCondition | null
+  /** If set, the rule alerts on every listed problem of a given severity, such as a dead node. */
+  readonly problems: ProblemsCondition | null
   /** A token for optimistic locking that changes with every change of the definition. */
   readonly etag: string
   /** When it was created. */
@@ -4132,6 +4152,15 @@ export type AlertSeverity =
   /** Needs attention now. */
   | 'CRITICAL'
 
+/** Whose problems a rule watches. */
+export type ProblemScope =
+  /** Those that a viewer of the rule's namespace sees. */
+  | 'NAMESPACE'
+  /** Also those of the cluster's nodes and backups. */
+  | 'CLUSTER'
+  /** Also those of all other namespaces. */
+  | 'ALL'
+
 /** How a webhook is signed. */
 export type SigningAlgorithm =
   /** `v1`: HMAC-SHA256 with a shared secret of 24 to 64 bytes. */
@@ -4305,6 +4334,8 @@ export type AlertCondition =
   | 'LOW_DISKS'
   /** See FailingBackupsCondition. */
   | 'FAILING_BACKUPS'
+  /** See ProblemsCondition. */
+  | 'PROBLEMS'
 
 /** What an operation does. */
 export type OperationKind =

@@ -84,6 +84,7 @@ test('every alert fires when its subject breaks', { concurrency: true }, async (
   })
   await overbook(fixture)
   await t.test('late and failing queues raise their alerts', () => alertsOfQueues(monitor, fixture))
+  await monitor.awaitAlert('ScheddProblems', { job, level: 'error', severity: 'warning' })
   await t.test('every query of the dashboards has data', () => assertDashboards(monitor))
   await t.test('an overbooked queue raises the alert of the forecast', async () => {
     const summary = await monitor.awaitAlert('ScheddForecastLate', { queue: 'overbooked' })

@@ -124,6 +124,7 @@ async function assertBounded(client: SchedulerClient, admin: string): Promise<vo
 /** Labels of metrics that have no samples without TLS, access control or a late forecast. */
 const dormantLabels: Readonly<Record<string, string>> = {
   schedd_calls_refused_total: 'reason=',
+  schedd_problems: 'kind=,level=',
   schedd_forecast_delay_seconds: 'namespace=,queue=',
   schedd_certificate_expiry_timestamp_seconds: 'certificate=',
 }

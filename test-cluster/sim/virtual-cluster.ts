@@ -51,6 +51,8 @@ export class VirtualCluster {
   readonly queue = new EventQueue()
   private readonly prng = createPrng(0)
   readonly network = new VirtualNetwork(this.queue, this.prng)
+  private readonly joinTokens = new Map<number, string>()
+  private readonly addMachine: () => VirtualMachine
 
   constructor(
     nodeCount: number,
@@ -60,20 +62,33 @@ export class VirtualCluster {
   ) {
     const { queue } = this
     const context = this.buildMachineContext(executor, shards, settings)
-    for (let id = 1; id <= nodeCount; id += 1) {
+    this.addMachine = () => {
+      const id = this.machines.length + 1
       const prng = createPrng(id)
       const disk = new VirtualDisk(prng, settings.disk ?? { writeMs: 0.1, syncMs: 1 })
       const exact = { offsetMs: 0, rate: 1, monotonicZeroMs: 1_000_000 }
       const { cpuSlowdown } = settings
       const cpu = cpuSlowdown === undefined ? undefined : new VirtualCpu(queue, cpuSlowdown)
       const clock = new MachineClock(() => queue.nowMs + (cpu?.aheadMs ?? 0), exact)
-      this.machines.push(new VirtualMachine(context, { id: id as NodeId, disk, clock, prng, cpu }))
+      const machine = new VirtualMachine(context, { id: id as NodeId, disk, clock, prng, cpu })
+      this.machines.push(machine)
+      return machine
     }
+    while (this.machines.length < nodeCount) this.addMachine()
     this.network.chargeSender = (from) => {
       const cpu = this.machines[from - 1]?.cpu
       cpu?.charge('message')
       return cpu?.aheadMs ?? 0
     }
+  }
+
+  /** Invites one more node, and starts it. */
+  async join(): Promise<void> {
+    const nodeId = this.machines.length + 1
+    const [clientAddress, peerAddress, adminAddress] = [0, 1, 2].map((at) => `n${nodeId}:740${at}`)
+    const node = { nodeId, clientAddress, peerAddress, adminAddress }
+    this.joinTokens.set(nodeId, (await this.call('ClusterService/AddNode', { node })).joinToken)
+    this.addMachine().start()
   }
 
   get now(): number {
@@ -178,17 +193,19 @@ export class VirtualCluster {
         onRaft: () => {},
       },
       configOf: (id) => {
-        const nodes = machines.map(({ id: n }) => {
-          const zone = zones === undefined ? {} : { zone: `zone-${n % zones}` }
-          return { id: n, ...zone, client: `n${n}:7400`, peer: `n${n}:7401`, admin: `n${n}:7402` }
-        })
+        const nodes = machines
+          .filter((one) => one.id <= id || !this.joinTokens.has(one.id))
+          .map(({ id: n }) => {
+            const zone = zones === undefined ? {} : { zone: `zone-${n % zones}` }
+            return { id: n, ...zone, client: `n${n}:7400`, peer: `n${n}:7401`, admin: `n${n}:7402` }
+          })
         const cluster = {
           name: 'pairs',
           nodes,
           shards,
           replicationFactor: replicationFactor ?? nodes.length,
         }
-        const node = { id, dataDirectory: `/data-${id}` }
+        const node = { id, dataDirectory: `/data-${id}`, joinToken: this.joinTokens.get(id) }
         return parseConfig({ node, cluster, timing, webhook, backup: location?.config }, 'pairs')
       },
       touched: () => {},

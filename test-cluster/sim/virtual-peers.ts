@@ -253,7 +253,12 @@ export class VirtualPeers implements PeerNetwork {
 
   // ----------------------------------------------------------------------------------------- calls
 
-  call(to: NodeId, request: WireCall, timeoutMs: number, isBrief = false): Promise<WireCallAnswer> | undefined {
+  call(
+    to: NodeId,
+    request: WireCall,
+    timeoutMs: number,
+    isBrief = false,
+  ): Promise<WireCallAnswer> | undefined {
     if (!this.peers.some(({ node }) => node === to)) return undefined
     if (isBrief && this.losesFrame(to)) return this.ask(to, timeoutMs, () => new Promise(() => {}))
     const codec = peerService.Call
@@ -334,7 +339,12 @@ export class VirtualPeers implements PeerNetwork {
           if (answer.tombstone !== undefined) this.options.onTombstone(answer.tombstone)
           return
         }
-        this.options.onPong(node, answer, { sentMs, receivedMs: clock.monotonicMs() }, this.checkStream(node))
+        this.options.onPong(
+          node,
+          answer,
+          { sentMs, receivedMs: clock.monotonicMs() },
+          this.checkStream(node),
+        )
       },
       () => this.options.onPingFailed?.(node, { reason: 'no answer' }),
     )

@@ -8,7 +8,7 @@ import { shardOf } from '#proto'
 import { SchedulerClient, type TaskInput, Worker, type WorkerTask } from '#sdk'
 import { eventually } from '../rig/cluster-fixture.ts'
 import { type CallSample, promisedMs } from './judge.ts'
-import { receiverAddress } from './site.ts'
+import { receiverAddress, type Site } from './site.ts'
 
 /** This receiver keeps its connections open, so a fault finds some that are established. */
 const keepingUrl = `http://${receiverAddress}:8001`
@@ -26,14 +26,16 @@ export class Application {
   readonly calls: CallSample[] = []
   overrunCount = 0
   readonly #endpoints: readonly string[]
+  readonly #tls: Site['tls']
   readonly #client: SchedulerClient
   readonly #taskIds = new Map<string, string>()
   #limitedCount = 0
   #latestTaskId = ''
 
-  constructor(endpoints: readonly string[]) {
+  constructor(endpoints: readonly string[], tls: Site['tls']) {
+    this.#tls = tls
     this.#endpoints = endpoints
-    this.#client = new SchedulerClient({ endpoints, onWarning: () => {} })
+    this.#client = new SchedulerClient({ endpoints, tls, onWarning: () => {} })
   }
 
   async start(workerNode: number): Promise<void> {
@@ -70,7 +72,7 @@ export class Application {
     for (const count of this.#endpoints.keys()) {
       const endpoints = [...this.#endpoints.slice(count), ...this.#endpoints.slice(0, count)]
       const workerId = `worker-${count}`
-      const worker = new Worker({ endpoints, workerId, handlers: { job }, onError: () => {} })
+      const worker = new Worker({ endpoints, tls: this.#tls, workerId, handlers: { job }, onError: () => {} })
       await worker.start()
       const { nodeId } = await eventually('the worker', async () => {
         const { workers } = await this.#client.call('ListWorkers', { namespace: 'default' })

@@ -28,7 +28,7 @@ const site = new Site(options)
 await site.open()
 const sick = await findCentralNode()
 const peers = site.ids.filter((id) => id !== sick)
-const application = new Application([sick, ...peers].map(formatEndpoint))
+const application = new Application([sick, ...peers].map(formatEndpoint), site.tls)
 await application.start(sick)
 
 const load = application.run(warmUpMs + healthyMs + sickMs)
@@ -47,6 +47,7 @@ const verdict = judge({ faultMs, due, starts, calls, overrunCount: application.o
 const isNamed =
   row.isUnseen === true || new RegExp(`nodes? (\\d(,| and) )*${sick}\\b`).test(problems.join())
 const violations = [...verdict.violations, ...(isNamed ? [] : ['no problem names the node'])]
+violations.push(...(row.listViolations?.(site) ?? []))
 save('observations.json', { faultMs, due: [...due], starts: [...starts], calls })
 save('late-tasks.json', await application.readLateTasks())
 save('result.json', { ...verdict, violations, sick, problems } satisfies RowResult)
@@ -58,7 +59,7 @@ function formatEndpoint(id: number): string {
 
 /** Waits until the leaderships are even, and returns the node whose failure matters most. */
 async function findCentralNode(): Promise<number> {
-  const client = new SchedulerClient({ endpoints: site.cluster.endpoints })
+  const client = new SchedulerClient({ endpoints: site.cluster.endpoints, tls: site.tls })
   const ask = async (): Promise<number | string> => {
     const { nodes, shards, health } = await client.call('GetClusterStatus', {})
     const share = Math.floor(shards.length / nodes.length)
@@ -71,9 +72,9 @@ async function findCentralNode(): Promise<number> {
   return node
 }
 
-/** Asks a node that no row touches, and leaves out that the site has no TLS and no keys. */
+/** Asks a node that no row touches, and leaves out that the site has no keys. */
 async function listProblems(): Promise<string[]> {
-  const client = new SchedulerClient({ endpoints: peers.slice(-1).map(formatEndpoint) })
+  const client = new SchedulerClient({ endpoints: peers.slice(-1).map(formatEndpoint), tls: site.tls })
   const answer = await client.call('ListProblems', { namespace: '-' })
   return answer.problems
     .map(({ title }) => title)

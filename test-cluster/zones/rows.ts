@@ -1,11 +1,12 @@
 // The failures of one machine that `npm run zones` tries. Each is a row of its table, and none is
 // ever repaired.
 
-import { execFileSync } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { receiverAddress, type Site } from './site.ts'
+import { promisify } from 'node:util'
+import { receiverAddress, type Site, spareAddressOffset } from './site.ts'
 
 export interface Victim {
   readonly site: Site
@@ -22,6 +23,8 @@ export interface Row {
   /** If true, the problem list need not name the node, because the cluster sees nothing wrong. */
   readonly isUnseen?: boolean
   readonly inflict: (victim: Victim) => void | Promise<void>
+  /** Makes further checks at the end. */
+  readonly listViolations?: (site: Site) => string[]
 }
 
 export const rows: readonly Row[] = [
@@ -54,6 +57,20 @@ export const rows: readonly Row[] = [
     name: 'link',
     title: 'one link cut',
     inflict: ({ site, sick, peers }) => site.cut(sick, peers.slice(0, 1)),
+  },
+  {
+    name: 'connection',
+    title: "Raft's connection stalls",
+    isUnseen: true,
+    inflict: stallConnection,
+    listViolations: (site) => (site.countWarnings('stalledPeer') > 0 ? [] : ['it was not replaced']),
+  },
+  {
+    name: 'import',
+    title: 'an import into one node',
+    isUnseen: true,
+    inflict: importTasks,
+    listViolations: (site) => (site.countWarnings('symptom') > 0 ? ['a node was called sick'] : []),
   },
   {
     name: 'clients',
@@ -115,6 +132,36 @@ export const rows: readonly Row[] = [
   },
 ]
 
+/** Loses the packets of the stream from a peer, as a firewall does that has forgotten it. */
+async function stallConnection({ site, address, peers: [peer = 0] }: Victim): Promise<void> {
+  const [program = '', ...args] = site.network.launcherOf(peer)
+  const query = ['ss', '-Htin', 'state', 'established', 'dst', `${address}:7401`]
+  const listed = execFileSync(program, [...args, ...query]).toString()
+  // Of the peer's connections to the node, the one with the most packets carries Raft.
+  const [busiest] = [...listed.matchAll(/:(\d+)\s+\S+:7401[^]*?data_segs_out:(\d+)/g)].sort(
+    (a, b) => Number(b[2]) - Number(a[2]),
+  )
+  await site.dropPackets(peer, `to ${address} sport ${busiest?.[1]}`)
+}
+
+/** Creates future tasks from Python for 20 s, as fast as one node takes them. */
+async function importTasks({ site, address }: Victim): Promise<void> {
+  const program = `
+import ssl, sys, time
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+from schedd import Client
+client = Client(sys.argv[1], tls=ssl.create_default_context(cafile=sys.argv[2]))
+end = time.monotonic() + 20
+def work(_):
+    while time.monotonic() < end:
+        client.tasks.create_many([{"worker": "later", "delay": timedelta(days=3)}] * 500)
+list(ThreadPoolExecutor(8).map(work, range(8)))`
+  const cwd = join(import.meta.dirname, '..', '..', 'clients', 'python', 'src')
+  const args = ['-B', '-c', program, `${address}:7402`, site.authorityFile]
+  await promisify(execFile)('python3', args, { cwd })
+}
+
 async function replaceKey({ site, sick }: Victim): Promise<void> {
   const key = randomBytes(32).toString('base64')
   writeFileSync(join(site.cluster.directory, 'wrong.key'), key, { mode: 0o600 })
@@ -140,7 +187,7 @@ function throttleCpu({ site, sick }: Victim): void {
 
 /** Restarts the node at another address, of which nobody tells its peers or clients. */
 async function changeAddress({ site, sick, address }: Victim): Promise<void> {
-  const moved = site.network.addressOf(50 + sick)
+  const moved = site.network.addressOf(spareAddressOffset + sick)
   await site.network.ip(sick, [
     `addr del ${address}/24 dev sw${sick}`,
     `addr add ${moved}/24 dev sw${sick}`,

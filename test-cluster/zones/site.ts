@@ -1,12 +1,13 @@
-// A site is a cluster with default settings, in which each node has its own network namespace and
-// its own disk. It must be opened inside the namespaces that main.ts makes. Its processes, mounts
-// and devices end with those, so nothing here is ever closed.
+// A site is a cluster with TLS and default timing, in which each node has its own network namespace
+// and disk. It must be opened inside the namespaces that main.ts makes. Its processes, mounts and
+// devices end with those, so nothing here is ever closed.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ProcessCluster } from '#cli/local-cluster'
+import { makeCa, makeNodeCertificate } from '#engine'
 import { Machine } from '../chaos/machine.ts'
 import { Network, type NetworkParts } from '../chaos/network.ts'
 import { ownSession } from '../chaos/programs.ts'
@@ -16,6 +17,8 @@ import { NameServer } from '../servers/name-server.ts'
 export const receiverAddress = '10.77.0.200'
 /** No machine has this address, so packets that are routed through it vanish. */
 const voidAddress = '10.77.0.250'
+/** Each node may move to the address of its id plus this. */
+export const spareAddressOffset = 50
 const healthySyncMs = 2
 /** This is `RestartSec` in deploy/schedd.service. */
 const restartMs = 2_000
@@ -36,6 +39,7 @@ export class Site {
   readonly nameServer = new NameServer(() => ({ addresses: [receiverAddress] }))
   readonly #options: SiteOptions
   readonly #machines: readonly Machine[]
+  authorityFile = ''
   #cluster: ProcessCluster | undefined
 
   constructor(options: SiteOptions) {
@@ -53,6 +57,11 @@ export class Site {
     return this.#cluster ?? assert.fail('the site is not open')
   }
 
+  /** The option with which a client trusts the nodes. */
+  get tls(): { readonly authority: string } {
+    return { authority: readFileSync(this.authorityFile, 'utf8') }
+  }
+
   async open(): Promise<void> {
     const { directory, nodes, replicas, program } = this.#options
     await this.#openNetwork()
@@ -61,12 +70,19 @@ export class Site {
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=20g', 'none', this.diskOf(id)])
       this.machineOf(id).setDisk({ syncDelayMs: healthySyncMs })
     }
+    const subject = { cluster: 'local', days: 90 }
+    this.authorityFile = makeCa(directory, subject).certificateFile
     this.#cluster = await ProcessCluster.create({
       nodes,
       replicationFactor: replicas,
       directory,
       hosts: this.ids.map((id) => this.network.addressOf(id)),
       webhook: { allowNetworks: [`${receiverAddress}/32`] },
+      tls: (node) => {
+        const hosts = [node, spareAddressOffset + node].map((at) => this.network.addressOf(at))
+        const own = makeNodeCertificate(directory, { ...subject, node, hosts })
+        return { ...own, authorityFile: this.authorityFile, clients: 'required' }
+      },
       of: (id) => ({
         env: this.machineOf(id).env,
         launcher: [...ownSession, ...this.network.launcherOf(id)],
@@ -108,6 +124,12 @@ export class Site {
       `rule add ${selector} lookup 9`,
       `route replace default via ${voidAddress} table 9`,
     ])
+  }
+
+  /** Counts the warnings of all nodes that have the given field. */
+  countWarnings(field: string): number {
+    const counts = this.cluster.processes.map((node) => node.count('warning', (line) => field in line))
+    return counts.reduce((sum, count) => sum + count)
   }
 
   /** Kills a node, and starts it with a changed configuration file. */

@@ -6,7 +6,10 @@ import type { Message } from '../messages.ts'
 import { capitalized } from '../wording.ts'
 
 /** Returns one callout for each problem, the most serious first. */
-export function renderCauses({ problems = [] }: Message<'ListProblemsResponse'> = {}, action?: ComponentChildren): ComponentChildren[] {
+export function renderCauses(
+  { problems = [] }: Message<'ListProblemsResponse'> = {},
+  action?: ComponentChildren,
+): ComponentChildren[] {
   return problems
     .filter(({ kind }) => kind === 'PROBLEM_KIND_CLUSTER_DEGRADED')
     .map(({ severity, title = '', detail }) => {

@@ -42,7 +42,9 @@ export function banners(
   props: PageProps,
   more: ComponentChildren,
 ): ComponentChildren {
-  const content = isOffline(error) ? renderOfflineBanner(value) : renderClusterBanners(value, problems, props)
+  const content = isOffline(error)
+    ? renderOfflineBanner(value)
+    : renderClusterBanners(value, problems, props)
   return h('div', { class: 'banners', 'aria-live': 'polite' }, content, more)
 }
 
@@ -63,7 +65,11 @@ function renderOfflineBanner({
   return callout('bad', text, others)
 }
 
-function renderClusterBanners(status: Status, problems: Listing | undefined, { route, session }: PageProps): ComponentChildren {
+function renderClusterBanners(
+  status: Status,
+  problems: Listing | undefined,
+  { route, session }: PageProps,
+): ComponentChildren {
   // These two pages list the causes themselves.
   const isListed = route.page === 'overview' || route.page === 'cluster'
   const more = h(

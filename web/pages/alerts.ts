@@ -84,7 +84,8 @@ function alertTable(alerts: readonly Alert[], route: Route): ComponentChildren {
       const href = linkTo(route, { page: 'cluster' })
       if (condition === 'ALERT_CONDITION_LOW_DISKS') return h('a', { href }, `node ${id}`)
       if (condition === 'ALERT_CONDITION_FAILING_BACKUPS') return h('a', { href }, 'backups')
-      if (condition === 'ALERT_CONDITION_PROBLEMS') return h('a', { href: linkTo(route, { page: 'overview' }) }, id)
+      if (condition === 'ALERT_CONDITION_PROBLEMS')
+        return h('a', { href: linkTo(route, { page: 'overview' }) }, id)
       return h('a', { href: linkTo(route, { page: `${kind}s`, id }) }, id)
     }
     const lines = subjects.map(({ id = '', detail, kind = usual }) =>

@@ -1,12 +1,13 @@
 """If this breaks, calls wait for a silent node, or never return to one that has recovered."""
 
+import asyncio
 import socket
 import threading
 import time
 import unittest
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 
-from schedd import Client
+from schedd import AsyncClient, Client
 from schedd._nodes import Nodes
 
 
@@ -59,3 +60,30 @@ class NodesTest(unittest.TestCase):
             for _ in range(3):
                 client.tasks.get("a")
         self.assertEqual(hosts, [first, second, second])
+
+    def test_frequent_calls_take_turns_and_keep_their_connections(self) -> None:
+        ports: list[int] = []
+
+        class Healthy(BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def do_GET(self) -> None:
+                ports.append(self.client_address[1])
+                self.wfile.write(b'HTTP/1.1 200\r\ncontent-length: 12\r\n\r\n{"task": {}}')
+
+        server = ThreadingHTTPServer(("127.0.0.1", 0), Healthy)
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        endpoints = [f"{host}:{server.server_port}" for host in ("127.0.0.1", "localhost")]
+        with Client(endpoints) as client:
+            for _ in range(6):
+                client.tasks.get("a")
+
+        async def call() -> None:
+            async with AsyncClient(endpoints) as awaiting:
+                for _ in range(6):
+                    await awaiting.tasks.get("a")
+
+        asyncio.run(call())
+        self.assertEqual([len(set(ports[:6])), len(set(ports[6:]))], [2, 2])

@@ -4,11 +4,22 @@
 //                                  └─▶ problems ─▶ the dashboard, notifications, `schedd_problems`
 
 import { readBackupSchedule } from '#engine/catalog/backup-schedule'
-import { clusterPauseInForce, formatPauseWarning, refusesWrites } from '#engine/catalog/cluster-pause'
+import {
+  clusterPauseInForce,
+  formatPauseWarning,
+  refusesWrites,
+} from '#engine/catalog/cluster-pause'
 import type { NodeFinding, NodeReport } from '#engine/cluster/metadata/node-status'
 import { drainOf } from '#engine/cluster/metadata/topology'
 import { versionInForce } from '#engine/cluster/metadata/version-in-force'
-import { classifyReleasedWarning, createFinding, describePause, type Finding, formatNode, judgeStatus } from '#proto/findings'
+import {
+  classifyReleasedWarning,
+  createFinding,
+  describePause,
+  type Finding,
+  formatNode,
+  judgeStatus,
+} from '#proto/findings'
 import { accessWarnings } from './access-warnings.ts'
 import type { ApiNode } from './api-node.ts'
 import { listBackupFindings } from './backup-health.ts'

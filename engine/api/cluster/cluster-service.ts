@@ -2,16 +2,26 @@
 // and drain nodes.
 
 import { type NodeId, type RaftGroupId, nodeOf } from '#base/brand'
+import { clusterPauseInForce } from '#engine/catalog/cluster-pause'
 import {
-  clusterPauseInForce,
-} from '#engine/catalog/cluster-pause'
-import { drainOf, getWantedMembers, hostOf, invitationOf, metadataGroupId } from '#engine/cluster/metadata/topology'
+  drainOf,
+  getWantedMembers,
+  hostOf,
+  invitationOf,
+  metadataGroupId,
+} from '#engine/cluster/metadata/topology'
 import { versionInForce } from '#engine/cluster/metadata/version-in-force'
 import { SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import { apiLimits } from '#proto'
-import { type Finding, type FindingKind, isReplicating, isVoter, raftGroupName } from '#proto/findings'
+import {
+  type Finding,
+  type FindingKind,
+  isReplicating,
+  isVoter,
+  raftGroupName,
+} from '#proto/findings'
 import { findActiveOperation, findOperationByRequestId } from '../operations/operation-service.ts'
 import type { CallContext } from '../request/context.ts'
 import type { Methods } from '../request/methods.ts'
@@ -30,12 +40,7 @@ import {
   replicaUnfitError,
 } from './api-node.ts'
 import { listFindings } from './cluster-findings.ts'
-import {
-  type ShardView,
-  viewCluster,
-  viewNode,
-  viewShard,
-} from './cluster-view.ts'
+import { type ShardView, viewCluster, viewNode, viewShard } from './cluster-view.ts'
 import { compareStateHashes } from './compare-state-hashes.ts'
 import { assessFaultTolerance } from './fault-tolerance.ts'
 import type { UnversionedMap } from './shard-maps.ts'
@@ -73,7 +78,11 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
         members: state.nodes
           .filter(({ id }) => invitationOf(state, id) === undefined)
           .map((one) => ({ ...one, machine: hostOf(one), isAlive: node.isAlive(one.id) })),
-        voters: groups.map(({ replicas }) => replicas.filter(isVoter).map((one) => ({ ...one, counts: isReplicating(one) && !sick.has(one.nodeId) }))),
+        voters: groups.map(({ replicas }) =>
+          replicas
+            .filter(isVoter)
+            .map((one) => ({ ...one, counts: isReplicating(one) && !sick.has(one.nodeId) })),
+        ),
         replicationFactor: state.replicationFactor,
       }),
       paused: pause !== null,

@@ -105,7 +105,8 @@ function hasGrown(alert: Alert, found: Evaluation): boolean {
   const isOfLosses = alert.condition === 'DEAD_LETTERS' || alert.condition === 'MISSED_RUNS'
   if (isOfLosses && found.weight >= 2 * alert.weight) return true
   // The severity has risen, as when a disk that was low is now full.
-  if (['LOW_DISKS', 'PROBLEMS'].includes(alert.condition) && found.weight > alert.weight) return true
+  if (['LOW_DISKS', 'PROBLEMS'].includes(alert.condition) && found.weight > alert.weight)
+    return true
   // The list of subjects is truncated, so a name that is new in it may only have moved up in rank.
   if (alert.subjectCount > subjectsNamedMax) return false
   return found.subjects.some(({ id }) => !alert.subjects.some((known) => known.id === id))

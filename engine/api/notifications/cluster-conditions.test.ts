@@ -12,7 +12,9 @@ import { findAnyProblems } from './cluster-conditions.ts'
 import { ruleMethods } from './rule-service.ts'
 
 const nodeCodec = apiCodec('Node')
-const low = nodeCodec.decode(nodeCodec.encode({ nodeId: 2, diskUsedBytes: 1, diskFreeBytes: 900 * 2 ** 20 }))
+const low = nodeCodec.decode(
+  nodeCodec.encode({ nodeId: 2, diskUsedBytes: 1, diskFreeBytes: 900 * 2 ** 20 }),
+)
 const down = createFinding('NODE_DOWN', '', { nodeId: 2 })
 
 test('a low disk fires, fires again when it is full, and outlasts its node', async (t) => {
@@ -37,7 +39,11 @@ test('backups fire when they are in trouble, and not when they are off or new', 
     assert.deepEqual(await f.summariesAfter(1), [])
   }
   const proof = { restorableMs: 0, obstacle: 's3://private is gone' }
-  f.findings = listBackupFindings(new Map([[1, { backup: { isScheduled: true, proof } }]]), undefined, 0)
+  f.findings = listBackupFindings(
+    new Map([[1, { backup: { isScheduled: true, proof } }]]),
+    undefined,
+    0,
+  )
   const [sent] = await f.after(1)
   assert.deepEqual(sent?.subjects, [{ id: 'unchecked', detail: 'the backups can not be checked' }])
 })
@@ -67,11 +73,17 @@ test('a rule selects problems by severity, scope and queue, and not acknowledged
   }))
   const match = (problems: object, queue = '', wasFound = false) =>
     findAnyProblems(ranked as never, { namespace: 'a', queue, problems } as never, () => wasFound)
-  const select = (problems: object, queue = ''): string => match(problems, queue).subjects.map(({ id }) => id).join()
+  const select = (problems: object, queue = ''): string =>
+    match(problems, queue)
+      .subjects.map(({ id }) => id)
+      .join()
   assert.equal(select({}), 'node,dead,calendar')
   assert.equal(select({}, 'other'), 'node,calendar')
   assert.equal(select({ scope: 'PROBLEM_SCOPE_NAMESPACE' }), 'dead,calendar')
-  assert.equal(select({ scope: 'PROBLEM_SCOPE_ALL', minSeverity: 'ALERT_SEVERITY_ERROR' }), 'node,dead,b/dead')
+  assert.equal(
+    select({ scope: 'PROBLEM_SCOPE_ALL', minSeverity: 'ALERT_SEVERITY_ERROR' }),
+    'node,dead,b/dead',
+  )
   assert.deepEqual([match({}).isComplete, match({}, '', true).isComplete], [true, false])
 })
 
@@ -87,4 +99,17 @@ test('only a viewer of all namespaces may watch the cluster', async (t) => {
   for (const condition of [{ lowDisks: {} }, { problems: {} }])
     await assert.rejects(watch(condition), { code: 'PERMISSION_DENIED' })
   await watch({ problems: { scope: 'PROBLEM_SCOPE_NAMESPACE' } })
+})
+
+test('NOTIFY-7: the peers take turns with a message that the leader cannot deliver', async (t) => {
+  const f = await NotificationFixture.start(t)
+  const asked: number[] = []
+  const call = async (peer: number) => ({ isDelivered: asked.push(peer) > 1, error: '' }) as never
+  f.failOver({ listPeers: () => [2, 3], cluster: { call } })
+  f.endpoint.answer = { status: 503 }
+  await f.addRule({ problems: {} })
+  f.findings = [down]
+  for (let count = 0; count < 4; count += 1) await f.after(10_000)
+  assert.deepEqual(asked, [2, 3])
+  assert.equal((await f.rule()).alerts[0]?.deliveries[0]?.delivered, true)
 })

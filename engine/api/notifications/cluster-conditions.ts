@@ -18,7 +18,11 @@ export interface ClusterMatch {
 
 type WasFound = (id: string) => boolean
 
-export function findLowDisks(findings: readonly Finding[], rule: RuleMessage, wasFound: WasFound): ClusterMatch {
+export function findLowDisks(
+  findings: readonly Finding[],
+  rule: RuleMessage,
+  wasFound: WasFound,
+): ClusterMatch {
   const disks = findings.filter(({ kind }) => kind === 'DISK_LOW')
   const { CRITICAL: full = [], WARNING: low = [] } = Object.groupBy(disks, (one) => one.severity)
   const found = rule.lowDisks?.onlyFull ? full : [...full, ...low]
@@ -31,7 +35,11 @@ export function findLowDisks(findings: readonly Finding[], rule: RuleMessage, wa
   }
 }
 
-export function findFailingBackups(findings: readonly Finding[], rule: RuleMessage, scene: ProblemInputs): ClusterMatch {
+export function findFailingBackups(
+  findings: readonly Finding[],
+  rule: RuleMessage,
+  scene: ProblemInputs,
+): ClusterMatch {
   // The first backup may simply take a while. If it fails, another finding says so.
   const ignored = ['none', 'first']
   const failureCount = readBackupSchedule(scene.table)?.consecutiveFailures ?? 0
@@ -41,7 +49,11 @@ export function findFailingBackups(findings: readonly Finding[], rule: RuleMessa
   return { subjects, weight: 1, isComplete: true }
 }
 
-export function findAnyProblems(ranked: readonly RankedProblem[], rule: RuleMessage, wasFound: WasFound): ClusterMatch {
+export function findAnyProblems(
+  ranked: readonly RankedProblem[],
+  rule: RuleMessage,
+  wasFound: WasFound,
+): ClusterMatch {
   const name = (problem: Problem): string =>
     ['', rule.namespace].includes(problem.namespace) ? problem.id : problemKey(problem)
   const watched = ranked.filter(({ problem }) => isWatched(problem, rule))

@@ -85,7 +85,8 @@ export function evaluateCondition(
   wasFound: (id: string) => boolean,
 ): Evaluation {
   if (condition === 'LOW_DISKS') return toEvaluation(findLowDisks(findings, rule, wasFound))
-  if (condition === 'FAILING_BACKUPS') return toEvaluation(findFailingBackups(findings, rule, scene))
+  if (condition === 'FAILING_BACKUPS')
+    return toEvaluation(findFailingBackups(findings, rule, scene))
   if (condition === 'PROBLEMS') return toEvaluation(findAnyProblems(problems, rule, wasFound))
   const all = scene.survey.queuesOf(rule.namespace)
   const queues = rule.queue === '' ? [...all.values()] : [all.get(rule.queue) ?? []].flat()
@@ -106,7 +107,12 @@ export function evaluateCondition(
 
 function toEvaluation({ subjects, weight, isComplete }: ClusterMatch): Evaluation {
   return {
-    subjects: subjects.slice(0, subjectsNamedMax).map(({ id, detail }) => ({ id: toSingleLine(id, detailCharsMax), detail: toSingleLine(detail, detailCharsMax) })),
+    subjects: subjects
+      .slice(0, subjectsNamedMax)
+      .map(({ id, detail }) => ({
+        id: toSingleLine(id, detailCharsMax),
+        detail: toSingleLine(detail, detailCharsMax),
+      })),
     subjectCount: subjects.length,
     weight,
     ids: new Set(subjects.map(({ id }) => id)),

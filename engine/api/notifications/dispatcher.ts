@@ -182,7 +182,11 @@ export class Dispatcher {
         reached: this.waits.recipientsReached(name),
       }
       const notification = this.buildNotification(owed)
-      const sent = await this.sendInTurn(channel, { channel: owed.delivery.channel, notification, options })
+      const sent = await this.sendInTurn(channel, {
+        channel: owed.delivery.channel,
+        notification,
+        options,
+      })
       if (this.isStopped) return
       const result = this.waits.recordAttempt({ name, version, nowMs: clock.monotonicMs() }, sent)
       // Do not back off if the relay only deferred some recipients: it works for the others.

@@ -131,7 +131,12 @@ export class Evaluator {
       forecast: new Map(),
     }
     const list = readsAll ? new ProblemList(scene) : undefined
-    return { scene, findings, problems, isAcknowledged: (problem) => list?.isAcknowledged(problem) === true }
+    return {
+      scene,
+      findings,
+      problems,
+      isAcknowledged: (problem) => list?.isAcknowledged(problem) === true,
+    }
   }
 
   private nextState(

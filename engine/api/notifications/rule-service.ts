@@ -100,7 +100,9 @@ function assertMayWatch(
 ): void {
   const scope = next.problems?.scope ?? 'PROBLEM_SCOPE_NAMESPACE'
   const isAdded =
- (scope !== 'PROBLEM_SCOPE_NAMESPACE' && scope !== before?.problems?.scope) ||    (next.lowDisks && !before?.lowDisks) || (next.failingBackups && !before?.failingBackups)
+    (scope !== 'PROBLEM_SCOPE_NAMESPACE' && scope !== before?.problems?.scope) ||
+    (next.lowDisks && !before?.lowDisks) ||
+    (next.failingBackups && !before?.failingBackups)
   if (!isAdded || caller === undefined || callerHasRole(caller, 'ROLE_VIEWER', undefined)) return
   const message =
     `${caller.actor} may not watch the disks, the backups or problems outside its namespace: ` +

@@ -274,8 +274,12 @@ test('a dead node is one problem, whatever number of shards it leaves short', ()
   )
   const judge = (ms: number) => {
     const clockOffset = { seconds: '0', nanos: ms * 1e6 }
-    const nodes = [1, 2, 3].map((nodeId) => wholeMessage('Node', { nodeId, alive: nodeId < 3, clockOffset }))
-    return findHealthProblems(judgeStatus(wholeMessage('GetClusterStatusResponse', { nodes, shards: groups })))
+    const nodes = [1, 2, 3].map((nodeId) =>
+      wholeMessage('Node', { nodeId, alive: nodeId < 3, clockOffset }),
+    )
+    return findHealthProblems(
+      judgeStatus(wholeMessage('GetClusterStatusResponse', { nodes, shards: groups })),
+    )
   }
   const off = 'its clock is off by 250 ms; check its time service'
   assert.deepEqual(

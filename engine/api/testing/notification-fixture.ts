@@ -20,6 +20,7 @@ import { channelMethods } from '../notifications/channel-service.ts'
 import type { Finding } from '#proto/findings'
 import { notificationJobs } from '../notifications/notification-jobs.ts'
 import { AcknowledgementSweeper } from '../problems/acknowledgement-sweeper.ts'
+import type { DispatcherOptions } from '../notifications/dispatcher.ts'
 import { ProblemReader } from '../problems/problem-reader.ts'
 import { problemMethods } from '../problems/problem-service.ts'
 import type { Caller } from '../request/context.ts'
@@ -197,9 +198,9 @@ export class NotificationFixture {
    * Simulates a change of leader. The jobs lose their in-memory state, and only the replicated
    * resources remain.
    */
-  failOver(): void {
+  failOver(more: Pick<DispatcherOptions, 'cluster' | 'listPeers'> = {}): void {
     this.jobs[1].stop()
-    this.jobs = notificationJobs({ ...this.context, problems: new ProblemReader(this.context) })
+    this.jobs = notificationJobs({ ...this.context, ...more, problems: new ProblemReader(this.context) })
   }
 
   evaluate(): Promise<void> {

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type Server as SocketServer, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { NodeId } from '#base/brand'
 import { systemClock } from '#base/clock'
 import { createPrng } from '#base/prng'
@@ -164,4 +165,35 @@ test('a peer that was silent gets a new stream: the old one may be dead', async 
   clock.nowMs += 1
   link.reconnectIfSilent()
   await connected(2)
+})
+
+test('NODE-10: a stream without receipts is replaced although pings are answered', async (t) => {
+  const sockets: Socket[] = []
+  const port = await listen(t, (socket) => {
+    sockets.push(socket)
+    const frames = (): void => readFrames(socket, { hello: () => () => {}, broken: () => {} })
+    acceptByKind(socket, { frames, others: () => socket.destroy() })
+  })
+  t.after(() => sockets.map((socket) => socket.destroy()))
+  const link = linkTo(t, port, systemClock)
+  const answerPings = (length: number): boolean =>
+    Array.from({ length }, () => link.recordResponse()).includes(true)
+  const sendUntilStalled = async (): Promise<void> => {
+    for (; !link.progress.isStalled; answerPings(4)) {
+      await nextTurn()
+      link.queue({ group: 1, type: 3, term: 1 })
+      link.flush()
+    }
+  }
+  const awaitReceipt = async (): Promise<void> => {
+    while (link.progress.isStalled) await nextTurn()
+  }
+  // The first receipt is that of the hello, and the second that of a frame.
+  for (let count = 0; count < 2; count += 1) await sendUntilStalled().then(awaitReceipt)
+  assert.equal(answerPings(20), false, 'an idle stream was replaced')
+  sockets[0]?.pause()
+  await sendUntilStalled()
+  assert.equal(answerPings(4), true)
+  await awaitReceipt()
+  assert.equal(sockets.length, 2)
 })

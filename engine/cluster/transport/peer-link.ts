@@ -128,7 +128,9 @@ export class PeerLink {
     }
     const hello = { clusterId, node: self, incarnation }
     const stream = openFrames(socket, hello, onEnd, {
- onAnswer: (answer) => calls.handleAnswer(answer), progress: this.progress })
+      onAnswer: (answer) => calls.handleAnswer(answer),
+      progress: this.progress,
+    })
     this.calls = calls
     this.stream = stream
   }

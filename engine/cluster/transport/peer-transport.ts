@@ -188,7 +188,7 @@ export class PeerTransport implements PeerNetwork {
         if (this.closed) return
         // After a change of addresses, a different node may answer at this peer's old address.
         if (pong.node !== node) return onPingFailed?.(node, { reason: `it is node ${pong.node}` })
-        if (link.recordResponse()) warn('a stalled connection was replaced', { peer: node })
+        if (link.recordResponse()) warn('a stalled connection was replaced', { stalledPeer: node })
         if (this.noteVersion(node, pong.version) !== undefined) return
         onPong(node, pong, { sentMs, receivedMs: clock.monotonicMs() }, link.progress.isStalled)
       },

@@ -86,9 +86,17 @@ export class EgressFailover {
     const helper = this.#find(sending)?.helper
     let own: RunningAttempt | undefined
     let isCut = false
-    const offer = (peers: readonly NodeId[], failedNodes: number[], otherwise: () => void): void => {
+    const offer = (
+      peers: readonly NodeId[],
+      failedNodes: number[],
+      otherwise: () => void,
+    ): void => {
       this.#offer(sending, peers, failedNodes)
-        .then((isGone) => isGone || isCut ? done(buildNotSentReport(clock, 'it was left to another node')) : otherwise())
+        .then((isGone) =>
+          isGone || isCut
+            ? done(buildNotSentReport(clock, 'it was left to another node'))
+            : otherwise(),
+        )
         .catch(onFatal)
     }
     const tryHere = (): void => {
@@ -180,7 +188,7 @@ export class EgressFailover {
 
   #ask(peer: NodeId, offer: LeaseOffer): Promise<OfferAnswer | undefined> {
     const asked = this.#options.cluster().call(peer, 'offerLease', offer, egressLimits.offerMs)
-    return asked.catch((error: unknown) => {
+    return asked.catch((error: unknown): OfferAnswer | undefined => {
       const isOlder = error instanceof SchedulerError && error.code === 'UNIMPLEMENTED'
       return isOlder ? { outcome: 'REFUSED', isReached: false } : undefined
     })
@@ -207,11 +215,17 @@ export class EgressFailover {
   }
 
   #find(sending: Sending): Destination | undefined {
-    return this.#destinations.size > 0 ? this.#destinations.get(nameDestination(sending)) : undefined
+    return this.#destinations.size > 0
+      ? this.#destinations.get(nameDestination(sending))
+      : undefined
   }
 
   #note(name: string): Destination {
-    const known = this.#destinations.get(name) ?? { notedAtMs: 0, refusesUntilMs: -Infinity, isReached: false }
+    const known = this.#destinations.get(name) ?? {
+      notedAtMs: 0,
+      refusesUntilMs: -Infinity,
+      isReached: false,
+    }
     known.notedAtMs = this.#options.clock.monotonicMs()
     setBounded(this.#destinations, name, known, egressLimits.destinationsMax)
     return known

@@ -107,8 +107,7 @@ export class WorkStealer {
   private startLoop(raftGroup: RaftGroupId): void {
     if (this.looping.has(raftGroup)) return
     this.looping.add(raftGroup)
-    this.stealLoop(raftGroup)
-      .catch((error: unknown) => this.options.onFatal(error))
+    this.stealLoop(raftGroup).catch((error: unknown) => this.options.onFatal(error))
   }
 
   /**
@@ -161,7 +160,8 @@ export class WorkStealer {
     try {
       const answer = await router().call(raftGroup, 'steal', order, deadlineMs)
       if (answer.tasks.length > 0) session.recordRenewal(askedAtMs)
-      for (const { lease, resolve } of offers) resolve(answer.released?.includes(lease.key) ? 'TAKEN' : 'REFUSED')
+      for (const { lease, resolve } of offers)
+        resolve(answer.released?.includes(lease.key) ? 'TAKEN' : 'REFUSED')
       // A leader's own grants change the count all the time, but its replica shows every release.
       if (session.settledCount === settledCount || (wasLedHere && isLedHere(raftGroup))) {
         this.startGranted(raftGroup, answer, offered)
@@ -186,7 +186,11 @@ export class WorkStealer {
     }
   }
 
-  private startGranted(raftGroup: RaftGroupId, answer: StealAnswer, offered: readonly OfferedLease[]): void {
+  private startGranted(
+    raftGroup: RaftGroupId,
+    answer: StealAnswer,
+    offered: readonly OfferedLease[],
+  ): void {
     const { tasks, standing } = answer
     const session = this.options.executor.sessionWith(raftGroup)
     for (const { task, token } of standing) {

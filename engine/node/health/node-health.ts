@@ -140,7 +140,9 @@ export class NodeHealth {
       answers: isExcused
         ? undefined
         : (findSlowAnswers(comparison, this.aside.has('answers')) ?? loss),
-      clock: findWrongClock(measureClockSkew(clocks, this.#node.nodeIds(), this.aside.has('clock'))),
+      clock: findWrongClock(
+        measureClockSkew(clocks, this.#node.nodeIds(), this.aside.has('clock')),
+      ),
       keys: findLackingKeys(comparison, this.aside.has('keys')),
     }
     // A node that hears nobody cannot tell whether it has recovered.

@@ -58,7 +58,8 @@ export class Withdrawal {
   }
 
   backgroundJobs(): BackgroundJob[] {
-    const isEnabled = (): boolean => this.#node.diskSpace.isFull || this.#hasLeft || this.#phase !== 'STORING'
+    const isEnabled = (): boolean =>
+      this.#node.diskSpace.isFull || this.#hasLeft || this.#phase !== 'STORING'
     return [
       { name: 'withdraw if full', everyMs: checkEveryMs, isEnabled, run: () => this.#check() },
     ]

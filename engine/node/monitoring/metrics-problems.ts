@@ -20,7 +20,8 @@ export function createProblemMetrics(node: SchedNode): (page: MetricsPage) => Pr
       return [{ kind, level }, length]
     })
   }
-  const warn = (error: unknown): void => node.warn('no problems were counted', { error: String(error) })
+  const warn = (error: unknown): void =>
+    node.warn('no problems were counted', { error: String(error) })
   return async (page) => {
     await waitAtMost(node.clock, waitMsMax, refresh().catch(warn))
     page.gauge('schedd_problems', 'Unacknowledged problems, from the metadata leader', samples)

@@ -109,7 +109,11 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
   const own = sum((machine) => machine.leasesOf(node.sessionId).length)
   const { running, forOthers, slots } = shards.executing.status()
   const pause = clusterPauseInForce(node.resources.table, node.quorumBoundedClock.wallMs())
-  page.counter('schedd_attempts_moved_total', 'Attempts that peers took because this node could not send them, or had timed out', shards.egress.movedCount)
+  page.counter(
+    'schedd_attempts_moved_total',
+    'Attempts that peers took because this node could not send them, or had timed out',
+    shards.egress.movedCount,
+  )
   page.gauge('schedd_cluster_paused', '1 while the cluster is paused', Number(pause !== null))
   page.gauge(
     'schedd_cluster_shards',

@@ -341,11 +341,15 @@ export class ShardSet {
  */
 export function listSendingPeers({ self, topology: { nodes }, peers }: NodeContext): NodeId[] {
   const at = nodes.findIndex(({ id }) => id === self)
-  const candidates = [...nodes.slice(at + 1), ...nodes.slice(0, Math.max(0, at))].map(({ id, zone }) => {
-    const isDraining = peers.get(id as NodeId)?.isDraining === true
-    return { id: id as NodeId, rank: 2 * Number(isDraining) + Number(zone === nodes[at]?.zone) }
-  })
-  return candidates.sort((a, b) => a.rank - b.rank).flatMap(({ id }) => (peers.isAlive(id) ? id : []))
+  const candidates = [...nodes.slice(at + 1), ...nodes.slice(0, Math.max(0, at))].map(
+    ({ id, zone }) => {
+      const isDraining = peers.get(id as NodeId)?.isDraining === true
+      return { id: id as NodeId, rank: 2 * Number(isDraining) + Number(zone === nodes[at]?.zone) }
+    },
+  )
+  return candidates
+    .sort((a, b) => a.rank - b.rank)
+    .flatMap(({ id }) => (peers.isAlive(id) ? id : []))
 }
 
 function agingMs(queue: QueueMessage | undefined): number {

@@ -90,22 +90,38 @@ test('an at-most-once task is retried if its host is silent for all nodes', asyn
 })
 
 test('a peer gives the receiver its whole timeout', () =>
-  play(silent, { delayMs: 9_000 }, (scene) => assertEnd(scene, 'COMPLETED', 2), { attemptTimeout: { seconds: 10 } }))
+  play(silent, { delayMs: 9_000 }, (scene) => assertEnd(scene, 'COMPLETED', 2), {
+    attemptTimeout: { seconds: 10 },
+  }))
 
 test('EGRESS-1: a peer delivers if this node gets no token or login', () => {
-  const details = { kind: 'CONFIGURATION', errorType: '', contentType: '', truncated: false } as const
+  const details = {
+    kind: 'CONFIGURATION',
+    errorType: '',
+    contentType: '',
+    truncated: false,
+  } as const
   return play({ ...connectionRefused, details }, {}, (scene) => assertEnd(scene, 'COMPLETED', 2))
 })
 
 test('EGRESS-2: each retry after a timeout comes from another node', () =>
-  play({ manner: 'hangs' }, { manner: 'hangs' }, async (scene) => {
+  play(
+    { manner: 'hangs' },
+    { manner: 'hangs' },
+    async (scene) => {
       await assertEnd(scene, 'FAILED', 3)
       assert.equal(new Set(scene.requests().map(({ node }) => node)).size, 3)
-    }, { attemptTimeout: { seconds: 2 }, retryPolicy: { maxAttempts: 3 } }))
+    },
+    { attemptTimeout: { seconds: 2 }, retryPolicy: { maxAttempts: 3 } },
+  ))
 
 test('EGRESS-3: a node does not send what it has offered, if the answers are lost', () =>
-  play({ manner: 'hangs' }, slowly, async (scene) => {
-      const { cluster } = scene.cluster.machines[listTries(scene)[0].node - 1]?.process?.node ?? assert.fail()
+  play(
+    { manner: 'hangs' },
+    slowly,
+    async (scene) => {
+      const { cluster } =
+        scene.cluster.machines[listTries(scene)[0].node - 1]?.process?.node ?? assert.fail()
       const call = cluster.call.bind(cluster)
       cluster.call = async (...given) => {
         const answer = await call(...given)
@@ -113,7 +129,9 @@ test('EGRESS-3: a node does not send what it has offered, if the answers are los
         return answer
       }
       await assertEnd(scene, 'COMPLETED', 2)
-    }, { retryPolicy: { maxAttempts: 2 } }))
+    },
+    { retryPolicy: { maxAttempts: 2 } },
+  ))
 
 test('STEAL-6: a move takes no second token of a rate limit', () =>
   play(connectionRefused, {}, async (scene) => {
@@ -134,9 +152,12 @@ test('an attempt whose queue has been paused meanwhile waits without cost', () =
   }))
 
 test('an attempt that began before its start deadline is retried instead of expiring', () =>
-  play({ ...connectionRefused, delayMs: 5_000 }, {}, (scene) => assertEnd(scene, 'COMPLETED', 3), { startDeadline: { seconds: 2 }, retryPolicy: { maxAttempts: 2 } }))
+  play({ ...connectionRefused, delayMs: 5_000 }, {}, (scene) => assertEnd(scene, 'COMPLETED', 3), {
+    startDeadline: { seconds: 2 },
+    retryPolicy: { maxAttempts: 2 },
+  }))
 
-test("the leader takes an attempt that its predecessor cannot send", () =>
+test('the leader takes an attempt that its predecessor cannot send', () =>
   play({ ...connectionRefused, delayMs: 8_000 }, {}, async (scene) => {
     const targetNodeId = (listTries(scene)[0].node % 3) + 1
     await scene.call('TransferLeader', { shardId: 1, targetNodeId })

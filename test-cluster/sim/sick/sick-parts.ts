@@ -111,6 +111,16 @@ export const sickParts: Readonly<Record<string, SickPart>> = {
     else run.scene.cluster.network.cut(run.victim.id, run.neighbour.id)
     return expectBadLink(run)
   },
+  'one connection stalls': ({ scene, victim, neighbour, prng }) => {
+    const { stalls } = scene.cluster.network
+    const ends = prng.pick([`${victim.id} ${neighbour.id}`, `${neighbour.id} ${victim.id}`])
+    stalls.set(`${ends} ${prng.pick(['frames', 'frames', 'calls'])}`, 'once')
+    return { notServing: [], check: () => assert.equal(stalls.size, 0, 'it was never replaced') }
+  },
+  "a link passes pings, but none of Raft's messages": (run) => {
+    run.scene.cluster.network.stalls.set(`${run.victim.id} ${run.neighbour.id} frames`, 'always')
+    return expectBadLink(run)
+  },
   'a link flaps': (run) => {
     run.flap((isCut) => setLink(run, run.neighbour, isCut))
     return expectBadLink(run)

@@ -84,7 +84,7 @@ export class SickRun {
 
   async play(part: SickPart): Promise<void> {
     const { scene, prng } = this
-    await this.#startLoad()
+    await this.startLoad()
     await scene.pass(prng.range(500, 2_500) / 1_000)
     const termsBefore = this.#listTerms()
     const { problem, aside, notServing, hasHealthyPath = () => true, check } = await part(this)
@@ -107,7 +107,7 @@ export class SickRun {
     await check?.()
   }
 
-  async #startLoad(): Promise<void> {
+  async startLoad(): Promise<void> {
     const { scene, prng } = this
     await scene.call('CreateQueue', { queue: { queueId: 'paused' } })
     await scene.call('CreateQueue', {
@@ -223,8 +223,15 @@ export function countLed({ process }: VirtualMachine): number {
   return process?.node?.shards.handles().filter(({ isLeader }) => isLeader).length ?? 0
 }
 
+export function playSickRun(part: SickPart, seed: number): Promise<void> {
+  return withSickRun(seed, (run) => run.play(part))
+}
+
 /** The seed chooses the size of the cluster, the victim, the load and the moment. */
-export async function playSickRun(part: SickPart, seed: number): Promise<void> {
+export async function withSickRun(
+  seed: number,
+  script: (run: SickRun) => Promise<void>,
+): Promise<void> {
   const prng = createPrng(seed)
   const nodes = seed % 2 === 0 ? 5 : 3
   let run: SickRun | undefined
@@ -233,7 +240,7 @@ export async function playSickRun(part: SickPart, seed: number): Promise<void> {
   const replicationFactor = prng.pick([3, nodes])
   await playScene({ nodes, shards, replicationFactor, timing, answer }, (scene) => {
     run = new SickRun(scene, prng)
-    return run.play(part)
+    return script(run)
   })
 }
 
