@@ -70,6 +70,8 @@ export interface NodeCallTable {
   revoke: Call<{ group: RaftGroupId; leases: readonly RevokedLease[] }, void>
   /** Asks the node to steal an attempt that the caller cannot send. */
   offerLease: Call<LeaseOffer, OfferAnswer>
+  /** Tells the node that the caller has delivered such an attempt. */
+  reached: Call<{ destination: string; node: NodeId }, void>
   /** Sends a message of an alert, after the caller has failed to. */
   notify: Call<{ channel: string; notification: Notification; options: SendOptions }, SendResult>
 }

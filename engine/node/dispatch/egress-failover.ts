@@ -128,6 +128,13 @@ export class EgressFailover {
     return { outcome, isReached: known.isReached }
   }
 
+  /** Records that a peer has delivered an attempt that this node could not. */
+  acceptHelper(destination: string, node: NodeId): void {
+    const known = this.#note(destination)
+    const restMs = egressLimits.restMsMin
+    known.helper ??= { node, restMs, probeAtMs: known.notedAtMs + restMs }
+  }
+
   /** Forgets old trouble. Without any, an attempt does not have to work out its destination. */
   sweep(): void {
     const oldestMs = this.#options.clock.monotonicMs() - egressLimits.forgetMs
@@ -164,7 +171,7 @@ export class EgressFailover {
   /** Offers the lease to two peers at most, and returns whether this node must give it up. */
   async #offer(sending: Sending, peers: readonly NodeId[], failedNodes: readonly number[]) {
     const { clock, sessionId } = this.#options
-    const { restMsMin: restMs, nodesMax, crowdedMs } = egressLimits
+    const { nodesMax, crowdedMs } = egressLimits
     const { group, task, attempt } = sending
     const destination = nameDestination(sending)
     const lease = { key: task.key, sessionId, token: attempt.token, failedNodes }
@@ -173,7 +180,7 @@ export class EgressFailover {
     let mustRelease = false
     for (const node of peers.toSorted((a, b) => isHelper(b) - isHelper(a)).slice(0, nodesMax - 1)) {
       const answer = await this.#ask(node, { group, destination, lease })
-      if (answer?.isReached) known.helper ??= { node, restMs, probeAtMs: known.notedAtMs + restMs }
+      if (answer?.isReached) this.acceptHelper(destination, node)
       else if (known.helper?.node === node) known.helper = undefined
       if (answer?.outcome === 'TAKEN') {
         this.movedCount += 1
@@ -198,10 +205,15 @@ export class EgressFailover {
   #record(sending: Sending, report: AttemptReport, helper: Helper | undefined): void {
     if (report.outcome === 'SUCCEEDED' || report.status > 0) {
       const known = this.#find(sending)
-      if (known === undefined) return
+      // A long request may have connected before the trouble began.
+      if (known === undefined || known.helper !== helper) return
       known.helper = undefined
       known.refusesUntilMs = -Infinity
-      known.isReached ||= sending.failedNodes !== undefined
+      if (known.isReached || sending.failedNodes === undefined) return
+      known.isReached = true
+      // Otherwise they would learn it only with their next offer, after another long wait.
+      const news = { destination: nameDestination(sending), node: this.#options.self }
+      for (const peer of sending.failedNodes) void this.#options.cluster().tryCall(peer, 'reached', news)
     } else if (mayMove(sending, report) || isUnanswered(report)) {
       const destination = nameDestination(sending)
       const known = this.#note(destination)

@@ -6,7 +6,7 @@ import { DisabledTargets } from '#engine/catalog/disabled-targets'
 import { Holds } from '#engine/catalog/holds'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { type QueueMessage, ResourceView } from '#engine/catalog/resource-view'
-import type { Topology } from '#engine/cluster/metadata/topology'
+import { drainOf, type Topology } from '#engine/cluster/metadata/topology'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import { durationMs } from '#engine/kernel/wire-time'
 import { NodeHistory } from '#engine/shard/history/node-history'
@@ -112,7 +112,7 @@ export class ShardSet {
       listPeers: () => listSendingPeers(node),
       // The allowed hosts and the secrets come from the metadata, so it must have caught up.
       steal: async (raftGroup, lease) =>
-        node.startedMetadata?.isCurrent === true && !node.isDrained()
+        node.startedMetadata?.isCurrent === true
           ? await this.stealer.takeOffered(raftGroup, lease)
           : 'REFUSED',
       warn: node.warn,
@@ -338,18 +338,19 @@ export class ShardSet {
 /**
  * Lists the peers that could send for this node. Other zones come first, because a zone's nodes
  * usually share their way out. Equal peers follow in a ring, so work does not come straight back.
+ * A drained peer is listed only if no other is left.
  */
-export function listSendingPeers({ self, topology: { nodes }, peers }: NodeContext): NodeId[] {
+export function listSendingPeers({ self, topology, peers }: NodeContext): NodeId[] {
+  const { nodes } = topology
   const at = nodes.findIndex(({ id }) => id === self)
-  const candidates = [...nodes.slice(at + 1), ...nodes.slice(0, Math.max(0, at))].map(
-    ({ id, zone }) => {
-      const isDraining = peers.get(id as NodeId)?.isDraining === true
-      return { id: id as NodeId, rank: 2 * Number(isDraining) + Number(zone === nodes[at]?.zone) }
-    },
-  )
-  return candidates
-    .sort((a, b) => a.rank - b.rank)
-    .flatMap(({ id }) => (peers.isAlive(id) ? id : []))
+  const rank = ({ id, zone }: Topology['nodes'][number]): number =>
+    2 * Number(peers.get(id as NodeId)?.isDraining === true) + Number(zone === nodes[at]?.zone)
+  const living = [...nodes.slice(at + 1), ...nodes.slice(0, Math.max(0, at))]
+    .sort((a, b) => rank(a) - rank(b))
+    .map(({ id }) => id as NodeId)
+    .filter((id) => peers.isAlive(id))
+  const active = living.filter((id) => drainOf(topology, id) === undefined)
+  return active.length > 0 ? active : living
 }
 
 function agingMs(queue: QueueMessage | undefined): number {

@@ -103,6 +103,7 @@ export function nodeCallHandlers(node: Node): NodeCallHandlers {
     restart: () => void clock.after(restartAfterMs, () => node.emit({ type: 'restart' })),
     pauseBarrier: ({ timeoutMs }) => pauseBarrier(node, timeoutMs),
     offerLease: (offer) => shards.egress.answerOffer(offer),
+    reached: (news) => shards.egress.acceptHelper(news.destination, news.node),
     notify: async (message) => {
       if (node.leaderWork === undefined) throw createNotServedError('the metadata group')
       // The channel may just have been changed.

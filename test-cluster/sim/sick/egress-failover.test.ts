@@ -165,6 +165,16 @@ test('the leader takes an attempt that its predecessor cannot send', () =>
     assert.equal(listTries(scene)[1].node, targetNodeId)
   }))
 
+test('a drained peer sends if no other is left', () =>
+  play(connectionRefused, {}, async (scene) => {
+    const [own, other] = listTries(scene)
+    await scene.call('DrainNode', { nodeId: 6 - own.node - other.node })
+    scene.kill(other.node)
+    await scene.pass(3)
+    await scene.createTasks('last', 1, { retryPolicy: { maxAttempts: 1 } })
+    await scene.waitUntil(() => scene.requests('last').some(({ manner }) => manner === 'answers'))
+  }))
+
 test('a cancel aborts the request at the peer', () =>
   play(connectionRefused, slowly, async (scene) => {
     const countOpen = (): number =>
