@@ -72,7 +72,13 @@ export class Application {
     for (const count of this.#endpoints.keys()) {
       const endpoints = [...this.#endpoints.slice(count), ...this.#endpoints.slice(0, count)]
       const workerId = `worker-${count}`
-      const worker = new Worker({ endpoints, tls: this.#tls, workerId, handlers: { job }, onError: () => {} })
+      const worker = new Worker({
+        endpoints,
+        tls: this.#tls,
+        workerId,
+        handlers: { job },
+        onError: () => {},
+      })
       await worker.start()
       const { nodeId } = await eventually('the worker', async () => {
         const { workers } = await this.#client.call('ListWorkers', { namespace: 'default' })

@@ -74,7 +74,10 @@ async function findCentralNode(): Promise<number> {
 
 /** Asks a node that no row touches, and leaves out that the site has no keys. */
 async function listProblems(): Promise<string[]> {
-  const client = new SchedulerClient({ endpoints: peers.slice(-1).map(formatEndpoint), tls: site.tls })
+  const client = new SchedulerClient({
+    endpoints: peers.slice(-1).map(formatEndpoint),
+    tls: site.tls,
+  })
   const answer = await client.call('ListProblems', { namespace: '-' })
   return answer.problems
     .map(({ title }) => title)

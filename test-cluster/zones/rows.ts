@@ -63,7 +63,8 @@ export const rows: readonly Row[] = [
     title: "Raft's connection stalls",
     isUnseen: true,
     inflict: stallConnection,
-    listViolations: (site) => (site.countWarnings('stalledPeer') > 0 ? [] : ['it was not replaced']),
+    listViolations: (site) =>
+      site.countWarnings('stalledPeer') > 0 ? [] : ['it was not replaced'],
   },
   {
     name: 'import',

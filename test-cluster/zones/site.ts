@@ -128,7 +128,9 @@ export class Site {
 
   /** Counts the warnings of all nodes that have the given field. */
   countWarnings(field: string): number {
-    const counts = this.cluster.processes.map((node) => node.count('warning', (line) => field in line))
+    const counts = this.cluster.processes.map((node) =>
+      node.count('warning', (line) => field in line),
+    )
     return counts.reduce((sum, count) => sum + count)
   }
 

@@ -107,12 +107,10 @@ export function evaluateCondition(
 
 function toEvaluation({ subjects, weight, isComplete }: ClusterMatch): Evaluation {
   return {
-    subjects: subjects
-      .slice(0, subjectsNamedMax)
-      .map(({ id, detail }) => ({
-        id: toSingleLine(id, detailCharsMax),
-        detail: toSingleLine(detail, detailCharsMax),
-      })),
+    subjects: subjects.slice(0, subjectsNamedMax).map(({ id, detail }) => ({
+      id: toSingleLine(id, detailCharsMax),
+      detail: toSingleLine(detail, detailCharsMax),
+    })),
     subjectCount: subjects.length,
     weight,
     ids: new Set(subjects.map(({ id }) => id)),

@@ -200,7 +200,11 @@ export class NotificationFixture {
    */
   failOver(more: Pick<DispatcherOptions, 'cluster' | 'listPeers'> = {}): void {
     this.jobs[1].stop()
-    this.jobs = notificationJobs({ ...this.context, ...more, problems: new ProblemReader(this.context) })
+    this.jobs = notificationJobs({
+      ...this.context,
+      ...more,
+      problems: new ProblemReader(this.context),
+    })
   }
 
   evaluate(): Promise<void> {

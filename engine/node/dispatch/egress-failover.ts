@@ -213,7 +213,8 @@ export class EgressFailover {
       known.isReached = true
       // Otherwise they would learn it only with their next offer, after another long wait.
       const news = { destination: nameDestination(sending), node: this.#options.self }
-      for (const peer of sending.failedNodes) void this.#options.cluster().tryCall(peer, 'reached', news)
+      for (const peer of sending.failedNodes)
+        void this.#options.cluster().tryCall(peer, 'reached', news)
     } else if (mayMove(sending, report) || isUnanswered(report)) {
       const destination = nameDestination(sending)
       const known = this.#note(destination)
