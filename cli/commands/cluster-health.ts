@@ -25,10 +25,8 @@ type Node = Status['nodes'][number]
 type Finding = Pick<MessageOutputs['Finding'], 'check' | 'message' | 'blocksRestart' | 'nodeId'>
 
 /** The checks are printed in this order, after any that only a newer server knows. */
-const checkOrder =
-  'majority replicas nodes versions clocks access machines backups dispatch disks memory receivers'.split(
-    ' ',
-  )
+const checkOrder = `majority replicas nodes versions clocks access machines backups dispatch disks
+  memory receivers`.split(/\s+/)
 
 export const healthCommand = command({
   usage: 'health',

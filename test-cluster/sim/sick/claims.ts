@@ -58,7 +58,7 @@ export function playPair(fault: string, action: string, seed: number): Promise<v
 
 const isGateOpen = ({ findings }: Status): boolean => !findings.some((one) => one.blocksRestart)
 
-/** Stops a node whatever the cluster has said, and returns whether it had said that this is safe. */
+/** Stops a node whatever the cluster has said, and returns whether it had called that safe. */
 async function stopAndCheck(run: SickRun, { id }: VirtualMachine, said: readonly Status[]) {
   const isSafe = said.some((one) => isGateOpen(one) || Boolean(one.faultTolerance?.machineCount))
   run.scene.kill(id)
