@@ -61,7 +61,8 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
     // A stopping node is not ready either, but it still knows the cluster's health.
     const isServed = (node.isReady || node.isShuttingDown) && select('NO_MAJORITY').length === 0
     // A node whose link or clock fails replicates well, but only while all others are there.
-    const sick = new Set(select('NODE_SICK', 'NODE_STOPPING').map((one) => one.nodeId))
+    const ailments = select('NODE_SICK', 'NODE_STOPPING', 'MEMORY_SHORT')
+    const sick = new Set(ailments.flatMap((one) => (one.blocksRestart ? one.nodeId : [])))
     const pause = clusterPauseInForce(node.resources.table, node.quorumBoundedClock.wallMs())
     return {
       clusterId: state.clusterName,
