@@ -3,6 +3,7 @@
 
 import { pack, unpack } from 'msgpackr'
 import type { RaftGroupId, NodeId } from '#base/brand'
+import type { Attempt, AttemptReport } from '#engine/delivery/attempt'
 import type {
   Notification,
   SendOptions,
@@ -74,6 +75,33 @@ export interface NodeCallTable {
   reached: Call<{ destination: string; node: NodeId }, void>
   /** Sends a message of an alert, after the caller has failed to. */
   notify: Call<{ channel: string; notification: Notification; options: SendOptions }, SendResult>
+  /** Asks whether the node would relay an attempt. One of the two nodes runs 0.9.0. */
+  openRelay: Call<object, RelayTicket>
+  /** Starts that attempt, or waits a little for its report. */
+  pollRelay: Call<RelayPoll, RelayAnswer>
+}
+
+export interface RelayTicket {
+  /** It is absent if the node has no room. */
+  readonly ticket?: string
+  /** The answering node's monotonic clock. */
+  readonly nowMs: number
+}
+
+export interface RelayPoll {
+  readonly ticket: string
+  /** It is repeated until a poll has been answered. */
+  readonly attempt?: Attempt
+  /** The request must not be sent after this time on the called node's monotonic clock. */
+  readonly sendByMs: number
+  readonly cutReason?: string | undefined
+}
+
+export interface RelayAnswer {
+  readonly isRunning: boolean
+  /** It is absent while the attempt runs, and if the ticket is unknown. */
+  readonly report?: AttemptReport | undefined
+  readonly nowMs: number
 }
 
 export interface LeaseOffer {

@@ -43,6 +43,11 @@ export class SessionDeadline {
     return this.isHeld(nowMs) && this.#run() === run
   }
 
+  /** Returns how much longer the leases of this run are certain to be valid. */
+  computeLeftMs(run: number, nowMs: number): number {
+    return this.holds(run, nowMs) ? Number(Atomics.load(this.#cells, 0)) / 1_000 - nowMs : 0
+  }
+
   #run(): number {
     return Number(Atomics.load(this.#cells, 1))
   }

@@ -21,7 +21,7 @@ export async function finishAttempts(node: NodeParts): Promise<void> {
   const { stopTimeoutMs } = config.timing
   node.emit({ type: 'stopping', attempts: executor.inFlight, stopTimeoutMs })
   node.leaderships.handOverAll([...shards.handles(), node.metadata.handle])
-  await executor.stop(stopTimeoutMs)
+  await Promise.all([executor.stop(stopTimeoutMs), shards.egress.stop(stopTimeoutMs)])
 }
 
 /**

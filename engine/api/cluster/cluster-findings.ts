@@ -27,6 +27,8 @@ import { type ClusterView, type NodeView, viewCluster } from './cluster-view.ts'
 import { placementWarnings } from './machine-rule.ts'
 import { listMemoryFindings } from './memory-findings.ts'
 
+const noProblem = { severity: 'INFO', warnings: [] } as const
+
 export const readFindings = async (node: ApiNode): Promise<Finding[]> =>
   listFindings(node, await viewCluster(node))
 
@@ -48,6 +50,7 @@ export function listFindings(node: ApiNode, { nodes, groups, reports }: ClusterV
     ...findPause(node),
     ...judgeStatus(status, unreported).map((finding) => announceReplacement(node, finding)),
     ...nodes.flatMap((one) => (one.alive ? readReport(one, reports.get(one.nodeId)) : [])),
+    ...nodes.flatMap((one) => findUnheardStart(one, reports)),
     ...toFindings('PLACEMENT', placementWarnings(topology)),
     ...toFindings('ACCESS', accessWarnings(access)),
     ...listBackupFindings(reports, readBackupSchedule(table), node.quorumBoundedClock.wallMs()),
@@ -70,12 +73,26 @@ function readReport(node: NodeView, report: NodeReport | undefined): Finding[] {
   const damage = `${name} has quarantined damaged files: check its disk, then delete them`
   const own = report.findings ?? report.warnings.map(readReleasedWarning)
   return [
-    ...own.map(({ kind, subject = '', text }) =>
-      createFinding(kind, `${name}: ${text}`, { nodeId, subject }),
+    ...own.map(({ kind, subject = '', text, isSuspicion }) =>
+      createFinding(kind, `${name}: ${text}`, { nodeId, subject, ...(isSuspicion && noProblem) }),
     ),
     ...listMemoryFindings(nodeId, report),
     ...(report.quarantinedCount ? [createFinding('FILES_DAMAGED', damage, { nodeId })] : []),
   ]
+}
+
+/**
+ * Until its next ping, a peer still takes a restarted node for stopping, and for its old version.
+ * It would hand that node no leadership, and would refuse to finalize the upgrade.
+ */
+function findUnheardStart(node: NodeView, reports: ClusterView['reports']): Finding[] {
+  const { nodeId } = node
+  const readSession = (by: number) => reports.get(by)?.sessions?.find(([id]) => id === nodeId)?.[1]
+  const own = readSession(nodeId)
+  const unaware = [...reports.keys()].filter((peer) => (readSession(peer) ?? own) !== own)
+  if (own === undefined || unaware.length === 0) return []
+  const text = `${formatNode(node)} has started, but has not answered node ${unaware.join(', ')}`
+  return [createFinding('NODE_STARTING', text, { nodeId, subject: 'peers', ...noProblem })]
 }
 
 function readReleasedWarning(text: string, at: number): NodeFinding {

@@ -3,6 +3,7 @@
 //   PROBLEM-1. Data that could not be read is itself a problem, which cannot be acknowledged. So
 //       the list is empty only if every shard has responded in full.
 
+import { hash53 } from '#engine/kernel/hash'
 import type { Finding } from '#proto/findings'
 import { lateDefaultMs } from '../forecast/prediction.ts'
 import {
@@ -86,17 +87,25 @@ const isLoss = ({ kind, severity }: Finding): boolean =>
 
 /** Converts the cluster's findings to problems. A pause has its own, which everybody may see. */
 export function findHealthProblems(findings: readonly Finding[]): Problem[] {
-  const problems = findings.flatMap((finding): Problem[] => {
-    const { kind, nodeId, subject, severity, warnings, problem } = finding
-    if (severity === 'INFO' || kind === 'PAUSED' || isLoss(finding)) return []
-    const name = [kind.toLowerCase().replaceAll('_', '-'), nodeId, subject].filter(Boolean)
-    const id = problem?.id ?? `cluster-warning/${name.join('-')}`
-    const [title = '', ...more] = warnings
+  const listed = findings.filter((one) => one.kind !== 'PAUSED' && !isLoss(one))
+  const problems = [...Map.groupBy(listed, buildProblemId)].flatMap(([id, alike]): Problem[] => {
+    const { severity = 'INFO', problem } = alike[0] ?? {}
+    if (severity === 'INFO') return []
+    const [title = '', ...more] = alike.flatMap(({ warnings }) => warnings)
     const detail = more.length === 0 ? '' : `And ${more.length} more like it.`
     const words = () => problem ?? { title, detail, remedy: "See the cluster's health.", command }
     return [{ ...degraded, id, severity, count: 0, words }]
   })
   return findings.some(isLoss) ? [summarizeLosses(findings.filter(isLoss)), ...problems] : problems
+}
+
+/**
+ * Acknowledgements are stored under these ids, so they stay as released. The hash leaves out all
+ * numbers but node ids, since the others change while the problem lasts.
+ */
+function buildProblemId({ problem, warnings: [text = ''] }: Finding): string {
+  const hash = hash53(text.replaceAll(/(?<!node \d*)\d+/g, ''))
+  return problem?.id ?? `cluster-warning/${hash.toString(36)}`
 }
 
 /** Dead nodes, and the replicas and majorities that are lost with them, are one problem. */

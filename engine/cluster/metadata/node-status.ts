@@ -44,6 +44,8 @@ export interface NodeFinding {
   readonly kind: FindingKind
   readonly subject?: string
   readonly text: string
+  /** If true, the finding is shown, but is no problem that somebody is told of. */
+  readonly isSuspicion?: boolean
 }
 
 export interface NodeReport extends DiskReport {
@@ -69,6 +71,8 @@ export interface NodeReport extends DiskReport {
   readonly load?: { readonly utilization: number; readonly isPeak: boolean; readonly debt: number }
   /** When each peer last answered the node's ping, by the node's own clock. */
   readonly heard?: readonly (readonly [node: number, atMs: number])[]
+  /** The process of each node that this one has last heard. Versions before 0.10.0 omit it. */
+  readonly sessions?: readonly (readonly [node: number, sessionId: number])[]
   /** Versions before 0.10.0 omit it. */
   readonly findings?: readonly NodeFinding[]
   /** The texts of the findings that block a restart. An older `cluster health` fails on each. */

@@ -6,9 +6,11 @@
 //       then, neither retry rules nor circuit breakers see its failure.
 //   EGRESS-2. A request that may have arrived always counts, but its retry goes to another node.
 //   EGRESS-3. A node never sends under a lease that a peer may have taken.
+//   EGRESS-4. A peer of 0.9.0 takes no lease, so it relays the attempt within this node's lease.
+//       Otherwise a rolling upgrade would turn one node's firewall into dead letters.
 
 import type { NodeId, RaftGroupId } from '#base/brand'
-import { type Clock, pause } from '#base/clock'
+import { type Clock, pause, waitAtMost } from '#base/clock'
 import type { NodeFinding } from '#engine/cluster/metadata/node-status'
 import type { LeaseOffer, NodeCalls, OfferAnswer } from '#engine/cluster/node-calls'
 import type { AttemptReport, RunningAttempt } from '#engine/delivery/attempt'
@@ -19,6 +21,7 @@ import type { OfferedLease } from '#engine/scheduler/steal-calls'
 import { hostOfTask } from '#engine/shard/task-host'
 import { isUndelivered } from '#engine/shard/task-output'
 import { idOf } from '#machine'
+import { RelayedAttempt } from './relayed-attempt.ts'
 
 const egressLimits = {
   /** The time until this node tries a destination itself again. It doubles with each try. */
@@ -32,6 +35,10 @@ const egressLimits = {
   crowdedMs: 500,
   /** Two offers and the wait for a connection must fit into the lease's ten spare seconds. */
   offerMs: 2_000,
+  /** A relayed try may use this much of those seconds. It needs a quarter of its timeout. */
+  relayOvertimeMs: 3_000,
+  /** This many timeouts in a row are reported if a peer then delivers. */
+  suspiciousTimeouts: 3,
   /** The most nodes that try one attempt. */
   nodesMax: 3,
   destinationsMax: 1_000,
@@ -41,6 +48,9 @@ const egressLimits = {
 interface Destination {
   notedAtMs: number
   refusesUntilMs: number
+  /** This node's failures since its last answer from the destination. */
+  unsentCount: number
+  unansweredCount: number
   /** True if this node has delivered what a peer could not, and has not failed since. */
   isReached: boolean
   /** The peer that reaches the destination, and gets the attempts until this node does too. */
@@ -56,6 +66,14 @@ interface Helper {
    * have come up between the two tries.
    */
   isNeeded?: boolean
+}
+
+/** The state of an attempt while this node has its lease. */
+interface Trip {
+  readonly sending: Sending
+  readonly beganMs: number
+  running: RunningAttempt | undefined
+  isCut: boolean
 }
 
 interface Options {
@@ -75,6 +93,8 @@ export class EgressFailover {
   movedCount = 0
   readonly #options: Options
   readonly #destinations = new Map<string, Destination>()
+  readonly #relayed = new Map<RelayedAttempt, Promise<AttemptReport>>()
+  #isStopping = false
 
   constructor(options: Options) {
     this.#options = options
@@ -84,26 +104,17 @@ export class EgressFailover {
   start(sending: Sending, done: (report: AttemptReport) => void): RunningAttempt {
     const { self, clock, listPeers, onFatal } = this.#options
     const helper = this.#find(sending)?.helper
-    let own: RunningAttempt | undefined
-    let isCut = false
-    const offer = (
-      peers: readonly NodeId[],
-      failedNodes: number[],
-      otherwise: () => void,
-    ): void => {
-      this.#offer(sending, peers, failedNodes)
-        .then((isGone) =>
-          isGone || isCut
-            ? done(buildNotSentReport(clock, 'it was left to another node'))
-            : otherwise(),
-        )
+    const trip: Trip = { sending, beganMs: clock.monotonicMs(), running: undefined, isCut: false }
+    const offer = (peers: readonly NodeId[], failedNodes: number[], orElse: () => void): void => {
+      this.#offer(trip, peers, failedNodes)
+        .then((report) => (report ? done(report) : orElse()))
         .catch(onFatal)
     }
     const tryHere = (): void => {
-      own = sending.send((report) => {
-        own = undefined
-        if (!isCut) this.#record(sending, report, helper)
-        if (isCut || !mayMove(sending, report)) return done(report)
+      trip.running = sending.send((report) => {
+        trip.running = undefined
+        if (!trip.isCut) this.#record(sending, report, helper)
+        if (trip.isCut || !mayMove(sending, report)) return done(report)
         const failedNodes = [...(sending.failedNodes ?? []), self]
         const peers = listPeers().filter((peer) => !failedNodes.includes(peer))
         if (peers.length === 0 || failedNodes.length >= egressLimits.nodesMax) done(report)
@@ -115,10 +126,20 @@ export class EgressFailover {
     else offer(better, [], tryHere)
     return {
       cut(why) {
-        isCut = true
-        own?.cut(why)
+        trip.isCut = true
+        trip.running?.cut(why)
       },
     }
+  }
+
+  /** Waits for the relayed attempts, which this node's executor does not know. */
+  async stop(graceMs: number): Promise<void> {
+    this.#isStopping = true
+    if (this.#relayed.size === 0) return
+    const ended = Promise.all(this.#relayed.values())
+    await waitAtMost(this.#options.clock, graceMs, ended)
+    for (const relayed of this.#relayed.keys()) relayed.interrupt()
+    await ended
   }
 
   async answerOffer({ group, destination, lease }: LeaseOffer): Promise<OfferAnswer> {
@@ -131,6 +152,8 @@ export class EgressFailover {
   /** Records that a peer has delivered an attempt that this node could not. */
   acceptHelper(destination: string, node: NodeId): void {
     const known = this.#note(destination)
+    // A single timeout among many answers must not divert all of a healthy node's requests.
+    if (known.unsentCount + known.unansweredCount === 0) return
     const restMs = egressLimits.restMsMin
     known.helper ??= { node, restMs, probeAtMs: known.notedAtMs + restMs }
   }
@@ -143,12 +166,20 @@ export class EgressFailover {
   }
 
   listFindings(): NodeFinding[] {
-    const [first, ...others] = [...this.#destinations].filter(([, { helper }]) => helper?.isNeeded)
+    const helped = [...this.#destinations].filter(([, { helper }]) => helper !== undefined)
+    const certain = helped.filter(([, { helper }]) => helper?.isNeeded)
+    // A burst may end before this node tries again. A receiver that has just recovered looks the
+    // same, so that is only a suspicion.
+    const isSuspicion = certain.length === 0
+    const [first, ...others] = isSuspicion
+      ? helped.filter(([, known]) => known.unansweredCount >= egressLimits.suspiciousTimeouts)
+      : certain
     if (first === undefined) return []
     const hosts = `${idOf(first[0])}${others.length === 0 ? '' : ` and ${others.length} more`}`
-    const remedy = 'check its routes, DNS and firewall'
-    const text = `it cannot reach ${hosts}, so its peers send for it: ${remedy}`
-    return [{ kind: 'HOST_UNREACHABLE', text }]
+    const text = isSuspicion
+      ? `it got no answers from ${hosts}, but a peer then did: check its routes, MTU and firewall`
+      : `it cannot reach ${hosts}, so its peers send for it: check its routes, DNS and firewall`
+    return [{ kind: 'HOST_UNREACHABLE', text, isSuspicion }]
   }
 
   /** Returns the peers that should get the attempt before this node has tried it, if any. */
@@ -168,37 +199,66 @@ export class EgressFailover {
     return undefined
   }
 
-  /** Offers the lease to two peers at most, and returns whether this node must give it up. */
-  async #offer(sending: Sending, peers: readonly NodeId[], failedNodes: readonly number[]) {
+  /** Offers the lease to two peers at most. Returns the attempt's report, unless all refuse. */
+  async #offer(trip: Trip, peers: readonly NodeId[], failedNodes: readonly number[]) {
+    const { sending } = trip
     const { clock, sessionId } = this.#options
-    const { nodesMax, crowdedMs } = egressLimits
+    const { nodesMax, crowdedMs, offerMs } = egressLimits
     const { group, task, attempt } = sending
     const destination = nameDestination(sending)
     const lease = { key: task.key, sessionId, token: attempt.token, failedNodes }
     const known = this.#note(destination)
     const isHelper = (peer: NodeId): number => Number(peer === known.helper?.node)
+    const release = () => buildNotSentReport(clock, 'it was left to another node')
     let mustRelease = false
     for (const node of peers.toSorted((a, b) => isHelper(b) - isHelper(a)).slice(0, nodesMax - 1)) {
-      const answer = await this.#ask(node, { group, destination, lease })
+      let answer = await this.#ask(node, { group, destination, lease })
+      if (answer === 'TOO_OLD') {
+        // A mere retry after a timeout stays here, as it did in that version.
+        if (failedNodes.length === 0 && known.helper === undefined) continue
+        const report = mustRelease ? release() : await this.#relay(trip, node)
+        const isBusy = report.outcome === 'NOT_SENT'
+        if (!isBusy && !isUndelivered(report.details?.kind)) {
+          this.acceptHelper(destination, node)
+          return report
+        }
+        answer = { outcome: isBusy ? 'BUSY' : 'REFUSED', isReached: isBusy && isHelper(node) > 0 }
+      }
       if (answer?.isReached) this.acceptHelper(destination, node)
       else if (known.helper?.node === node) known.helper = undefined
       if (answer?.outcome === 'TAKEN') {
         this.movedCount += 1
-        return true
+        return release()
       }
       // A silent peer may have taken the lease (EGRESS-3), and a busy one could send it later.
-      mustRelease ||= answer === undefined || (answer.outcome === 'BUSY' && answer.isReached)
+      if (answer === undefined || (answer.outcome === 'BUSY' && answer.isReached))
+        mustRelease = true
     }
     if (mustRelease) await pause(clock, crowdedMs)
-    return mustRelease
+    // After slow refusals, the rest of the lease is too short for a first try from here.
+    const isLate = failedNodes.length === 0 && clock.monotonicMs() - trip.beganMs > offerMs
+    return mustRelease || isLate || trip.isCut ? release() : undefined
   }
 
-  #ask(peer: NodeId, offer: LeaseOffer): Promise<OfferAnswer | undefined> {
+  #ask(peer: NodeId, offer: LeaseOffer): Promise<OfferAnswer | 'TOO_OLD' | undefined> {
     const asked = this.#options.cluster().call(peer, 'offerLease', offer, egressLimits.offerMs)
-    return asked.catch((error: unknown): OfferAnswer | undefined => {
-      const isOlder = error instanceof SchedulerError && error.code === 'UNIMPLEMENTED'
-      return isOlder ? { outcome: 'REFUSED', isReached: false } : undefined
-    })
+    return asked.catch((error: unknown) =>
+      error instanceof SchedulerError && error.code === 'UNIMPLEMENTED' ? 'TOO_OLD' : undefined,
+    )
+  }
+
+  async #relay(trip: Trip, peer: NodeId): Promise<AttemptReport> {
+    const { clock, cluster } = this.#options
+    const { timeoutMs } = trip.sending.attempt
+    const leftMs = trip.beganMs + timeoutMs + egressLimits.relayOvertimeMs - clock.monotonicMs()
+    if (trip.isCut || this.#isStopping || leftMs < timeoutMs / 4)
+      return buildNotSentReport(clock, 'it is too late to relay it')
+    const attempt = { ...trip.sending.attempt, timeoutMs: Math.min(timeoutMs, Math.floor(leftMs)) }
+    const relayed = new RelayedAttempt({ clock, cluster: cluster(), peer, attempt })
+    trip.running = relayed
+    const ended = relayed.run().finally(() => this.#relayed.delete(relayed))
+    this.#relayed.set(relayed, ended)
+    return await ended
   }
 
   /** `helper` is the one that the destination had when the try began. */
@@ -209,16 +269,20 @@ export class EgressFailover {
       if (known === undefined || known.helper !== helper) return
       known.helper = undefined
       known.refusesUntilMs = -Infinity
+      known.unsentCount = 0
+      known.unansweredCount = 0
       if (known.isReached || sending.failedNodes === undefined) return
       known.isReached = true
       // Otherwise they would learn it only with their next offer, after another long wait.
       const news = { destination: nameDestination(sending), node: this.#options.self }
-      for (const peer of sending.failedNodes)
+      const timedOut = sending.task.attempts.filter(isUnanswered).map(({ nodeId }) => nodeId)
+      for (const peer of new Set([...sending.failedNodes, ...timedOut]))
         void this.#options.cluster().tryCall(peer, 'reached', news)
     } else if (mayMove(sending, report) || isUnanswered(report)) {
       const destination = nameDestination(sending)
       const known = this.#note(destination)
       known.isReached = false
+      known[isUnanswered(report) ? 'unansweredCount' : 'unsentCount'] += 1
       if (!isUnanswered(report)) known.refusesUntilMs = known.notedAtMs + egressLimits.refusalMs
       if (helper === undefined || helper !== known.helper || helper.isNeeded) return
       helper.isNeeded = true
@@ -237,6 +301,8 @@ export class EgressFailover {
     const known = this.#destinations.get(name) ?? {
       notedAtMs: 0,
       refusesUntilMs: -Infinity,
+      unsentCount: 0,
+      unansweredCount: 0,
       isReached: false,
     }
     known.notedAtMs = this.#options.clock.monotonicMs()

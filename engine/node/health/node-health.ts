@@ -53,6 +53,7 @@ interface Node {
   readonly topology: Topology
   readonly background: { readonly load: LoadMeter }
   readonly shards: {
+    readonly isLoading: boolean
     readonly locals: ReadonlyMap<RaftGroupId, { readonly handle: RaftGroupHandle }>
   }
   nodeIds(): readonly NodeId[]
@@ -129,7 +130,8 @@ export class NodeHealth {
     // A node that is slow because of its own work would only pass that work on (NODE-8). One that
     // is short of memory may be busy with collecting garbage instead.
     const isWorking = background.load.isWorkingHard && !this.memory.isHeapCritical
-    const isExcused = isWorking || background.load.defers('handover')
+    // A node that loads its backlog takes no leaderships anyway, and needs no rest afterwards.
+    const isExcused = isWorking || this.#node.shards.isLoading || background.load.defers('handover')
     const loss = findPacketLoss(comparison, this.#countStalls(clock.monotonicMs()))
     const ofDisk = {
       disk: isExcused && !this.disk.isStalling ? undefined : disk,

@@ -27,6 +27,7 @@ import type { NodeContext } from './node-context.ts'
 import { NodeLimits } from './node-limits.ts'
 import { EgressFailover } from '../dispatch/egress-failover.ts'
 import { NodeExecutor } from '../dispatch/node-executor.ts'
+import { RelayDesk } from '../dispatch/relay-desk.ts'
 import {
   createBackfillJob,
   createCatchUpJob,
@@ -65,6 +66,7 @@ export class ShardSet {
   readonly slowStart: SlowStart
   readonly executing: NodeExecutor
   readonly egress: EgressFailover
+  readonly relays: RelayDesk
   readonly stealer: WorkStealer
   readonly counters: TaskCounters
   readonly backlog: BacklogWatch
@@ -117,6 +119,12 @@ export class ShardSet {
           : 'REFUSED',
       warn: node.warn,
       onFatal: node.onFatal,
+    })
+    this.relays = new RelayDesk({
+      ...session,
+      local: node.executor,
+      hasRoom: () => node.startedMetadata?.isCurrent === true && this.executing.room > 0,
+      onEnd: () => this.dispatch.onSlotFree(),
     })
     this.executing = new NodeExecutor({
       ...session,

@@ -102,6 +102,8 @@ export function nodeCallHandlers(node: Node): NodeCallHandlers {
     recover: ({ order }) => storeOrder(node.store, order),
     restart: () => void clock.after(restartAfterMs, () => node.emit({ type: 'restart' })),
     pauseBarrier: ({ timeoutMs }) => pauseBarrier(node, timeoutMs),
+    openRelay: () => shards.relays.open(),
+    pollRelay: (poll) => shards.relays.poll(poll),
     offerLease: (offer) => shards.egress.answerOffer(offer),
     reached: (news) => shards.egress.acceptHelper(news.destination, news.node),
     notify: async (message) => {
@@ -129,6 +131,8 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
   if (node.isShuttingDown) findings.push({ kind: 'NODE_STOPPING', text: 'it is stopping' })
   else if (!node.isReady || node.isOpeningPorts)
     findings.push({ kind: 'NODE_STARTING', text: 'it is not ready yet' })
+  else if (shards.isLoading)
+    findings.push({ kind: 'NODE_STARTING', text: 'it is still loading its backlog' })
   const reason = drainOf(node.topology, self)?.reason
   if (reason !== undefined)
     findings.push({ kind: 'NODE_DRAINED', text: `it is drained${reason && `: ${reason}`}` })
@@ -156,6 +160,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
     writeP99Ms: health.disk.times.p99Ms(),
     load: { utilization, isPeak, debt },
     heard: node.peers.listLastSeen(),
+    sessions: node.nodeIds().map((id) => [id, node.peers.sessionOf(id) ?? 0]),
     groups: raftGroups.map((one) => ({ ...one, stateBytes: stateBytes.get(one.group) ?? 0 })),
   }
 }

@@ -60,6 +60,7 @@ export function listNodeJobs(node: Node, leaderWork: LeaderWork): BackgroundJob[
     ...node.scrubber.backgroundJobs(),
     createNewTablesJob(store),
     { name: 'forget unreachable hosts', everyMs: 1_000, run: () => shards.egress.sweep() },
+    { name: 'drop abandoned relays', everyMs: 1_000, run: () => shards.relays.sweep() },
     ...node.health.backgroundJobs(),
     ...node.health.memory.backgroundJobs(node.environment.measureMemory),
     ...node.leaderships.backgroundJobs(),

@@ -93,3 +93,35 @@ test('a late report of a leader is no outage', () =>
     assert.match(warnings.join(), /node 2.* did not report its status in time/)
     assert.ok(shards.some(({ leaderNodeId }) => leaderNodeId === 2))
   }))
+
+test('the gate stays shut until every peer has heard a restarted node', () =>
+  playScene({ shards: 3 }, async (scene) => {
+    await scene.pass(5)
+    // Node 2 gets no news from its pings, as if the next one were not due yet.
+    const { peers } = getNode(scene, 2)
+    const recordPong = peers.recordPong.bind(peers)
+    const sessionId = getNode(scene, 3).sessionId
+    peers.recordPong = (peer, pong, atMs) =>
+      recordPong(peer, peer === 3 ? { ...pong, sessionId } : pong, atMs)
+    scene.kill(3)
+    await scene.start()
+    await scene.pass(5)
+    assert.deepEqual(await listObstacles(scene), ['FINDING_KIND_NODE_STARTING 3'])
+    peers.recordPong = recordPong
+    await scene.pass(1)
+    assert.deepEqual(await listObstacles(scene), [])
+  }))
+
+test('a node that is slow while it loads its backlog shuts the gate, but is not sick', () =>
+  withSickRun(1, async (run) => {
+    const { scene, victim } = run
+    await scene.pass(3)
+    // A simulated load takes no time.
+    Object.defineProperty(getNode(scene, victim.id).shards, 'isLoading', { value: true })
+    await sickParts['a CPU crawls']?.(run)
+    await scene.pass(30)
+    assert.deepEqual(getNode(scene, victim.id).health.aside.listFindings(), [])
+    await scene.waitUntil(async () =>
+      (await listObstacles(scene)).includes(`FINDING_KIND_NODE_STARTING ${victim.id}`),
+    )
+  }))

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { createUnknownCallError } from '#engine/cluster/node-calls'
 import {
   connectionRefused,
   playScene,
@@ -190,3 +191,62 @@ test('a moved attempt outlasts the stop of the node that gave it away', () =>
     await scene.cluster.machines[listTries(scene)[0].node - 1]?.process?.stop()
     await assertEnd(scene, 'COMPLETED', 2)
   }))
+
+/** Makes every node answer offers as 0.9.0 does, and then creates the task `t-0`. */
+function playWithOlderPeers(
+  own: SceneAnswer,
+  theirs: SceneAnswer,
+  script: (scene: Scene) => Promise<void>,
+): Promise<void> {
+  let leader = 0
+  const answer = (_: string, node: number) => (node === leader ? own : theirs)
+  return playScene({ shards: 1, answer }, async (scene) => {
+    await scene.pass(5)
+    leader = await scene.leaderOf(1)
+    for (const { process } of scene.cluster.machines) {
+      const { egress } = process?.node?.shards ?? assert.fail()
+      egress.answerOffer = () => Promise.reject(createUnknownCallError())
+    }
+    await scene.createTasks('t', 1, { retryPolicy: { maxAttempts: 1 } })
+    await scene.pass(1)
+    await script(scene)
+  })
+}
+
+test('EGRESS-4: an older peer relays the attempt, and a stop waits for that', () =>
+  playWithOlderPeers(connectionRefused, slowly, async (scene) => {
+    await scene.cluster.machines[listTries(scene)[0].node - 1]?.process?.stop()
+    await scene.start()
+    await assertEnd(scene, 'COMPLETED', 2)
+  }))
+
+test('EGRESS-4: the attempt counts if older peers fail too, or its lease has no time for them', async () => {
+  const refused = connectionRefused
+  await playWithOlderPeers(refused, refused, (scene) => assertEnd(scene, 'FAILED', 3))
+  await playWithOlderPeers(silent, silent, (scene) => assertEnd(scene, 'FAILED', 1))
+})
+
+test('a finding names the node whose burst has timed out, but raises no alarm', () =>
+  play({ manner: 'hangs' }, {}, async (scene) => {
+    await scene.createTasks('burst', 4, { attemptTimeout: { seconds: 2 } })
+    await scene.pass(15)
+    const { findings } = await scene.call('GetClusterStatus', {})
+    const found = findings.find(({ kind }) => kind === 'FINDING_KIND_HOST_UNREACHABLE')
+    assert.deepEqual(
+      [found?.nodeId, found?.severity],
+      [listTries(scene)[0].node, 'ALERT_SEVERITY_INFO'],
+    )
+  }))
+
+test('one timeout among answers diverts no other request', () => {
+  let count = 0
+  const answer = (): SceneAnswer => (count++ === 0 ? { manner: 'hangs' } : {})
+  return playScene({ shards: 1, answer }, async (scene) => {
+    await scene.pass(5)
+    await scene.createTasks('t', 1, { attemptTimeout: { seconds: 1 } })
+    for (let at = 0; at < 60; at += 1, await scene.pass(0.2)) await scene.createTasks(`ok${at}`, 1)
+    const countSenders = (prefix: string) =>
+      new Set(scene.requests(prefix).map(({ node }) => node)).size
+    assert.deepEqual([countSenders('t'), countSenders('ok')], [2, 1])
+  })
+})
