@@ -20,6 +20,12 @@ const clusterSubject = { namespace: '', subjectKind: 'cluster', subject: '' } as
 const describeShards = (shards: readonly number[]): string =>
   shards.length === 1 ? `shard ${shards.join()}` : formatCount(shards.length, 'shard')
 
+function describeRaftGroups(ids: readonly number[]): string {
+  const shards = [...new Set(ids)].filter((id) => id !== 0)
+  const names = shards.length > 0 ? [describeShards(shards)] : []
+  return [...names, ...(ids.includes(0) ? ['the metadata group'] : [])].join(' and ')
+}
+
 export function findIncompleteChecks(survey: Survey, isForecastMissing: boolean): Problem[] {
   const { unreadShards, unfinishedShards, olderShards, unseenLateMs } = survey
   const problems: Problem[] = []
@@ -113,18 +119,18 @@ function summarizeLosses(losses: readonly Finding[]): Problem {
   const byKind = Object.groupBy(losses, ({ kind }) => kind)
   const down = byKind.NODE_DOWN?.map(({ nodeId }) => String(nodeId)) ?? []
   const stopped = byKind.NO_MAJORITY?.flatMap(({ shardIds }) => shardIds) ?? []
-  const shards = stopped.filter((id) => id !== 0)
-  const names = shards.length > 0 ? [describeShards(shards)] : []
-  if (stopped.includes(0)) names.push('the metadata group')
   const absent = down.length === 1 ? `node ${down.join()} does` : `nodes ${formatNames(down)} do`
   const missing = stopped.length > 0 ? 'part of the cluster has no leader' : 'replicas are missing'
-  const behind = byKind.REPLICA_BEHIND?.map(({ message }) => message).join('; ')
+  const weakened = byKind.REPLICA_BEHIND?.map(({ message }) => message) ?? []
+  // Every node has a replica of the metadata group.
+  const lacking = byKind.NODE_DOWN?.flatMap(({ shardIds }) => [0, ...shardIds])
+  if (lacking) weakened.unshift(describeRaftGroups(lacking))
   const words = () => ({
     title: down.length > 0 ? `${absent} not answer` : missing,
     detail:
       stopped.length > 0
-        ? `No leader, so work waits: ${names.join(' and ')}.`
-        : `Still working, with fewer replicas${behind ? `: ${behind}` : ''}.`,
+        ? `No leader, so work waits: ${describeRaftGroups(stopped)}.`
+        : `Still working, with fewer replicas: ${weakened.join('; ')}.`,
     remedy:
       down.length > 0
         ? 'Bring the nodes back.'
