@@ -1,5 +1,6 @@
 // Tests attempts that a peer sends for a shard's leader. A failure means that a move repeats a
 // request, hides a dead receiver, or gets around a node's configuration.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
