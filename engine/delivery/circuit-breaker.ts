@@ -14,7 +14,17 @@
 //       unless the user has chosen the limit. Running requests are never cut short to make room.
 
 import { assert } from '#base/assert'
-import { Circuit, circuitLimits, type OpenState } from './circuit.ts'
+import { type Circuit, circuitLimits, type OpenState } from './circuit.ts'
+import {
+  advanceWindow,
+  countRecentResponses,
+  createHost,
+  findCircuit,
+  type Host,
+  isDown,
+  sweepRoutes,
+} from './host-state.ts'
+import { HostWaiters } from './host-waiters.ts'
 import { RouteErrors } from './route-errors.ts'
 import { type RecentTroubles, routeLimits, SuspectRoutes } from './suspect-routes.ts'
 import { retriesSuffix, type TaskRoutes } from './task-routes.ts'
@@ -109,34 +119,10 @@ const unknownShare = 0.25
  * (LIMIT-18).
  */
 export const raisedShare = 0.75
-const windowMs = 500
-
-interface Host {
-  inFlight: number
-  /** The attempts in flight, plus those that were freed and have not left yet. */
-  permitCount: number
-  /** When `permitCount` last rose from zero. */
-  busySinceMs: number
-  /** The most attempts that have been in flight since then. */
-  peakInFlight: number
-  /**
-   * The start of the current counting window. The next two fields count the responses in this
-   * window and in the previous one.
-   */
-  windowFromMs: number
-  answered: number
-  answeredBefore: number
-  readonly circuit: Circuit
-  /** The last attempt did not reach the host, so its circuit holds all routes if it is open. */
-  isUnreachable: boolean
-  /** When a task outside the suspect routes was last answered, while there were such routes. */
-  othersAnsweredMs: number
-  /** Undefined while no route is suspect. */
-  routes: SuspectRoutes | undefined
-}
 
 export class CircuitBreakers {
   readonly routeErrors = new RouteErrors()
+  readonly waiters = new HostWaiters()
   private readonly options: CircuitBreakerOptions
   private readonly hosts = new Map<string, Host>()
   private readonly recent: RecentTroubles = new Map()
@@ -194,6 +180,7 @@ export class CircuitBreakers {
     const host = this.hosts.get(permit.host)
     if (host === undefined || permit.isFreed) return
     permit.isFreed = true
+    this.waiters.wake(permit.host)
     host.inFlight -= 1
     permit.circuit.inFlight -= 1
     if (!permit.isElsewhere) this.inFlight -= 1
@@ -217,6 +204,7 @@ export class CircuitBreakers {
     permit.circuit = suspects.circuitOf(route)
     permit.circuit.inFlight += 1
     permit.circuit.permitCount += 1
+    this.waiters.wake(permit.host)
   }
 
   /** Returns how many spare connections the host may use now (LIMIT-33). */
@@ -231,16 +219,6 @@ export class CircuitBreakers {
   /** Returns the number of attempts to the host that could be admitted now. */
   roomAt(name: string, nowMs: number, route = ''): number {
     return this.computeRoom(name, this.hosts.get(name), nowMs, route)
-  }
-
-  /**
-   * Returns whether a host that is not known to fail has used up its share (LIMIT-7). Thousands of
-   * hosts can be in that state while the node is full, and this is much cheaper than `roomAt`.
-   */
-  awaitsFirstResponse(name: string, nowMs: number): boolean {
-    const host = this.hosts.get(name)
-    if (host === undefined || host.routes || host.circuit.isRestricted(nowMs)) return false
-    return host.inFlight >= this.unknownHostMax && countRecentResponses(host, nowMs) === 0
   }
 
   private get unknownHostMax(): number {
@@ -346,6 +324,7 @@ export class CircuitBreakers {
       () => permit,
     )
     this.free(permit)
+    this.waiters.wake(permit.host)
     host.permitCount -= 1
     const { circuit, isProbe } = permit
     circuit.permitCount -= 1
@@ -439,19 +418,7 @@ export class CircuitBreakers {
 
   private addHost(name: string, nowMs: number): Host {
     if (this.hosts.size >= hostLimits.hostsMax) this.evictHosts(nowMs)
-    const host: Host = {
-      inFlight: 0,
-      permitCount: 0,
-      busySinceMs: nowMs,
-      peakInFlight: 0,
-      windowFromMs: nowMs,
-      answered: 0,
-      answeredBefore: 0,
-      circuit: new Circuit(),
-      isUnreachable: false,
-      othersAnsweredMs: -Infinity,
-      routes: undefined,
-    }
+    const host = createHost(nowMs)
     this.hosts.set(name, host)
     return host
   }
@@ -479,36 +446,10 @@ function inFlightMax(connections: number, lately: number, pool: HostPool | undef
   return connections + Math.min(lately, carried)
 }
 
-function isDown(host: Host): boolean {
-  return host.isUnreachable && host.circuit.open !== undefined
-}
-
-function findCircuit(host: Host, route: string): Circuit {
-  return host.routes === undefined || isDown(host) ? host.circuit : host.routes.circuitOf(route)
-}
-
-function sweepRoutes(host: Host, nowMs: number): void {
-  host.routes?.sweep(nowMs)
-  if (host.routes?.size === 0) host.routes = undefined
-}
-
 function describeWait(circuit: Circuit | undefined, nowMs: number): HostWait {
   if (circuit?.open === undefined) {
     return { reason: circuit?.isRestricted(nowMs) ? 'THROTTLED' : 'BUSY', untilMs: 0 }
   }
   const { reason, sinceMs } = circuit.open
   return { reason, untilMs: Math.max(circuit.nextProbeMs, nowMs), sinceMs }
-}
-
-function countRecentResponses(host: Host, nowMs: number): number {
-  advanceWindow(host, nowMs)
-  return host.answered + host.answeredBefore
-}
-
-function advanceWindow(host: Host, nowMs: number): void {
-  const passed = Math.floor((nowMs - host.windowFromMs) / windowMs)
-  if (passed <= 0) return
-  host.answeredBefore = passed === 1 ? host.answered : 0
-  host.answered = 0
-  host.windowFromMs += passed * windowMs
 }

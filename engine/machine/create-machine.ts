@@ -22,6 +22,7 @@ import type {
 } from './machine.ts'
 import type { Measurement } from './effects/measurements.ts'
 import { restoreHolder, findTaskAhead } from './dispatch/ordering-waits.ts'
+import type { WaitListType } from './dispatch/wait-list.ts'
 import { createPaging } from './store/paging.ts'
 import { createReadAhead } from './store/read-ahead.ts'
 import type { DueCounts } from './records/due-counts.ts'
@@ -320,8 +321,8 @@ class ShardMachine implements Machine {
     return findTaskAhead(this.#state, task)
   }
 
-  waitLists(): string[] {
-    return this.#state.ready.waitLists()
+  waitLists(type?: WaitListType): string[] {
+    return this.#state.ready.waitLists(type)
   }
 
   heldCount(waitList: string, queue?: string): number {

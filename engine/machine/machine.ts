@@ -26,6 +26,7 @@ import type { Paging } from './store/paging-types.ts'
 
 export * from './records/rows.ts'
 export type * from './store/paging-types.ts'
+import type { WaitListType } from './dispatch/wait-list.ts'
 
 /** Reads records from disk, ignoring the overlay. A missing record is returned as undefined. */
 export interface RecordReader {
@@ -258,7 +259,7 @@ export interface Machine {
   heldAt(key: string): string | undefined
   /** The key of the task with the same ordering key that blocks this one. */
   findOrderBlocker(task: TaskRecord): string | undefined
-  waitLists(): string[]
+  waitLists(type?: WaitListType): string[]
   /** Counts the tasks on a wait list, optionally only those of one `namespace/queue`. */
   heldCount(waitList: string, queue?: string): number
   /** Counts the tasks that were released from the wait list and are still in the ready lanes. */

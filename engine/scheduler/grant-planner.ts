@@ -20,7 +20,7 @@ import type { Contender } from './limits/lane-turns.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
 import { ArchiveWait } from './limits/archive-wait.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
-import { externalWaitLists, pauseCondition, StartConditions } from './limits/start-conditions.ts'
+import { pauseCondition, StartConditions } from './limits/start-conditions.ts'
 import { SlotLanes } from './limits/slot-lanes.ts'
 import { WaitTimeouts } from './wait-timeouts.ts'
 import { Overflow } from './overflow.ts'
@@ -100,7 +100,6 @@ export class GrantPlanner {
     this.#conditions = new StartConditions([
       pauseCondition(holds),
       this.#archiveWait,
-      externalWaitLists,
       this.#overflow,
       ...this.#resources.map((queues) => queues.condition(machine)),
       limits.condition,
@@ -124,12 +123,9 @@ export class GrantPlanner {
     for (const queues of this.#resources) queues.follow(session)
   }
 
-  /** True if tasks wait for a host or a concurrency key. */
+  /** True if tasks wait for a host or a concurrency key that may have room now. */
   get waitsForResources(): boolean {
-    return (
-      this.#leader.isActive() &&
-      this.#resources.some((queues) => queues.hasWaitingTasks(this.#options.replica.machine))
-    )
+    return this.#leader.isActive() && this.#resources.some((queues) => queues.mayRelease)
   }
 
   /** Must be called at the start of each step. */
@@ -160,7 +156,8 @@ export class GrantPlanner {
     if (asOfMs > machine.clockMs && startedMs < this.#leader.advancer.earliestMs) {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
       this.#lanes.fill(machine.clockMs)
-      const mayRelease = this.waitsForResources || this.#archiveWait.isInUse
+      const mayRelease =
+        this.#resources.some((one) => one.hasWaitLists) || this.#archiveWait.isInUse
       if (machine.readyCount === 0 && !mayRelease) return undefined
     }
     this.#archiveWait.expire(asOfMs)
@@ -337,17 +334,11 @@ export class GrantPlanner {
   #releaseHeld(): void {
     const { machine } = this.#options.replica
     const { holds, clock } = this.#options
-    for (const waitList of machine.waitLists()) {
-      const room = Math.min(Math.floor(this.#conditions.roomAt(waitList)), holdsPerStepMax)
-      if (room < 1) continue
-      const released = machine.releaseHeld(waitList, room)
-      if (released === room) this.#options.wakeAt(clock.wallMs() + 1)
-    }
-    if (machine.waitLists().length > 0 && holds.nextEndMs !== Number.POSITIVE_INFINITY) {
+    if (this.#conditions.release(machine, holdsPerStepMax)) this.#options.wakeAt(clock.wallMs() + 1)
+    if (holds.nextEndMs !== Number.POSITIVE_INFINITY && machine.waitLists('pause').length > 0) {
       this.#options.wakeAt(holds.nextEndMs)
     }
-    for (const queues of this.#resources) queues.release(machine, holdsPerStepMax)
-    const tryInMs = Math.min(...this.#resources.map((queues) => queues.nextTryInMs(machine)))
+    const tryInMs = Math.min(...this.#resources.map((one) => one.release(machine, holdsPerStepMax)))
     if (tryInMs !== Number.POSITIVE_INFINITY)
       this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
   }

@@ -278,7 +278,7 @@ test('statistics show which host tasks wait for, why, and until when', async (t)
   const fixture = await startHosts(t)
   const { clock, breakers, hostQueues, replica } = fixture
   const told = (queue = 'default/default') =>
-    hostQueues.listHostDelays(replica.machine, queue, clock.wallMs())
+    hostQueues.reports.listHostDelays(replica.machine, queue, clock.wallMs())
   await create(fixture, ids('dead', 100))
   await settle(fixture)
   assert.deepEqual(
@@ -428,6 +428,29 @@ test('only a success makes room before its result is committed (LIMIT-31)', asyn
   while (!fixture.scheduler.isSettled) await nextTurn()
   assert.deepEqual(underWay(fixture, 'good'), ids('good', 2 * perHostMax).slice(perHostMax))
   assert.deepEqual(underWay(fixture, 'bad'), [])
+})
+
+test('a wait list sleeps until an attempt to its host ends (LIMIT-36)', async (t) => {
+  const fixture = await startHosts(t)
+  await create(fixture, [...ids('a', 20), ...ids('b', 20)])
+  await settle(fixture)
+  fixture.scheduler.pump()
+  assert.equal(fixture.scheduler.waitsForResources, false)
+  end(fixture, 'a', 'SUCCEEDED')
+  assert.equal(fixture.scheduler.waitsForResources, true)
+  await settle(fixture)
+  assert.equal(fixture.scheduler.waitsForResources, false)
+})
+
+test('tasks that waited for a host start when the node leads again', async (t) => {
+  const fixture = await startHosts(t)
+  await create(fixture, ids('a', 20))
+  await settle(fixture)
+  fixture.scheduler.follow()
+  fixture.scheduler.lead(fixture.replica.appliedTerm)
+  end(fixture, 'a', 'SUCCEEDED')
+  await settle(fixture)
+  assert.ok(underWay(fixture, 'a').length >= perHostMax)
 })
 
 test('a snooze counts as a response and closes an open circuit breaker', async (t) => {

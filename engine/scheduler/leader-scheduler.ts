@@ -106,10 +106,7 @@ export class LeaderScheduler {
     return this.inFlight
   }
 
-  /**
-   * True if tasks wait for a host or a concurrency key. The end of an attempt in any of the node's
-   * shards may then let them start.
-   */
+  /** True if tasks wait for a host or a concurrency key that may have room now. */
   get waitsForResources(): boolean {
     return this.grants.waitsForResources
   }

@@ -102,6 +102,14 @@ export const schedulerMutants: readonly Mutant[] = [
     effect: 'with slow commits, tasks wait for a host whose connections are idle',
   },
   {
+    id: 'blocked-hosts-are-polled',
+    rule: 'LIMIT-36',
+    file: 'engine/scheduler/limits/host-wait-lists.ts',
+    find: 'free < 1 && releasedCount === 0',
+    replace: 'free < 0 && releasedCount === 0',
+    effect: 'each step costs more with every host that has no room',
+  },
+  {
     id: 'key-deaf-to-throttling',
     rule: 'LIMIT-13',
     file: 'engine/scheduler/limits/resource-queues.ts',

@@ -19,6 +19,8 @@ import {
   isWaitList,
   parseReleasedGroupName,
   buildReleasedGroupName,
+  type WaitListType,
+  waitListTypeOf,
 } from './wait-list.ts'
 
 export interface QueuePosition {
@@ -45,6 +47,7 @@ export class ReadyLanes {
   /** The taken keys, each with the wait list that it had been released from, or ''. */
   readonly #taken = new Map<string, string>()
   readonly #waitLists = new Map<string, Lanes>()
+  readonly #namesByType: Partial<Record<WaitListType, Set<string>>> = {}
   /** The `home` lane of each held key. */
   readonly #homes = new NumberColumn()
   /** Called with the id of each key that leaves a wait list. */
@@ -135,6 +138,7 @@ export class ReadyLanes {
     if (waitList === undefined) {
       waitList = new Lanes(name, this.storage)
       this.#waitLists.set(name, waitList)
+      this.#namesOf(waitListTypeOf(name)).add(name)
     }
     const atWork = isWaitList(name, 'work')
     // Keep the origin, so that the key still counts as released when a worker pulls it.
@@ -159,9 +163,13 @@ export class ReadyLanes {
     return this.#placeOf(key)?.queue.lane.waitList || undefined
   }
 
-  /** The non-empty wait lists. */
-  waitLists(): string[] {
-    return [...this.#waitLists.keys()]
+  /** The non-empty wait lists, optionally only those of one type. */
+  waitLists(type?: WaitListType): string[] {
+    return [...(type === undefined ? this.#waitLists.keys() : this.#namesOf(type))]
+  }
+
+  #namesOf(type: WaitListType): Set<string> {
+    return (this.#namesByType[type] ??= new Set())
   }
 
   /**
@@ -259,8 +267,10 @@ export class ReadyLanes {
     this.ids.delete(id)
     if (lane.waitList === '') this.size -= 1
     else {
-      if (lane.size === 0 && this.heldCount(lane.waitList) === 0)
+      if (lane.size === 0 && this.heldCount(lane.waitList) === 0) {
         this.#waitLists.delete(lane.waitList)
+        this.#namesOf(waitListTypeOf(lane.waitList)).delete(lane.waitList)
+      }
       this.onUnhold(id)
     }
     return place

@@ -124,9 +124,9 @@ export class NodeLimits {
       connectionsAt: (host) => this.connections.describeUse(host),
       hostReasonAt: (host, route) => hosts.reasonAt(host, route),
       receiversOf: (name) =>
-        hosts.listReceivers(replica.machine, name, this.#options.clock.wallMs()),
+        hosts.reports.listReceivers(replica.machine, name, this.#options.clock.wallMs()),
       hostDelaysOf: (queue) =>
-        hosts.listHostDelays(replica.machine, queue, this.#options.clock.wallMs()),
+        hosts.reports.listHostDelays(replica.machine, queue, this.#options.clock.wallMs()),
     }
   }
 }

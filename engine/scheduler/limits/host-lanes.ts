@@ -32,21 +32,13 @@ export class HostLanes {
   begin(): void {
     if (this.#ahead.size > 0) this.#ahead.clear()
     if (this.#released.size > 0) this.#released.clear()
-    for (const [waitList, place] of this.#places) {
-      if (this.#shard.machine().heldCount(waitList) === 0) this.#leave(place)
-    }
-  }
-
-  /** Leaves all lane sets when the leadership ends. */
-  reset(): void {
-    for (const place of this.#places.values()) this.#leave(place)
   }
 
   /** Makes a wait list known to the other shards. `target` names its current bottleneck. */
   join(waitList: string, target: string): Place {
     const known = this.#places.get(waitList)
     if (known?.target === target) return known
-    if (known !== undefined) this.#leave(known)
+    this.leave(waitList)
     const turns = this.#turns.get(target) ?? new LaneTurns()
     const place = { target, turns, laneSet: { shard: this.#shard, waitList, sinceMs: new Map() } }
     turns.laneSets.add(place.laneSet)
@@ -79,8 +71,11 @@ export class HostLanes {
     return before + lanes.length < room && machine.heldCount(waitList) > 0
   }
 
-  #leave({ target, turns, laneSet }: Place): void {
-    this.#places.delete(laneSet.waitList)
+  leave(waitList: string): void {
+    const place = this.#places.get(waitList)
+    if (place === undefined) return
+    const { target, turns, laneSet } = place
+    this.#places.delete(waitList)
     turns.laneSets.delete(laneSet)
     if (turns.laneSets.size === 0) this.#turns.delete(target)
   }

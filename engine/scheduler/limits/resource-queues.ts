@@ -23,7 +23,7 @@ import type {
 import { hasFailedToConnect, toHostSignal } from '#engine/delivery/host-of'
 import type { PartitionLeaders } from '#engine/delivery/partitions'
 import { routeLimits } from '#engine/delivery/suspect-routes'
-import { describeRoute, listTaskRoutes, type TaskRoutes } from '#engine/delivery/task-routes'
+import { listTaskRoutes, type TaskRoutes } from '#engine/delivery/task-routes'
 import { setBounded } from '#engine/kernel/caches'
 import { hostOfTask } from '#engine/shard/task-host'
 import {
@@ -34,24 +34,18 @@ import {
   idOf,
   isSnoozed,
   isWaitList,
-  joinKey,
   type Machine,
   isTooLateToStart,
-  namespaceOf,
   parseWaitList,
   siblingKey,
   type TaskRecord,
   waitListKey,
 } from '#machine'
-import {
-  joinReceivers,
-  emptyReceiverStats,
-  type ReceiverStats,
-  ReceiverTracker,
-} from './receiver-stats.ts'
-import { type HostDelay, mergeHostDelays } from './host-delays.ts'
 import { HostLanes, type HostTurns } from './host-lanes.ts'
+import { HostReports } from './host-reports.ts'
+import { HostWaitLists } from './host-wait-lists.ts'
 import type { Contender } from './lane-turns.ts'
+import { ReceiverTracker } from './receiver-stats.ts'
 import type { StartCondition } from './start-conditions.ts'
 
 /** A resource that attempts occupy, and how an attempt's result reflects its health. */
@@ -91,10 +85,6 @@ const quickMoveWeight = 8
 const answersPerWeight = 128
 /** The pause after a step that moved tasks of a fast host. An attempt that ends cuts it short. */
 const quickRestMs = 20
-/** The most tasks that a step releases from a wait list because they now belong on another. */
-const refiledPerStepMax = 128
-/** Limits that wear off with time are checked this often. */
-const recheckMs = 1_000
 
 const cachedListsMax = 256
 
@@ -127,13 +117,12 @@ export class ResourceQueues {
   /** The machines that report those changes. A replaced one must not be kept in memory. */
   private readonly watched = new WeakSet<Machine>()
   readonly receivers: ReceiverTracker = new ReceiverTracker()
+  readonly reports: HostReports
   private readonly turns: HostTurns
-  private laneSets: HostLanes | undefined
+  private lists: HostWaitLists | undefined
   private readonly findLeaders: FindLeaders | undefined
   /** The cost of a move while a new leader sorts its backlog, and otherwise undefined. */
   private sortingCost: number | undefined
-  /** Whether a wait list must be looked at again soon, even if no attempt ends. */
-  private isUnfinished = false
   private slowScanAtMs = 0
   private moved = 0
   private metQuick = false
@@ -141,7 +130,6 @@ export class ResourceQueues {
   private lastHost: { readonly task: TaskRecord; readonly host: string } | undefined
   /** The wait list that each host's last task had. */
   private readonly lastLists = new Map<string, { queue: string; waitList: string }>()
-  private readonly parsedLists = new Map<string, BreakerWaitList>()
 
   constructor(options: {
     readonly breakers: CircuitBreakers
@@ -160,11 +148,18 @@ export class ResourceQueues {
     this.breakers = options.breakers
     this.monotonicMs = options.monotonicMs
     this.onRoom = options.onRoom
+    this.reports = new HostReports(this.breakers, this.receivers, this.monotonicMs)
   }
 
   /** Must be called when the leadership begins. */
   lead(shard: Contender): void {
-    this.laneSets ??= new HostLanes(shard, this.turns)
+    const lanes = new HostLanes(shard, this.turns)
+    this.lists ??= new HostWaitLists(this.breakers, lanes, this.findRoute.bind(this))
+    // Tasks may still wait where an earlier leadership has put them.
+    for (const waitList of shard.machine().waitLists(this.of.type)) {
+      const list = this.parseOwnWaitList(waitList)
+      if (list !== undefined) this.lists.wake(waitList, list.breaker, list.route ?? '')
+    }
   }
 
   /**
@@ -172,9 +167,8 @@ export class ResourceQueues {
    * new leader that sorts its backlog may move `sortedMax` tasks of slow hosts to wait lists.
    */
   begin(machine: Machine, sortedMax?: number): void {
-    this.laneSets?.begin()
+    this.lists?.lanes.begin()
     this.sortingCost = sortedMax === undefined ? undefined : hostMovesPerStepMax / sortedMax
-    this.isUnfinished = false
     this.moved = 0
     this.metQuick = false
     this.settleAttempts(machine)
@@ -310,7 +304,7 @@ export class ResourceQueues {
     )
     for (const one of [...dropped, ...this.planned.values()]) this.drop(one)
     this.planned.clear()
-    this.laneSets?.reset()
+    this.lists?.clear()
   }
 
   /** A former leader waits only one sweep for a result to be recorded: the shard may be down. */
@@ -344,7 +338,6 @@ export class ResourceQueues {
    */
   condition(machine: () => Machine): StartCondition {
     return {
-      types: [this.of.type],
       waitListFor: (task, asOfMs) => {
         // A task that is too late to start makes no attempt, so it need not wait.
         const host = isTooLateToStart(task, asOfMs, machine().level) ? '' : this.hostOf(task)
@@ -353,8 +346,6 @@ export class ResourceQueues {
       acquire: (task, asOfMs) => {
         if (!isTooLateToStart(task, asOfMs, machine().level)) this.acquire(task)
       },
-      // These wait lists are released by `release`, which knows the other shards.
-      roomAt: () => 0,
     }
   }
 
@@ -368,7 +359,7 @@ export class ResourceQueues {
     // Free capacity is reserved for tasks that have waited.
     if (room >= 1 && !ready.wasReleased(task.key)) {
       room -= ready.releasedCount(waitList)
-      room -= this.laneSets?.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
+      room -= this.lists?.lanes.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
     }
     const hasRoom = room >= 1
     if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
@@ -377,40 +368,16 @@ export class ResourceQueues {
     const isQuick = weight >= quickMoveWeight
     this.metQuick ||= isQuick
     this.moved += isQuick ? weight : (this.sortingCost ?? weight)
-    this.laneSets?.join(waitList, target)
+    this.lists?.wake(waitList, host, route)
+    this.lists?.lanes.join(waitList, target)
     return waitList
   }
 
-  /** Releases up to `limit` tasks from each wait list, as far as the hosts have room for them. */
-  release(machine: Machine, limit: number): void {
-    const nowMs = this.monotonicMs()
-    for (const [waitList, list] of this.listCandidates(machine, nowMs)) {
-      const { breaker: host, route = '' } = list
-      const suspects = this.breakers.suspectsOf(host)
-      suspects?.noteWaiting(route, nowMs)
-      if (suspects !== undefined) this.refile(machine, waitList, list)
-      const free = this.breakers.roomAt(host, nowMs, route)
-      const room = Math.min(free - machine.releasedCount(waitList), limit)
-      const target = this.breakers.findBottleneck(host, nowMs, route)
-      const hasLeftRoom = this.laneSets?.release(waitList, target, room, nowMs) === true
-      this.isUnfinished ||= hasLeftRoom || (room >= 1 && suspects !== undefined)
-    }
-  }
-
-  /**
-   * Releases the first tasks of a wait list as long as they obey another route, so that they move
-   * to its list. A backlog that waited before its route failed would block the tasks behind it.
-   */
-  private refile(machine: Machine, waitList: string, list: BreakerWaitList): void {
-    const { breaker: host, route = '' } = list
-    for (const lane of machine.lanesInUse(waitList).slice()) {
-      for (let count = machine.releasedCount(waitList); count < refiledPerStepMax; count += 1) {
-        const task = machine.peekLane(lane, waitList)
-        if (task === undefined || this.findRoute(task, host) === route) break
-        machine.releaseHeld(waitList, 1, lane)
-        this.isUnfinished = true
-      }
-    }
+  /** Releases waiting tasks, and returns the time until the next step is needed, or Infinity. */
+  release(machine: Machine, limit: number): number {
+    const inMs = this.lists?.release(machine, limit, this.monotonicMs()) ?? Infinity
+    const mayTurnSlow = this.of === hosts && this.leased.size > 0
+    return mayTurnSlow ? Math.min(inMs, routeLimits.slowMs / 2) : inMs
   }
 
   /**
@@ -475,9 +442,13 @@ export class ResourceQueues {
     this.planned.clear()
   }
 
-  /** Returns whether any task waits for a resource of this kind. */
-  hasWaitingTasks(machine: Machine): boolean {
-    return machine.waitLists().some((waitList) => isWaitList(waitList, this.of.type))
+  get hasWaitLists(): boolean {
+    return (this.lists?.size ?? 0) > 0
+  }
+
+  /** Whether a step could find room for waiting tasks now. */
+  get mayRelease(): boolean {
+    return this.lists?.hasAwake === true
   }
 
   /** Returns why tasks wait for a host. */
@@ -495,90 +466,6 @@ export class ResourceQueues {
     const reason = this.breakers.openReason(host, route)
     if (reason === undefined) return ''
     return `${idOf(host)}, which ${reason === 'SILENT' ? 'did not answer' : 'had asked for less'}`
-  }
-
-  /** Lists the hosts that tasks of `queue` (`namespace/queue`) wait for. */
-  listHostDelays(machine: Machine, queue: string, wallMs: number): HostDelay[] {
-    const nowMs = this.monotonicMs()
-    const delays = machine.waitLists().flatMap((waitList): HostDelay[] => {
-      const list = this.parseOwnWaitList(waitList)
-      if (list?.queue !== queue) return []
-      const host = list.breaker
-      const wait = this.breakers.explainWait(host, nowMs, list.route)
-      if (wait === undefined) return []
-      const { reason, untilMs, sinceMs } = wait
-      const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
-      const openedMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
-      return [{ host, reason, nextTryMs, waiting: machine.heldCount(waitList), sinceMs: openedMs }]
-    })
-    return mergeHostDelays(delays)
-  }
-
-  /** Returns statistics for a namespace's hosts that had recent attempts or have waiting tasks. */
-  listReceivers(machine: Machine, namespace: string, wallMs: number): ReceiverStats[] {
-    const nowMs = this.monotonicMs()
-    const waitedFor = machine.waitLists().flatMap((waitList) => {
-      const list = this.parseOwnWaitList(waitList)
-      if (list === undefined || namespaceOf(list.queue) !== namespace) return []
-      const { breaker: host, route = '' } = list
-      const isSlow = this.breakers.isSlowerThanRest(host, nowMs, route)
-      const slowRoutes = isSlow ? [describeRoute(route)].filter((name) => name !== '') : []
-      const waitingCount = machine.heldCount(waitList)
-      return [{ ...emptyReceiverStats(idOf(host)), waitingCount, slowRoutes }]
-    })
-    const open = new Map(this.breakers.openHosts(nowMs).map(({ host, wait }) => [host, wait]))
-    const toWallMs = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))
-    return joinReceivers([...this.receivers.listStats(namespace, wallMs), ...waitedFor]).map(
-      (stats) => {
-        const host = joinKey(namespace, stats.host)
-        const failing = this.breakers.listFailingRoutes(host, nowMs)
-        const waits = [...failing, ''].map((route) => this.breakers.explainWait(host, nowMs, route))
-        const wait = open.get(host) ?? waits.find((one) => one !== undefined)
-        const failingRoutes = failing.map(describeRoute).filter((route) => route !== '')
-        const [openSinceMs, nextProbeMs] = [toWallMs(wait?.sinceMs), toWallMs(wait?.untilMs)]
-        const errorRoutes = this.breakers.routeErrors.list(host, nowMs).map(describeRoute)
-        return {
-          ...stats,
-          reason: wait?.reason ?? '',
-          openSinceMs,
-          nextProbeMs,
-          failingRoutes,
-          errorRoutes,
-        }
-      },
-    )
-  }
-
-  /**
-   * Returns the time until a wait list may have room although no attempt has ended, as for the next
-   * probe of a host. It is Infinity if there is no such list.
-   */
-  nextTryInMs(machine: Machine): number {
-    const nowMs = this.monotonicMs()
-    let inMs = this.isUnfinished ? quickRestMs : Number.POSITIVE_INFINITY
-    if (this.of === hosts && this.leased.size > 0) inMs = Math.min(inMs, routeLimits.slowMs / 2)
-    for (const [, list] of this.listCandidates(machine, nowMs)) {
-      const { reason, untilMs = 0 } =
-        this.breakers.explainWait(list.breaker, nowMs, list.route) ?? {}
-      if (untilMs > nowMs) inMs = Math.min(inMs, untilMs - nowMs)
-      else if (reason === 'THROTTLED' || list.route !== undefined) inMs = Math.min(inMs, recheckMs)
-    }
-    return inMs
-  }
-
-  /** Lists this resource's wait lists, except those that can only wait for an attempt to end. */
-  private listCandidates(machine: Machine, nowMs: number): [string, BreakerWaitList][] {
-    const waitLists = machine.waitLists()
-    if (this.parsedLists.size > 2 * waitLists.length + cachedListsMax) this.parsedLists.clear()
-    const candidates: [string, BreakerWaitList][] = []
-    for (const waitList of waitLists) {
-      const known = this.parsedLists.get(waitList)
-      const list = known ?? this.parseOwnWaitList(waitList)
-      if (list === undefined) continue
-      if (known === undefined) this.parsedLists.set(waitList, list)
-      if (!this.breakers.awaitsFirstResponse(list.breaker, nowMs)) candidates.push([waitList, list])
-    }
-    return candidates
   }
 
   /** Parses a wait list's name. Returns undefined if it belongs to another kind of resource. */

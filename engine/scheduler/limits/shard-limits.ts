@@ -132,7 +132,6 @@ export class ShardLimits {
 
   /** A task that is too late to start needs no permit, because it makes no attempt. */
   readonly condition: StartCondition = {
-    types: ['limit'],
     waitListFor: (task, asOfMs) => {
       const scopes = this.view.scopesOfTask(task)
       if (scopes.length === 0 || isTooLateToStart(task, asOfMs, this.#options.machine().level))
@@ -145,8 +144,6 @@ export class ShardLimits {
         this.permits?.release(task.key)
       else this.permits?.spend(task.key)
     },
-    // Each permit releases its own task.
-    roomAt: () => 0,
   }
 
   /** Moves a taken task to a wait list. `isHostBusy` tells whether it only lacks a connection. */

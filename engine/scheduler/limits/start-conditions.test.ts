@@ -3,14 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { noShare } from '#engine/machine/dispatch/fair-queue'
+import { ReadyLanes } from '#engine/machine/dispatch/ready'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { type TaskRecord, waitListKey } from '#machine'
-import {
-  externalWaitLists,
-  pauseCondition,
-  type StartCondition,
-  StartConditions,
-} from './start-conditions.ts'
+import { pauseCondition, type StartCondition, StartConditions } from './start-conditions.ts'
 
 const task = { key: 'work/t', definition: anyDefinition, state: 'PENDING' } as TaskRecord
 
@@ -18,22 +15,17 @@ test('LEADER-9: a task held back by a later condition acquires nothing from an e
   let tokens = 1
   let isFull = true
   const rate: StartCondition = {
-    types: ['limit'],
     waitListFor: () => (tokens === 0 ? 'limit|q' : undefined),
     acquire: () => {
       tokens -= 1
     },
-    roomAt: () => tokens,
   }
   const host: StartCondition = {
-    types: ['host'],
     waitListFor: () => (isFull ? 'host|example.com' : undefined),
-    roomAt: () => (isFull ? 0 : 1),
   }
   const conditions = new StartConditions([rate, host])
   assert.equal(conditions.admit(task, 0), 'host|example.com')
   assert.equal(tokens, 1)
-  assert.deepEqual([conditions.roomAt('host|example.com'), conditions.roomAt('limit|q')], [0, 1])
   isFull = false
   assert.equal(conditions.admit(task, 0), undefined)
   assert.equal(tokens, 0)
@@ -46,15 +38,21 @@ test('a pause is over also for a namespace or a key whose name looks like anothe
     pausedScopeOf: () => undefined,
     isHeld: (waitList: string) => paused.has(waitList),
   }
-  const conditions = new StartConditions([pauseCondition(holds), externalWaitLists])
-  for (const waitList of ['work/mail', 'n/q/work|a', 'work/']) {
-    paused.add(waitList)
-    assert.equal(conditions.roomAt(waitList), 0, waitList)
-    paused.delete(waitList)
-    assert.equal(conditions.roomAt(waitList), Number.POSITIVE_INFINITY, waitList)
+  const conditions = new StartConditions([pauseCondition(holds)])
+  const ready = new ReadyLanes()
+  const lists = {
+    waitLists: ready.waitLists.bind(ready),
+    releaseHeld: (waitList: string, limit: number) => ready.release({ waitList, lane: 0 }, limit),
   }
-  assert.equal(
-    conditions.roomAt(waitListKey({ type: 'work', queue: 'n/q', handler: '', priority: 0 })),
-    0,
-  )
+  const forWorkers = waitListKey({ type: 'work', queue: 'n/q', handler: '', priority: 0 })
+  ready.park('n/job', forWorkers, { lane: 0, share: noShare })
+  for (const waitList of ['work/mail', 'n/q/work|a', 'work/']) {
+    ready.park(`${waitList}/task`, waitList, { lane: 0, share: noShare })
+    paused.add(waitList)
+    conditions.release(lists, 10)
+    assert.deepEqual(ready.waitLists(), [forWorkers, waitList])
+    paused.delete(waitList)
+    conditions.release(lists, 10)
+    assert.deepEqual(ready.waitLists(), [forWorkers])
+  }
 })

@@ -5,28 +5,25 @@
 //   LEADER-9. A task acquires tokens and permits only when no start condition holds it back.
 
 import type { Holds } from '#engine/catalog/holds'
-import { type TaskRecord, type WaitListType, waitListTypeOf } from '#machine'
+import type { Machine, TaskRecord, WaitListType } from '#machine'
 
 export interface StartCondition {
-  /** The types of the wait lists that this condition releases. */
-  readonly types: readonly WaitListType[]
+  /** The wait lists that each step asks `roomAt` about. Events release the others. */
+  readonly types?: readonly WaitListType[]
   /** Returns the task's wait list, or undefined if the task may start. It acquires nothing. */
   readonly waitListFor: (task: TaskRecord, asOfMs: number) => string | undefined
   /** Acquires what the task needs to start. */
   readonly acquire?: (task: TaskRecord, asOfMs: number) => void
   /** Returns how many tasks may be released from one of this condition's wait lists now. */
-  readonly roomAt: (waitList: string) => number
+  readonly roomAt?: (waitList: string) => number
 }
 
 export class StartConditions {
   private readonly conditions: readonly StartCondition[]
-  private readonly byType = new Map<WaitListType, StartCondition>()
 
   /** The conditions are checked in this order. */
   constructor(conditions: readonly StartCondition[]) {
     this.conditions = conditions
-    for (const condition of conditions)
-      for (const type of condition.types) this.byType.set(type, condition)
   }
 
   /**
@@ -42,9 +39,16 @@ export class StartConditions {
     return undefined
   }
 
-  /** Returns how many tasks may be released from a wait list now. */
-  roomAt(waitList: string): number {
-    return this.byType.get(waitListTypeOf(waitList))?.roomAt(waitList) ?? Number.POSITIVE_INFINITY
+  /** Releases up to `limit` tasks from each wait list. Returns whether more may have room. */
+  release(machine: Pick<Machine, 'waitLists' | 'releaseHeld'>, limit: number): boolean {
+    let hasMore = false
+    for (const condition of this.conditions) {
+      for (const waitList of condition.types?.flatMap((type) => machine.waitLists(type)) ?? []) {
+        const room = Math.min(Math.floor(condition.roomAt?.(waitList) ?? 0), limit)
+        if (room >= 1 && machine.releaseHeld(waitList, room) === room) hasMore = true
+      }
+    }
+    return hasMore
   }
 }
 
@@ -56,14 +60,4 @@ export function pauseCondition(holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>): 
       holds.pausedScopeOf(key, definition.queue, definition.extra?.concurrencyKey),
     roomAt: (waitList) => (holds.isHeld(waitList) ? 0 : Number.POSITIVE_INFINITY),
   }
-}
-
-/**
- * Keeps the scheduler from releasing wait lists that other code manages: the worker matcher
- * releases `work` lists, and the state machine releases those of ordering keys.
- */
-export const externalWaitLists: StartCondition = {
-  types: ['work', 'order'],
-  waitListFor: () => undefined,
-  roomAt: () => 0,
 }

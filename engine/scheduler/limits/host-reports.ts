@@ -1,0 +1,78 @@
+// Tells users which hosts the tasks of one shard wait for, and how those hosts have answered.
+
+import type { CircuitBreakers } from '#engine/delivery/circuit-breaker'
+import { describeRoute } from '#engine/delivery/task-routes'
+import { idOf, joinKey, type Machine, namespaceOf, parseWaitList } from '#machine'
+import { type HostDelay, mergeHostDelays } from './host-delays.ts'
+import {
+  emptyReceiverStats,
+  joinReceivers,
+  type ReceiverStats,
+  type ReceiverTracker,
+} from './receiver-stats.ts'
+
+export class HostReports {
+  readonly #breakers: CircuitBreakers
+  readonly #receivers: ReceiverTracker
+  readonly #monotonicMs: () => number
+
+  constructor(breakers: CircuitBreakers, receivers: ReceiverTracker, monotonicMs: () => number) {
+    this.#breakers = breakers
+    this.#receivers = receivers
+    this.#monotonicMs = monotonicMs
+  }
+
+  /** Lists the hosts that tasks of `queue` (`namespace/queue`) wait for. */
+  listHostDelays(machine: Machine, queue: string, wallMs: number): HostDelay[] {
+    const nowMs = this.#monotonicMs()
+    const delays = machine.waitLists('host').flatMap((waitList): HostDelay[] => {
+      const list = parseWaitList(waitList)
+      if (list.type !== 'host' || list.queue !== queue) return []
+      const host = list.breaker
+      const wait = this.#breakers.explainWait(host, nowMs, list.route)
+      if (wait === undefined) return []
+      const { reason, untilMs, sinceMs } = wait
+      const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
+      const openedMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
+      return [{ host, reason, nextTryMs, waiting: machine.heldCount(waitList), sinceMs: openedMs }]
+    })
+    return mergeHostDelays(delays)
+  }
+
+  /** Returns statistics for a namespace's hosts that had recent attempts or have waiting tasks. */
+  listReceivers(machine: Machine, namespace: string, wallMs: number): ReceiverStats[] {
+    const nowMs = this.#monotonicMs()
+    const waitedFor = machine.waitLists('host').flatMap((waitList) => {
+      const list = parseWaitList(waitList)
+      if (list.type !== 'host' || namespaceOf(list.queue) !== namespace) return []
+      const { breaker: host, route = '' } = list
+      const isSlow = this.#breakers.isSlowerThanRest(host, nowMs, route)
+      const slowRoutes = isSlow ? [describeRoute(route)].filter((name) => name !== '') : []
+      const waitingCount = machine.heldCount(waitList)
+      return [{ ...emptyReceiverStats(idOf(host)), waitingCount, slowRoutes }]
+    })
+    const open = new Map(this.#breakers.openHosts(nowMs).map(({ host, wait }) => [host, wait]))
+    const toWallMs = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))
+    return joinReceivers([...this.#receivers.listStats(namespace, wallMs), ...waitedFor]).map(
+      (stats) => {
+        const host = joinKey(namespace, stats.host)
+        const failing = this.#breakers.listFailingRoutes(host, nowMs)
+        const waits = [...failing, ''].map((route) =>
+          this.#breakers.explainWait(host, nowMs, route),
+        )
+        const wait = open.get(host) ?? waits.find((one) => one !== undefined)
+        const failingRoutes = failing.map(describeRoute).filter((route) => route !== '')
+        const [openSinceMs, nextProbeMs] = [toWallMs(wait?.sinceMs), toWallMs(wait?.untilMs)]
+        const errorRoutes = this.#breakers.routeErrors.list(host, nowMs).map(describeRoute)
+        return {
+          ...stats,
+          reason: wait?.reason ?? '',
+          openSinceMs,
+          nextProbeMs,
+          failingRoutes,
+          errorRoutes,
+        }
+      },
+    )
+  }
+}

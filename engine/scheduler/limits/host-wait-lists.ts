@@ -1,0 +1,142 @@
+// Releases the tasks that wait for hosts in one shard. A wait list whose host has no room sleeps
+// until an attempt to that host ends, or until time may have made room.
+//   LIMIT-36. A step visits only the wait lists that are awake, so blocked hosts do not slow it.
+
+import { Heap, type HeapItem } from '#base/heap'
+import type { CircuitBreakers } from '#engine/delivery/circuit-breaker'
+import type { Machine, TaskRecord } from '#machine'
+import type { HostLanes } from './host-lanes.ts'
+
+/** The most tasks that a step releases from a wait list because they now belong on another. */
+const refiledPerStepMax = 128
+/**
+ * A host also gains room when its throttling wears off, its limit is raised or the node becomes
+ * less busy. Suspect routes must hear more often that tasks still wait for them.
+ */
+const recheckMs = { plain: 1_000, suspect: 500 } as const
+/** Room that was left for another shard, which may not use it, is offered again after this time. */
+const retryMs = 20
+
+interface HostList extends HeapItem {
+  readonly waitList: string
+  readonly host: string
+  readonly route: string
+  readonly wake: () => void
+  wakeAtMs: number
+}
+
+/** Returns the suspect route that a task obeys, or ''. */
+type FindRoute = (task: TaskRecord, host: string) => string
+
+export class HostWaitLists {
+  readonly lanes: HostLanes
+  readonly #breakers: CircuitBreakers
+  readonly #findRoute: FindRoute
+  readonly #lists = new Map<string, HostList>()
+  readonly #awake = new Set<HostList>()
+  readonly #asleep = new Heap<HostList>((a, b) => a.wakeAtMs - b.wakeAtMs)
+
+  constructor(breakers: CircuitBreakers, lanes: HostLanes, findRoute: FindRoute) {
+    this.#breakers = breakers
+    this.lanes = lanes
+    this.#findRoute = findRoute
+  }
+
+  get size(): number {
+    return this.#lists.size
+  }
+
+  get hasAwake(): boolean {
+    return this.#awake.size > 0
+  }
+
+  /** Must be called whenever a task is put on a wait list. */
+  wake(waitList: string, host: string, route: string): void {
+    const known = this.#lists.get(waitList)
+    if (known !== undefined) return known.wake()
+    const wake = (): void => {
+      this.#asleep.remove(list)
+      this.#awake.add(list)
+    }
+    const list: HostList = { waitList, host, route, wake, wakeAtMs: 0, heapIndex: -1 }
+    this.#lists.set(waitList, list)
+    wake()
+  }
+
+  /** Forgets all wait lists when the leadership ends. */
+  clear(): void {
+    for (const list of this.#lists.values()) this.#remove(list)
+  }
+
+  /**
+   * Releases up to `limit` tasks from each wait list, as far as the hosts have room for them.
+   * Returns the time until the next step is needed if no attempt ends, which may be Infinity.
+   */
+  release(machine: Machine, limit: number, nowMs: number): number {
+    while (this.#nextWakeMs <= nowMs) this.#asleep.first()?.wake()
+    let inMs = Infinity
+    for (const list of this.#awake) {
+      if (machine.heldCount(list.waitList) === 0) this.#remove(list)
+      else if (this.#releaseFrom(list, machine, limit, nowMs)) inMs = retryMs
+    }
+    return Math.min(inMs, this.#nextWakeMs - nowMs)
+  }
+
+  get #nextWakeMs(): number {
+    return this.#asleep.first()?.wakeAtMs ?? Infinity
+  }
+
+  /** Returns whether the list must be visited again soon, even if no attempt ends. */
+  #releaseFrom(list: HostList, machine: Machine, limit: number, nowMs: number): boolean {
+    const { waitList, host, route } = list
+    const suspects = this.#breakers.suspectsOf(host)
+    suspects?.noteWaiting(route, nowMs)
+    const hasRefiled = suspects !== undefined && this.#refile(list, machine)
+    const free = this.#breakers.roomAt(host, nowMs, route)
+    const releasedCount = machine.releasedCount(waitList)
+    const room = Math.min(free - releasedCount, limit)
+    const target = this.#breakers.findBottleneck(host, nowMs, route)
+    const hasLeftRoom = this.lanes.release(waitList, target, room, nowMs)
+    if (free < 1 && releasedCount === 0) this.#sleep(list, nowMs)
+    return hasRefiled || hasLeftRoom || (room >= 1 && suspects !== undefined)
+  }
+
+  /**
+   * Releases the first tasks of a wait list as long as they obey another route, so that they move
+   * to its list. A backlog that waited before its route failed would block the tasks behind it.
+   */
+  #refile({ waitList, host, route }: HostList, machine: Machine): boolean {
+    let hasRefiled = false
+    for (const lane of machine.lanesInUse(waitList)) {
+      for (let count = machine.releasedCount(waitList); count < refiledPerStepMax; count += 1) {
+        const task = machine.peekLane(lane, waitList)
+        if (task === undefined || this.#findRoute(task, host) === route) break
+        machine.releaseHeld(waitList, 1, lane)
+        hasRefiled = true
+      }
+    }
+    return hasRefiled
+  }
+
+  #sleep(list: HostList, nowMs: number): void {
+    const { host, route } = list
+    const isSuspect = this.#breakers.suspectsOf(host) !== undefined
+    const periodMs = isSuspect ? recheckMs.suspect : recheckMs.plain
+    // Rounding lets the lists share one step.
+    const recheckAtMs = (Math.floor(nowMs / periodMs) + 1) * periodMs
+    const probeAtMs = this.#breakers.explainWait(host, nowMs, route)?.untilMs ?? 0
+    if (probeAtMs <= nowMs) list.wakeAtMs = recheckAtMs
+    else list.wakeAtMs = isSuspect ? Math.min(probeAtMs, recheckAtMs) : probeAtMs
+    this.#awake.delete(list)
+    this.#asleep.put(list)
+    this.#breakers.waiters.add(host, list.wake)
+  }
+
+  #remove(list: HostList): void {
+    this.#lists.delete(list.waitList)
+    this.#awake.delete(list)
+    this.#asleep.remove(list)
+    this.#breakers.waiters.delete(list.host, list.wake)
+    this.lanes.leave(list.waitList)
+  }
+}
