@@ -321,6 +321,10 @@ class ShardMachine implements Machine {
     return findTaskAhead(this.#state, task)
   }
 
+  passTurn(waitList: string, priority: number): void {
+    this.#state.ready.passTurn(waitList, priority)
+  }
+
   waitLists(type?: WaitListType): string[] {
     return this.#state.ready.waitLists(type)
   }

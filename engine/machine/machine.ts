@@ -259,6 +259,8 @@ export interface Machine {
   heldAt(key: string): string | undefined
   /** The key of the task with the same ordering key that blocks this one. */
   findOrderBlocker(task: TaskRecord): string | undefined
+  /** Lets one task of this priority that was released from the wait list go next. */
+  passTurn(waitList: string, priority: number): void
   waitLists(type?: WaitListType): string[]
   /** Counts the tasks on a wait list, optionally only those of one `namespace/queue`. */
   heldCount(waitList: string, queue?: string): number

@@ -70,6 +70,18 @@ for (const [scarce, hostCount, webhook] of [
     }))
 }
 
+test('LIMIT-37: tasks need one permit each although their shards seldom have a turn', (t) => {
+  const options = { ...oneNode, shards: 4, webhook: { concurrency: 16 } }
+  return playScene({ ...options, answer: () => ({ delayMs: 800 }) }, async (scene) => {
+    const count = 480
+    const { mock } = t.mock.method(Ledger.prototype, 'take')
+    await scene.call('CreateQueue', { queue: { queueId: 'q', defaultKeyLimit: oneAtATime } })
+    await createForKeys(scene, 't', count, 50)
+    await scene.awaitArrivals('t', count)
+    assert.ok(mock.callCount() < 1.15 * count, `${mock.callCount()} permits`)
+  })
+})
+
 test('LIMIT-34: a task soon passes a thousand keys that are at their limits', () => {
   const options = { ...oneNode, shards: 1, webhook: { concurrency: 2_000 } }
   return playScene({ ...options, answer: () => ({ delayMs: 20_000 }) }, async (scene) => {

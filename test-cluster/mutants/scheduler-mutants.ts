@@ -110,6 +110,14 @@ export const schedulerMutants: readonly Mutant[] = [
     effect: 'each step costs more with every host that has no room',
   },
   {
+    id: 'permits-expire-before-their-turn',
+    rule: 'LIMIT-37',
+    file: 'engine/scheduler/limits/permits.ts',
+    find: 'nowMs >= renewableUntilMs',
+    replace: 'nowMs >= 0',
+    effect: 'a busy node spends its time on asking for the same permits again',
+  },
+  {
     id: 'key-deaf-to-throttling',
     rule: 'LIMIT-13',
     file: 'engine/scheduler/limits/resource-queues.ts',

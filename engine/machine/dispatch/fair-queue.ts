@@ -59,6 +59,8 @@ export class FairQueue {
   readonly #storage: LaneStorage
   readonly #queues = new Map<string, QueueTasks>()
   readonly #turns = new Rotation<QueueTasks>()
+  /** These queues go next, without using up a turn of their own. */
+  #extraTurns: QueueTasks[] | undefined
 
   constructor(waitList: string, storage: LaneStorage) {
     this.waitList = waitList
@@ -82,17 +84,23 @@ export class FairQueue {
     this.size += 1
   }
 
+  addExtraTurn(among: string): void {
+    const queue = this.#queues.get(among)
+    if (queue !== undefined) (this.#extraTurns ??= []).push(queue)
+  }
+
   /** Returns the id whose turn it is, or `noId`. */
   first(): number {
-    return this.#turns.first()?.turns.first()?.firstId ?? noId
+    return (this.#extraTurns?.at(-1) ?? this.#turns.first())?.turns.first()?.firstId ?? noId
   }
 
   /** Returns the same, and counts it as a start. The caller must then remove it. */
   takeTurn(): number {
-    const place = this.#turns.first()?.turns.first()
+    const extra = this.#extraTurns?.pop()
+    const place = (extra ?? this.#turns.first())?.turns.first()
     if (place === undefined) return noId
     place.queue.turns.charge(place, place.weight)
-    this.#turns.charge(place.queue, 1)
+    if (extra === undefined) this.#turns.charge(place.queue, 1)
     return place.firstId
   }
 
@@ -111,6 +119,7 @@ export class FairQueue {
     if (queue.count > 0) return
     this.#turns.remove(queue)
     this.#queues.delete(queue.name)
+    this.#extraTurns &&= this.#extraTurns.filter((one) => one !== queue)
   }
 
   /** Moves an id ahead of the others with its fairness key, which keeps its turn. */

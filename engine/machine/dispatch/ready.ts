@@ -186,6 +186,11 @@ export class ReadyLanes {
     return this.#lanes.sizeOf(buildReleasedGroupName(waitList))
   }
 
+  /** Lets one key that was released from the wait list go next in its ready lane. */
+  passTurn(waitList: string, lane: number): void {
+    this.#lanes.queue(lane).addExtraTurn(buildReleasedGroupName(waitList))
+  }
+
   /** Moves up to `limit` keys from one lane of a wait list to the ready lanes; returns how many. */
   release({ waitList, lane }: { waitList: string; lane: number }, limit: number): number {
     for (let released = 0; released < limit; released += 1) {

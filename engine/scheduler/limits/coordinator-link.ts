@@ -47,6 +47,8 @@ export class CoordinatorLink<D extends Demand> {
   readonly uses: ScopeUses
   unspentCount = 0
   roundTripMs = 0
+  /** When the last accepted report was sent. It has told the coordinator of the unspent permits. */
+  confirmedMs: number = -Infinity
   /** Set this to send a report even if nothing has changed. */
   isReportDue = false
   needsFullReport = true
@@ -139,6 +141,7 @@ export class CoordinatorLink<D extends Demand> {
       return
     }
     this.roundTripMs = tookMs
+    this.confirmedMs = sentMs
     if (answer.dismissed.length > 0) this.#noteDismissed(answer.dismissed, report.lines)
     this.#takeAnswer(answer)
     resume()

@@ -85,6 +85,7 @@ export class LimitView {
 
   scopesOfLine({ queue, queueId, concurrencyKey, host }: TaskLine): readonly LimitScope[] {
     const scopes = this.scopesOf(queue, queueId, concurrencyKey)
+    if (this.hosts.size === 0) return scopes
     return this.hosts.has(toHostScope(host)) ? [toHostScope(host), ...scopes] : scopes
   }
 
@@ -129,7 +130,7 @@ export class LimitView {
     // cannot.
     const keyAt = scope.indexOf('/', scope.indexOf('/') + 1)
     if (keyAt === -1) return this.queues.get(scope)?.own
-    if (this.keys.has(scope)) return this.keys.get(scope)
+    if (this.keys.size > 0 && this.keys.has(scope)) return this.keys.get(scope)
     return this.queues.get(scope.slice(0, keyAt))?.ofKeys
   }
 
@@ -233,4 +234,9 @@ export function classifyScope(scope: string): ScopeType {
 /** Converts a circuit breaker's name, `namespace/host`, to the host's limit scope. */
 export function toHostScope(host: string): LimitScope {
   return host.replace('/', '//')
+}
+
+/** Returns whether a line shares none of its scopes with other concurrency keys. */
+export function hasOnlyKeyLimit({ queue }: TaskLine, scopes: readonly LimitScope[]): boolean {
+  return scopes.every((scope) => scope.startsWith(`${queue}/`))
 }

@@ -11,6 +11,8 @@ export interface Permit {
   readonly scopes: readonly LimitScope[]
   /** The monotonic time at which the permit is given back. */
   untilMs: number
+  /** It can be renewed until then (LIMIT-37). */
+  renewableUntilMs: number
   /** The task that has the permit. It is undefined while the permit is offered to workers. */
   key: string | undefined
 }

@@ -24,6 +24,8 @@ export const permitLimits = {
   unspentMax: 1_000,
   /** A permit is given back if its task has not started after this time. */
   validMs: 2_000,
+  /** A task that only waits for its shard's turn may renew its permit for this long (LIMIT-37). */
+  renewableMs: 8_000,
   /** A permit waits at least this long for a worker. */
   offeredMs: 100,
   /** A worker's free slot waits this long for the coordinator's answer. */

@@ -1,5 +1,7 @@
 // Gets the permits that a shard's limited tasks need, and gives back those that it cannot spend.
 //   LIMIT-4. A task in a limited scope starts only with a permit for exactly its scopes.
+//   LIMIT-37. A permit of a single key does not expire while its task only waits for its turn on
+//       a busy node. Asking again would make the node busier, and the turns still rarer.
 //
 // A line of webhooks or messages always queues at the coordinator, and each permit makes one of its
 // tasks ready again. A line for workers asks only once a worker wants one of its tasks, so tasks
@@ -8,7 +10,7 @@
 
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, type Timer, waitAtMost } from '#base/clock'
-import { type Machine, namespaceOf, type TaskRecord, waitListKey } from '#machine'
+import { isWaiting, type Machine, namespaceOf, type TaskRecord, waitListKey } from '#machine'
 import type { TaskLine, WaitingTask, WaitingTasks } from '../waiting/waiting-tasks.ts'
 import { AskPacer } from './ask-pacer.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
@@ -17,6 +19,7 @@ import {
   classifyScope,
   concernsLine,
   findChangedScopes,
+  hasOnlyKeyLimit,
   type LimitSummary,
   type LimitScope,
   type LimitView,
@@ -36,6 +39,8 @@ import { type WaitCount, WaitCounts } from './wait-counts.ts'
 const expiryCheckMs = 25
 /** A lease that is given back within this time gets its whole tokens back. */
 const fullRefundMs = 250
+/** On a saturated node, each of sixteen shards gets a turn within this time. */
+const turnMsMax = 5_000
 
 export interface PermitsOptions {
   readonly shard: RaftGroupId
@@ -73,6 +78,8 @@ export class Permits {
   #planned: Permit[] = []
   /** The scopes in which a lease has begun or ended since the last reports. */
   readonly #leaseChanges = new Set<LimitScope>()
+  /** When a permit was last spent, by priority. */
+  readonly #spentAtMs: number[] = []
   #lineCount = 0
   #limits: LimitSummary | undefined
   #isReportPlanned = false
@@ -160,7 +167,7 @@ export class Permits {
   /** Returns whether the task has a valid permit for these scopes (LIMIT-4). */
   has(key: string, scopes: readonly LimitScope[]): boolean {
     const permit = this.#byTask.get(key)
-    if (permit === undefined || this.#options.clock.monotonicMs() >= permit.untilMs) return false
+    if (permit === undefined || !this.#keep(permit, this.#options.clock.monotonicMs())) return false
     return scopes.length === permit.scopes.length && scopes.every((s, i) => s === permit.scopes[i])
   }
 
@@ -175,6 +182,7 @@ export class Permits {
     if (permit === undefined) return
     this.#drop(permit)
     this.#planned.push(permit)
+    this.#spentAtMs[permit.demand.line.priority] = this.#options.clock.monotonicMs()
     permit.demand.link.uses.addPermits('planned', permit.scopes, 1)
   }
 
@@ -244,6 +252,7 @@ export class Permits {
     const { view, machine, homeOf } = this.#options
     const changed = this.#limits && findChangedScopes(this.#limits, view.summary)
     this.#limits = view.summary
+    for (const permit of this.#unspent) permit.renewableUntilMs = 0
     machine.setLeaseScope((task) => view.hostScopeOf(task))
     const noteLease = (scope: LimitScope): void => void this.#leaseChanges.add(scope)
     machine.setLeaseListener(view.namespaces.size > 0 ? noteLease : undefined)
@@ -284,9 +293,11 @@ export class Permits {
     // A permit waits longer if the nodes are slow, or if its lapse would dismiss many lines.
     const waitMs = offeredMs + 4 * link.roundTripMs + link.demands.size
     const nowMs = clock.monotonicMs()
+    const isRenewable = demand.line.handler === undefined && hasOnlyKeyLimit(demand.line, scopes)
+    const renewableUntilMs = isRenewable ? nowMs + permitLimits.renewableMs : 0
     for (let i = 0; i < neededCount; i += 1) {
       const untilMs = nowMs + Math.min(waitMs, validMs)
-      const permit: Permit = { demand, scopes, untilMs, key: undefined }
+      const permit: Permit = { demand, scopes, untilMs, renewableUntilMs, key: undefined }
       const asking = demand.firstAsking
       this.#unspent.add(permit)
       link.unspentCount += 1
@@ -310,6 +321,22 @@ export class Permits {
     pump()
   }
 
+  /** Returns whether the permit is valid, after renewing it if that is needed (LIMIT-37). */
+  #keep(permit: Permit, nowMs: number): boolean {
+    const { key, demand, untilMs, renewableUntilMs } = permit
+    if (nowMs < untilMs) return true
+    if (key === undefined || nowMs >= renewableUntilMs) return false
+    // If such tasks have stopped starting here, another node or priority may need the permit.
+    const spentAtMs = this.#spentAtMs[demand.line.priority] ?? -Infinity
+    if (nowMs - spentAtMs > turnMsMax) return false
+    const { machine } = this.#options
+    const task = machine.heldAt(key) === undefined ? machine.readTask(key) : undefined
+    if (task === undefined || !isWaiting(task) || task.nextAttemptAtMs > machine.clockMs)
+      return false
+    permit.untilMs = Math.min(demand.link.confirmedMs + permitLimits.validMs, renewableUntilMs)
+    return nowMs < permit.untilMs
+  }
+
   #planExpiry(): void {
     if (this.#unspent.size === 0) return
     const { clock } = this.#options
@@ -317,7 +344,7 @@ export class Permits {
       const nowMs = clock.monotonicMs()
       this.#expiry = undefined
       for (const permit of this.#unspent) {
-        if (permit.untilMs > nowMs) continue
+        if (this.#keep(permit, nowMs)) continue
         const { demand, key } = permit
         if (key === undefined) {
           if (demand.line.handler !== undefined) demand.link.unclaimed.add(demand.target)

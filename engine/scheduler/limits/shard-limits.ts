@@ -25,7 +25,7 @@ import {
 } from './allowance-server.ts'
 import type { BucketStore } from './bucket-store.ts'
 import { Coordinator, type CoordinatorOptions, refusal } from './coordinator.ts'
-import type { LimitView } from './limit-view.ts'
+import { hasOnlyKeyLimit, type LimitView } from './limit-view.ts'
 import { type PermitAnswer, type PermitReport, permitLimits } from './permit-calls.ts'
 import { Permits } from './permits.ts'
 import type { StartCondition } from './start-conditions.ts'
@@ -70,6 +70,8 @@ const callShardTimeoutMs = 500
 
 /** How many tasks follow one that got a permit, and then found a pause or a failing host. */
 const followersMax = 100
+/** While more tasks of a queue wait with permits, a task that goes to ask gives them its turn. */
+const permitHoldersMax = 128
 
 interface Leadership {
   readonly term: number
@@ -167,12 +169,18 @@ export class ShardLimits {
   #holdInLine(task: TaskRecord, waitList: string): void {
     this.waiting.hold(task, waitList)
     const line = this.waiting.find(task.key)?.line
-    if (line?.memberCount === 1 && this.#isPaced(line)) this.permits?.pacer.noteNewLine()
+    if (line?.memberCount !== 1 || !this.#isPaced(line)) return
+    this.permits?.pacer.noteNewLine()
+    // Tasks come to ask from their queue, from schedules and from hosts' wait lists, which all have
+    // turns. Those that return with permits share a single turn, so they would pile up.
+    const machine = this.#options.machine()
+    if (machine.releasedCount(waitList) > permitHoldersMax)
+      machine.passTurn(waitList, line.priority)
   }
 
   /** Returns whether only the line's own key limits it (LIMIT-34). */
   #isPaced(line: TaskLine): boolean {
-    return this.view.scopesOfLine(line).every((scope) => scope.startsWith(`${line.queue}/`))
+    return hasOnlyKeyLimit(line, this.view.scopesOfLine(line))
   }
 
   answerReport(report: PermitReport): Promise<PermitAnswer> {
