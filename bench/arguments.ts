@@ -29,7 +29,6 @@ export interface BenchArguments extends Pick<ScenarioOptions, 'stored' | 'disk' 
   readonly customers: Customers | undefined
   readonly slowFsync: boolean
   readonly repeat: number
-  readonly batch: boolean
   readonly archive: boolean
   /**
    * Whether each repetition is a pair of runs, with and without continuous backup (the archive).
@@ -70,15 +69,7 @@ const sceneNames = scenes.map(({ name }) => name)
 const comparableWithVersions = [
   'midnight',
   'burst',
-  'cron',
-  'precision',
   'ingest',
-  'single',
-  'single-schedules',
-  'queries',
-  'pollers-200',
-  'pollers-1000',
-  'limits',
   'limited-keys',
   'steady',
   'sustained',
@@ -112,7 +103,7 @@ is also a name: ${sceneNames.join(', ')}
     --hosts-only           plain tasks go evenly to hosts that answer at once, unless --dead
     --client-certificates  the hosts require one
     --close-connections    the hosts close each connection after one request
-  --rate N           precision: tasks a second (default 1,000); sustained: the same (default 3,333)
+  --rate N           sustained: tasks a second (default 3,333)
                      steady: the first rate to try (default 500)
   --pending N        sustained: tasks that stay pending (default 1,000,000)
   --minutes N        sustained: how long the load lasts (default 10); steady: each rate (default 2)
@@ -131,7 +122,6 @@ is also a name: ${sceneNames.join(', ')}
   --disk KIND        aged-…: warm (default), cold, or cloud, which imitates a cloud's disk
   --bulk             aged-midnight: beside a bulk deletion
   --smoke            skips warm-ups and most waits, to check that a scenario works
-  --no-batch         single: every createTask travels alone
   --archive          with continuous, encrypted backup to a local S3 server
   --paired           with --archive: alternates with runs without it, and prints the ratios
   --json FILE        writes everything that was measured
@@ -170,8 +160,8 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (values.against !== undefined && peers.length > 0 && !values['in-turn']) {
     throw new UsageError('--against: beside peers, it also needs --in-turn')
   }
-  if (values['in-turn'] && (values.against === undefined || names.includes('queries'))) {
-    throw new UsageError('--in-turn: goes with --against, and is not for "queries"')
+  if (values['in-turn'] && values.against === undefined) {
+    throw new UsageError('--in-turn: goes with --against')
   }
   const isScene = (name: string): boolean => sceneNames.includes(name)
   if (names.includes('everyday')) {
@@ -215,7 +205,6 @@ export function parseArguments(args: readonly string[]): BenchArguments {
     producers: parseCount('producers'),
     slowFsync: values['slow-fsync'],
     repeat: parsePositiveInteger('--repeat', values.repeat ?? (peers.length > 0 ? '2' : '1')),
-    batch: values.batch,
     archive: values.archive,
     paired: values.paired,
     json: values.json,
@@ -288,7 +277,6 @@ function parseOptions(args: readonly string[]) {
         disk: { type: 'string', default: 'warm' },
         bulk: { type: 'boolean', default: false },
         kill: { type: 'boolean', default: false },
-        batch: { type: 'boolean', default: true },
         archive: { type: 'boolean', default: false },
         paired: { type: 'boolean', default: false },
         json: { type: 'string' },

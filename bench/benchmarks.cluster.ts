@@ -17,26 +17,14 @@ import { agedMidnight } from './aged/midnight.ts'
 import { agedBacklog } from './aged/restarts.ts'
 import { parseArguments } from './arguments.ts'
 import { Barrier } from './barrier.ts'
-import { microBenches, scenarios } from './catalog.ts'
+import { scenarios } from './catalog.ts'
 import { Lab } from './lab.ts'
 import { failover } from './scenarios/failover.ts'
-import { queries } from './scenarios/queries.ts'
-import { schedules } from './scenarios/schedules.ts'
-import { singleSchedules } from './scenarios/single-schedules.ts'
 
-/** These count all tasks or all schedules, so they run before the others have created any. */
-const first = [queries, singleSchedules]
-/**
- * Python's workers are slow to start, and one scene is enough to check how they are driven. Kafka
- * and RabbitMQ are too heavy for every run. So is `growth`.
- */
-const leftOut = ['python-enqueue', 'python-backlog', 'broker-burst', 'kafka-failover', 'growth']
-const onSharedNode = [...new Set([...first, ...scenarios])].filter(
-  (scenario) =>
-    scenario !== failover &&
-    scenario !== schedules &&
-    !leftOut.includes(scenario.name) &&
-    !scenario.name.startsWith('aged-'),
+/** One scene is enough to check how Python's slow workers are driven. `growth` is too heavy. */
+const leftOut = ['python-enqueue', 'python-backlog', 'growth', failover.name]
+const onSharedNode = scenarios.filter(
+  ({ name }) => !leftOut.includes(name) && !name.startsWith('aged-'),
 )
 
 describe('the benchmarks', { concurrency: true }, () => {
@@ -46,8 +34,7 @@ describe('the benchmarks', { concurrency: true }, () => {
     assert.equal((await lab.terms()).length, 16)
     for (const scenario of onSharedNode) {
       await t.test(`${scenario.name} has figures, and loses nothing`, async (each) => {
-        // The answers that `queries` expects are right for whole thousands.
-        const options = parseArguments(['--smoke', `--tasks=${scenario === queries ? 1_000 : 48}`])
+        const options = parseArguments(['--smoke', '--tasks=48'])
         await lab.sink.clear()
         const given = { ...options, barrier: new Barrier(1), run: '0' }
         const result = await orSkip(each, scenario.run(lab, given))
@@ -74,7 +61,7 @@ describe('the benchmarks', { concurrency: true }, () => {
   test('the command reports on the other benchmarks', async (t) => {
     const file = join(temporaryDirectory(t), 'result.json')
     for (const [nodes, benchmarks] of [
-      [1, [...microBenches, schedules, agedMidnight, agedBacklog]],
+      [1, [agedMidnight, agedBacklog]],
       [3, [failover]],
     ] as const) {
       const names = benchmarks.map(({ name }) => name)

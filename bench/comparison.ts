@@ -22,7 +22,7 @@ export interface Contestant {
    * two of three replicas (D3).
    */
   readonly durability: 'D1' | 'D2' | 'D3'
-  open(batch: boolean): Promise<Subject>
+  open(): Promise<Subject>
 }
 
 export interface ComparedRun {
@@ -47,7 +47,7 @@ export async function compare(
       const barrier = new Barrier(1)
       const given = { ...options, barrier, run: String(turn) }
       const measure = (subject: Subject) => runContestant(scenario, contestant, subject, given)
-      const ran = contestant.open(options.batch).then((subject) => closeAfter(subject, measure))
+      const ran = contestant.open().then((subject) => closeAfter(subject, measure))
       const run = await ran.catch((error: unknown) => {
         if (!(error instanceof MissingTool)) throw error
         console.log(`  ${contestant.name} is left out: ${error.message}`)

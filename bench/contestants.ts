@@ -40,7 +40,7 @@ export function describeSchedd(
     id: earlier?.version ?? 'schedd',
     name: earlier ? `schedd ${earlier.version}, ${size}` : `schedd, ${size}`,
     durability: nodes === 1 ? 'D2' : 'D3',
-    open: (batch) => Lab.open({ ...earlier, nodes, directory, batch, customers, smoke }),
+    open: () => Lab.open({ ...earlier, nodes, directory, customers, smoke }),
   }
 }
 

@@ -3,7 +3,6 @@
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { toTimestamp } from '#engine/kernel/wire-time'
 import { SchedulerClient, type SchedulerClientOptions, type TaskInput } from '#sdk'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { type ClusterNode, ProcessCluster } from '#cli/local-cluster'
@@ -21,7 +20,7 @@ import {
   initCluster,
   type Login,
 } from './realistic/installation.ts'
-import { payload, register } from './registration.ts'
+import { payload } from './registration.ts'
 import { Sink } from './sink.ts'
 import { storedExactness } from './stored-tasks.ts'
 import { dailyAt, type DueTask, type Refusal, type Subject } from './subject.ts'
@@ -34,8 +33,6 @@ export interface LabOptions {
   readonly profileDirectory?: string | undefined
   /** Extra Node.js command-line arguments for the nodes. */
   readonly nodeArguments?: readonly string[]
-  /** Whether concurrent `add` calls are batched. Defaults to true. */
-  readonly batch?: boolean
   /** Whether the nodes back up continuously to a local S3 server, which the lab starts. */
   readonly archive?: boolean
   /** The folder of the schedd version that the nodes run. Defaults to this source tree. */
@@ -73,15 +70,11 @@ export class Lab implements Subject {
   private readonly meters: CostMeter[] = []
   private s3: ServerProcess | undefined
 
-  private constructor(
-    cluster: ProcessCluster,
-    sink: Sink,
-    { login, autoBatch }: { readonly login: Login | undefined; readonly autoBatch: boolean },
-  ) {
+  private constructor(cluster: ProcessCluster, sink: Sink, login: Login | undefined) {
     this.cluster = cluster
     this.sink = sink
     this.login = login
-    this.client = this.newClient({ autoBatch })
+    this.client = this.newClient({})
   }
 
   /**
@@ -111,9 +104,8 @@ export class Lab implements Subject {
       execArguments: [...nodeArguments, ...profiling],
       of: () => (program === undefined ? {} : { program: () => program }),
     })
-    const { batch: autoBatch = true } = options
     const login = customers && (await initCluster(cluster, program))
-    const lab = new Lab(cluster, await Sink.start(customers), { login, autoBatch })
+    const lab = new Lab(cluster, await Sink.start(customers), login)
     try {
       if (options.archive) lab.s3 = await archiveToS3(cluster)
       lab.isSampled = profiling.length > 0
@@ -166,28 +158,6 @@ export class Lab implements Subject {
     return results.flatMap(({ error }, i) =>
       error === undefined ? [] : [{ taskId: tasks[i]?.taskId ?? '', why: error.message }],
     )
-  }
-
-  async addGroup(parent: DueTask, members: readonly DueTask[]): Promise<void> {
-    const { taskId } = parent
-    const target = { webhook: { url: this.hookUrl } }
-    const taskAt = (at: number): object => ({ target, payload, scheduleTime: toTimestamp(at) })
-    await this.client.call('CreateGroup', {
-      task: { taskId, ...taskAt(parent.at) },
-      leaveOpen: true,
-    })
-    const addMany = async (tasks: readonly DueTask[]): Promise<Refusal[]> => {
-      const children = tasks.map((one) => ({ name: one.taskId, task: taskAt(one.at) }))
-      await this.client.call('AddChildren', { taskId, children })
-      return []
-    }
-    await register({
-      addMany,
-      prefix: '',
-      count: members.length,
-      dueMs: (i) => members[i]?.at ?? 0,
-    })
-    await this.client.call('AddChildren', { taskId, seal: true })
   }
 
   /** Creates one task and lets the client generate its id, as most applications do. */

@@ -1,5 +1,5 @@
-// The entry point of `npm run bench`. It runs scenarios against real clusters and micro benchmarks
-// in this process, and prints the results. The exit code is 1 if a run is invalid, for example
+// The entry point of `npm run bench`. It runs scenarios against real clusters, and
+// prints the results. The exit code is 1 if a run is invalid, for example
 // because it lost a task, and 2 if the command line is wrong.
 
 import assert from 'node:assert/strict'
@@ -7,9 +7,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type BenchArguments, parseArguments, usage, UsageError } from './arguments.ts'
 import { Barrier } from './barrier.ts'
-import { printBudgets, type ProfiledRun } from './budgets.ts'
 import { printTimeline } from './call-timeline.ts'
-import { compared, microBenches, scenarios } from './catalog.ts'
+import { compared, scenarios } from './catalog.ts'
 import { describeCommit } from './commit.ts'
 import { compare, orderSides, printComparison } from './comparison.ts'
 import { contestants, describeSchedd, fetchContestants, findProgram } from './contestants.ts'
@@ -43,7 +42,7 @@ interface Measured {
 async function main(): Promise<number> {
   const options = parseArguments(process.argv.slice(2))
   const isComparison = options.peers.length > 0
-  const known = (isComparison ? compared : [...scenarios, ...microBenches]).map(({ name }) => name)
+  const known = (isComparison ? compared : scenarios).map(({ name }) => name)
   if (!isComparison) known.push('everyday')
   const unknown = options.names.filter((name) => !known.includes(name))
   if (unknown.length > 0) {
@@ -71,18 +70,7 @@ async function main(): Promise<number> {
     return isInvalid ? 1 : 0
   }
   const measured: Measured[] = []
-  const profiled: ProfiledRun[] = []
   let isInvalid = false
-  const microTasks = options.tasks ?? (options.smoke ? 100 : undefined)
-  for (const micro of microBenches.filter(({ name }) => wanted.includes(name))) {
-    const repetitions: Figure[][] = []
-    for (let i = 0; i < options.repeat; i += 1) {
-      repetitions.push(await micro.run(options.directory, microTasks))
-    }
-    const rows = buildRows(repetitions)
-    printRows(`${micro.name}: ${micro.summary}`, rows, options.repeat)
-    measured.push({ name: micro.name, rows, repetitions })
-  }
   for (const scenario of scenarios.filter(({ name }) => wanted.includes(name))) {
     const { repetitions, baselines } = await repeatAll(scenario, options)
     const earlier = repetitions.flatMap((one) => one.earlier ?? [])
@@ -95,13 +83,7 @@ async function main(): Promise<number> {
       measured.push(reportScenario(plain, baselines, options))
       measured.push(reportRatios(scenario, repetitions, baselines))
     }
-    for (const { result, profile } of repetitions.slice(0, 1)) {
-      if (profile === undefined) continue
-      const { costsAtRest: costs, tasks } = result
-      profiled.push({ scenario: scenario.name, profile, costs, tasks })
-    }
   }
-  printBudgets(profiled)
   writeJson(options, { startedAt, commit, machine, measured })
   return isInvalid ? 1 : 0
 }
@@ -179,16 +161,14 @@ async function runRepetition(
   options: BenchArguments,
   position: number,
 ): Promise<Repetition> {
-  const { nodes, directory, batch, archive, nodeArguments } = options
+  const { nodes, directory, archive, nodeArguments } = options
   const profileDirectory =
     options.profile && join(options.profile, `${scenario.name}-${process.pid}-${position}`)
   if (profileDirectory !== undefined) mkdirSync(profileDirectory, { recursive: true })
-  const sides: LabOptions[] = [
-    { nodes, directory, profileDirectory, nodeArguments, batch, archive },
-  ]
+  const sides: LabOptions[] = [{ nodes, directory, profileDirectory, nodeArguments, archive }]
   const { against } = options
   if (against !== undefined) {
-    sides.push({ nodes, directory, batch, program: await findProgram(against) })
+    sides.push({ nodes, directory, program: await findProgram(against) })
   }
   const runSides = (some: readonly LabOptions[]) => runTogether(scenario, some, options, position)
   const outcomes: Outcome[] = []
@@ -217,11 +197,9 @@ async function runTogether(
   })
   try {
     const labs = await Promise.all(opening)
-    const earlier = scenario.drivesBothVersions === true ? labs[1] : undefined
-    const subjects = labs.filter((lab) => lab !== earlier)
-    const barrier = new Barrier(subjects.length)
-    const given = { ...options, barrier, earlier, run: String(position) }
-    const runs = subjects.map(async (lab) => ({
+    const barrier = new Barrier(labs.length)
+    const given = { ...options, barrier, run: String(position) }
+    const runs = labs.map(async (lab) => ({
       result: await scenario.run(lab, given),
       pss: lab.pss(),
     }))
@@ -296,7 +274,6 @@ function reportPairs(
 
 function formatTitle({ name, summary }: Scenario, options: BenchArguments): string {
   const parts = [summary]
-  if (name === 'single' && !options.batch) parts.push('without batching')
   if (options.inTurn) parts.push('the versions in turn')
   if (options.smoke) parts.push('as a smoke run')
   if (options.cold) parts.push('on cold nodes')

@@ -19,8 +19,6 @@ export interface ScenarioOptions {
   readonly minutes: number | undefined
   /** The number of closed-loop producers in `sustained`. By default its load is open-loop. */
   readonly producers: number | undefined
-  /** Whether concurrent `createTask` calls are batched. */
-  readonly batch: boolean
   /** A string that differs between repetitions. Scenarios include it in their task ids. */
   readonly run: string
   /** Skips the warm-up after the restart. */
@@ -42,8 +40,6 @@ export interface ScenarioOptions {
    * measure, and again before their checks, which would disturb the one that is still measuring.
    */
   readonly barrier: Barrier
-  /** The cluster of the earlier version, for a scenario that `drivesBothVersions`. */
-  readonly earlier?: Lab | undefined
 }
 
 export interface ScenarioResult {
@@ -69,8 +65,6 @@ export interface Scenario {
   readonly isLong?: boolean
   /** The Node.js arguments that its nodes need, in every version. */
   readonly nodeArguments?: readonly string[]
-  /** If this is set, `--against` runs the scenario only once, and gives it both clusters. */
-  readonly drivesBothVersions?: boolean
   run(lab: Lab, options: ScenarioOptions): Promise<ScenarioResult>
 }
 

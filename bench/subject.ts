@@ -40,8 +40,6 @@ export interface Subject {
     tasks: readonly DueTask[],
     moreOf?: () => { retentionMs: number },
   ): Promise<readonly Refusal[]>
-  /** Creates a parent task that runs after its children have finished. */
-  addGroup(parent: DueTask, children: readonly DueTask[]): Promise<void>
   add(task: DueTask): Promise<void>
   cancel(taskId: string): Promise<void>
   /** Schedules that run every day, first at `at`, which is a whole second. */

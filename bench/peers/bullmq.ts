@@ -31,7 +31,6 @@ interface Queue {
 }
 
 interface BullMq {
-  readonly FlowProducer: new (options: object) => { add(flow: object): Promise<unknown> }
   readonly Queue: new (name: string, options: object) => Queue
   readonly Worker: new (
     name: string,
@@ -68,10 +67,9 @@ export const replicatedBullMq: Peer = {
 }
 
 async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
-  const { FlowProducer, Queue } = await peerPackage<BullMq>('bullmq')
+  const { Queue } = await peerPackage<BullMq>('bullmq')
   const { redis: connection, kept } = await connectRedis(port, hasReplicas)
   const queue = new Queue(queueName, { connection })
-  const flows = new FlowProducer({ connection })
   return {
     addMany: async (tasks) => {
       await kept(queue.addBulk(tasks.map((task) => ({ name: 'call', ...toJob(task) }))))
@@ -80,17 +78,6 @@ async function connect(port: number, hasReplicas = false): Promise<PeerClient> {
       const { data, opts } = toJob(task)
       await kept(queue.add('call', data, opts))
       return task.taskId
-    },
-    addGroup: (parent, children) => {
-      // BullMQ counts a child's delay from its timestamp, and a parent's from the end of its last
-      // child.
-      const timestamp = Date.now()
-      const nodeOf = (task: DueTask, delay: number): object => {
-        const { data, opts } = toJob(task)
-        return { name: 'call', queueName, data, opts: { ...opts, delay, timestamp } }
-      }
-      const members = children.map((task) => nodeOf(task, Math.max(0, task.at - timestamp)))
-      return kept(flows.add({ ...nodeOf(parent, 0), children: members }))
     },
     addDaily: (schedule) => {
       const { taskId, at } = schedule

@@ -69,11 +69,6 @@ export class PeerLab implements Subject {
     return []
   }
 
-  async addGroup(parent: DueTask, children: readonly DueTask[]): Promise<void> {
-    if (this.client.addGroup === undefined) throw new Error('of the peers, only BullMQ runs groups')
-    await this.client.addGroup(parent, children)
-  }
-
   async add(task: DueTask): Promise<void> {
     this.ownIds.set(task.taskId, await this.client.add(task))
   }

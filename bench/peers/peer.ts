@@ -32,11 +32,6 @@ export interface Peer {
 
 export interface PeerClient {
   addMany(tasks: readonly DueTask[]): Promise<void>
-  /**
-   * Creates a parent that runs after its children. It is absent if the adapter does not support
-   * that.
-   */
-  addGroup?(parent: DueTask, children: readonly DueTask[]): Promise<void>
   /** Creates a task, and resolves to the peer's id for it. */
   add(task: DueTask): Promise<string>
   /** Creates a daily schedule. It is absent if the peer cannot schedule to the second. */
