@@ -38,6 +38,30 @@ class _Branch:
     is_halted: bool = False
 
 
+@dataclass
+class _PlanRun:
+    """Resumes a plan with the `value` of its last effect, or with what a `with` block raised."""
+
+    plan: Plan
+    value: Any = None
+    error: Optional[BaseException] = None
+
+    def advance(self) -> Union[Request, Work, None]:
+        """Returns the next effect. At the plan's end there is none, and `value` is its result."""
+        try:
+            return self.plan.send(self.value) if self.error is None else self.plan.throw(self.error)
+        except StopIteration as end:
+            self.value = end.value
+            return None
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, kind: object, error: Optional[BaseException], trace: object) -> bool:
+        self.error = error
+        return True
+
+
 _gathered: ContextVar[Optional[tuple["StepRunner", _Branch]]] = ContextVar("branch", default=None)
 
 
@@ -197,32 +221,19 @@ class StepRunner:
             await asyncio.gather(*running, return_exceptions=True)
 
     def _carry_out(self, plan: Plan) -> Any:
-        resume: Callable[[Any], Union[Request, Work]] = plan.send
-        value: Any = None
-        while True:
-            try:
-                effect = resume(value)
-            except StopIteration as end:
-                return end.value
-            try:
-                value = self._work(effect) if isinstance(effect, Work) else self._send(effect)
-                resume = plan.send
-            except BaseException as error:
-                resume, value = plan.throw, error
+        run = _PlanRun(plan)
+        while (effect := run.advance()) is not None:
+            with run:
+                run.value = self._work(effect) if isinstance(effect, Work) else self._send(effect)
+        return run.value
 
     async def _acarry_out(self, plan: Plan) -> Any:
-        resume: Callable[[Any], Union[Request, Work]] = plan.send
-        value: Any = None
-        while True:
-            try:
-                effect = resume(value)
-            except StopIteration as end:
-                return end.value
-            try:
+        run = _PlanRun(plan)
+        while (effect := run.advance()) is not None:
+            with run:
                 doing = self._awork(effect) if isinstance(effect, Work) else self._asend(effect)
-                resume, value = plan.send, await doing
-            except BaseException as error:
-                resume, value = plan.throw, error
+                run.value = await doing
+        return run.value
 
     def _work(self, work: Work) -> Any:
         with work.step._running(self):
