@@ -39,14 +39,14 @@ function section(title: string, lead: string, commands: readonly Command[]): str
     command.description(),
     formatExample(command),
   ])
-  return `### ${title}\n\n${lead}${table(['command', 'does', 'example'], rows)}\n`
+  return `### ${title}\n\n${lead}${table(['command', 'does', 'sample arguments'], rows)}\n`
 }
 
-/** Leaves out an example that adds at most an id to the command's name. */
+/** Returns what an example adds to the command's name, unless that is at most an id. */
 function formatExample(command: Command): string {
   const example = buildCommandExample(command)
   const values = example.slice(formatCommandPath(command).length)
-  return /^(?: \w[\w-]*)?$/.test(values) ? '' : code(`schedctl ${example}`)
+  return /^(?: \w[\w-]*)?$/.test(values) ? '' : code(values.trim())
 }
 
 function formatUsage(command: Command): string {

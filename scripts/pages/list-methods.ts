@@ -28,9 +28,7 @@ export const methodsPage: GeneratedPage = {
   generator: 'list-methods.ts',
   render() {
     const services = apiServices()
-    const index = services.map(({ name, methods }) => {
-      return `- **${linkTo(name)}**: ${methods.map((method) => linkTo(method.name)).join(', ')}`
-    })
+    const index = services.map(({ name }) => `- ${linkTo(name)}`)
     return [head, index.join('\n'), ...services.map(formatService)].join('\n\n')
   },
 }
@@ -41,7 +39,7 @@ const head = `
 Every call of \`sched.v1\`, with its REST path, its required [role](../operate/security.md#roles)
 and, unless the path suffices, an example.
 [API conventions](api.md) apply to all of them, and the linked \`.proto\` files
-describe every field. An example is a request line and a JSON body; curl sends it like this:
+describe every field. An example is a URL with a query, or a JSON body, which curl sends like this:
 
 <!-- needs: access -->
 \`\`\`sh
@@ -51,7 +49,22 @@ curl --fail-with-body -X POST http://127.0.0.1:7402/v1/namespaces/default/queues
 \`\`\`
 
 A role is needed in the request's namespace, unless it is marked cluster-wide. The namespace \`-\`
-means all, and needs the role cluster-wide.`
+means all, and needs the role cluster-wide. All services have the [errors of TaskService](#taskservice).`
+
+/**
+ * A comment in a .proto file must stand alone. On this page, the heading, the introduction or the
+ * API conventions already say what these sentences do.
+ */
+const repeatedSentences = [
+  /^(Creates|Reads|Deletes|Pauses|Resumes) (an?|one) \w+\./,
+  /^(Lists|Counts) \w+( page by page)?\./,
+  /^Changes the fields that the mask names\./,
+  /\sFails\swith\sABORTED\sif\sthe\setag\sdoes\snot\smatch\./,
+  /\sThe\serrors\sare\sthe\ssame\sas\sin\sTaskService\./,
+]
+
+const omitRepetition = (comment: string): string =>
+  repeatedSentences.reduce((text, sentence) => text.replace(sentence, ''), comment).trim()
 
 /** The services that most users need come first; the others follow by name. */
 const firstServices = ['TaskService', 'ScheduleService', 'QueueService', 'WorkerService']
@@ -97,7 +110,7 @@ const linkTo = (heading: string): string => `[${heading}](#${heading.toLowerCase
 
 function formatService({ name, file, comment, methods }: ApiService): string {
   const source = `Fields: [${code(file)}](../../proto/sched/v1/${file}).`
-  return [`## ${name}`, comment, source, ...methods.map(formatMethod)].join('\n\n')
+  return [`## ${name}`, omitRepetition(comment), source, ...methods.map(formatMethod)].join('\n\n')
 }
 
 function formatMethod(method: ApiMethod): string {
@@ -106,12 +119,14 @@ function formatMethod(method: ApiMethod): string {
   const parts = [
     `### ${name}`,
     `${where}. Role: ${describeRequiredRole(`${service}/${name}`)}.`,
-    comment,
-  ]
+    omitRepetition(comment),
+  ].filter((part) => part !== '')
   // An example without a body or a query would only repeat the route.
-  if (example !== undefined && ((example.body ?? '{}') !== '{}' || example.path.includes('?'))) {
+  if (example?.path.includes('?')) {
     const lines = [`${example.verb} ${example.path}`, example.body ?? []].flat()
     parts.push(['```http', ...lines, '```'].join('\n'))
+  } else if (example?.body !== undefined && example.body !== '{}') {
+    parts.push(['```json', example.body, '```'].join('\n'))
   }
   return parts.join('\n\n')
 }

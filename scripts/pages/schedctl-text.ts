@@ -48,7 +48,7 @@ Data goes to stdout, everything else to stderr. \`-o\` or \`SCHEDCTL_OUTPUT\` ch
 
 | format | prints |
 |---|---|
-| \`table\`, \`wide\` | Columns, chosen by \`--columns\`; \`--no-headers\` omits the first row. |
+| \`table\`, \`wide\` | Columns, which scripts should choose with \`--columns\`; \`--no-headers\` omits the first row. |
 | \`json\`, \`yaml\` | The [JSON of the API](api.md#json). A list is an array, even if empty. |
 | \`jsonl\` | The same, one item per line as it arrives. |
 | \`name\` | \`task/ID\`, one per line. Commands accept ids in this form. |
