@@ -1,5 +1,5 @@
-// Checks the GitHub Actions workflows. A failure means that GitHub would refuse one, or that it
-// calls an npm script that no longer exists.
+// Checks the GitHub Actions workflows. A failure means that GitHub would refuse one, that it calls
+// an npm script that no longer exists, or that it leaves out a test.
 // Run: slow
 
 import assert from 'node:assert/strict'
@@ -28,4 +28,25 @@ test('every npm script that a workflow calls exists', () => {
     .match(/(?<=npm run )\S+/g)
   assert.ok(called)
   for (const name of called) assert.ok(name in scripts, `package.json has no script ${name}`)
+})
+
+function planSlowTests(...flags: string[]) {
+  const args = [join(root, 'scripts/test-runner/main.ts'), '--slow', '--plan', ...flags]
+  const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+  const jobs = stdout.split('\n').filter((line) => line !== '')
+  return { jobs, stderr, seconds: jobs.reduce((sum, job) => sum + Number.parseInt(job, 10), 0) }
+}
+
+test("the workflow's slices are about equally long, and run every slow job once", () => {
+  const workflow = readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8')
+  const names = workflow.match(/(?<=")\d+\/\d+(?=")/g) ?? []
+  const slices = names.map((name) => planSlowTests('--slice', name))
+  const whole = planSlowTests()
+  assert.ok(whole.jobs.length > 0, whole.stderr)
+  assert.deepEqual(slices.flatMap(({ jobs }) => jobs).sort(), whole.jobs.toSorted())
+  for (const { seconds } of slices) assert.ok(seconds < (1.1 * whole.seconds) / slices.length)
+})
+
+test('a slice that does not exist is refused', () => {
+  for (const name of ['5/4', '2']) assert.match(planSlowTests('--slice', name).stderr, /such as 2/)
 })

@@ -1,6 +1,7 @@
 // Tests the shell quoting of the schedctl commands that the dashboard shows. A failure means that a
 // command copied from the dashboard does something other than it says, or runs what somebody wrote
 // into an id or a payload.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

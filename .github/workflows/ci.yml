@@ -1,5 +1,5 @@
-# Every change runs .ci/run. Once a week, or on request, two other jobs try new seeds and check
-# that the tests notice every mutant.
+# Every change runs the tests of .ci/run, with the slow ones divided among four jobs. Once a week, or
+# on request, two other jobs try new seeds and check that the tests notice every mutant.
 name: CI
 
 on:
@@ -30,7 +30,7 @@ jobs:
       matrix:
         suite: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["tests"]' || '["seeds", "mutants"]') }}
+          && '["quick", "1/4", "2/4", "3/4", "4/4"]' || '["seeds", "mutants"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ matrix.suite == 'seeds' && 330 || 90 }}
     # The tests unpack servers and a browser by their Debian package names, so they run in Debian.
@@ -57,8 +57,10 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - if: matrix.suite == 'tests'
-        run: .ci/run
+      - if: matrix.suite == 'quick'
+        run: npm test
+      - if: contains(matrix.suite, '/')
+        run: npm run test:slow -- --slice ${{ matrix.suite }}
       - if: matrix.suite == 'seeds'
         run: npm run test:seeds -- --minutes "$MINUTES"
         env:

@@ -1,5 +1,6 @@
 // Tests how a worker runs and stops external commands. A failure means that a stopped command
 // overlaps its next attempt, or that a command that was not stopped dies with its worker.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

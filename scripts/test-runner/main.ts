@@ -8,7 +8,7 @@ import { root } from '../steps.ts'
 import { findTestFiles, selectMatchingFiles, type Tier } from './catalog.ts'
 import { readDurations, recordDurations } from './durations.ts'
 import { groupIntoJobs, createSeparateJobs } from './jobs.ts'
-import { type Job, sortForPacking, runJobs } from './pool.ts'
+import { divideIntoSlices, type Job, sortForPacking } from './pool.ts'
 import { bundleProgram } from './program-bundle.ts'
 import { formatSummary } from './summary.ts'
 import { count, stopTestsOnSignal } from './test-process.ts'
@@ -28,6 +28,7 @@ const { values: options, positionals: patterns } = parseArgs({
     all: { type: 'boolean', default: false },
     name: { type: 'string' },
     jobs: { type: 'string' },
+    slice: { type: 'string', default: '1/1' },
     plan: { type: 'boolean', default: false },
     verbose: { type: 'boolean', default: false },
     record: { type: 'boolean', default: false },
@@ -52,7 +53,7 @@ const run = new TestRun({
 process.exitCode = (await main()) ? 0 : 1
 
 async function main(): Promise<boolean> {
-  const jobs = isChosen ? listChosenJobs() : tiers.flatMap(listJobsOfTier)
+  const jobs = selectSlice(isChosen ? listChosenJobs() : tiers.flatMap(listJobsOfTier))
   if (options.plan) {
     for (const job of jobs) console.log(`${job.seconds.toFixed(0).padStart(5)} s  ${job.name}`)
     return true
@@ -63,7 +64,7 @@ async function main(): Promise<boolean> {
   process.env['SCHEDD_TEST_BUNDLE'] ??= await bundleProgram()
   const lanes = chooseLaneCount()
   console.log(`${jobs.length} jobs, ${lanes} at a time`)
-  await runJobs(jobs, lanes)
+  await run.runAll(jobs, lanes)
   if (options.record) {
     const known = [...quickChecks(), ...slowChecks(), ...createSeparateJobs(files, durations)].map(
       ({ name }) => name,
@@ -95,6 +96,14 @@ function listChosenJobs(): Job[] {
   const { PART: part } = process.env
   const wanted = jobs.filter((job) => part === undefined || (job.part ?? part) === part)
   return sortForPacking(wanted).map((job) => run.testJob(job))
+}
+
+function selectSlice(jobs: readonly Job[]): Job[] {
+  const [, number = 0, total = 1] = /^(\d+)\/([1-9]\d?)$/.exec(options.slice)?.map(Number) ?? []
+  return (
+    divideIntoSlices(jobs, total)[number - 1] ??
+    refuse(`--slice must name one of up to 99 slices, such as 2/4, not "${options.slice}"`)
+  )
 }
 
 function chooseLaneCount(): number {

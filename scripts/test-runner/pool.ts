@@ -25,3 +25,17 @@ export function sortForPacking<T extends Pick<Job, 'seconds' | 'isFirst'>>(
 ): T[] {
   return jobs.toSorted((a, b) => Number(b.isFirst) - Number(a.isFirst) || b.seconds - a.seconds)
 }
+
+/**
+ * Divides jobs among machines. Each job goes to the slice with the least work so far, longest job
+ * first. The result depends only on the arguments, so every machine computes the same slices.
+ */
+export function divideIntoSlices(jobs: readonly Job[], count: number): Job[][] {
+  const slices = Array.from({ length: count }, () => ({ seconds: 0, members: new Set<Job>() }))
+  for (const job of jobs.toSorted((a, b) => b.seconds - a.seconds)) {
+    const shortest = slices.reduce((a, b) => (b.seconds < a.seconds ? b : a))
+    shortest.members.add(job)
+    shortest.seconds += job.seconds
+  }
+  return slices.map(({ members }) => jobs.filter((job) => members.has(job)))
+}

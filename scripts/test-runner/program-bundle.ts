@@ -31,7 +31,10 @@ export async function bundleTestKit(): Promise<string> {
 }
 
 async function bundleOnce(selectEntryPoints: (sources: string[]) => string[]): Promise<string> {
-  const sources = globSync(join(root, '{base,cli,engine,proto,raft,sdk,storage,testkit}/**/*.ts'))
+  const sources = globSync('{base,cli,engine,proto,raft,sdk,storage,testkit}/**/*.ts', {
+    cwd: root,
+  })
+    .map((path) => join(root, path))
     .filter((path) => !path.endsWith('.test.ts'))
     .sort()
   const entryPoints = selectEntryPoints(sources)

@@ -9,11 +9,14 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { root } from '../steps.ts'
+import { buildQuickEnvironment } from './quick-environment.ts'
 import type { ReportLine } from './reporter.ts'
 
 export interface TestProcess {
   readonly paths: readonly string[]
   readonly env: Readonly<Record<string, string>>
+  /** Whether `env` is added to the environment of quick tests, instead of this process's. */
+  readonly hidesHost?: boolean
   readonly testMsMax: number
   readonly msMax: number
   /**
@@ -57,7 +60,8 @@ export async function runTestProcess(what: TestProcess): Promise<ProcessResult> 
   const reportFile = join(folder, 'report.jsonl')
   const startedAt = performance.now()
   try {
-    const ended = await runProcess(nodeArguments(what, reportFile), what)
+    const env = { ...(what.hidesHost ? buildQuickEnvironment(folder) : process.env), ...what.env }
+    const ended = await runProcess(nodeArguments(what, reportFile), env, what.msMax)
     const ms = performance.now() - startedAt
     const reports = splitReportByFile(what.paths, readReport(reportFile))
     const weightSum = reports.reduce((sum, { weight }) => sum + weight, 0)
@@ -126,13 +130,17 @@ interface Ended {
   readonly output: string
 }
 
-function runProcess(args: readonly string[], { env, msMax }: TestProcess): Promise<Ended> {
+function runProcess(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+  msMax: number,
+): Promise<Ended> {
   return new Promise((resolve, reject) => {
     // `detached` puts the test and its descendants in one process group, so that they can be killed
     // together (RUNNER-1).
     const child = spawn(process.execPath, args, {
       cwd: root,
-      env: { ...process.env, ...env },
+      env,
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,
     })

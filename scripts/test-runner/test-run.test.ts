@@ -19,7 +19,8 @@ async function summaryAfter(body: string, options: Partial<RunOptions>, header =
   writeFileSync(path, `import test from 'node:test'\ntest('a', (t) => { ${body} })`)
   const usual = { env: {}, mayFetch: false, requiresTools: false, namePattern: undefined }
   const run = new TestRun({ ...usual, print: () => {}, ...options })
-  for (const job of groupIntoJobs([describeFile(path, header)], {})) await run.testJob(job).run()
+  const jobs = groupIntoJobs([describeFile(path, header)], {}).map((job) => run.testJob(job))
+  await run.runAll(jobs, 1)
   return formatSummary(run, 0).join('\n').replaceAll(path, 'FILE')
 }
 
@@ -41,4 +42,19 @@ test('a failed part is repeated with its seed', async () => {
 
 test('tests are told not to download', async () => {
   assert.match(await summaryAfter('t.skip(process.env.SCHEDD_FETCH)', {}), /^skipped in FILE: 0$/m)
+})
+
+test("only slow tests see the host's programs and settings", async (t) => {
+  const before = process.env
+  t.after(() => void (process.env = before))
+  const host = { TZ: 'Asia/Kathmandu', LC_ALL: 'de_DE', https_proxy: 'proxy', PATH: '/bin' }
+  process.env = { ...before, ...host }
+  const body = `t.skip([
+    new Date(2e12).getTimezoneOffset(),
+    (0.5).toLocaleString(),
+    process.env.https_proxy ?? 'direct',
+    process.getBuiltinModule('child_process').spawnSync('sh').error?.code ?? 'found',
+  ].join(' '))`
+  assert.match(await summaryAfter(body, {}), /: 0 0\.5 direct ENOENT$/m)
+  assert.match(await summaryAfter(body, {}, '// Run: slow\n'), /: -345 0,5 proxy found$/m)
 })

@@ -4,8 +4,8 @@
 
 import { relative } from 'node:path'
 import { formatSeconds, formatStepLine, root, type Step } from '../steps.ts'
-import type { TestJob } from './jobs.ts'
-import type { Job } from './pool.ts'
+import { sumSeconds, type TestJob } from './jobs.ts'
+import { type Job, runJobs } from './pool.ts'
 import type { ReportLine } from './reporter.ts'
 import { count, type FileResult, hasPassed, runTestProcess } from './test-process.ts'
 
@@ -46,7 +46,6 @@ export class TestRun {
   }
 
   checkJob(step: Step, seconds: number): Job {
-    this.#plannedSeconds += seconds
     const { name, again } = step
     const run = async (): Promise<void> => {
       const startedAt = performance.now()
@@ -64,21 +63,27 @@ export class TestRun {
 
   testJob(job: TestJob): Job {
     const { name, seconds, isFirst } = job
-    this.#plannedSeconds += seconds
     return { name, seconds, isFirst, run: () => this.#runTests(job) }
+  }
+
+  runAll(jobs: readonly Job[], lanes: number): Promise<void> {
+    this.#plannedSeconds = sumSeconds(jobs)
+    return runJobs(jobs, lanes)
   }
 
   async #runTests(job: TestJob): Promise<void> {
     const { mayFetch, requiresTools, namePattern, print } = this.#options
     const paths = job.files.map(({ path }) => path)
     const env = { ...this.#options.env, ...(job.part === undefined ? {} : { PART: job.part }) }
-    const isQuick = job.files.every(({ tier }) => tier === 'quick') && !('SEEDS' in env)
+    const isQuick = job.files.every(({ tier }) => tier === 'quick')
+    const isShort = isQuick && !('SEEDS' in env)
     const ended = await runTestProcess({
       paths,
       env: mayFetch ? env : { ...env, SCHEDD_FETCH: '0' },
+      hidesHost: isQuick,
       // On a new machine, a slow test may first have to wait for a download or a compiler.
-      testMsMax: (isQuick ? 3 : 9) * minute,
-      msMax: Math.max((isQuick ? 4 : 12) * minute, 3 * job.seconds * 1_000),
+      testMsMax: (isShort ? 3 : 9) * minute,
+      msMax: Math.max((isShort ? 4 : 12) * minute, 3 * job.seconds * 1_000),
       namePattern,
     })
     const files = requiresTools ? ended.files.map(withToolsRequired) : ended.files

@@ -1,5 +1,6 @@
 // Checks that injected clock errors, disk failures and power losses really affect a process.
 // Otherwise, a chaos run would report faults that never happened.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

@@ -1,6 +1,7 @@
 // Tests how external programs are found and fetched. A failure means that tests and benchmarks die
 // on a machine that has some of a server's packages, use a program that is too old, download when
 // they must not, or are skipped without a tool's name.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

@@ -14,6 +14,6 @@ test('a process without file descriptors says so', { skip: process.platform !== 
     for (const file of files) closeSync(file)
     console.log(warning)`
   const limited = ['-c', 'ulimit -n 128; exec "$@"', 'sh', process.execPath]
-  const output = execFileSync('sh', [...limited, '--input-type=module', '-e', program])
+  const output = execFileSync('/bin/sh', [...limited, '--input-type=module', '-e', program])
   assert.match(String(output), /no file descriptors/)
 })
