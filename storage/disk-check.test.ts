@@ -1,5 +1,6 @@
 // Tests checking a running node's files. A failure means that damage is missed, or that a
 // concurrent write is mistaken for damage.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

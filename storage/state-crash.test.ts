@@ -1,5 +1,6 @@
 // Tests the state store in a process that is killed while it writes. A failure means that a crash
 // loses an acknowledged write, or leaves half a batch.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -1,5 +1,6 @@
 // Tests digests, which are tasks that collect many events. A failure means that an acknowledged
 // event is in no digest or in two, or a digest changes between its attempts.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'

@@ -1,6 +1,7 @@
 // Counts the commits, fsyncs, messages and waits of one job, with a worker that has one slot. The
 // disks and the worker's connection take no virtual time here, so a node that waits for a timer
 // shows as time that has passed.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests the wait lists for tasks whose host is dead, hanging or full. A failure means that these
 // tasks occupy the whole executor, or are never released.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests replicas that have little memory for records and removals. A failure means that a backlog
 // hides other queues, that a task never starts or starts out of turn, or that replicas diverge.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

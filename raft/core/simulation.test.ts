@@ -1,4 +1,5 @@
 // Simulates Raft groups under random faults, and checks safety and recovery.
+// Run: slow
 
 import { test } from 'node:test'
 import { listSeeds } from '#seeds'

@@ -1,5 +1,6 @@
 // Tests the pause that refuses writes, in the simulation. A failure means that a cutover can leave
 // an acknowledged write behind (CUTOVER-1).
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Compares the state machine with a naive model of task families and digests. A failure means that
 // some command contradicts the manual.
+// Run: slow
 
 import { test } from 'node:test'
 import { listSeeds } from '#seeds'

@@ -1,5 +1,6 @@
 // Runs daily and hourly limits on three nodes with sixteen shards. A failure means that a burst
 // cannot be used, or that a failover or a restart hands it out again (LIMIT-22).
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

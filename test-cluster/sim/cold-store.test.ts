@@ -1,5 +1,6 @@
 // Counts the rows that the main threads read themselves while all records are on a slow disk.
 // Each such read would stop a whole node, so a higher count means late tasks and slow calls.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Compares the simulation's in-memory store with LevelDB. If they differ, the simulation's results
 // do not hold for the real store.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

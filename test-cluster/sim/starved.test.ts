@@ -1,5 +1,6 @@
 // Tests failover on overloaded machines, where every tick is late. A failure means that a dead
 // node's shards stay leaderless for a whole election timeout of such ticks.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests searches of payloads, reruns and changes of policy on simulated nodes. A failure means
 // that an operator who repairs an incident misses a task, repeats one, or changes the wrong ones.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,6 @@
 // Changes the retry policy of tasks that wait for a retry. A failure means that a receiver gets
 // more or fewer attempts than the operator has allowed.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
