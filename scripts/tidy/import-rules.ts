@@ -1,6 +1,6 @@
 // Checks each import against a table that says which folders and packages a folder may use.
 
-import { dirname, join, normalize } from 'node:path'
+import { dirname, join, normalize, relative } from 'node:path'
 import type { Import } from './imports.ts'
 import { type Finding, isProduct, isTestSupport, type Manifest, type SourceFile } from './tree.ts'
 
@@ -165,7 +165,7 @@ function findImportViolation(
   }
   if (isProduct(file.path) && isTestSupport(target)) return `${target} is for tests only`
   const toFolder = folderOf(target)
-  if (toFolder === folder) return checkSameFolderImport(specifier, folder)
+  if (toFolder === folder) return checkSameFolderImport(specifier, file.path, target)
   if (specifier.startsWith('.') && !relativeAcrossFolders.includes(folder)) {
     return `'${specifier}' leaves ${folder}; across folders use the imports of package.json`
   }
@@ -181,9 +181,14 @@ function findImportViolation(
   return undefined
 }
 
-function checkSameFolderImport(specifier: string, folder: string): string | undefined {
+function checkSameFolderImport(
+  specifier: string,
+  path: string,
+  target: string,
+): string | undefined {
   if (specifier.startsWith('../../')) return `'${specifier}' climbs more than one folder`
-  if (specifier.startsWith('#') && folder !== '')
+  const isNear = !relative(dirname(path), target).startsWith('../../')
+  if (specifier.startsWith('#') && folderOf(path) !== '' && isNear)
     return `'${specifier}' is this folder: write it relative`
   return undefined
 }

@@ -77,6 +77,17 @@ export function checkNamespace(v: Violations, field: string, value: string | und
   return value
 }
 
+export function checkTaskId(v: Violations, field: string, value = ''): string {
+  if (value === '') v.add(field, 'is required')
+  else if (!namePatterns.existingTaskId.test(value)) {
+    v.add(
+      field,
+      'must be 1 to 200 of [A-Za-z0-9_.:~-] (and "@time" for an occurrence of a schedule)',
+    )
+  }
+  return value
+}
+
 export function checkRequestId(v: Violations, value = '', field = 'request_id'): string {
   if (value !== '' && !namePatterns.requestId.test(value)) {
     v.add(field, 'must be 1 to 128 visible ASCII characters')

@@ -23,6 +23,7 @@ import { checkRequestId } from '../request/validate.ts'
 import { familyPrefix } from './child-id.ts'
 import { waitersFirst } from './family-order.ts'
 import {
+  buildCancelCommand,
   requireAccepted,
   buildChangeReply,
   failedItem,
@@ -179,14 +180,6 @@ function beginAction(
     return writeTask(context, name, command, call)
   }
   return { v, base: { key: name.key, ...guards }, submit }
-}
-
-export function buildCancelCommand(
-  key: string,
-  guards: ReturnType<typeof buildCommandGuards>,
-  reason = '',
-) {
-  return { type: 'CancelTask', key, ...guards, ...(reason === '' ? {} : { reason }) } as const
 }
 
 function cancelResult(

@@ -15,6 +15,7 @@ import { estimateDefinitionBytes } from '../request/entry-size.ts'
 import { toGroupError } from '../request/group-refusals.ts'
 import {
   type Accepted,
+  type buildCommandGuards,
   commandBytes,
   deadlineOf,
   isStale,
@@ -24,8 +25,7 @@ import {
   buildWriteRequest,
 } from '../request/shard-calls.ts'
 import { toRichStatus } from '../request/status.ts'
-import { checkNamespace, tooMany } from '../request/validate.ts'
-import { checkTaskId } from './task-input.ts'
+import { checkTaskId, checkNamespace, tooMany } from '../request/validate.ts'
 import type { TaskQuotas } from './task-quotas.ts'
 import { toStepError } from '../request/step-refusals.ts'
 
@@ -106,6 +106,14 @@ export async function writeTask(
   const write = buildWriteRequest([command], estimateCommandBytes(command), returned)
   const answer = await context.router.call(name.shard, 'write', write, deadlineOf(context, call))
   return extractWrittenTask(answer, 0, name)
+}
+
+export function buildCancelCommand(
+  key: string,
+  guards: ReturnType<typeof buildCommandGuards>,
+  reason = '',
+) {
+  return { type: 'CancelTask', key, ...guards, ...(reason === '' ? {} : { reason }) } as const
 }
 
 export function estimateCommandBytes(command: Command): number {

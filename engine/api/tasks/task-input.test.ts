@@ -12,8 +12,8 @@ import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import type { TaskDefinition } from '#machine'
 import { apiCodec, apiLimits as limits } from '#proto'
-import { checkNamespace, checkRequestId } from '../request/validate.ts'
-import { checkTaskId, parseTaskDefinition } from './task-input.ts'
+import { checkTaskId, checkNamespace, checkRequestId } from '../request/validate.ts'
+import { parseTaskDefinition } from './task-input.ts'
 
 const random = createPrng(1).range
 

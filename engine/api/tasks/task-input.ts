@@ -3,7 +3,6 @@
 // error that names it, and is never ignored.
 
 import { defaultQueue } from '#engine/kernel/default-names'
-import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
 import { encodeSpec, hasRareFields, type Spec } from '#engine/shard/codec/task-spec'
@@ -27,17 +26,6 @@ import {
   chooseJitterMs,
 } from './task-extras.ts'
 import { checkWebhook } from './webhook-input.ts'
-
-export function checkTaskId(v: Violations, field: string, value = ''): string {
-  if (value === '') v.add(field, 'is required')
-  else if (!namePatterns.existingTaskId.test(value)) {
-    v.add(
-      field,
-      'must be 1 to 200 of [A-Za-z0-9_.:~-] (and "@time" for an occurrence of a schedule)',
-    )
-  }
-  return value
-}
 
 /**
  * Parses a task. Errors are added to `context.violations`, and then the result must not be used.

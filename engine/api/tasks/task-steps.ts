@@ -46,7 +46,7 @@ import { parseTaskFilter, timeFields } from './filter-input.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { changesPolicy, checkPolicyChange, encodePolicyChange } from './policy-change.ts'
 import { checkDifferences } from './redrive-differences.ts'
-import { buildCancelCommand } from './task-actions.ts'
+import { buildCancelCommand } from './task-calls.ts'
 import {
   admitOverrides,
   encodeOverrides,
