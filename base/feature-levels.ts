@@ -178,7 +178,7 @@ export const shardsSince = {
   payloadSearch: 13,
   /** A bulk operation copies finished tasks, to run them again (RERUN-1). */
   reruns: 13,
-  /** A received snapshot is staged as chunks instead of rows (storage/staged-rows.ts). */
+  /** A received snapshot is staged as chunks instead of rows (storage/state/staged-rows.ts). */
   stagedChunks: 13,
   /** The parts of a backup are compressed. */
   compressedBackups: 13,

@@ -62,15 +62,15 @@ const rules: readonly StepRule[] = [
   { step: 'write-behind: encode', path: /^engine\/shard\/state-rows/ },
   {
     step: 'write-behind: LevelDB batch',
-    path: /^storage\/state-(batch|store)/,
+    path: /^storage\/state\/state-(batch|store)/,
     functions: /^(put|del|write|batch|countOperation|take|checksum)/,
   },
   {
     step: 'apply: read facts',
-    path: /^storage\/state-(batch|store)/,
+    path: /^storage\/state\/state-(batch|store)/,
     functions: /^(get|decodeStoredValue)/,
   },
-  { step: 'due window: load', path: /^(engine\/shard\/due-index-loader|storage\/state-)/ },
+  { step: 'due window: load', path: /^(engine\/shard\/due-index-loader|storage\/state\/state-)/ },
   { step: 'write-behind: collect and sort', path: /^engine\/machine\/store\/write-behind/ },
   {
     step: 'write-behind: collect and sort',
@@ -80,7 +80,7 @@ const rules: readonly StepRule[] = [
   { step: 'due window: load', path: /^engine\/machine\/timers\/timers/, functions: /^load/ },
   { step: 'scheduler: leader plans', path: /^engine\/machine\/dispatch\/(leader-view|ready)/ },
   { step: 'apply: machine', path: /^engine\/machine\// },
-  { step: 'log write', path: /^storage\/(wal|files)/ },
+  { step: 'log write', path: /^storage\/(wal|disk\/files)/ },
   { step: 'peer transport', path: /^engine\/cluster\/transport/ },
   { step: 'raft core', path: /^raft\/core\// },
   { step: 'raft host', path: /^raft\/host\// },

@@ -9,9 +9,9 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import type { RaftGroupId, LogIndex, Term } from '#base/brand'
 import { findDamage } from './disk-check.ts'
-import { taskKey } from './keys.ts'
-import { openStateStore } from './state-store.ts'
-import { openWal } from './wal.ts'
+import { taskKey } from './state/keys.ts'
+import { openStateStore } from './state/state-store.ts'
+import { openWal } from './wal/wal.ts'
 
 const group = 1 as RaftGroupId
 const fast = { bytesPerSecondMax: Infinity }

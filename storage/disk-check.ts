@@ -1,10 +1,10 @@
 // Online scrub: reads the files of a running node and reports the damaged ones. Changes nothing.
 
 import { pause, systemClock } from '#base/clock'
-import { type WalFinding, walFindings } from './dump-wal.ts'
-import { checkLogsOnline, checkTablesOnline } from './state-check.ts'
-import { StateDamageError } from './state-errors.ts'
-import { damagedSuffix } from './wal-quarantine.ts'
+import { type WalFinding, walFindings } from './wal/dump-wal.ts'
+import { checkLogsOnline, checkTablesOnline } from './state/state-check.ts'
+import { StateDamageError } from './disk/state-errors.ts'
+import { damagedSuffix } from './wal/wal-quarantine.ts'
 
 /** A finding must repeat after this delay, to rule out a running write or a just-deleted file. */
 const recheckDelayMs = 1_000

@@ -10,7 +10,7 @@ import { type NamespaceBytes, updatePayloadBytes } from '#engine/shard/payload-b
 import { encodeChanges } from '#engine/shard/state-rows'
 import { type RecordChange, TaskCounts } from '#machine'
 import { MemoryStateStore } from '#storage'
-import type { Database } from '../../storage/state-batch.ts'
+import type { Database } from '../../storage/state/state-batch.ts'
 import { hostCount } from '../scenarios/midnight.ts'
 import { ShardRecords } from './records.ts'
 import { type Samples, takeSamples } from './samples.ts'

@@ -9,7 +9,11 @@ import type { LogIndex, NodeId, RaftGroupId, Term } from '#base/brand'
 import { decodeMeta, encodeMeta, type StoredMeta } from '#engine/shard/codec/record-codec'
 import { createMembership } from '#engine/cluster/membership/member-record'
 import { keys, openWal } from '#storage'
-import { type Database, decodeStoredValue, encodeStoredValue } from '../../storage/state-batch.ts'
+import {
+  type Database,
+  decodeStoredValue,
+  encodeStoredValue,
+} from '../../storage/state/state-batch.ts'
 import { type AgedStore, openPlainDatabase } from './build.ts'
 import { shardCount } from './shape.ts'
 

@@ -3,7 +3,7 @@
 
 import { Scratch } from '#base/scratch'
 import type { StateBatch } from '#storage'
-import { type Database, LevelBatch } from '../../storage/state-batch.ts'
+import { type Database, LevelBatch } from '../../storage/state/state-batch.ts'
 
 const chunkBytes = 16 << 20
 const batchRows = 2_000

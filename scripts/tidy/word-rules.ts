@@ -47,7 +47,7 @@ const bans: readonly Ban[] = [
     holdsIn: ({ path, isTest }) =>
       !isTest &&
       /^(base|raft|storage|engine|proto)\//.test(path) &&
-      !['engine/node/process/environment.ts', 'storage/wal.ts'].includes(path),
+      !['engine/node/process/environment.ts', 'storage/wal/wal.ts'].includes(path),
     found: (text) => randomSourceNames.test(text(0)),
   },
   {

@@ -11,7 +11,7 @@ import { dirname } from 'node:path'
 import { assert } from '#base/assert'
 import { compareText } from '#base/order'
 import type { Prng } from '#base/prng'
-import { type FilePort, withWriteThenSync, type OpenFile } from '../files.ts'
+import { type FilePort, withWriteThenSync, type OpenFile } from '../disk/files.ts'
 
 /** All files of a disk by path. */
 export type DiskImage = ReadonlyMap<string, Uint8Array>

@@ -13,8 +13,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { raftGroupId } from '#base/brand'
-import { type KeyRange, taskKey } from '../keys.ts'
-import type { ReadView, Row, StateStore } from '../state-store.ts'
+import { type KeyRange, taskKey } from '../state/keys.ts'
+import type { ReadView, Row, StateStore } from '../state/state-store.ts'
 
 export const group1 = raftGroupId(1)
 /** The rows of all Raft groups. It omits the node's own rows, which change with every batch. */

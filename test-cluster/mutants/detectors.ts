@@ -41,10 +41,10 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
   },
   { of: /^raft\/host\//, tests: ['raft/host/*.test.ts', 'engine/shard/*.test.ts'] },
   {
-    of: /^storage\/wal/,
-    tests: ['storage/wal-*.test.ts', 'storage/log-crashes.test.ts', 'storage/*.test.ts'],
+    of: /^storage\/wal\//,
+    tests: ['storage/wal/wal-*.test.ts', 'storage/wal/log-crashes.test.ts', 'storage/**/*.test.ts'],
   },
-  { of: /^storage\//, tests: ['storage/!(log-)*.test.ts', 'storage/*.test.ts'] },
+  { of: /^storage\//, tests: ['storage/**/!(log-)*.test.ts', 'storage/**/*.test.ts'] },
   {
     of: /^engine\/machine\//,
     tests: [
@@ -98,9 +98,9 @@ export function detectorsFor(file: string, reach: Reach, known?: string): readon
   return [...new Map(all.map((detector) => [formatDetectorName(detector), detector])).values()]
 }
 
-/** The state machine is mostly tested as a whole, so its subfolders count as one folder. */
+/** Some folders are mostly tested as a whole, so their subfolders count as one folder. */
 function folderOf(path: string): string {
-  return path.startsWith('engine/machine/') ? 'engine/machine' : dirname(path)
+  return /^(engine\/machine|storage)\//.exec(path)?.[1] ?? dirname(path)
 }
 
 export function formatDetectorName({ whole, part }: Detector): string {

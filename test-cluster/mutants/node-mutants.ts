@@ -30,7 +30,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'half-restored-starts',
     rule: 'BACKUP-8',
-    file: 'storage/data-directory.ts',
+    file: 'storage/disk/data-directory.ts',
     find: '  if (!isForRestore) {',
     replace: '  if (false as boolean) {',
     effect: 'a node starts empty after a restore that was interrupted',

@@ -38,7 +38,7 @@ export const peakMutants: readonly Mutant[] = [
   {
     id: 'undo-rows-kept',
     rule: 'STORAGE-30',
-    file: 'storage/large-write.ts',
+    file: 'storage/state/large-write.ts',
     find: 'this.last.del(undo)',
     replace: '',
     effect: 'a restart takes back part of a complete flush',

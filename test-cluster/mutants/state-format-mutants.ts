@@ -6,7 +6,7 @@ export const stateFormatMutants: readonly Mutant[] = [
   {
     id: 'page-keeps-stale-entry',
     rule: 'PAGE-2',
-    file: 'storage/index-writer.ts',
+    file: 'storage/state/index-writer.ts',
     find: 'editPage(stored, gone, added)',
     replace: 'editPage(stored, 0, added)',
     effect: 'timers and index entries of changed tasks pile up for ever',
@@ -14,7 +14,7 @@ export const stateFormatMutants: readonly Mutant[] = [
   {
     id: 'page-merge-lost',
     rule: 'PAGE-1',
-    file: 'storage/index-writer.ts',
+    file: 'storage/state/index-writer.ts',
     find: 'editPage(stored, gone, added)',
     replace: 'editPage(isDense ? noPage : stored, gone, added)',
     effect: 'new timers overwrite those of an earlier flush, whose tasks never fire',
@@ -22,7 +22,7 @@ export const stateFormatMutants: readonly Mutant[] = [
   {
     id: 'row-beside-page-stays',
     rule: 'PAGE-1',
-    file: 'storage/index-writer.ts',
+    file: 'storage/state/index-writer.ts',
     find: '    this.deleteRows(batch, block, removed & ~gone)\n',
     replace: '',
     effect: 'an entry from before the upgrade outlives its task',
@@ -30,7 +30,7 @@ export const stateFormatMutants: readonly Mutant[] = [
   {
     id: 'page-offset-wrong',
     rule: 'PAGE-2',
-    file: 'storage/index-pages.ts',
+    file: 'storage/state/index-pages.ts',
     find: '      runFrom = endAt\n',
     replace: '      runFrom = readAt\n',
     effect: 'entries move to the places of other tasks when one is removed',
@@ -38,7 +38,7 @@ export const stateFormatMutants: readonly Mutant[] = [
   {
     id: 'scan-ends-before-page',
     rule: 'PAGE-3',
-    file: 'storage/index-scan.ts',
+    file: 'storage/state/index-scan.ts',
     find: 'until: extendPastBlock(range.until, keyBytes),',
     replace: 'until: range.until,',
     effect: 'a list that goes on from a cursor misses the tasks next to it',
@@ -46,7 +46,7 @@ export const stateFormatMutants: readonly Mutant[] = [
   {
     id: 'block-cut-between-reads',
     rule: 'PAGE-3',
-    file: 'storage/index-scan.ts',
+    file: 'storage/state/index-scan.ts',
     find: 'entries.splice(0, findLastBlockStart(entries))',
     replace: 'entries.splice(0)',
     effect: 'entries come out of order, and a cursor skips some',
@@ -127,7 +127,7 @@ export const stateFormatMutants: readonly Mutant[] = [
   {
     id: 'blocks-of-two-prefixes-merge',
     rule: 'PAGE-2',
-    file: 'storage/index-writer.ts',
+    file: 'storage/state/index-writer.ts',
     find: 'this.last?.prefix === prefix && this.last.firstNumber',
     replace: 'this.last?.firstNumber',
     effect: 'a timer is stored under the due time of its neighbour',

@@ -6,7 +6,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'new-segment-not-synced',
     rule: 'PITFALL-3',
-    file: 'storage/wal-segment.ts',
+    file: 'storage/wal/wal-segment.ts',
     find: `      await file.sync()
 `,
     replace: '',
@@ -15,7 +15,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'read-back-not-synced',
     rule: 'PITFALL-20',
-    file: 'storage/wal-segment.ts',
+    file: 'storage/wal/wal-segment.ts',
     find: `    await file.datasync()
     return new SegmentWriter`,
     replace: '    return new SegmentWriter',
@@ -24,7 +24,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'write-after-failed-fsync',
     rule: 'PITFALL-20, PITFALL-25',
-    file: 'storage/wal.ts',
+    file: 'storage/wal/wal.ts',
     find: `      this.#failure = asFailure(this.#settings.directory, error)
       throw this.#failure`,
     replace: '      throw asFailure(this.#settings.directory, error)',
@@ -33,7 +33,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'frame-checksum-ignored',
     rule: 'PITFALL-21',
-    file: 'storage/wal-reader.ts',
+    file: 'storage/wal/wal-reader.ts',
     find: 'if (frameCrc(bytes) !== head.crc) return',
     replace: 'if (bytes.length < 0) return',
     effect: 'altered entries are replayed',
@@ -41,7 +41,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'live-segment-removed',
     rule: 'PITFALL-19',
-    file: 'storage/wal-reclaim.ts',
+    file: 'storage/wal/wal-reclaim.ts',
     find: '.sequence < needed) {',
     replace: '.sequence <= needed) {',
     effect: 'a segment with live entries is removed',
@@ -49,7 +49,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'stale-entry-copied',
     rule: 'PITFALL-19',
-    file: 'storage/wal-reclaim.ts',
+    file: 'storage/wal/wal-reclaim.ts',
     find: 'return run !== undefined && run.segment === segment && run.term === term',
     replace: 'return run !== undefined && run.segment === segment',
     effect: 'an entry that was replaced comes back',
@@ -57,7 +57,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'committed-overwritten-on-disk',
     rule: 'PITFALL-18',
-    file: 'storage/wal-ledger.ts',
+    file: 'storage/wal/wal-ledger.ts',
     find: 'if (first.index <= ledger.hardState.commit) {',
     replace: 'if (first.index < 0) {',
     effect: 'a bug above could overwrite committed entries on disk unseen',
@@ -65,7 +65,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'second-vote-on-disk',
     rule: 'PITFALL-2',
-    file: 'storage/wal-ledger.ts',
+    file: 'storage/wal/wal-ledger.ts',
     find: 'if (next.term === known.term && known.vote !== 0 && next.vote !== known.vote) {',
     replace: 'if (next.term < 0) {',
     effect: 'a bug above could vote twice unseen',
@@ -73,7 +73,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'append-not-synced',
     rule: 'PITFALL-3',
-    file: 'storage/wal-segment.ts',
+    file: 'storage/wal/wal-segment.ts',
     find: '(buffers, offset) => file.writeDurably(buffers, offset)',
     replace: '(buffers, offset) => file.write(buffers, offset)',
     effect: 'acknowledged tasks are gone after a power cut',
@@ -81,7 +81,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'damage-taken-for-torn-tail',
     rule: 'PITFALL-21',
-    file: 'storage/wal-scan.ts',
+    file: 'storage/wal/wal-scan.ts',
     find: "const frame = 'head' in found ? found : await reader.findFrame(found.offset + 1)",
     replace: "const frame = 'head' in found ? found : undefined",
     effect: 'a flipped bit deletes all acknowledged entries behind it',
@@ -89,7 +89,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'cut-file-accepted',
     rule: 'PITFALL-21',
-    file: 'storage/wal-scan.ts',
+    file: 'storage/wal/wal-scan.ts',
     find: 'else if (reader.size < sizeMin) {',
     replace: 'else if (reader.size < 0) {',
     effect: 'a log that was cut short is taken for whole',
@@ -97,7 +97,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'chain-not-checked',
     rule: 'PITFALL-21',
-    file: 'storage/wal-scan.ts',
+    file: 'storage/wal/wal-scan.ts',
     find: 'if (head.number === point.nextNumber && head.previousCrc !== point.crc) {',
     replace: 'if (head.number < 0) {',
     effect: 'a block written to the wrong place is taken for the log',
@@ -105,7 +105,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'lost-frame-believed',
     rule: 'STORAGE-18',
-    file: 'storage/wal-trust.ts',
+    file: 'storage/wal/wal-trust.ts',
     find: 'if (recorded === (this.#ledger.find(group)?.lastFrame ?? 0)) return',
     replace: 'if (recorded !== undefined) return',
     effect: 'a group is believed of which a frame is lost',
@@ -113,7 +113,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'end-marker-ignored',
     rule: 'STORAGE-18',
-    file: 'storage/wal-trust.ts',
+    file: 'storage/wal/wal-trust.ts',
     find: `    if (number < nextNumber) return
 `,
     replace: `    if (number >= 0) return
@@ -123,7 +123,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'damaged-group-votes',
     rule: 'PITFALL-21',
-    file: 'storage/wal-trust.ts',
+    file: 'storage/wal/wal-trust.ts',
     find: 'const ledgers = this.#ledger.groups().filter(({ damage }) => damage === undefined)',
     replace: 'const ledgers = this.#ledger.groups()',
     effect: 'a replica that lost entries goes on voting',
@@ -131,7 +131,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'process-error-quarantines',
     rule: 'PITFALL-21',
-    file: 'storage/files.ts',
+    file: 'storage/disk/files.ts',
     find: 'return lostCodes.has(getErrorCode(error))',
     replace: 'return error !== undefined || lostCodes.size === 0',
     effect: 'a node that is started by the wrong user loses its own log',
@@ -139,7 +139,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'quarantined-too-early',
     rule: 'STORAGE-20',
-    file: 'storage/wal-quarantine.ts',
+    file: 'storage/wal/wal-quarantine.ts',
     find: '  const writer = await SegmentWriter.create(place, header, (segment) =>',
     replace: `  await moveToQuarantine(files, directory, old)
   const writer = await SegmentWriter.create(place, header, (segment) =>`,
@@ -148,7 +148,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'streams-mixed',
     rule: 'STORAGE-25',
-    file: 'storage/range-install.ts',
+    file: 'storage/state/range-install.ts',
     find: 'known?.name !== stream.name || known.point.chunks !== stream.first',
     replace: 'known?.point.chunks !== stream.first',
     effect: 'the rest of one snapshot is put behind the beginning of another',
@@ -156,7 +156,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'row-across-break-lost',
     rule: 'STORAGE-25',
-    file: 'storage/range-stream.ts',
+    file: 'storage/state/range-stream.ts',
     find: 'this.rest = Buffer.from(from.rest)',
     replace: '',
     effect: 'a row that a break cut in two is lost, and every stream that goes on is refused',
@@ -164,7 +164,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'gap-loses-nobody',
     rule: 'STORAGE-23',
-    file: 'storage/state-salvage.ts',
+    file: 'storage/state/state-salvage.ts',
     find: 'if (group >= first && group <= last) this.markLost(group, what)',
     replace: 'if (group > first && group < last) this.markLost(group, what)',
     effect: 'a group of which a block is lost is taken for whole',
@@ -172,7 +172,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'missing-batches-unseen',
     rule: 'STORAGE-23',
-    file: 'storage/state-salvage.ts',
+    file: 'storage/state/state-salvage.ts',
     find: 'if (recorded.get(group) === expected.get(group)) continue',
     replace: 'if (recorded.get(group) !== undefined) continue',
     effect: 'a group of which a batch is missing is taken for whole',
@@ -180,7 +180,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'lost-group-saved',
     rule: 'STORAGE-23',
-    file: 'storage/state-salvage.ts',
+    file: 'storage/state/state-salvage.ts',
     find: 'if (owner === undefined || this.lost.has(owner)) return false',
     replace: 'if (owner === undefined) return false',
     effect: 'rows of a damaged group come back in the fresh state',
@@ -188,7 +188,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'damage-forgotten',
     rule: 'STORAGE-23',
-    file: 'storage/state-salvage.ts',
+    file: 'storage/state/state-salvage.ts',
     find: '      put(nodeMetadataKey(damagedEntry(group)), Buffer.from(reason))\n',
     replace: '',
     effect: 'the next start takes a group that lost its rows for one that had none',
@@ -196,7 +196,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'damaged-marker-believed',
     rule: 'STORAGE-23',
-    file: 'storage/state-salvage.ts',
+    file: 'storage/state/state-salvage.ts',
     find: 'this.nodeProblem === undefined && this.markers.get(group)?.[0] !== installing',
     replace: 'this.markers.get(group)?.[0] !== installing',
     effect: 'live rows that were being replaced are taken for the state',
@@ -204,7 +204,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'older-row-wins',
     rule: 'STORAGE-23',
-    file: 'storage/state-survey.ts',
+    file: 'storage/state/state-survey.ts',
     find: 'if (a.level !== b.level) return b.level - a.level',
     replace: 'if (a.level !== b.level) return a.level - b.level',
     effect: 'of two versions of a row the older one is saved',
@@ -212,7 +212,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'damaged-state-deleted',
     rule: 'STORAGE-24',
-    file: 'storage/state-quarantine.ts',
+    file: 'storage/disk/state-quarantine.ts',
     find: 'if (existsSync(directory)) await moveToQuarantine(directory)',
     replace: 'await rm(directory, { recursive: true, force: true })',
     effect: 'nobody can look any more at what was damaged',
@@ -220,7 +220,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'half-saved-state-used',
     rule: 'STORAGE-24',
-    file: 'storage/state-quarantine.ts',
+    file: 'storage/disk/state-quarantine.ts',
     find:
       '  await rm(salvagingPath(directory), { recursive: true, force: true })\n' +
       '  if (!existsSync(',
@@ -233,7 +233,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'suspicion-not-noted',
     rule: 'STORAGE-7',
-    file: 'storage/state-store.ts',
+    file: 'storage/state/state-store.ts',
     find: 'if (this.failure === undefined && failure instanceof StateDamageError) {',
     replace: 'if (this.failure === undefined && failure === undefined) {',
     effect: 'a node that read a damaged value starts again on it, and stops again, for ever',
@@ -241,7 +241,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'suspicion-ignored',
     rule: 'STORAGE-7',
-    file: 'storage/state-opening.ts',
+    file: 'storage/state/state-opening.ts',
     find: 'if (problem === undefined && suspicion === undefined) return',
     replace: 'if (problem === undefined) return',
     effect: 'the start after a damaged value was read does not look for it',
@@ -249,7 +249,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'missing-log-accepted',
     rule: 'STORAGE-11',
-    file: 'storage/state-check.ts',
+    file: 'storage/state/state-check.ts',
     find: "if (needed > 0 && Number.parseInt(logs[0] ?? '', 10) !== needed) {",
     replace: 'if (needed < 0) {',
     effect: 'a state without its last batches is opened',
@@ -257,7 +257,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'sequence-gap-accepted',
     rule: 'STORAGE-11',
-    file: 'storage/state-check.ts',
+    file: 'storage/state/state-check.ts',
     find: 'if (!isNext) throw new StateDamageError(`batches',
     replace: 'if (next === undefined && !isNext) throw new StateDamageError(`batches',
     effect: 'a write log that lacks a batch in its middle is opened',
@@ -265,7 +265,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'scrub-reads-no-data',
     rule: 'PITFALL-22',
-    file: 'storage/state-check.ts',
+    file: 'storage/state/state-check.ts',
     find: 'await checkAllBlocks(await readTableFile(directory, table, buffer))',
     replace: 'checkStructure(await readTableFile(directory, table, buffer))',
     effect: 'rot is found when the node is needed, and not while its peers are well',
@@ -273,7 +273,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'compaction-taken-for-damage',
     rule: 'PITFALL-22',
-    file: 'storage/state-check.ts',
+    file: 'storage/state/state-check.ts',
     find: 'if (now.tables.get(table.number)?.size === table.size) throw error',
     replace: 'throw error',
     effect: 'a sound node stops because a table was replaced while it was read',
@@ -281,7 +281,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'metadata-copy-not-written',
     rule: 'STORAGE-21',
-    file: 'storage/state-store.ts',
+    file: 'storage/state/state-store.ts',
     find: 'if (this.metadataCopyFile === undefined) return',
     replace: 'if (this.metadataCopyFile === undefined || metadata.size > 0) return',
     effect: 'a node whose state is lost does not know any more what it promised',
@@ -289,7 +289,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'older-metadata-win',
     rule: 'STORAGE-21',
-    file: 'storage/state-store.ts',
+    file: 'storage/state/state-store.ts',
     find: '} else if (backup.generation > generation) {',
     replace: '} else if (backup.generation < 0) {',
     effect: 'a state that is older than it was takes back what the node knew of itself',
@@ -297,7 +297,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'metadata-checksum-ignored',
     rule: 'STORAGE-21',
-    file: 'storage/node-metadata.ts',
+    file: 'storage/state/node-metadata.ts',
     find: 'if (crc !== crc32(JSON.stringify(backup))) return undefined',
     replace: '',
     effect: 'a flipped bit changes who a node says it is',
@@ -305,7 +305,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'value-checksum-ignored',
     rule: 'PITFALL-22',
-    file: 'storage/state-batch.ts',
+    file: 'storage/state/state-batch.ts',
     find: 'if (asBuffer(stored).readUInt32BE(1) !== checksum(key, payload)) {',
     replace: 'if (payload.length < 0) {',
     effect: 'LevelDB returns flipped bits, and they are served',
@@ -313,7 +313,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'state-not-synced',
     rule: 'STORAGE-5',
-    file: 'storage/state-store.ts',
+    file: 'storage/state/state-store.ts',
     find: 'await batch.chained.write({ sync: true })',
     replace: 'await batch.chained.write({ sync: false })',
     effect: 'an older state comes back after a power cut, the log before it is gone',
@@ -321,7 +321,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'install-without-marker',
     rule: 'STORAGE-14',
-    file: 'storage/range-install.ts',
+    file: 'storage/state/range-install.ts',
     find: `  await writeMarker(store, installing)
 `,
     replace: '',
@@ -330,7 +330,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'staged-not-verified',
     rule: 'STORAGE-15',
-    file: 'storage/range-install.ts',
+    file: 'storage/state/range-install.ts',
     find: 'if (sum?.rows !== staged.rows || sum.checksum !== staged.checksum) {',
     replace: 'if (sum?.rows === -1) {',
     effect: 'a snapshot that changed on disk is installed',
@@ -338,7 +338,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'foreign-directory-opened',
     rule: 'PITFALL-13',
-    file: 'storage/data-directory.ts',
+    file: 'storage/disk/data-directory.ts',
     find: 'if (found.clusterId === request.clusterId && found.nodeId === request.nodeId) return',
     replace: 'if (found.clusterId === request.clusterId) return',
     effect: 'a node votes under two ids',
@@ -346,7 +346,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'lease-range-of-other-kind',
     rule: 'STORAGE-2',
-    file: 'storage/keys.ts',
+    file: 'storage/state/keys.ts',
     find: 'rangeOfKind(group, kinds.lease)',
     replace: 'rangeOfKind(group, kinds.undo)',
     effect: 'a restarted replica does not find its leases',

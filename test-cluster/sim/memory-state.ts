@@ -8,9 +8,9 @@ import { compareBytes } from '#base/order'
 import type { Prng } from '#base/prng'
 import type { DamagedRaftGroup } from '#raft/host/ports'
 import type { Row, StateBatch, StateStore } from '#storage'
-import { ownerOf } from '../../storage/keys.ts'
-import { MemoryStateStore, SortedRows } from '../../storage/memory-state-store.ts'
-import { StateDamageError } from '../../storage/state-errors.ts'
+import { ownerOf } from '../../storage/state/keys.ts'
+import { MemoryStateStore, SortedRows } from '../../storage/state/memory-state-store.ts'
+import { StateDamageError } from '../../storage/disk/state-errors.ts'
 
 /** The rows on a virtual machine's disk. They survive a restart of the node. */
 export class StateRows extends SortedRows {

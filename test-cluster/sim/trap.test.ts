@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { systemClock } from '#base/clock'
-import { walDefaults } from '../../storage/wal.ts'
+import { walDefaults } from '../../storage/wal/wal.ts'
 import { setTrap } from './trap.ts'
 
 test('real clocks, timers and chance are noticed while the trap is set, and not afterwards', () => {

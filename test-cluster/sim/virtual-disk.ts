@@ -7,8 +7,8 @@ import { basename } from 'node:path'
 import type { Clock } from '#base/clock'
 import type { Prng } from '#base/prng'
 import type { LogStore } from '#raft/host/ports'
-import { type FilePort, withWriteThenSync, type OpenFile } from '../../storage/files.ts'
-import { DiskFailure, type StateDamageError } from '../../storage/state-errors.ts'
+import { type FilePort, withWriteThenSync, type OpenFile } from '../../storage/disk/files.ts'
+import { DiskFailure, type StateDamageError } from '../../storage/disk/state-errors.ts'
 import { segmentsIn } from '../../storage/testing/log-fixture.ts'
 import { drawRot, type Rot, type RotKind, rotKinds } from '../../storage/testing/log-rot.ts'
 import {
@@ -19,8 +19,8 @@ import {
   sectorBytes,
   SimulatedDisk,
 } from '../../storage/testing/simulated-files.ts'
-import { endMarkerName } from '../../storage/wal-end-marker.ts'
-import { openWal } from '../../storage/wal.ts'
+import { endMarkerName } from '../../storage/wal/wal-end-marker.ts'
+import { openWal } from '../../storage/wal/wal.ts'
 import { FaultyStateStore, StateRows } from './memory-state.ts'
 
 export type DiskCondition = 'well' | 'full' | 'failing'

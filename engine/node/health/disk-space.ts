@@ -1,5 +1,5 @@
 // Watches the free space of this node's disk, and learns from the pings which peers have run short.
-// storage/disk-budget.ts says when a disk counts as full.
+// storage/disk/disk-budget.ts says when a disk counts as full.
 //   SPACE-4. A node refuses new work while any running node that holds a shard has a full disk. A
 //       follower stores whatever its leader accepts, so it has to be protected at the door. A node
 //       that has withdrawn (withdrawal.ts) does not count.

@@ -1,5 +1,5 @@
 // Encodes and decodes the rows of the due index, which stores a shard's timers in order of time.
-// The due time and the record's number are in the row's key (storage/keys.ts), and the rest is in
+// The due time and the record's number are in the row's key (storage/state/keys.ts), and the rest is in
 // its value.
 
 import { assert } from '#base/assert'

@@ -4,10 +4,10 @@
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Prng } from '#base/prng'
-import { nodeFiles } from '../../../storage/files.ts'
-import { decodeBody, segmentSequence } from '../../../storage/wal-format.ts'
-import { raftGroupsOf } from '../../../storage/wal-parts.ts'
-import { type FoundFrame, scanLog } from '../../../storage/wal-scan.ts'
+import { nodeFiles } from '../../../storage/disk/files.ts'
+import { decodeBody, segmentSequence } from '../../../storage/wal/wal-format.ts'
+import { raftGroupsOf } from '../../../storage/wal/wal-parts.ts'
+import { type FoundFrame, scanLog } from '../../../storage/wal/wal-scan.ts'
 
 /** The last frames are spared, because damage there looks like an unacknowledged, torn write. */
 const lastFramesLeft = 2
