@@ -11,9 +11,9 @@ import { deleteQueueStep } from './queues/queue-steps.ts'
 import type { ServiceContext } from './request/context.ts'
 import { bulkScheduleSteps } from './schedules/bulk-schedules.ts'
 import { backfillStep } from './schedules/schedule-backfill.ts'
-import { rerunStep } from './tasks/rerun-step.ts'
-import { taskSteps } from './tasks/task-steps.ts'
-import { uncancelStep } from './tasks/uncancel-step.ts'
+import { rerunStep } from './tasks/bulk/rerun-step.ts'
+import { taskSteps } from './tasks/bulk/task-steps.ts'
+import { uncancelStep } from './tasks/bulk/uncancel-step.ts'
 
 export function operationSteps(
   context: ServiceContext & BackupStepContext & DrainContext,

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { explain } from '#engine/api/tasks/task-explain'
+import { explain } from '#engine/api/tasks/reads/task-explain'
 import {
   buildSuccessReport,
   buildFailureReport,

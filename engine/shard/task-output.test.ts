@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseTaskDefinition } from '#engine/api/tasks/task-input'
+import { parseTaskDefinition } from '#engine/api/tasks/input/task-input'
 import { buildAssignment } from '#engine/api/workers/assignment'
 import { buildFailureReport } from '#engine/api/workers/worker-reports'
 import { Violations } from '#engine/kernel/violations'

@@ -93,7 +93,7 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | connections from each node to one host | {hostConnectionsMax} | |
 | URL | {urlCharsMax} | |
 | headers | {headerCountMax}; name {headerNameCharsMax}, value {headerValueCharsMax} | |
-| headers of an SQS message | {api/tasks/message-input#sqsHeadersMax} | |
+| headers of an SQS message | {api/tasks/input/message-input#sqsHeadersMax} | |
 | stored response (truncated) | {responseBytesMax} | {responseBytesDefault} |
 | time to report after a 202 | {delivery/webhook/response-rules#reportMsMax} | |
 

@@ -10,13 +10,13 @@ import {
   listInOrder,
   waitersFirst,
   waitersLast,
-} from '#engine/api/tasks/family-order'
+} from '#engine/api/tasks/groups/family-order'
 import {
   cancelCommand,
   deleteCommand,
   redriveCommand,
   runCommand,
-} from '#engine/api/tasks/task-steps'
+} from '#engine/api/tasks/bulk/task-steps'
 import type { OperationRequest } from '#engine/catalog/operation-record'
 import type { Command, TaskRecord } from '#machine'
 import type { Comparison } from './comparison.ts'

@@ -232,7 +232,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'bulk-order-within-page',
     rule: 'GROUP-10',
-    file: 'engine/api/tasks/family-order.ts',
+    file: 'engine/api/tasks/groups/family-order.ts',
     find: 'takesAll || order(task)',
     replace: 'true || order(task)',
     effect: 'a bulk call keeps the order only in a family that fits one page',
@@ -240,7 +240,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'redrive-takes-parent-first',
     rule: 'GROUP-10',
-    file: 'engine/api/tasks/family-order.ts',
+    file: 'engine/api/tasks/groups/family-order.ts',
     find: 'return mayWait ?',
     replace: 'return false ?',
     effect: 'a bulk redrive runs a parent without its children',
@@ -248,7 +248,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'bulk-run-forces-retry',
     rule: 'GROUP-7',
-    file: 'engine/api/tasks/task-steps.ts',
+    file: 'engine/api/tasks/bulk/task-steps.ts',
     find: 'isBlocked(task) ||',
     replace: '',
     effect: 'a bulk run ends the wait of a retry',

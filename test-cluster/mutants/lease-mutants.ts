@@ -102,7 +102,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'bulk-redrive-repeats-success',
     rule: 'LEASE-9',
-    file: 'engine/api/tasks/task-steps.ts',
+    file: 'engine/api/tasks/bulk/task-steps.ts',
     find: 'isKnownDone(task)',
     replace: 'false',
     effect: 'a bulk redrive repeats work that is known to be done',

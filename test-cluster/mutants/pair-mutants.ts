@@ -38,7 +38,7 @@ export const pairMutants: readonly Mutant[] = [
   {
     id: 'duplicate-needs-room',
     rule: 'S-10',
-    file: 'engine/api/tasks/task-quotas.ts',
+    file: 'engine/api/tasks/calls/task-quotas.ts',
     find: 'isDuplicate === true ? 0 : 1',
     replace: '1',
     effect: 'a full queue refuses the edit of a task that it has',

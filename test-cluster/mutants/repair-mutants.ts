@@ -6,7 +6,7 @@ export const repairMutants: readonly Mutant[] = [
   {
     id: 'failed-parent-is-copied',
     rule: 'REPAIR-2',
-    file: 'engine/api/tasks/rerun-selection.ts',
+    file: 'engine/api/tasks/bulk/rerun-selection.ts',
     find: 'const note = (await this.#hasCopiedStarter(task))',
     replace: `const ended = { ...task, state: 'COMPLETED', endReason: 'SUCCEEDED' } as const
       const copy = task.endReason === 'DEPENDENCY_FAILED' && buildRerunCommand(this.#rerun, ended)
@@ -17,7 +17,7 @@ export const repairMutants: readonly Mutant[] = [
   {
     id: 'backoff-drops-attempt-limit',
     rule: 'REPAIR-1',
-    file: 'engine/api/tasks/policy-change.ts',
+    file: 'engine/api/tasks/input/policy-change.ts',
     find: '{ waits: given.waits } : current',
     replace: '{ waits: given.waits } : current.waits?.length && hasBackoff(given) ? {} : current',
     effect: 'a new backoff removes the limit on attempts',
@@ -33,7 +33,7 @@ export const repairMutants: readonly Mutant[] = [
   {
     id: 'clean-up-purges-failed-copies',
     rule: 'REPAIR-3',
-    file: 'engine/api/tasks/dead-letter-selection.ts',
+    file: 'engine/api/tasks/bulk/dead-letter-selection.ts',
     find: "return outcome === 'SUCCEEDED' ?",
     replace: 'return task.extra?.lineage ?',
     effect: 'the purge after a rerun deletes the last record of unfinished work',
@@ -60,7 +60,7 @@ export const repairMutants: readonly Mutant[] = [
   {
     id: 'dry-run-counts-needed-tasks',
     rule: 'REPAIR-4',
-    file: 'engine/api/tasks/bulk-previews.ts',
+    file: 'engine/api/tasks/bulk/bulk-previews.ts',
     find: 'return tasks.filter((task) => !needed.has(task))',
     replace: 'return tasks',
     effect: 'a dry run promises to delete tasks that their groups still need',

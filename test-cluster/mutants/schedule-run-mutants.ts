@@ -94,7 +94,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
   {
     id: 'bulk-cancel-misses-buffer',
     rule: 'SCHEDULE-14',
-    file: 'engine/api/tasks/buffered-run-pages.ts',
+    file: 'engine/api/tasks/bulk/buffered-run-pages.ts',
     find: 'if (isPastBuffer || ',
     replace: 'if (true || ',
     effect: 'the buffered runs outlast a bulk cancel',

@@ -7,7 +7,7 @@ export const taskApiMutants: readonly Mutant[] = [
   {
     id: 'dead-letter-twice',
     rule: 'DLQ-1',
-    file: 'engine/api/tasks/dead-letter-order.ts',
+    file: 'engine/api/tasks/reads/dead-letter-order.ts',
     find: 'endedMs: shard > from.shard ? endedMs : Math.max(0, endedMs - 1)',
     replace: 'endedMs',
     effect: 'a dead letter stands on two pages, and is redriven twice',
@@ -15,7 +15,7 @@ export const taskApiMutants: readonly Mutant[] = [
   {
     id: 'dead-letter-missed',
     rule: 'DLQ-1',
-    file: 'engine/api/tasks/dead-letter-order.ts',
+    file: 'engine/api/tasks/reads/dead-letter-order.ts',
     find: 'frontier === undefined || isBefore(position, frontier))\n  const count',
     replace: 'position !== undefined)\n  const count',
     effect: 'dead letters of a shard that has not looked so far stand on no page',
@@ -23,7 +23,7 @@ export const taskApiMutants: readonly Mutant[] = [
   {
     id: 'redriven-twice',
     rule: 'OPERATION-2',
-    file: 'engine/api/tasks/task-steps.ts',
+    file: 'engine/api/tasks/bulk/task-steps.ts',
     find: 'const expectedVersion = task.version\n',
     replace: 'const expectedVersion = 0\n',
     effect: 'a page that is done twice redrives a task that failed again in between',
@@ -31,7 +31,7 @@ export const taskApiMutants: readonly Mutant[] = [
   {
     id: 'purge-counts-the-living',
     rule: 'OPERATION-2',
-    file: 'engine/api/tasks/task-steps.ts',
+    file: 'engine/api/tasks/bulk/task-steps.ts',
     find: '  if (task.endedAtMs === 0) return undefined\n',
     replace: '',
     effect: 'a dry run of a deletion counts tasks that it would not delete',
@@ -40,7 +40,7 @@ export const taskApiMutants: readonly Mutant[] = [
   {
     id: 'job-overrides-creator',
     rule: 'JOB-1',
-    file: 'engine/api/tasks/job-policy.ts',
+    file: 'engine/api/tasks/input/job-policy.ts',
     find: 'task.attemptTimeout ?? declared?.attemptTimeout ?? null',
     replace: 'declared?.attemptTimeout ?? task.attemptTimeout ?? null',
     effect: "a task gets its job's timeout although its creator has set another",
@@ -48,7 +48,7 @@ export const taskApiMutants: readonly Mutant[] = [
   {
     id: 'job-keeps-foreign-task',
     rule: 'JOB-2',
-    file: 'engine/api/tasks/job-policy.ts',
+    file: 'engine/api/tasks/input/job-policy.ts',
     find: 'if (!created.isJob && view.jobsNamed(',
     replace: 'if (!created.isJob || view.jobsNamed(',
     effect: "a task is reported as accepted, but its id belongs to a job's task and it never runs",
@@ -145,7 +145,7 @@ export const taskApiMutants: readonly Mutant[] = [
   {
     id: 'labels-lost-to-attempt',
     rule: 'OPERATION-2',
-    file: 'engine/api/tasks/task-steps.ts',
+    file: 'engine/api/tasks/bulk/task-steps.ts',
     find: 'tries < triesPerPageMax',
     replace: 'tries < 0',
     effect: 'a task whose attempt begins meanwhile keeps its old labels and counts as failed',
@@ -164,7 +164,7 @@ export const taskApiMutants: readonly Mutant[] = [
   {
     id: 'bulk-cancel-spares-running',
     rule: 'OPERATION-2',
-    file: 'engine/api/tasks/task-steps.ts',
+    file: 'engine/api/tasks/bulk/task-steps.ts',
     find: '!== 0) return undefined\n  return buildCancelCommand(',
     replace: '!== 0 || task.attemptCount > 0) return undefined\n  return buildCancelCommand(',
     effect: 'a cancellation by filter leaves out what was tried before',

@@ -10,7 +10,7 @@ import { type MessageOutputs, namePatterns } from '#proto'
 import { checkDuration } from '../request/policy-input.ts'
 import { checkSpan, tooMany } from '../request/validate.ts'
 import { checkNamespaceOrAll } from '../service/checks.ts'
-import { jitterRange } from '../tasks/task-extras.ts'
+import { jitterRange } from '../tasks/input/task-extras.ts'
 import type { PredictionQuery } from './prediction.ts'
 
 export const minuteMs = 60_000

@@ -31,7 +31,7 @@ import {
   withRecordFields,
 } from '../service/crud.ts'
 import { busyError } from '../service/errors.ts'
-import { usageReader } from '../tasks/usage-reader.ts'
+import { usageReader } from '../tasks/calls/usage-reader.ts'
 
 type Namespace = MessageOutputs['Namespace']
 

@@ -31,7 +31,7 @@ import { checkRequestId } from '../request/validate.ts'
 import { checkPause } from '../service/checks.ts'
 import { checkName, resourceName } from '../service/crud.ts'
 import { choosePause, warnIfPauseKept } from '../service/repeated-pause.ts'
-import { checkConcurrencyKey } from '../tasks/task-extras.ts'
+import { checkConcurrencyKey } from '../tasks/input/task-extras.ts'
 import { findQueue } from './queue-service.ts'
 
 const weightMax = 100

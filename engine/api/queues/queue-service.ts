@@ -41,7 +41,7 @@ import {
   withRecordFields,
 } from '../service/crud.ts'
 import { choosePause, warnIfPauseKept } from '../service/repeated-pause.ts'
-import { checkQueueCount } from '../tasks/task-quotas.ts'
+import { checkQueueCount } from '../tasks/calls/task-quotas.ts'
 import { findActiveDeletion, deleteQueue, findSchedulesUsingQueue } from './queue-deletion.ts'
 import { checkQueue } from './queue-input.ts'
 import { type QueueContext, readQueueStats, withStats } from './queue-stats-reader.ts'

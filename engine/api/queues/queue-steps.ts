@@ -8,7 +8,7 @@ import type { OperationStep } from '../operations/operation-runner.ts'
 import type { ServiceContext } from '../request/context.ts'
 import { progress } from '../service/admin-operation.ts'
 import { tryChange } from '../service/leader-job.ts'
-import { cancelStep } from '../tasks/task-steps.ts'
+import { cancelStep } from '../tasks/bulk/task-steps.ts'
 import { liveCount, readQueueNumbers } from './queue-stats-reader.ts'
 
 /**

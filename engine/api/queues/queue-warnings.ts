@@ -5,7 +5,7 @@ import { durationMs } from '#engine/kernel/wire-time'
 import type { MessageOutputs } from '#proto'
 import { parseRetryPolicy } from '../request/retry-input.ts'
 import { unusedOptionWarning, type Warning } from '../request/warnings.ts'
-import { ageWarnings } from '../tasks/task-warnings.ts'
+import { ageWarnings } from '../tasks/input/task-warnings.ts'
 
 type Queue = MessageOutputs['Queue']
 

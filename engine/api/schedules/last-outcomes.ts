@@ -10,7 +10,7 @@ import {
   type ScheduleLife,
   type ScheduleRecord,
 } from '#machine'
-import { buildExplanation, type Explanation } from '../tasks/task-explain.ts'
+import { buildExplanation, type Explanation } from '../tasks/reads/task-explain.ts'
 
 export function runOutcomeToWire(
   scheduleKey: string,

@@ -6,8 +6,8 @@ import type { SchedulePolicy, TaskDefinition } from '#machine'
 import { apiLimits } from '#proto'
 import { unusedOptionWarning, type Warning } from '../request/warnings.ts'
 import { describeDuration } from '../service/time-words.ts'
-import { sqsWarnings } from '../tasks/sqs-warnings.ts'
-import { taskWarnings } from '../tasks/task-warnings.ts'
+import { sqsWarnings } from '../tasks/input/sqs-warnings.ts'
+import { taskWarnings } from '../tasks/input/task-warnings.ts'
 
 interface Defined {
   readonly policy: SchedulePolicy

@@ -24,7 +24,7 @@ import { assertDiskHasRoom } from '../request/disk-admission.ts'
 import { checkText } from '../request/policy-input.ts'
 import { buildCommandGuards } from '../request/shard-calls.ts'
 import { warnIfPauseKept } from '../service/repeated-pause.ts'
-import { admitOverrides, assertOverridesFit, withOverrides } from '../tasks/task-overrides.ts'
+import { admitOverrides, assertOverridesFit, withOverrides } from '../tasks/input/task-overrides.ts'
 import {
   requireWrittenSchedule,
   locateSchedule,

@@ -33,7 +33,7 @@ import {
   assertOverridesFit,
   encodeOverrides,
   withStoredOverrides,
-} from '../tasks/task-overrides.ts'
+} from '../tasks/input/task-overrides.ts'
 import { type Overlap, parseOverlapPolicy } from './schedule-actions.ts'
 import {
   locateSchedule,

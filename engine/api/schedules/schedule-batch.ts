@@ -13,8 +13,8 @@ import type { RequestOf } from '../request/methods.ts'
 import { deadlineOf, buildWriteRequest } from '../request/shard-calls.ts'
 import { checkNamespace, checkRequestId, tooMany } from '../request/validate.ts'
 import { dedupeWarnings, type Warning } from '../request/warnings.ts'
-import { failedItem } from '../tasks/task-calls.ts'
-import { sha256Hex } from '../tasks/task-extras.ts'
+import { failedItem } from '../tasks/calls/task-calls.ts'
+import { sha256Hex } from '../tasks/input/task-extras.ts'
 import {
   estimateCommandBytes,
   type ScheduleContext,

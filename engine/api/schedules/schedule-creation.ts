@@ -15,10 +15,10 @@ import type { RequestOf } from '../request/methods.ts'
 import { buildCommandGuards, isRefused, type Located } from '../request/shard-calls.ts'
 import { required } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
-import { sha256Hex } from '../tasks/task-extras.ts'
+import { sha256Hex } from '../tasks/input/task-extras.ts'
 import { assertDiskHasRoom } from '../request/disk-admission.ts'
-import { checkQuota } from '../tasks/task-quotas.ts'
-import { usageReader } from '../tasks/usage-reader.ts'
+import { checkQuota } from '../tasks/calls/task-quotas.ts'
+import { usageReader } from '../tasks/calls/usage-reader.ts'
 import { warnOfCalendars, warnOfStrandedTime } from './calendar-warnings.ts'
 import {
   requireAccepted,

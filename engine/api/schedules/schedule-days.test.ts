@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
 import { decodeSchedule } from '#engine/shard/codec/schedule-spec'
-import { iso } from '../tasks/task-explain.ts'
+import { iso } from '../tasks/reads/task-explain.ts'
 import type { ScheduleFixture } from '../testing/schedule-fixture.ts'
 import { createTestSchedule, start, type ScheduleResponse } from '../testing/schedule-requests.ts'
 

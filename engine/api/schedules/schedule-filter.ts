@@ -6,7 +6,7 @@ import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import { type RowFilter, rowMatches, buildScheduleRow } from '#engine/shard/query/schedule-rows'
 import type { ScheduleRecord } from '#machine'
 import type { MessageOutputs } from '#proto'
-import { checkTargetFilter } from '../tasks/filter-input.ts'
+import { checkTargetFilter } from '../tasks/reads/filter-input.ts'
 import { type TimesContext, tryCompileTimes } from './schedule-calls.ts'
 import { nextRunMs } from './schedule-output.ts'
 

@@ -36,10 +36,10 @@ import { capRetryAgeAtNextRun } from '../request/retry-input.ts'
 import { assertFeatureEnabled, type Located } from '../request/shard-calls.ts'
 import { type InputContext, tooMany } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
-import { withJobPolicy } from '../tasks/job-policy.ts'
-import { disputeWarnings } from '../tasks/ambiguous-jobs.ts'
-import { connectionsOf } from '../tasks/message-input.ts'
-import { readJobForm, recordForms } from '../tasks/record-forms.ts'
+import { withJobPolicy } from '../tasks/input/job-policy.ts'
+import { disputeWarnings } from '../tasks/input/ambiguous-jobs.ts'
+import { connectionsOf } from '../tasks/input/message-input.ts'
+import { readJobForm, recordForms } from '../tasks/input/record-forms.ts'
 import {
   checkReferences,
   inherit,
@@ -48,10 +48,10 @@ import {
   resolveSecrets,
   listCallbackQueues,
   resolveCallbackQueues,
-} from '../tasks/task-defaults.ts'
-import { jitterRange } from '../tasks/task-extras.ts'
-import { parseCallbacks, parseTaskDefinition, scheduleEvents } from '../tasks/task-input.ts'
-import { addedSecrets } from '../tasks/webhook-references.ts'
+} from '../tasks/input/task-defaults.ts'
+import { jitterRange } from '../tasks/input/task-extras.ts'
+import { parseCallbacks, parseTaskDefinition, scheduleEvents } from '../tasks/input/task-input.ts'
+import { addedSecrets } from '../tasks/input/webhook-references.ts'
 import type { ScheduleContext } from './schedule-calls.ts'
 import { toSubmittedSchedule } from './schedule-output.ts'
 import { describeZoneAbbreviation } from './schedule-warnings.ts'

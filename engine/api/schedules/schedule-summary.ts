@@ -3,7 +3,7 @@
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { MessageOutputs } from '#proto'
 import { hasHash, describeDuration, tryDescribeCron } from '../service/time-words.ts'
-import { iso } from '../tasks/task-explain.ts'
+import { iso } from '../tasks/reads/task-explain.ts'
 
 type Spec = NonNullable<MessageOutputs['Schedule']['spec']>
 

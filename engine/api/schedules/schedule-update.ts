@@ -16,8 +16,8 @@ import { mergeMasked } from '../request/field-mask.ts'
 import type { RequestOf } from '../request/methods.ts'
 import { buildCommandGuards, isRefused, parseEtag, readShard } from '../request/shard-calls.ts'
 import { required } from '../request/validate.ts'
-import { listRunWarnings } from '../tasks/content-warnings.ts'
-import { describeInFlightAttempt } from '../tasks/task-calls.ts'
+import { listRunWarnings } from '../tasks/input/content-warnings.ts'
+import { describeInFlightAttempt } from '../tasks/calls/task-calls.ts'
 import { warnOfCalendars } from './calendar-warnings.ts'
 import {
   requireAccepted,

@@ -7,8 +7,8 @@ import { idOf, lifeOf, namespaceOf, type ScheduleRecord } from '#machine'
 import { unconditional } from '../operations/bulk-step.ts'
 import type { ShardContext } from '../request/context.ts'
 import { locate, buildWriteRequest } from '../request/shard-calls.ts'
-import { buildCopyPrefix } from '../tasks/rerun-copy.ts'
-import { buildCancelCommand } from '../tasks/task-calls.ts'
+import { buildCopyPrefix } from '../tasks/input/rerun-copy.ts'
+import { buildCancelCommand } from '../tasks/calls/task-calls.ts'
 
 /** The maximum number of tasks that one page scans. Its matches are cancelled in one log entry. */
 const scanMax = 5_000

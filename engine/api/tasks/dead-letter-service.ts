@@ -18,9 +18,9 @@ import type { Methods } from '../request/methods.ts'
 import { checkPaging, fingerprint } from '../request/paging.ts'
 import { buildCommandGuards, isRefused, isStale, onEveryShard } from '../request/shard-calls.ts'
 import { checkNamespace } from '../request/validate.ts'
-import { merge, readToken, toShardCursor, writeToken } from './dead-letter-order.ts'
-import { parseTaskFilter } from './filter-input.ts'
-import { resolveFilter } from './filter-resolution.ts'
+import { merge, readToken, toShardCursor, writeToken } from './reads/dead-letter-order.ts'
+import { parseTaskFilter } from './reads/filter-input.ts'
+import { resolveFilter } from './reads/filter-resolution.ts'
 import {
   buildChangeReply,
   type FoundTask,
@@ -31,11 +31,11 @@ import {
   type TaskContext,
   updateTriesMax,
   writeTask,
-} from './task-calls.ts'
-import { RelatedTasks } from './related-tasks.ts'
-import { parseDueTime, readRequestTime } from './task-input.ts'
-import { listContentWarnings } from './content-warnings.ts'
-import { admitOverrides, assertOverridesFit, withOverrides } from './task-overrides.ts'
+} from './calls/task-calls.ts'
+import { RelatedTasks } from './reads/related-tasks.ts'
+import { parseDueTime, readRequestTime } from './input/task-input.ts'
+import { listContentWarnings } from './input/content-warnings.ts'
+import { admitOverrides, assertOverridesFit, withOverrides } from './input/task-overrides.ts'
 
 /** The maximum number of records that each shard scans for one page. */
 const scanPerShardMax = 5_000

@@ -4,7 +4,7 @@
 
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import type { TaskRecord } from '#machine'
-import { sha256Hex } from './task-extras.ts'
+import { sha256Hex } from './input/task-extras.ts'
 
 /** This entry of a task's metadata holds the key of the step that has enqueued the task. */
 export const enqueuingStepKey = 'schedd/step'

@@ -37,13 +37,13 @@ import {
 import { toStepError } from '../request/step-refusals.ts'
 import { checkRequestId, required } from '../request/validate.ts'
 import type { Warning } from '../request/warnings.ts'
-import { buildChildren, childReferences, withJobPolicies } from './group-input.ts'
-import { recordForms } from './record-forms.ts'
+import { buildChildren, childReferences, withJobPolicies } from './groups/group-input.ts'
+import { recordForms } from './input/record-forms.ts'
 import { deriveStepKey, enqueuingStepKey } from './step-keys.ts'
-import { locateTask, readTask, requireAccepted, type TaskContext } from './task-calls.ts'
-import { resolveReferences } from './task-defaults.ts'
+import { locateTask, readTask, requireAccepted, type TaskContext } from './calls/task-calls.ts'
+import { resolveReferences } from './input/task-defaults.ts'
 import { createTask } from './task-service.ts'
-import { keyOfChild } from './child-id.ts'
+import { keyOfChild } from './groups/child-id.ts'
 
 const nameBytesMax = 256
 const errorTypeCharsMax = 128

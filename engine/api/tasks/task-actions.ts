@@ -20,8 +20,8 @@ import {
   buildWriteRequest,
 } from '../request/shard-calls.ts'
 import { checkRequestId } from '../request/validate.ts'
-import { familyPrefix } from './child-id.ts'
-import { waitersFirst } from './family-order.ts'
+import { familyPrefix } from './groups/child-id.ts'
+import { waitersFirst } from './groups/family-order.ts'
 import {
   buildCancelCommand,
   requireAccepted,
@@ -36,8 +36,8 @@ import {
   writeTask,
   extractWrittenTask,
   type WrittenTask,
-} from './task-calls.ts'
-import { parseDueTime, readRequestTime } from './task-input.ts'
+} from './calls/task-calls.ts'
+import { parseDueTime, readRequestTime } from './input/task-input.ts'
 
 /**
  * How long a shard remembers a deletion without a request id. Only the engine itself retries such a

@@ -7,9 +7,9 @@ import { Violations } from '#engine/kernel/violations'
 import { decodeSpec } from '#engine/shard/codec/task-spec'
 import { apiCodec, type MessageOutputs } from '#proto'
 import { startTaskFixture } from '../testing/task-fixture.ts'
-import { explain, type WorkerInterests } from './task-explain.ts'
-import { parseTaskDefinition } from './task-input.ts'
-import { withOverrides } from './task-overrides.ts'
+import { explain, type WorkerInterests } from './reads/task-explain.ts'
+import { parseTaskDefinition } from './input/task-input.ts'
+import { withOverrides } from './input/task-overrides.ts'
 
 const task = { taskId: 'a', target: { worker: { handler: 'mail.send' } } }
 

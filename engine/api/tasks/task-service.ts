@@ -26,9 +26,9 @@ import {
 } from '../request/shard-calls.ts'
 import { checkRequestId, required, tooMany } from '../request/validate.ts'
 import { dedupeWarnings } from '../request/warnings.ts'
-import { assertSameJob, withJobFallbacks, withJobPolicy } from './job-policy.ts'
-import { buildNewTask, type NewTask, collectReferences } from './new-task.ts'
-import { findAdditions } from './task-additions.ts'
+import { assertSameJob, withJobFallbacks, withJobPolicy } from './input/job-policy.ts'
+import { buildNewTask, type NewTask, collectReferences } from './input/new-task.ts'
+import { findAdditions } from './input/task-additions.ts'
 import {
   requireAccepted,
   estimateCommandBytes,
@@ -40,7 +40,7 @@ import {
   type TaskContext,
   updateTriesMax,
   writeTask,
-} from './task-calls.ts'
+} from './calls/task-calls.ts'
 import {
   assertNotDraining,
   checkReferences,
@@ -51,14 +51,14 @@ import {
   type TaskReferences,
   listCallbackQueues,
   resolveCallbackQueues,
-} from './task-defaults.ts'
-import { recordForms } from './record-forms.ts'
-import { readRequestTime } from './task-input.ts'
-import { mergeTask } from './task-merge.ts'
-import { buildUsedKeyWarning, listContentWarnings } from './content-warnings.ts'
-import { sqsWarnings } from './sqs-warnings.ts'
-import { taskWarnings } from './task-warnings.ts'
-import { addedSecrets } from './webhook-references.ts'
+} from './input/task-defaults.ts'
+import { recordForms } from './input/record-forms.ts'
+import { readRequestTime } from './input/task-input.ts'
+import { mergeTask } from './input/task-merge.ts'
+import { buildUsedKeyWarning, listContentWarnings } from './input/content-warnings.ts'
+import { sqsWarnings } from './input/sqs-warnings.ts'
+import { taskWarnings } from './input/task-warnings.ts'
+import { addedSecrets } from './input/webhook-references.ts'
 
 /** A batch that exceeds a quota is checked for retried tasks only if it is at most this large. */
 const retryCheckBatchMax = 100

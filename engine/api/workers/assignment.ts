@@ -17,7 +17,7 @@ import {
   type TaskRecord,
 } from '#machine'
 import { stepToWire } from '#engine/shard/step-output'
-import { findReportedWait } from '../tasks/awaited-tasks.ts'
+import { findReportedWait } from '../tasks/groups/awaited-tasks.ts'
 import { countLostWorkers } from './lost-workers.ts'
 import { readsUnsetMarker, removeUnsetMarker } from './unset-marker.ts'
 import {

@@ -19,7 +19,7 @@ import { idOf, joinKey, siblingKey, type TaskRecord, timeoutAtMs } from '#machin
 import type { CallContext } from '../request/context.ts'
 import type { Methods, RequestOf } from '../request/methods.ts'
 import { checkTaskId, checkNamespace, checkRequestId, checkSpan } from '../request/validate.ts'
-import { notFound } from '../tasks/task-calls.ts'
+import { notFound } from '../tasks/calls/task-calls.ts'
 import type { WorkerGateway } from './gateway.ts'
 import { leaseTasks, leaseTtlSpan, prepareNextLease } from './lease-tasks.ts'
 import { staleLeaseError } from './poll-stream.ts'

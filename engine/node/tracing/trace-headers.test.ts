@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { checkTraceContext } from '#engine/api/tasks/task-extras'
+import { checkTraceContext } from '#engine/api/tasks/input/task-extras'
 import { Violations } from '#engine/kernel/violations'
 import * as fc from '#fast-check'
 import { formatHeaders, parseHeaders } from './trace-headers.ts'

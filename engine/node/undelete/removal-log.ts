@@ -4,7 +4,7 @@
 // come back and run since is seen as finished (UNDELETE-1).
 
 import type { RaftGroupId } from '#base/brand'
-import { familyPrefix } from '#engine/api/tasks/child-id'
+import { familyPrefix } from '#engine/api/tasks/groups/child-id'
 import { encodeSchedule, encodeTask } from '#engine/shard/codec/record-codec'
 import {
   type Command,

@@ -2,7 +2,7 @@
 // For a member of a family, those are all that the family has lost since, newest first (UNDO-3).
 
 import { defined } from '#base/assert'
-import { familyPrefix } from '#engine/api/tasks/child-id'
+import { familyPrefix } from '#engine/api/tasks/groups/child-id'
 import { encodeTransferredTask } from '#engine/shard/codec/transferred-task'
 import { ancestorsOf, hasBarrier, hasEnded, idOf, TallyRecount, type TaskRecord } from '#machine'
 import type { RemovedRecord } from './candidates.ts'

@@ -2,7 +2,7 @@
 // now together with the removed ones that were kept, as if those had never been removed.
 
 import type { RaftGroupId } from '#base/brand'
-import { familyPrefix } from '#engine/api/tasks/child-id'
+import { familyPrefix } from '#engine/api/tasks/groups/child-id'
 import { recordReader } from '#engine/shard/state-rows'
 import { decodeTask } from '#engine/shard/codec/record-codec'
 import type { RecordReader, ScheduleRecord, TaskRecord } from '#machine'

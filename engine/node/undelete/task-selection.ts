@@ -3,7 +3,7 @@
 // ended by then, except as a dead letter.
 
 import type { RaftGroupId } from '#base/brand'
-import { parseTaskFilter } from '#engine/api/tasks/filter-input'
+import { parseTaskFilter } from '#engine/api/tasks/reads/filter-input'
 import { Violations } from '#engine/kernel/violations'
 import { decodeTask } from '#engine/shard/codec/record-codec'
 import { createTaskMatcher } from '#engine/shard/query/task-filter'

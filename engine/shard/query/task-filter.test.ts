@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseTaskFilter } from '#engine/api/tasks/filter-input'
+import { parseTaskFilter } from '#engine/api/tasks/reads/filter-input'
 import { Violations } from '#engine/kernel/violations'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { type AttemptRecord, plainDefinition, type TaskRecord } from '#machine'

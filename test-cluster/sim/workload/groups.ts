@@ -2,7 +2,7 @@
 // from its creation to its end. A script that never finishes reveals a task that waits forever, and
 // checkers/families.ts checks everything else.
 
-import { keyOfChild } from '#engine/api/tasks/child-id'
+import { keyOfChild } from '#engine/api/tasks/groups/child-id'
 import { hasEnded, idOf, limits, type Stage, type TaskRecord } from '#machine'
 import { apiLimits } from '#proto'
 import { FamilyChecker, hasSucceeded, type Member } from '../checkers/families.ts'
