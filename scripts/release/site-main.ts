@@ -6,7 +6,7 @@ import { siteSteps } from './site.ts'
 
 const { values } = parseArgs({ options: { base: { type: 'string', default: '/' } } })
 if (await runSteps(siteSteps(values.base))) {
-  console.log('\nbuilt dist/site/; look at it with: npm run preview --prefix release')
+  console.log('\nbuilt dist/site/; look at it with: npm run preview --prefix site')
 } else {
   process.exitCode = 1
 }

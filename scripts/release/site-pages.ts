@@ -5,7 +5,7 @@ import { linkToSource } from '../public-url.ts'
 
 /** These files have another place on the site. All others keep their path within docs/. */
 export const renamedPages: Readonly<Record<string, string>> = {
-  'release/home.md': 'index.md',
+  'site/home.md': 'index.md',
   'web/icon.svg': 'public/icon.svg',
   'README.md': 'overview.md',
   'docs/README.md': 'contents.md',

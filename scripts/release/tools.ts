@@ -1,11 +1,11 @@
-// Installs and runs the tools that release/ lists. Only the site and a release need them.
+// Installs and runs the tools that site/ lists. Only the site and a release need them.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runTool, write } from '../package-files.ts'
 import { root } from '../steps.ts'
 
-export const toolsFolder: string = join(root, 'release')
+export const toolsFolder: string = join(root, 'site')
 const modules = join(toolsFolder, 'node_modules')
 const pythonEnvironment = join(root, 'node_modules/.cache/release-python')
 

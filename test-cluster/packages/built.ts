@@ -23,7 +23,7 @@ const unusedMsMax = 20 * 60_000
 
 /** Every other file counts as a source, so that a new one cannot be forgotten. */
 const notSources = [
-  /^(dist|coverage|test-cluster|bench|release|clients\/go)$/,
+  /^(dist|coverage|test-cluster|bench|site|clients\/go)$/,
   /(^|\/)(node_modules|__pycache__|\.[^/]+)$/,
   /\.((test|cluster)\.ts|log)$/,
 ]
