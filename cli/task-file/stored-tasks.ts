@@ -10,7 +10,8 @@ export const retryMs = 200
 /**
  * Returns the id that the task has if it was created with this request id, or undefined if that
  * cannot be known. The server derives the id from the request id in the same way, and can never
- * change that, because a retry must find its task after an upgrade (engine/api/tasks/input/new-task.ts).
+ * change that, because a retry must find its task after an upgrade
+ * (engine/api/tasks/input/new-task.ts).
  */
 export function deriveTaskId(namespace: string, task: Task, requestId: string): string | undefined {
   // One malformed id would fail the lookup of all others.

@@ -49,7 +49,8 @@ curl --fail-with-body -X POST http://127.0.0.1:7402/v1/namespaces/default/queues
 \`\`\`
 
 A role is needed in the request's namespace, unless it is marked cluster-wide. The namespace \`-\`
-means all, and needs the role cluster-wide. All services have the [errors of TaskService](#taskservice).`
+means all, and needs the role cluster-wide.
+All services have the [errors of TaskService](#taskservice).`
 
 /**
  * A comment in a .proto file must stand alone. On this page, the heading, the introduction or the

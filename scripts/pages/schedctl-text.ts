@@ -48,7 +48,7 @@ Data goes to stdout, everything else to stderr. \`-o\` or \`SCHEDCTL_OUTPUT\` ch
 
 | format | prints |
 |---|---|
-| \`table\`, \`wide\` | Columns, which scripts should choose with \`--columns\`; \`--no-headers\` omits the first row. |
+| \`table\`, \`wide\` | Columns, chosen by \`--columns\`; \`--no-headers\` omits the first row. |
 | \`json\`, \`yaml\` | The [JSON of the API](api.md#json). A list is an array, even if empty. |
 | \`jsonl\` | The same, one item per line as it arrives. |
 | \`name\` | \`task/ID\`, one per line. Commands accept ids in this form. |
@@ -75,6 +75,7 @@ An error has three lines: what happened, why (with its [code](errors.md)), and w
 
 ## In scripts
 
+Name the \`--columns\` that you read, because a release may add others.
 There are no prompts. An empty value is refused, so \`--queue "$Q"\` with \`Q\` unset never means
 every queue; only \`--data\`, \`--description\` and the fields that an \`update\` can clear may be
 empty. An option given twice is refused too, unless it is repeatable.

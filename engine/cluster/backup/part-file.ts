@@ -1,6 +1,6 @@
 // Writes and reads a backup "part", which is the file with one Raft group's snapshot. The chunks
-// carry their own checksums (storage/state/range-stream.ts, STORAGE-12). An encrypted part is the same
-// file in the age format.
+// carry their own checksums (storage/state/range-stream.ts, STORAGE-12). An encrypted part is the
+// same file in the age format.
 //   BACKUP-1. A part gets its final name only when it is complete and durable.
 //
 //   file  = magic "SCHEDBAK", version u8, then chunks

@@ -1,6 +1,6 @@
 // Encodes and decodes the rows of the due index, which stores a shard's timers in order of time.
-// The due time and the record's number are in the row's key (storage/state/keys.ts), and the rest is in
-// its value.
+// The due time and the record's number are in the row's key (storage/state/keys.ts), and the rest
+// is in its value.
 
 import { assert } from '#base/assert'
 import { Scratch } from '#base/scratch'
