@@ -270,7 +270,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'offered-lease-used',
-    rule: 'EGRESS-3',
+    rule: 'DIVERT-3',
     file: 'engine/node/dispatch/egress-failover.ts',
     find: 'answer === undefined ||',
     replace: '',
@@ -278,7 +278,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'older-peer-not-asked',
-    rule: 'EGRESS-4',
+    rule: 'DIVERT-4',
     file: 'engine/node/dispatch/egress-failover.ts',
     find: 'failedNodes.length === 0 && known.helper',
     replace: 'known.helper',
@@ -286,7 +286,7 @@ export const nodeMutants: readonly Mutant[] = [
   },
   {
     id: 'one-timeout-diverts-all',
-    rule: 'EGRESS-2',
+    rule: 'DIVERT-2',
     file: 'engine/node/dispatch/egress-failover.ts',
     find: 'if (known.unsentCount + known.unansweredCount === 0) return',
     replace: '',

@@ -5,7 +5,7 @@
 //   NOTIFY-4. A channel has at most one message in flight. So a "resolved" message cannot overtake
 //       its alert, and a channel that is down is tried once per backoff however many alerts wait.
 //   NOTIFY-7. After each failure another node sends for the channel, since the cause may be the
-//       sender's own route (EGRESS-2).
+//       sender's own route (DIVERT-2).
 
 import {
   type Alert,

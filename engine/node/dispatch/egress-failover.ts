@@ -2,11 +2,11 @@
 // steals it (scheduler/work-stealing.ts). The peer's try is also the probe that tells a dead
 // receiver from a lost route, a firewall or a broken resolver here. No leadership moves, so one
 // tenant's firewall does not disturb the others.
-//   EGRESS-1. An attempt that has certainly sent nothing counts only if no peer takes it. Until
+//   DIVERT-1. An attempt that has certainly sent nothing counts only if no peer takes it. Until
 //       then, neither retry rules nor circuit breakers see its failure.
-//   EGRESS-2. A request that may have arrived always counts, but its retry goes to another node.
-//   EGRESS-3. A node never sends under a lease that a peer may have taken.
-//   EGRESS-4. A peer of 0.9.0 takes no lease, so it relays the attempt within this node's lease.
+//   DIVERT-2. A request that may have arrived always counts, but its retry goes to another node.
+//   DIVERT-3. A node never sends under a lease that a peer may have taken.
+//   DIVERT-4. A peer of 0.9.0 takes no lease, so it relays the attempt within this node's lease.
 //       Otherwise a rolling upgrade would turn one node's firewall into dead letters.
 
 import type { NodeId, RaftGroupId } from '#base/brand'
@@ -230,7 +230,7 @@ export class EgressFailover {
         this.movedCount += 1
         return release()
       }
-      // A silent peer may have taken the lease (EGRESS-3), and a busy one could send it later.
+      // A silent peer may have taken the lease (DIVERT-3), and a busy one could send it later.
       if (answer === undefined || (answer.outcome === 'BUSY' && answer.isReached))
         mustRelease = true
     }

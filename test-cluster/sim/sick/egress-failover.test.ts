@@ -45,13 +45,13 @@ async function assertEnd(scene: Scene, state: string, tryCount: number): Promise
 const listTries = (scene: Scene) => scene.requests() as [SceneRequest, SceneRequest]
 const slowly = { delayMs: 20_000 }
 
-test('EGRESS-1: a peer delivers a task that has only one attempt', () =>
+test('DIVERT-1: a peer delivers a task that has only one attempt', () =>
   play(connectionRefused, slowly, (scene) => assertEnd(scene, 'COMPLETED', 2)))
 
-test('EGRESS-1: the attempt counts if no node can connect', () =>
+test('DIVERT-1: the attempt counts if no node can connect', () =>
   play(connectionRefused, connectionRefused, (scene) => assertEnd(scene, 'FAILED', 3)))
 
-test('EGRESS-2: a request that is forbidden, or may have arrived, does not move', async () => {
+test('DIVERT-2: a request that is forbidden, or may have arrived, does not move', async () => {
   const details = { kind: 'BLOCKED', errorType: '', contentType: '', truncated: false } as const
   for (const change of [{ details }, { manner: 'losesAnswer' } as const])
     await play({ ...connectionRefused, ...change }, {}, (scene) => assertEnd(scene, 'FAILED', 1))
@@ -96,7 +96,7 @@ test('a peer gives the receiver its whole timeout', () =>
     attemptTimeout: { seconds: 10 },
   }))
 
-test('EGRESS-1: a peer delivers if this node gets no token or login', () => {
+test('DIVERT-1: a peer delivers if this node gets no token or login', () => {
   const details = {
     kind: 'CONFIGURATION',
     errorType: '',
@@ -106,7 +106,7 @@ test('EGRESS-1: a peer delivers if this node gets no token or login', () => {
   return play({ ...connectionRefused, details }, {}, (scene) => assertEnd(scene, 'COMPLETED', 2))
 })
 
-test('EGRESS-2: each retry after a timeout comes from another node', () =>
+test('DIVERT-2: each retry after a timeout comes from another node', () =>
   play(
     { manner: 'hangs' },
     { manner: 'hangs' },
@@ -117,7 +117,7 @@ test('EGRESS-2: each retry after a timeout comes from another node', () =>
     { attemptTimeout: { seconds: 2 }, retryPolicy: { maxAttempts: 3 } },
   ))
 
-test('EGRESS-3: a node does not send what it has offered, if the answers are lost', () =>
+test('DIVERT-3: a node does not send what it has offered, if the answers are lost', () =>
   play(
     { manner: 'hangs' },
     slowly,
@@ -214,14 +214,14 @@ function playWithOlderPeers(
   })
 }
 
-test('EGRESS-4: an older peer relays the attempt, and a stop waits for that', () =>
+test('DIVERT-4: an older peer relays the attempt, and a stop waits for that', () =>
   playWithOlderPeers(connectionRefused, slowly, async (scene) => {
     await scene.cluster.machines[listTries(scene)[0].node - 1]?.process?.stop()
     await scene.start()
     await assertEnd(scene, 'COMPLETED', 2)
   }))
 
-test('EGRESS-4: the attempt counts if older peers fail too, or its lease has no time for them', async () => {
+test('DIVERT-4: the attempt counts if older peers fail too, or its lease has no time for them', async () => {
   const refused = connectionRefused
   await playWithOlderPeers(refused, refused, (scene) => assertEnd(scene, 'FAILED', 3))
   await playWithOlderPeers(silent, silent, (scene) => assertEnd(scene, 'FAILED', 1))
