@@ -8,8 +8,9 @@
 //       many starts as their weight.
 //   TURN-4. Within a fairness key, the task that was due first goes first.
 //
-// Whoever owns the waiting tasks keeps their queues and keys sorted by turn, in a `Rotation`.
-// `Turns` applies the same order to heads, which come and go with each message.
+// `Rotation` implements TURN-3, and is the only place where a turn ends. Lanes and lines know all
+// their members, so they take a rotation's first. Heads come and go with each message, so `Turns`
+// looks up their places in its rotations, and adds the other three rules.
 //
 // The rule reads no clock. Its time is the latest of the shards' clocks, which a majority has
 // approved, so one node's wrong clock cannot change the order.
@@ -44,25 +45,15 @@ const rememberedMax = 2_000
 /** Keeps apart the turns that end within one millisecond. */
 const tickMs = 0.001
 
-interface KeyTurn {
-  /** When the key began to wait for its turn. The key that has waited longest goes first. */
+/** A queue or a fairness key. */
+export interface TurnTaker extends HeapItem {
+  /** When it began to wait for its turn. The one that has waited longest goes first. */
   turnMs: number
-  /** The starts that the key has had in its current turn. */
+  /** The starts that it has had in its current turn. */
   startCount: number
 }
 
-/** Counts a start. If that ends the key's turn, it waits again from `nowMs` on (TURN-3). */
-function countStart(key: KeyTurn, weight: number, nowMs: number): boolean {
-  key.startCount += 1
-  if (key.startCount < weight) return false
-  key.startCount = 0
-  key.turnMs = nowMs
-  return true
-}
-
-export interface TurnTaker extends KeyTurn, HeapItem {}
-
-const byTurn = (a: KeyTurn, b: KeyTurn): number => a.turnMs - b.turnMs
+const byTurn = (a: TurnTaker, b: TurnTaker): number => a.turnMs - b.turnMs
 
 /** Keeps queues, or the fairness keys of one queue, in the order of their turns. */
 export class Rotation<T extends TurnTaker> {
@@ -93,9 +84,11 @@ export class Rotation<T extends TurnTaker> {
   charge(member: T, weight: number, clockMs = 0): boolean {
     // A member that is alone has nobody to go behind, unless its owner keeps the time.
     if (clockMs === 0 && weight === 1 && this.#members.size === 1) return true
-    if (!countStart(member, weight, Math.max(this.#latestMs, clockMs) + tickMs)) return false
-    this.#latestMs = member.turnMs
-    this.#members.put(member)
+    member.startCount += 1
+    if (member.startCount < weight) return false
+    member.startCount = 0
+    this.#latestMs = Math.max(this.#latestMs, clockMs) + tickMs
+    this.put(member, this.#latestMs)
     return true
   }
 
@@ -111,15 +104,21 @@ export class Rotation<T extends TurnTaker> {
   }
 }
 
-interface QueueTurn {
-  turnMs: number
-  readonly keys: Map<string, KeyTurn>
+/** The queues of one priority, or the keys of one queue, that have had a start lately. */
+interface Served {
+  readonly byName: Map<string, ServedMember>
+  readonly rotation: Rotation<ServedMember>
 }
 
-/** Remembers whose turn it is at one scarce thing. */
+interface ServedMember extends TurnTaker {
+  readonly name: string
+  /** Only a queue has keys. */
+  keys: Served | undefined
+}
+
+/** Chooses among the heads that compete for one scarce thing. */
 export class Turns {
-  /** For each priority, the queues that have had a turn. */
-  readonly #levels: Map<string, QueueTurn>[] = []
+  readonly #levels: Served[] = []
   /**
    * The number of starts that have passed a queue's aged tasks since one of those started. With a
    * single count, five queues that never compete could leave every fifth start to the same one.
@@ -156,19 +155,19 @@ export class Turns {
 
   #endTurn(head: Head, heads: readonly Head[]): void {
     this.#latestMs = Math.max(this.#latestMs, findLatestMs(heads)) + tickMs
-    const queues = (this.#levels[head.priority] ??= new Map())
-    const queue = remember(queues, head.queue, () => ({ turnMs: 0, keys: new Map() }))
-    queue.turnMs = this.#latestMs
+    const queues = (this.#levels[head.priority] ??= createServed())
+    const queue = remember(queues, head.queue)
+    queues.rotation.charge(queue, 1, this.#latestMs)
     if (head.turnMs !== undefined) return
-    const key = remember(queue.keys, head.key, () => ({ turnMs: 0, startCount: 0 }))
-    countStart(key, head.weight, this.#latestMs)
+    queue.keys ??= createServed()
+    queue.keys.rotation.charge(remember(queue.keys, head.key), head.weight, this.#latestMs)
   }
 
   /** Returns a negative number if `a` goes before `b` (TURN-1, TURN-3 and TURN-4). */
   #compare(a: Head, b: Head): number {
     if (a.priority !== b.priority) return b.priority - a.priority
-    const queueOfA = this.#levels[a.priority]?.get(a.queue)
-    const queueOfB = this.#levels[b.priority]?.get(b.queue)
+    const queueOfA = this.#levels[a.priority]?.byName.get(a.queue)
+    const queueOfB = this.#levels[b.priority]?.byName.get(b.queue)
     return (
       (queueOfA?.turnMs ?? 0) - (queueOfB?.turnMs ?? 0) ||
       findTurnMs(a, queueOfA) - findTurnMs(b, queueOfB) ||
@@ -178,8 +177,8 @@ export class Turns {
 }
 
 /** Returns when the head's fairness key began to wait for its turn. */
-function findTurnMs(head: Head, queue: QueueTurn | undefined): number {
-  return head.turnMs ?? Math.max(head.dueMs, queue?.keys.get(head.key)?.turnMs ?? 0)
+function findTurnMs(head: Head, queue: ServedMember | undefined): number {
+  return head.turnMs ?? Math.max(head.dueMs, queue?.keys?.byName.get(head.key)?.turnMs ?? 0)
 }
 
 function findLatestMs(heads: readonly Head[]): number {
@@ -204,19 +203,20 @@ function findAged<H extends Head>(heads: readonly H[]): H[] {
   return aged.filter(({ priority }) => priority === first?.priority)
 }
 
-/** Finds or creates an entry. A full map first forgets the half whose turns are longest ago. */
-function remember<T extends { turnMs: number }>(
-  turns: Map<string, T>,
-  name: string,
-  create: () => T,
-): T {
-  const known = turns.get(name)
+function createServed(): Served {
+  return { byName: new Map(), rotation: new Rotation() }
+}
+
+/** Finds or adds a member. A full rotation first forgets the half whose turns are longest ago. */
+function remember({ byName, rotation }: Served, name: string): ServedMember {
+  const known = byName.get(name)
   if (known !== undefined) return known
-  if (turns.size >= rememberedMax) {
-    const byAge = [...turns].sort(([, a], [, b]) => a.turnMs - b.turnMs)
-    for (const [old] of byAge.slice(0, rememberedMax / 2)) turns.delete(old)
+  for (const old of byName.size < rememberedMax ? [] : rotation.listNext(rememberedMax / 2)) {
+    rotation.remove(old)
+    byName.delete(old.name)
   }
-  const created = create()
-  turns.set(name, created)
-  return created
+  const member = { name, keys: undefined, turnMs: 0, startCount: 0, heapIndex: -1 }
+  byName.set(name, member)
+  rotation.put(member, 0)
+  return member
 }

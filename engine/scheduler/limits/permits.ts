@@ -372,7 +372,7 @@ export class Permits {
     else waiting.hold(task, waitListKey({ type: 'limit', scope: queue }))
   }
 
-  /** Queues a refused line. A limit that is not its key's would refuse its whole room too. */
+  /** Queues a refused line. A limit that is not its key's would refuse its whole set too. */
   #enterQueue({ line, blocker, isQueued }: LineDemand): void {
     const isShared =
       !isQueued && blocker !== undefined && !blocker.scope.startsWith(`${line.queue}/`)

@@ -146,7 +146,7 @@ export class ShardAccount implements LineOwner {
     const count = report.count - (this.#grants.get(id)?.count ?? 0)
     if (count <= 0) this.#lines.delete(id)
     else this.#lines.set(id, this.#queue.add({ ...report, count }, this, before?.servedMs ?? 0))
-    // The old line leaves last, so that its fairness key keeps its place in the room.
+    // The old line leaves last, so that its fairness key keeps its turn.
     if (before !== undefined) this.#queue.remove(before)
   }
 
