@@ -4,7 +4,10 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { defined } from '#base/assert'
+import { unlimitedBudget } from '#engine/shard/backlog-budget'
 import { playScene, type Scene } from '../sim/scene.ts'
+
+const backlog = { ...unlimitedBudget, oldTasksMin: 2 }
 
 function nodeAt(scene: Scene, id: number) {
   return defined(scene.cluster.machines[id - 1]?.process?.node, 'the node runs')
@@ -16,30 +19,43 @@ function countLed(scene: Scene, id: number): number {
     .filter(({ isLeader }) => isLeader).length
 }
 
-/** A simulated load takes no time, so these nodes only tell their peers that they are loading. */
-async function announceLoad(scene: Scene, ids: readonly number[]): Promise<void> {
-  await scene.pass(10)
-  for (const id of ids)
-    Object.defineProperty(nodeAt(scene, id).shards, 'isLoading', { value: true })
-  await scene.pass(3)
+/** Restarts these nodes in turn with a backlog. Their disks deliver it once the result is called. */
+async function restartWithBacklog(scene: Scene, ids: readonly number[]): Promise<() => void> {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  await scene.createTasks('job', 60, { target: { worker: { handler: 'send' } } })
+  await scene.pass(30)
+  for (const id of ids) {
+    scene.kill(id)
+    defined(scene.cluster.machines[id - 1], 'a node').disk.rows.longScanEnd = promise
+    await scene.start()
+    await scene.pass(10)
+    assert.ok(nodeAt(scene, id).shards.isLoading)
+  }
+  return resolve
 }
 
-for (const loading of [[], [2, 3]]) {
-  test(`a node with a full disk gives way while ${loading.length} peers are loading`, () =>
-    playScene({ shards: 3 }, async (scene) => {
-      await announceLoad(scene, loading)
-      assert.equal(countLed(scene, 1), 1)
-      defined(scene.cluster.machines[0], 'a node').isDiskFull = true
-      await scene.waitUntil(() => nodeAt(scene, 1).health.aside.isUrgent)
-      await scene.pass(3)
-      assert.equal(countLed(scene, 1), 0)
-    }))
-}
+test('a node gets its leaderships back only when it has loaded its backlog', () =>
+  playScene({ shards: 3, backlog }, async (scene) => {
+    const endLoad = await restartWithBacklog(scene, [2])
+    assert.equal(countLed(scene, 2), 0)
+    endLoad()
+    await scene.waitUntil(() => countLed(scene, 2) === 1)
+  }))
+
+test('a node with a full disk gives way although all its peers are loading', () =>
+  playScene({ shards: 3, backlog }, async (scene) => {
+    await restartWithBacklog(scene, [2, 3])
+    assert.equal(countLed(scene, 1), 3)
+    defined(scene.cluster.machines[0], 'a node').isDiskFull = true
+    await scene.waitUntil(() => nodeAt(scene, 1).health.aside.isUrgent)
+    await scene.pass(3)
+    assert.equal(countLed(scene, 1), 0)
+  }))
 
 test('a node that stops prefers a successor that is not loading', () =>
-  playScene({ shards: 6 }, async (scene) => {
-    await announceLoad(scene, [2])
+  playScene({ shards: 6, backlog }, async (scene) => {
+    await restartWithBacklog(scene, [2])
     await nodeAt(scene, 1).finishAttempts()
-    await scene.pass(0.5)
-    assert.deepEqual([countLed(scene, 2), countLed(scene, 3)], [2, 4])
+    await scene.pass(0.1)
+    assert.deepEqual([countLed(scene, 2), countLed(scene, 3)], [0, 6])
   }))

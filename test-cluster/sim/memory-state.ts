@@ -7,7 +7,7 @@ import type { RaftGroupId } from '#base/brand'
 import { compareBytes } from '#base/order'
 import type { Prng } from '#base/prng'
 import type { DamagedRaftGroup } from '#raft/host/ports'
-import type { Row, StateBatch, StateStore } from '#storage'
+import type { ReadView, Row, StateBatch, StateStore } from '#storage'
 import { ownerOf } from '../../storage/state/keys.ts'
 import { MemoryStateStore, SortedRows } from '../../storage/state/memory-state-store.ts'
 import { StateDamageError } from '../../storage/disk/state-errors.ts'
@@ -20,6 +20,8 @@ export class StateRows extends SortedRows {
   private earlier: readonly Row[] = []
   /** A read has found damage, so the next start checks every row. */
   isSuspect = false
+  /** While this is pending, a view's scans that read ahead wait, as if they had far to go. */
+  longScanEnd: Promise<void> | undefined
   /** The number of rows that have been written or removed. */
   changeCount = 0
   /** The number of single-row reads. */
@@ -140,6 +142,19 @@ export class FaultyStateStore extends MemoryStateStore {
     const values = await super.getMany(keys)
     if (keys.length > 0) await this.seek?.()
     return values
+  }
+
+  override view(): ReadView {
+    const view = super.view()
+    const { longScanEnd } = this.disk
+    if (longScanEnd === undefined) return view
+    return {
+      ...view,
+      async *scan(range) {
+        if (range.priority === 'ahead') await longScanEnd
+        yield* view.scan(range)
+      },
+    }
   }
 
   override write(batch: StateBatch): Promise<void> {
