@@ -64,6 +64,8 @@ export interface TextCodec<T> {
 
 export const plainText: TextCodec<string> = { stringify: (text) => text, parse: (text) => text }
 
+export type MeasuredTexts = Pick<TextColumn<string>, 'countBytes' | 'sample'>
+
 /** Stores values as text, in pages that are freed once they are empty. */
 export class TextColumn<T> {
   readonly #codec: TextCodec<T>
@@ -75,6 +77,21 @@ export class TextColumn<T> {
   constructor(codec: TextCodec<T>, plainCount: number = 2 * idsPerPage) {
     this.#plainCount = plainCount
     this.#codec = codec
+  }
+
+  /** Measures the texts that lie outside the heap. */
+  countBytes(): number {
+    return this.#pages.reduce((sum, page) => sum + (page?.liveBytes ?? 0), 0)
+  }
+
+  /** Returns about one value in `stride`. */
+  sample(stride: number): T[] {
+    const until = Math.max(this.#plain.length, this.#pages.length * idsPerPage)
+    // Even steps would always meet the same one of several kinds of values that alternate.
+    const ids = Array.from({ length: Math.ceil(until / stride) }, (_, at) =>
+      Math.floor(stride * (at + (((at + 1) * Math.SQRT2) % 1))),
+    )
+    return ids.flatMap((id) => this.get(id) ?? [])
   }
 
   get(id: number): T | undefined {

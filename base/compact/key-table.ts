@@ -2,7 +2,7 @@
 // keeps whatever else it knows about a string in columns under that id.
 
 import { defined } from '../assert.ts'
-import { IdPool, noId, NumberColumn, plainText, TextColumn } from './columns.ts'
+import { IdPool, type MeasuredTexts, noId, NumberColumn, plainText, TextColumn } from './columns.ts'
 
 let seedOfNewTables = 0
 
@@ -26,6 +26,10 @@ export class KeyTable {
 
   get size(): number {
     return this.#ids.size
+  }
+
+  get keys(): MeasuredTexts {
+    return this.#keys
   }
 
   /** Returns the key's id, or `noId`. */

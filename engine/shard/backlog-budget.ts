@@ -3,8 +3,10 @@
 //   BACKLOG-1. Which records are cached changes neither the order nor the outcome of any task.
 //   BACKLOG-2. Once a node has `linesMax` lines, each handler and priority of a queue gets only a
 //       few. Its other tasks are admitted as lines empty, in the turns of their fairness keys.
-//   BACKLOG-3. Once a node lists `tasksMax` tasks, it warns, and asks the producers of its largest
-//       queues to slow down. It refuses nothing.
+//   BACKLOG-3. A node that nears `tasksMax` warns, and asks the producers of its largest queues to
+//       slow down. It refuses nothing.
+//   BACKLOG-4. A queue that would exhaust `tasksMax` is paused on that node, and its further timers
+//       stay on disk. It resumes only once all are listed again, so no task starts out of order.
 
 import { limits } from '#machine'
 
@@ -31,15 +33,25 @@ export const unlimitedBudget: BacklogBudget = {
 }
 
 /** The memory that one of each takes. A line's includes what a limit needs to hold it back. */
-const bytesOf = { task: 200, line: 2_000, removal: 400 } as const
+export const bytesOf = { task: 200, line: 2_000, removal: 400 } as const
+/** `bytesOf.task` allows for a key of this size. */
+export const usualKeyBytes = 50
+/** All tasks may be on one shard, whose timing wheel cannot hold many more than this. */
+const tasksPerNodeMax = 60_000_000
 /** The lanes may have this many fairness keys for each line of the budget, at 200 bytes each. */
 export const keysPerLine = 3
 
-export function computeBacklogBudget(heapBytes: number, replicaCount: number): BacklogBudget {
+export function computeBacklogBudget(
+  { heapBytes, memoryBytes }: { readonly heapBytes: number; readonly memoryBytes: number },
+  replicaCount: number,
+): BacklogBudget {
+  // Less than a quarter of a task lies in the heap. A large heap in a small container is no help.
+  const taskBytes = Math.min(2 * heapBytes, memoryBytes / 2)
+  const objectBytes = Math.min(heapBytes, memoryBytes / 2)
   return {
     ...unlimitedBudget,
-    tasksMax: Math.floor(heapBytes / bytesOf.task),
-    linesMax: Math.floor(heapBytes / 2 / bytesOf.line),
-    removalsMax: heapBytes / 5 / Math.max(1, replicaCount) / bytesOf.removal,
+    tasksMax: Math.min(tasksPerNodeMax, Math.floor(taskBytes / bytesOf.task)),
+    linesMax: Math.floor(objectBytes / 2 / bytesOf.line),
+    removalsMax: objectBytes / 5 / Math.max(1, replicaCount) / bytesOf.removal,
   }
 }

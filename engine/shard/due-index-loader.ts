@@ -115,17 +115,19 @@ export class DueIndexLoader {
     this.source.machine.paging.timers.beginBacklog(backlog.queues)
   }
 
-  /** Loads what the first load skips. Timers that were set since the start are in memory. */
-  async loadBacklog(nextSlice: () => Promise<void>): Promise<void> {
+  /** Loads the timers of a backlog. Those that were set since `beginBacklog` are in memory. */
+  async loadBacklog(backlog: OldBacklog, nextSlice: () => Promise<void>): Promise<void> {
     const { store, group, machine } = this.source
-    const { timers } = machine.paging
+    const { paging } = machine
+    const { timers } = paging
     await this.loading
     if (this.closed) return
-    const range = keys.dueRange(group, { fromMs: 0, untilMs: this.skipped.untilMs })
-    const earlyMs = new Set(this.skipped.earlyMs)
+    const range = keys.dueRange(group, { fromMs: 0, untilMs: backlog.untilMs })
+    const earlyMs = new Set(backlog.earlyMs)
     const add: Machine['addLoaded'] = (rows, queueIds) => {
       for (const row of rows) {
-        if (!earlyMs.has(row.dueMs)) timers.loadOld(row, queueIds?.get(row.number))
+        if (earlyMs.has(row.dueMs) || (row.kind === 'FIRE' && paging.isQueued(row.key))) continue
+        timers.loadOld(row, queueIds?.get(row.number))
       }
     }
     const view = store.view()

@@ -206,10 +206,24 @@ export class ShardReplica implements StateMachine {
     const { oldBacklog } = this.durable
     if (oldBacklog !== undefined) this.window.skipBacklog(oldBacklog)
     const loading = this.loadAhead()
-    const nextSlice = (): Promise<void> => this.background.nextUrgentSlice()
-    this.treatFailureAsFatal(
-      oldBacklog ? this.window.loadBacklog(nextSlice).then(onArrival) : loading,
-    )
+    this.treatFailureAsFatal(oldBacklog ? this.loadBacklog(oldBacklog) : loading)
+  }
+
+  private async loadBacklog(backlog: OldBacklog, window = this.window): Promise<void> {
+    await window.loadBacklog(backlog, () => this.background.nextUrgentSlice())
+    this.onApplied()
+  }
+
+  /** Starts to load the timers that were left on disk for lack of memory (BACKLOG-4). */
+  relistQueues(): void {
+    const { window } = this
+    const { timers } = this.current.paging
+    if (timers.unlistedQueues.size === 0 || this.isLoading) return
+    const backlog = { untilMs: timers.boundMs, queues: [...timers.unlistedQueues], earlyMs: [] }
+    timers.unlistedQueues.clear()
+    timers.beginBacklog(backlog.queues)
+    // The latest of those timers reach the due index only with a flush.
+    this.treatFailureAsFatal(this.waitUntilFlushed().then(() => this.loadBacklog(backlog, window)))
   }
 
   /** A state that an older build restored has no payload sums, so its tasks are scanned once. */

@@ -22,7 +22,7 @@ export interface Work {
 export function computeSmallBudget({ budgetTasks, shards }: Workload): BacklogBudget {
   const share = Math.ceil(budgetTasks / shards)
   return {
-    ...computeBacklogBudget(smallHeapBytes, shards),
+    ...computeBacklogBudget({ heapBytes: smallHeapBytes, memoryBytes: Infinity }, shards),
     cachedTasksMax: share,
     removalsMax: share,
   }

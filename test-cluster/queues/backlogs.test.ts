@@ -247,9 +247,10 @@ test('WHEEL-9: a node notes its old backlog, and runs it in order after a restar
 })
 
 test('BACKLOG-3: a full node accepts tasks, but slows the producers of its largest queue', async () => {
-  await playScene({ nodes: 1, shards: 2, backlog: { ...backlog, tasksMax: 50 } }, async (scene) => {
+  await playScene({ nodes: 1, shards: 2, backlog: { ...backlog, tasksMax: 70 } }, async (scene) => {
     await scene.call('CreateQueue', { queue: { queueId: 'mail', slowStart: duration(0) } })
     await scene.call('PauseQueue', { queueId: 'mail' })
+    await scene.createTasks('distant', 200, { delay: duration(86_400_000) })
     await scene.createTasks('mail', 50, { queue: 'mail' })
     await scene.pass(2)
     const isSlowed = async (queue: string): Promise<boolean> => {

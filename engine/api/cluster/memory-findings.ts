@@ -29,6 +29,7 @@ function explain(shortage: MemoryShortage, { groups }: Report) {
   const count = (state: 'ready' | 'leases'): string =>
     groups.reduce((sum, { tasks }) => sum + (tasks?.[state] ?? 0), 0).toLocaleString('en')
   const held = `${count('ready')} due and ${count('leases')} running tasks`
+  if (kind === 'backlog') return explainBacklog(shortage)
   if (kind === 'heap') {
     return {
       detail: `The node holds ${held}. It aborts when its heap is full.`,
@@ -48,5 +49,19 @@ function explain(shortage: MemoryShortage, { groups }: Report) {
   return {
     detail: `The node takes ${toMib(ownBytes)} MiB, and holds ${held}. ${risk}`,
     remedy: `${enlarge}, or run fewer large tasks at once.`,
+  }
+}
+
+function explainBacklog({ pausedQueues = [] }: MemoryShortage) {
+  const enlarge = 'restart the node with more memory and a larger heap'
+  if (pausedQueues.length === 0) {
+    return {
+      detail: 'Each due task takes memory. The node will pause the queues that no longer fit.',
+      remedy: `Work the backlog off, stop its producers, or ${enlarge}.`,
+    }
+  }
+  return {
+    detail: `The node has paused ${pausedQueues.join(', ')}. It still stores all tasks.`,
+    remedy: `Cancel or postpone due tasks, oldest first, until the rest fit, or ${enlarge}.`,
   }
 }

@@ -35,7 +35,10 @@ export interface MemoryUse {
   readonly ownBytes?: number
 }
 
-export interface MemoryShortage extends MemoryUse {
+export interface MemoryShortage extends Omit<MemoryUse, 'kind'> {
+  readonly kind: MemoryUse['kind'] | 'backlog'
+  /** Each `namespace/queue` that the node has paused, because its backlog does not fit. */
+  readonly pausedQueues?: readonly string[]
   readonly isCritical: boolean
 }
 

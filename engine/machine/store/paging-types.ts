@@ -1,5 +1,6 @@
 // The interface by which a replica measures and bounds the memory of its state machine.
 
+import type { MeasuredTexts } from '#base/compact/columns'
 import type { DueRow } from '../records/rows.ts'
 import type { UnreadRemovals } from '../timers/unread-removals.ts'
 
@@ -14,6 +15,8 @@ export interface Paging {
   /** Loads an old backlog while entries are being applied (WHEEL-9). */
   readonly timers: {
     readonly isLoadingBacklog: boolean
+    readonly boundMs: number
+    readonly unlistedQueues: Set<string>
     beginBacklog(queues: readonly string[]): void
     loadOld(row: DueRow, queueId?: string): void
     endBacklog(): void
@@ -27,6 +30,10 @@ export interface Paging {
   countDue(): number
   /** Counts the tasks that are due or soon due. One with an ordering key counts twice. */
   countListed(): number
+  /** Returns the columns that hold the keys of those tasks. */
+  listKeyColumns(): MeasuredTexts[]
+  /** Returns whether a task has left the timing wheel for a lane. */
+  isQueued(key: string): boolean
   /** Counts the decoded tasks that are cached. */
   countCached(): number
 }

@@ -20,7 +20,10 @@ export function createPaging(state: State): Paging {
     listOrderedTimes: (untilMs, limit) => order.listFirstTimes(untilMs, limit),
     lanes: ready.storage,
     countDue: () => ready.ids.size,
-    countListed: () => ready.ids.size + timers.fire.size + order.size,
+    countListed: () =>
+      [ready.ids, order, ...timers.fireWheels].reduce((sum, { size }) => sum + size, 0),
+    listKeyColumns: () => [ready.ids, ...timers.fireWheels].map(({ keys }) => keys),
+    isQueued: (key) => ready.has(key),
     countCached: () => tasks.cleanCount,
   }
 }

@@ -4,7 +4,7 @@
 // handled when a log entry advances the clock: `removal` holds the RETENTION timers, which may be
 // postponed, and `expiry` holds the rest.
 //   WHEEL-6. Every record's timer that is due before `boundMs` is in a wheel or was popped, except
-//       for rows that a load in progress has not delivered yet, and removals that were left on disk
+//       for rows that a load in progress has not delivered yet, and those that were left on disk
 //       to save memory (`mayBeOnDisk`).
 
 import { assert, defined } from '#base/assert'
@@ -24,6 +24,8 @@ export class Timers {
    * wheel of their own until then, so that no task passes an older or more urgent one on disk.
    */
   #withheld: { queues: ReadonlySet<string>; wheel: TimingWheel } | undefined
+  /** The further timers of each `namespace/queue` in this set stay on disk (BACKLOG-4). */
+  readonly unlistedQueues: Set<string> = new Set()
   #loadedUntilMs = 0
   #boundMs = 0
   readonly #sweepFrom: number
@@ -62,7 +64,13 @@ export class Timers {
   mayBeOnDisk(row: DueRow): boolean {
     if (row.kind === 'RETENTION') return row.dueMs >= this.unreadRemovals.fromMs
     if (row.kind === 'RESERVATION') return row.dueMs >= this.unreadReservations.fromMs
-    return this.isLoadingBacklog && this.#wheelOf(row) === this.fire
+    const isIncomplete = this.isLoadingBacklog || this.unlistedQueues.size > 0
+    return isIncomplete && this.#wheelOf(row) === this.fire
+  }
+
+  /** The wheels that hold the timers of waiting tasks. */
+  get fireWheels(): TimingWheel[] {
+    return this.#withheld ? [this.fire, this.#withheld.wheel] : [this.fire]
   }
 
   get isLoadingBacklog(): boolean {
@@ -142,6 +150,8 @@ export class Timers {
   #insert(row: DueRow, queueId: string | undefined): void {
     const hasQueue = row.kind === 'FIRE' && queueId !== undefined
     const queue = hasQueue ? qualifyQueue(row.key, queueId) : ''
+    // A task with an ordering key is in memory in any case (ORDER-8).
+    if (this.unlistedQueues.has(queue) && row.extra?.turn === undefined) return
     const wheel = this.#withheld?.queues.has(queue) ? this.#withheld.wheel : this.#wheelOf(row)
     wheel.insert(row, queue)
   }

@@ -15,7 +15,7 @@
 //   WHEEL-5. Timers are popped in the order (dueMs, number), whatever the order of insertion.
 
 import { assert } from '#base/assert'
-import { plainText, TextColumn, type TextCodec } from '#base/compact/columns'
+import { type MeasuredTexts, plainText, TextColumn, type TextCodec } from '#base/compact/columns'
 import { type DueExtra, type DueRow, type TimerKind, timerKinds } from '../machine.ts'
 import { TimerHeap } from './timer-heap.ts'
 
@@ -93,6 +93,10 @@ export class TimingWheel {
   /** A wheel whose size is bounded can keep all its keys on the heap, which is faster. */
   constructor({ isBounded = false } = {}) {
     this.#key = new TextColumn(plainText, isBounded ? Infinity : undefined)
+  }
+
+  get keys(): MeasuredTexts {
+    return this.#key
   }
 
   get size(): number {

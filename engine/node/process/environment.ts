@@ -115,12 +115,7 @@ export interface NodeEnvironment {
   idleConnectionsMax?(): number
 }
 
-let backlogBytes: number | undefined
-
-/** Most of a backlog lies outside the heap, so a large heap in a small container is no help. */
-function readBacklogBytes(): number {
-  return (backlogBytes ??= Math.min(readHeapBytes(), readMemoryBytes() / 2))
-}
+let memorySizes: { heapBytes: number; memoryBytes: number } | undefined
 
 seedKeyTables(randomInt(2 ** 31))
 
@@ -140,7 +135,10 @@ export const realEnvironment: NodeEnvironment = {
     return (user + system) / 1_000
   },
   measureMemory,
-  backlogBudget: (replicaCount) => computeBacklogBudget(readBacklogBytes(), replicaCount),
+  backlogBudget: (replicaCount) => {
+    memorySizes ??= { heapBytes: readHeapBytes(), memoryBytes: readMemoryBytes() }
+    return computeBacklogBudget(memorySizes, replicaCount)
+  },
   idleConnectionsMax: () => computeIdleBudget(readMemoryBytes()),
   openDirectory: openDataDirectory,
   dataDisk: (path) => new DataDisk(path),

@@ -1,20 +1,36 @@
 // Compares the waiting tasks and lines of all replicas on a node with its budget, and applies the
-// two limits that shard/backlog-budget.ts describes.
+// limits that shard/backlog-budget.ts describes.
 
+import type { MemoryShortage } from '#engine/cluster/metadata/node-status'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
 import type { LocalShard } from '#engine/scheduler/local-shard'
-import { type BacklogBudget, keysPerLine } from '#engine/shard/backlog-budget'
-import { countedStates, joinKey } from '#machine'
+import {
+  type BacklogBudget,
+  bytesOf,
+  keysPerLine,
+  usualKeyBytes,
+} from '#engine/shard/backlog-budget'
+import type { ShardReplica } from '#engine/shard/replica'
+import { qualifyQueue } from '#machine'
 import type { NodeContext } from './node-context.ts'
 
 const warnEveryMs = 600_000
-/** Smaller queues may exceed the budget by this share, since a large one can use up all of it. */
+/** From this share of `tasksMax` on, the node warns and slows producers. Below it, pauses end. */
+const shortShare = 0.7
+/**
+ * A queue is paused once it takes this many times the memory that is still free. A single large
+ * queue thus stops at nine tenths, and leaves the rest to the others.
+ */
+const usedPerFreeMax = 9
+/** Smaller queues may exceed `linesMax` by this share, since a large one can use up all of it. */
 const reserveShare = 0.1
-const waitingAt = [countedStates.indexOf('PENDING'), countedStates.indexOf('RETRYING')]
+/** A sample reads this many records. It is renewed after a while, or once the usage has changed. */
+const sampling = { size: 256, everyMs: 60_000, usageStep: 0.005 } as const
 
 interface BacklogWatchOptions extends Pick<NodeContext, 'clock' | 'warn'> {
   readonly shards: ReadonlyMap<unknown, Pick<LocalShard, 'replica' | 'waiting'>>
   readonly budget: () => BacklogBudget
+  readonly onResume: () => void
 }
 
 export class BacklogWatch implements BackgroundJob {
@@ -23,30 +39,50 @@ export class BacklogWatch implements BackgroundJob {
   usage: { tasks: number; lines: number } = { tasks: 0, lines: 0 }
   /** Each `namespace/queue` whose producers this node asks to slow down (BACKLOG-3). */
   fullQueues: readonly string[] = []
+  /** Each `namespace/queue` whose due tasks are not all listed on this node (BACKLOG-4). */
+  readonly pausedQueues: Set<string> = new Set()
   readonly #options: BacklogWatchOptions
   #warnAtMs = -Infinity
+  #sampled = { atMs: 0, usage: 0 }
 
   constructor(options: BacklogWatchOptions) {
     this.#options = options
   }
 
   run(): void {
-    const { shards, budget, clock, warn } = this.#options
-    const { tasksMax, linesMax, linesPerQueueMin } = budget()
-    let [taskCount, lineCount, keyCount] = [0, 0, 0]
+    const { budget, clock, warn } = this.#options
+    const limits = budget()
+    this.usage = { tasks: this.#limitTasks(limits), lines: this.#limitLines(limits) }
+    const isShort = this.usage.tasks >= shortShare || this.usage.lines >= 1
+    if (!isShort || clock.monotonicMs() < this.#warnAtMs) return
+    this.#warnAtMs = clock.monotonicMs() + warnEveryMs
+    const fields = { usage: this.usage, pausedQueues: [...this.pausedQueues] }
+    warn('the backlog is short of memory: reduce it, or add memory and enlarge the heap', fields)
+  }
+
+  listShortages(): MemoryShortage[] {
+    const pausedQueues = [...this.pausedQueues]
+    const isCritical = pausedQueues.length > 0 || this.usage.tasks >= 1
+    if (this.usage.tasks < shortShare && !isCritical) return []
+    const limitBytes = this.#options.budget().tasksMax * bytesOf.task
+    const usedBytes = Math.round(this.usage.tasks * limitBytes)
+    return [
+      { kind: 'backlog', usedBytes, ownBytes: usedBytes, limitBytes, isCritical, pausedQueues },
+    ]
+  }
+
+  /** Applies BACKLOG-2, and returns the share of its limit that is in use. */
+  #limitLines({ linesMax, linesPerQueueMin }: BacklogBudget): number {
+    const { shards } = this.#options
+    let [lineCount, keyCount] = [0, 0]
     for (const { replica, waiting } of shards.values()) {
-      const { paging } = replica.machine
       // A former leader must drop its lines when a snapshot has replaced their tasks.
       waiting?.followMachine()
-      taskCount += paging.countListed()
       lineCount += waiting?.countLines() ?? 0
-      keyCount += paging.lanes.keyCount
+      keyCount += replica.machine.paging.lanes.keyCount
     }
     // Keys have their own limit, since they keep the turns of the tasks that get no line.
     const [lines, keys] = [lineCount / linesMax, keyCount / keysPerLine / linesMax]
-    const usage = { tasks: taskCount / tasksMax, lines: Math.max(lines, keys) }
-    this.usage = usage
-    this.fullQueues = usage.tasks < 1 ? [] : this.#listLargestQueues()
     const limitAt = (share: number): number => {
       if (share < 1) return Infinity
       const reserve = share < 1 + reserveShare ? linesMax * reserveShare : 0
@@ -56,24 +92,69 @@ export class BacklogWatch implements BackgroundJob {
       replica.machine.paging.lanes.keysPerQueueMax = limitAt(keys)
       if (waiting) waiting.linesPerScopeMax = limitAt(lines)
     }
-    if (Math.max(usage.tasks, usage.lines) < 1 || clock.monotonicMs() < this.#warnAtMs) return
-    this.#warnAtMs = clock.monotonicMs() + warnEveryMs
-    const fields = { taskCount, tasksMax, lineCount, linesMax, keyCount }
-    warn('the backlog exceeds its budget: work it off, or add memory and enlarge the heap', fields)
+    return Math.max(lines, keys)
   }
 
-  /** Lists the queues that have at least half the average number of waiting tasks. */
-  #listLargestQueues(): string[] {
-    const sizes = new Map<string, number>()
-    let total = 0
-    for (const { replica } of this.#options.shards.values()) {
-      for (const { namespace, queue, counts } of replica.machine.counts()) {
-        const name = joinKey(namespace, queue)
-        const size = waitingAt.reduce((sum, at) => sum + (counts[at] ?? 0), 0)
-        if (size > 0) sizes.set(name, (sizes.get(name) ?? 0) + size)
-        total += size
-      }
+  /** Applies BACKLOG-3 and BACKLOG-4, and returns the share of their limit that is in use. */
+  #limitTasks({ tasksMax }: BacklogBudget): number {
+    const replicas = Array.from(this.#options.shards.values(), ({ replica }) => replica)
+    let [count, keyBytes] = [0, 0]
+    for (const { machine } of replicas) {
+      count += machine.paging.countListed()
+      for (const keys of machine.paging.listKeyColumns()) keyBytes += keys.countBytes()
     }
-    return [...sizes].filter(([, size]) => 2 * size * sizes.size >= total).map(([name]) => name)
+    const usage = (count + Math.max(0, keyBytes - count * usualKeyBytes) / bytesOf.task) / tasksMax
+    const atMs = this.#options.clock.monotonicMs()
+    const hasChanged = Math.abs(usage - this.#sampled.usage) >= sampling.usageStep
+    if (usage < shortShare) {
+      this.fullQueues = []
+      if (this.pausedQueues.size > 0) for (const replica of replicas) replica.relistQueues()
+    } else if (hasChanged || atMs >= this.#sampled.atMs + sampling.everyMs) {
+      this.#sampled = { atMs, usage }
+      this.#restrainLargest(replicas, count, usage)
+    }
+    if (this.pausedQueues.size > 0) this.#resumeListed(replicas)
+    return usage
   }
+
+  /** The stored counts cannot find the largest queues, because they include distant tasks. */
+  #restrainLargest(replicas: readonly ShardReplica[], count: number, usage: number): void {
+    const stride = Math.ceil(count / sampling.size)
+    const sample = replicas.flatMap((replica) => sampleListedTasks(replica, stride))
+    const byQueue = Map.groupBy(sample, ({ queue }) => queue)
+    this.fullQueues = [...byQueue]
+      .filter(([, tasks]) => 2 * tasks.length * byQueue.size >= sample.length)
+      .map(([queue]) => queue)
+    for (const [queue, tasks] of byQueue) {
+      // A pause would save nothing on tasks with ordering keys, which are always listed.
+      const share = Math.min(1, (tasks.filter((task) => !task.isOrdered).length * stride) / count)
+      if (share === 0 || share * usage < usedPerFreeMax * (1 - usage)) continue
+      if (!this.pausedQueues.has(queue)) this.#warnAtMs = -Infinity
+      this.pausedQueues.add(queue)
+      for (const { machine } of replicas) machine.paging.timers.unlistedQueues.add(queue)
+    }
+  }
+
+  #resumeListed(replicas: readonly ShardReplica[]): void {
+    if (replicas.some(({ isSorting }) => isSorting)) return
+    for (const queue of this.pausedQueues) {
+      if (replicas.some(({ machine }) => machine.paging.timers.unlistedQueues.has(queue))) continue
+      this.pausedQueues.delete(queue)
+      this.#options.onResume()
+    }
+  }
+}
+
+function sampleListedTasks(
+  { machine, handle }: ShardReplica,
+  stride: number,
+): { queue: string; isOrdered: boolean }[] {
+  // The store's rows do not match the machine while a snapshot is being installed.
+  if (handle?.appliedMeta() === undefined) return []
+  const keys = machine.paging.listKeyColumns().flatMap((column) => column.sample(stride))
+  return keys.flatMap((key) => {
+    const { queue, extra } = machine.peekTask(key)?.definition ?? {}
+    if (queue === undefined) return []
+    return { queue: qualifyQueue(key, queue), isOrdered: extra?.orderingKey !== undefined }
+  })
 }

@@ -82,14 +82,28 @@ export class ShardSet {
     })
     const { clock, quorumBoundedClock } = node
     const budget = this.computeBacklogBudget
-    this.backlog = new BacklogWatch({ clock, warn: node.warn, shards: this.locals, budget })
+    const onResume = (): void => {
+      for (const { scheduler } of this.shards.values()) node.wakeups.soon(scheduler)
+    }
+    this.backlog = new BacklogWatch({
+      clock,
+      warn: node.warn,
+      shards: this.locals,
+      budget,
+      onResume,
+    })
     const file = node.environment.historyFile?.(node.files)
     this.history = NodeHistory.open({ clock: quorumBoundedClock, file, warn: node.warn })
     // The table is read lazily, because the metadata group starts later.
     const table = (): ResourceReader => node.resources.table
     const refresh = (timeoutMs: number): Promise<void> => node.resources.refresh(timeoutMs)
     const holds = new Holds(
-      { table, refresh, isCurrent: () => node.metadata.isCurrent },
+      {
+        table,
+        refresh,
+        isCurrent: () => node.metadata.isCurrent,
+        pausedHere: this.backlog.pausedQueues,
+      },
       quorumBoundedClock,
     )
     this.holds = holds
@@ -247,8 +261,9 @@ export class ShardSet {
     return true
   }
 
-  /** Whether a replica is still loading its backlog. Peers keep their leaderships meanwhile. */
+  /** Whether a backlog is not wholly in memory yet. Peers keep their leaderships meanwhile. */
   get isLoading(): boolean {
+    if (this.backlog.pausedQueues.size > 0) return true
     return [...this.locals.values()].some(({ replica }) => replica.isLoading)
   }
 

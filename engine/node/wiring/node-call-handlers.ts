@@ -139,7 +139,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
   const { utilization, isPeak, debt } = node.background.load
   return {
     startedMs: node.startedMs,
-    memoryShortages: health.memory.listShortages(),
+    memoryShortages: [...health.memory.listShortages(), ...shards.backlog.listShortages()],
     memoryBytes: memory.bytes,
     ...disk,
     isDiskFull: node.diskSpace.isFull,
