@@ -189,6 +189,18 @@ export class PermitQueue {
       if (head.line !== line) head.line.wake()
       this.#shorten(line, 1)
       line.owner.grant(line)
+      if (lineSet.scopes.length === 0) this.#setAsideRestOfKey(line)
+    }
+  }
+
+  /**
+   * A freed slot wakes its key's lines in all shards, but only one gets it. Without a shared limit,
+   * each of the others would now win a comparison of all heads, only to be set aside again.
+   */
+  #setAsideRestOfKey({ lineSet, priority, key }: QueuedLine): void {
+    for (;;) {
+      const next = lineSet.lines.findHead(priority, key, 0)?.line
+      if (next === undefined || !this.#setAsideIfBlocked(next)) return
     }
   }
 
