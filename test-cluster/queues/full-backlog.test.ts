@@ -60,7 +60,11 @@ for (const nodes of [1, 3]) {
 
 test('BACKLOG-4: a queue with ordering keys is not paused, since that would save nothing', () =>
   playScene({ nodes: 1, shards: 1, backlog: budget }, async (scene) => {
-    await scene.createTasks('step', 120, { taskId: '', target: mail.target, orderingKey: 'account' })
+    await scene.createTasks('step', 120, {
+      taskId: '',
+      target: mail.target,
+      orderingKey: 'account',
+    })
     await scene.pass(20)
     assert.match((await findProblem(scene))?.severity ?? '', /CRITICAL/)
     assert.equal((await lease(scene, 'default')).length, 1)
