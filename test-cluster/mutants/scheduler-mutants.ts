@@ -65,7 +65,7 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'turn-ignores-weight',
     rule: 'TURN-3',
     file: 'engine/machine/dispatch/turns.ts',
-    find: 'if (key.startCount < weight) return false',
+    find: 'if (member.startCount < weight) return false',
     replace: '',
     effect: 'all fairness keys get the same share, whatever their weights',
   },
