@@ -17,8 +17,9 @@ export function listMemoryFindings(nodeId: number, report: Report): Finding[] {
       nodeId,
       subject: kind,
       severity: isCritical ? 'CRITICAL' : 'WARNING',
-      // The work of a stopped peer could end this node too. A machine may be full by design.
-      blocksRestart: isCritical && kind !== 'machine',
+      // The work of a stopped peer could end this node too. A machine may be full by design,
+      // and a full backlog needs a restart with more memory.
+      blocksRestart: isCritical && kind !== 'machine' && kind !== 'backlog',
       problem: { id, title, ...explain(shortage, report), command: 'node list' },
     })
   })

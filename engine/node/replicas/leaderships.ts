@@ -26,7 +26,7 @@ export interface Replica {
   readonly handle: RaftGroupHandle
   /** The nodes that hold a replica, preferred leader first. Empty means no preference. */
   readonly nodes: readonly NodeId[]
-  /** The replica is still loading its backlog, so any other would be a better leader. */
+  /** The replica has not loaded all of its backlog, so any other would be a better leader. */
   readonly isLoading?: boolean
 }
 

@@ -261,9 +261,8 @@ export class ShardSet {
     return true
   }
 
-  /** Whether a backlog is not wholly in memory yet. Peers keep their leaderships meanwhile. */
+  /** Whether a replica is still loading its backlog. Peers keep their leaderships meanwhile. */
   get isLoading(): boolean {
-    if (this.backlog.pausedQueues.size > 0) return true
     return [...this.locals.values()].some(({ replica }) => replica.isLoading)
   }
 

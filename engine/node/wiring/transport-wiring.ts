@@ -45,7 +45,11 @@ export function connectPeers(
     ],
     isMember: () => node.startedMetadata?.state.nodes.some(({ id }) => id === self) === true,
     onCaller,
-    isDraining: () => node.stopping || node.leaderships.isGivingWay || node.shards.isLoading,
+    isDraining: () =>
+      node.stopping ||
+      node.leaderships.isGivingWay ||
+      node.shards.isLoading ||
+      node.shards.backlog.pausedQueues.size > 0,
     isDiskFull: () => node.diskSpace.forbidsWork,
     readVitals: () => node.health.readVitals(),
     admit: async (peer, theirs) => {
