@@ -19,7 +19,7 @@ function countLed(scene: Scene, id: number): number {
     .filter(({ isLeader }) => isLeader).length
 }
 
-/** Restarts these nodes in turn with a backlog. Their disks deliver it once the result is called. */
+/** Restarts these nodes in turn with a backlog. They load it only once the result is called. */
 async function restartWithBacklog(scene: Scene, ids: readonly number[]): Promise<() => void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   await scene.createTasks('job', 60, { target: { worker: { handler: 'send' } } })

@@ -208,8 +208,8 @@ export const nodeMutants: readonly Mutant[] = [
     id: 'slow-disk-untold',
     rule: 'PITFALL-26',
     file: 'engine/node/wiring/transport-wiring.ts',
-    find: 'node.stopping || node.leaderships.isGivingWay',
-    replace: 'node.stopping',
+    find: 'node.leaderships.isGivingWay ||',
+    replace: '',
     effect: 'a slow node is given its leaderships back every two seconds',
   },
   {
