@@ -58,22 +58,30 @@ async function main(): Promise<number> {
     return values.help ? 0 : 2
   }
   const tools = await prepareTools()
-  const waiting = runs.entries()
   const lines: string[] = []
   let passedCount = 0
-  const work = async (): Promise<void> => {
-    for (const [at, run] of waiting) {
-      const result = await runRow(run, tools)
-      if (result?.violations.length === 0) passedCount += 1
-      lines[at] = formatRow(run.row.title, run.nodes, result)
-      console.log(lines[at])
-    }
+  const work = async (run: Run): Promise<void> => {
+    const result = await runRow(run, tools)
+    if (result?.violations.length === 0) passedCount += 1
+    const line = formatRow(run.row.title, run.nodes, result)
+    lines[runs.indexOf(run)] = line
+    console.log(line)
   }
   console.log(tableHead)
-  await Promise.all(Array.from({ length: Number(values.jobs) }, work))
+  for (const batch of formBatches(runs, Number(values.jobs))) await Promise.all(batch.map(work))
   writeFileSync(join(out, 'table.md'), `${[tableHead, ...lines].join('\n')}\n`)
   console.log(`\n${passedCount} of ${runs.length} passed. The table and the logs are in ${out}.`)
   return passedCount === runs.length ? 0 : 1
+}
+
+/**
+ * Clusters that share the machine start together, because a start takes much CPU and would disturb
+ * one that is being judged. The order of the rows puts a small cluster beside a large one.
+ */
+function formBatches(runs: readonly Run[], size: number): Run[][] {
+  const light = rows.flatMap((row) => runs.filter((run) => run.row === row && !row.isHeavy))
+  const batches = Map.groupBy(light, (_, at) => Math.floor(at / size)).values()
+  return [...batches, ...runs.filter(({ row }) => row.isHeavy).map((run) => [run])]
 }
 
 /** Returns nothing if an argument is wrong. */

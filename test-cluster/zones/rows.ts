@@ -22,6 +22,8 @@ export interface Row {
   readonly replicas?: number
   /** If true, the problem list need not name the node, because the cluster sees nothing wrong. */
   readonly isUnseen?: boolean
+  /** If true, the row saturates the machine, so no other runs beside it. */
+  readonly isHeavy?: boolean
   readonly inflict: (victim: Victim) => void | Promise<void>
   /** Makes further checks at the end. */
   readonly listViolations?: (site: Site) => string[]
@@ -70,6 +72,7 @@ export const rows: readonly Row[] = [
     name: 'import',
     title: 'an import into one node',
     isUnseen: true,
+    isHeavy: true,
     inflict: importTasks,
     listViolations: (site) => (site.countWarnings('symptom') > 0 ? ['a node was called sick'] : []),
   },
