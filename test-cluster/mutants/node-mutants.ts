@@ -273,7 +273,7 @@ export const nodeMutants: readonly Mutant[] = [
     rule: 'DIVERT-3',
     file: 'engine/node/dispatch/egress-failover.ts',
     find: 'answer === undefined ||',
-    replace: '',
+    replace: 'answer !== undefined &&',
     effect: 'a node sends a request that a peer sends too',
   },
   {
