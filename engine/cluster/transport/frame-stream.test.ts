@@ -179,7 +179,9 @@ test('NODE-10: a stream without receipts is replaced although pings are answered
   const answerPings = (length: number): boolean =>
     Array.from({ length }, () => link.recordResponse()).includes(true)
   const sendUntilStalled = async (): Promise<void> => {
+    const patience = AbortSignal.timeout(20_000)
     for (; !link.progress.isStalled; answerPings(4)) {
+      assert.ok(!patience.aborted, 'a write does not wait for a receipt')
       await nextTurn()
       link.queue({ group: 1, type: 3, term: 1 })
       link.flush()
