@@ -12,7 +12,7 @@ for (const [delayMs, isTrusted] of [
   [999, true],
   [1_000, false],
 ] as const) {
-  test(`DETOUR-3: a poll that arrives twice after ${delayMs} ms keeps its deadline`, () => {
+  test(`a poll that arrives twice after ${delayMs} ms keeps its deadline`, () => {
     const clock = new FrozenClock()
     const starts: boolean[] = []
     const start: Executor['start'] = (attempt) => {
