@@ -10,6 +10,8 @@
 export const handshakeLimits = {
   burst: 64,
   waitingMax: 192,
+  /** After a congestion, the executor's slots return at about the pace of handshakes. */
+  slotsPerMs: 0.3,
   perTick: 4,
   tickMs: 3,
   earlyPerTick: 2,

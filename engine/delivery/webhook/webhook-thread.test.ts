@@ -104,7 +104,7 @@ test('an attempt arrives as it is, and its report comes back whole', async (t) =
 test('there is no room while many hosts wait for a handshake (REUSE-8)', async (t) => {
   const silent = createServer((socket) => socket.on('error', () => {}))
   const { url } = await listen(t, silent, { scheme: 'https' })
-  const thread = startThread(t, { concurrency: 1_000 })
+  const thread = startThread(t, { concurrency: 100_000 })
   const count = handshakeLimits.burst + handshakeLimits.waitingMax + 40
   // With a limit of its own, each namespace has its own pool.
   for (let n = 0; n < count; n++) {
@@ -119,6 +119,9 @@ test('there is no room while many hosts wait for a handshake (REUSE-8)', async (
   assert.equal(room, 0)
   await until(() => thread.room > 0)
   assert.equal(thread.inFlight, count, 'the room returns although no attempt has ended')
+  const firstRoom = thread.room
+  assert.ok(firstRoom < 50_000, 'it returns gradually')
+  await until(() => thread.room > firstRoom)
 })
 
 // If this broke, receivers would reject the signatures of a node whose system clock has jumped.

@@ -19,6 +19,7 @@ import type {
 } from '../attempt.ts'
 import type { SessionDeadline } from '../lease-deadline.ts'
 import { describeCrash, type Warn } from '../thread-crash.ts'
+import { handshakeLimits } from './handshake-queue.ts'
 import {
   type FromThread,
   type Order,
@@ -53,6 +54,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   private lastRun = 0
   private hasConnectedAhead = false
   private isCongested = false
+  private congestionEnd = { atMs: -Infinity, inFlight: 0 }
   private orders: Order[] = []
   /** The last attempt that was added to the unsent orders. */
   private previous: StoredWebhookAttempt | undefined
@@ -135,7 +137,11 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
 
   get room(): number {
     if (this.state !== 'RUNS' || this.isCongested) return 0
-    return this.limits.concurrency - this.running.size
+    // The news of the next congestion would come only after all slots had been filled again.
+    const { atMs, inFlight } = this.congestionEnd
+    const regained = Math.floor((this.clock.monotonicMs() - atMs) * handshakeLimits.slotsPerMs)
+    const slots = Math.min(this.limits.concurrency, inFlight + handshakeLimits.burst + regained)
+    return slots - this.running.size
   }
 
   start(attempt: StoredWebhookAttempt, done: Done): RunningAttempt {
@@ -206,6 +212,8 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   }
 
   private readonly receive = ({ reports, isCongested, isStopped }: FromThread): void => {
+    if (this.isCongested && !isCongested)
+      this.congestionEnd = { atMs: this.clock.monotonicMs(), inFlight: this.running.size }
     this.isCongested = isCongested
     for (const fields of unpack<ReportFields>(reports)) {
       const [run] = fields
