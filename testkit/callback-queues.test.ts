@@ -1,5 +1,6 @@
 // Tests callbacks that name their own queue. A failure means that an alarm waits behind the tasks
 // that it reports, or is sent to a queue that nobody has created.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

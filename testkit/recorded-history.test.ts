@@ -1,5 +1,6 @@
 // Tests that history is recorded when it happens. A failure means that a later change of a task
 // rewrites its attempts, or that retention hides an outcome or distorts a rate.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

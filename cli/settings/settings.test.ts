@@ -1,5 +1,6 @@
 // Tests where schedctl reads its settings from. A failure means that a command could reach the
 // wrong cluster.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
 // Checks that the English description of a cron expression names the times at which it really runs.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,5 +1,6 @@
 // Tests loading timers from disk ahead of their due time. A failure means that a stored task fires
 // early, twice or never, or that next year's timers take memory.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

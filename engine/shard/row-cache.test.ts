@@ -1,5 +1,6 @@
 // Tests rows that are read off the main thread. An outdated row would make replicas diverge, and
 // a row that is never dropped would leak memory.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

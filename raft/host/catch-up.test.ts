@@ -1,5 +1,6 @@
 // Tests when a leader gives up on a snapshot. A failure means that a large replica never catches
 // up, or that a dead or hopeless one wastes its leader's memory and time (HOST-13).
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

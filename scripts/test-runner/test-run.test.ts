@@ -1,5 +1,6 @@
 // Tests how the test runner reports missing tools and failures. A failure means that CI passes
 // although a tool was missing, or a failure cannot be repeated.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,6 @@
 // Tests CLIENT-36. A failure means that calls wait for a silent node, that a node is never used
 // again after it has recovered, or that probes keep a program alive.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

@@ -1,5 +1,6 @@
 // Tests the in-memory dedupe store. A failure means that a receiver forgets a task and handles it
 // twice.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import test from 'node:test'

@@ -1,4 +1,5 @@
 // Runs the conformance suite on every LogStore: the model, the simulated disk and the real one.
+// Run: slow
 
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,6 @@
 // Holds retries up in several ways, on three nodes with sixteen shards. A failure means that a
 // retry starts after its maximum age, or that its task does not fail then (ATTEMPT-7).
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

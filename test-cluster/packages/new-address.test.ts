@@ -1,6 +1,7 @@
 // Tests how nodes and clients resolve host names. A failure means that a pod that comes back under
 // another address cannot be called for minutes, or a proxy in the environment keeps nodes and
 // clients apart.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { promises as dns } from 'node:dns'

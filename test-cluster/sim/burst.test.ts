@@ -1,5 +1,6 @@
 // Checks that a node's components are wired together correctly for a burst. A failure means that a
 // scrub starts during it, or that a host's connection limit is not applied.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

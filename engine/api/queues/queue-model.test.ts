@@ -1,6 +1,7 @@
 // Compares a queue with a naive model through random pauses, purges, deletions, limits and crashes.
 // A failure means that the queue keeps or loses the wrong tasks. The test uses the real services,
 // operations, trimmer, state machine and LevelDB on virtual time.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,5 +1,6 @@
 // Tests the limit on how many finished tasks are kept. A failure means that they fill the disks, or
 // are deleted too early. The tests use real single-replica shards on LevelDB, with a manual clock.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

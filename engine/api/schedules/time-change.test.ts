@@ -1,5 +1,6 @@
 // Tests changing a schedule's time zone, expression, calendar or start time. A failure means that a
 // monthly charge could run twice or not at all, without a warning.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

@@ -1,5 +1,6 @@
 // Compares the rows of a split shard with those that a flush writes for the same records. A failure
 // means that a restore onto more shards loses a record, a timer or an index entry (SPLIT-1).
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
