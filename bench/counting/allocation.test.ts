@@ -1,7 +1,7 @@
 // Checks how many bytes a task or a schedule's run allocates. More garbage means longer pauses and
 // less throughput. The figures are repeatable because code that V8 does not optimise always
 // allocates the same amount.
-// Run: slow, slow, slow, quick, own process
+// Run: slow, own process
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
