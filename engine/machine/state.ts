@@ -250,8 +250,8 @@ export function changeTask(
   if (timer !== was) {
     state.order.remove(was)
     setTimer(state, task, timer)
-  } else if (timer.kind === 'FIRE' && state.timers.unlistedQueues.size > 0) {
-    // The task may have moved out of a queue whose timers were left on disk (BACKLOG-4).
+  } else if (timer.kind === 'FIRE' && wasQueue !== task.definition.queue) {
+    // The timers of the task's former queue may have been left on disk (BACKLOG-4).
     if (!state.ready.has(task.key)) state.timers.set(timer, task.definition.queue)
   }
   wakeNext(state, wasOrder)

@@ -11,6 +11,7 @@ import {
   type Machine,
   type OldBacklog,
   positionAfter,
+  qualifyQueue,
   type RemovalKind,
   trimSpans,
   type UnreadSpan,
@@ -124,10 +125,13 @@ export class DueIndexLoader {
     if (this.closed) return
     const range = keys.dueRange(group, { fromMs: 0, untilMs: backlog.untilMs })
     const earlyMs = new Set(backlog.earlyMs)
+    // A start has skipped the old timers of all queues, but a pause only those of its own.
+    const only = backlog === this.skipped ? undefined : new Set(backlog.queues)
     const add: Machine['addLoaded'] = (rows, queueIds) => {
       for (const row of rows) {
         if (earlyMs.has(row.dueMs) || (row.kind === 'FIRE' && paging.isQueued(row.key))) continue
-        timers.loadOld(row, queueIds?.get(row.number))
+        const queueId = row.extra?.queue ?? queueIds?.get(row.number)
+        if (!only || only.has(qualifyQueue(row.key, queueId ?? ''))) timers.loadOld(row, queueId)
       }
     }
     const view = store.view()

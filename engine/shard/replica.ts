@@ -215,13 +215,15 @@ export class ShardReplica implements StateMachine {
   }
 
   /** Starts to load the timers that were left on disk for lack of memory (BACKLOG-4). */
-  relistQueues(): void {
+  relistQueues(wanted: readonly string[]): void {
     const { window } = this
     const { timers } = this.current.paging
-    if (timers.unlistedQueues.size === 0 || this.isLoading) return
-    const backlog = { untilMs: timers.boundMs, queues: [...timers.unlistedQueues], earlyMs: [] }
-    timers.unlistedQueues.clear()
-    timers.beginBacklog(backlog.queues)
+    // While a snapshot is being installed, `window` may belong to the outgoing machine.
+    if (this.isLoading || this.handle?.appliedMeta() === undefined) return
+    const queues = wanted.filter((queue) => timers.unlistedQueues.delete(queue))
+    if (queues.length === 0) return
+    const backlog = { untilMs: timers.boundMs, queues, earlyMs: [] }
+    timers.beginBacklog(queues)
     // The latest of those timers reach the due index only with a flush.
     this.treatFailureAsFatal(this.waitUntilFlushed().then(() => this.loadBacklog(backlog, window)))
   }

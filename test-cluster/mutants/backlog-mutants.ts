@@ -115,4 +115,28 @@ export const backlogMutants: readonly Mutant[] = [
     replace: 'false',
     effect: 'shards move from node to node in a peak, and calls time out',
   },
+  {
+    id: 'full-queue-still-listed',
+    rule: 'BACKLOG-4',
+    file: 'engine/machine/timers/timers.ts',
+    find: 'this.unlistedQueues.has(queue) &&',
+    replace: 'false &&',
+    effect: 'a paused queue goes on filling the memory',
+  },
+  {
+    id: 'moved-task-stays-unlisted',
+    rule: 'BACKLOG-4',
+    file: 'engine/machine/state.ts',
+    find: '&& wasQueue !== task.definition.queue',
+    replace: '&& false',
+    effect: 'a task that leaves a full queue never starts',
+  },
+  {
+    id: 'relisted-before-flush',
+    rule: 'BACKLOG-4',
+    file: 'engine/shard/replica.ts',
+    find: 'this.waitUntilFlushed().then(',
+    replace: 'Promise.resolve().then(',
+    effect: 'the last tasks that a full queue has received never start',
+  },
 ]

@@ -5,14 +5,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { unlimitedBudget } from '#engine/shard/backlog-budget'
-import { playScene, type Scene } from '../sim/scene.ts'
+import { playScene, type Scene, type SceneTask } from '../sim/scene.ts'
 import { duration } from '../sim/workload/wire.ts'
 
 const budget = { ...unlimitedBudget, tasksMax: 100, oldTasksMin: 10 }
-const mail = { queue: 'mail', target: { worker: { handler: 'send' } } }
+const job = { target: { worker: { handler: 'send' } } }
+const mail = { ...job, queue: 'mail' }
 
 function readUsage({ cluster }: Scene): number {
   return Math.max(...cluster.machines.map((m) => m.process?.node?.shards.backlog.usage.tasks ?? 0))
+}
+
+function listPaused({ cluster }: Scene): string[] {
+  const watches = cluster.machines.flatMap(({ process }) => process?.node?.shards.backlog ?? [])
+  return [...new Set(watches.flatMap(({ pausedQueues }) => [...pausedQueues]))]
 }
 
 async function findProblem(scene: Scene) {
@@ -27,6 +33,10 @@ async function lease(scene: Scene, queue: string): Promise<string[]> {
 
 function listIds(name: string, count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${name}-${at}`)
+}
+
+async function cancel(scene: Scene, name: string, count: number): Promise<void> {
+  await Promise.all(listIds(name, count).map((taskId) => scene.call('CancelTask', { taskId })))
 }
 
 for (const nodes of [1, 3]) {
@@ -50,7 +60,7 @@ for (const nodes of [1, 3]) {
       assert.deepEqual(await lease(scene, 'default'), ['moved-0'])
 
       await scene.createTasks('urgent', 1, { ...mail, priority: 9 })
-      await Promise.all(listIds('spam', 75).map((taskId) => scene.call('CancelTask', { taskId })))
+      await cancel(scene, 'spam', 75)
       await scene.pass(20)
       assert.equal(await findProblem(scene), undefined)
       const expected = ['urgent-0', ...listIds('listed', 17), ...listIds('unlisted', 30)]
@@ -68,4 +78,67 @@ test('BACKLOG-4: a queue with ordering keys is not paused, since that would save
     await scene.pass(20)
     assert.match((await findProblem(scene))?.severity ?? '', /CRITICAL/)
     assert.equal((await lease(scene, 'default')).length, 1)
+  }))
+
+/** Runs a script once 92 tasks have paused the queue `mail`. */
+function playPaused(nodes: number, fields: SceneTask, script: (scene: Scene) => Promise<void>) {
+  return playScene({ nodes, shards: nodes, backlog: budget }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'mail' } })
+    await scene.createTasks('spam', 92, { ...mail, ...fields })
+    await scene.pass(10)
+    assert.deepEqual(listPaused(scene), ['default/mail'])
+    await script(scene)
+  })
+}
+
+test('BACKLOG-4: beside a full queue, another is paused only while it is large itself', () =>
+  playScene({ nodes: 1, shards: 1, backlog: budget }, async (scene) => {
+    await scene.call('CreateQueue', { queue: { queueId: 'mail' } })
+    await scene.createTasks('small', 2, job)
+    await scene.createTasks('spam', 105, mail)
+    await scene.pass(2)
+    assert.deepEqual(await lease(scene, 'default'), listIds('small', 2))
+
+    await scene.createTasks('large', 20, job)
+    await scene.pass(2)
+    await scene.createTasks('unlisted', 1, job)
+    assert.deepEqual(await lease(scene, 'default'), [])
+    await cancel(scene, 'large', 20)
+    await scene.pass(2)
+    assert.deepEqual(await lease(scene, 'default'), ['unlisted-0'])
+    assert.deepEqual(listPaused(scene), ['default/mail'])
+  }))
+
+test('BACKLOG-4: neither a pause nor its end lists the tasks of other queues twice', () =>
+  playPaused(1, {}, async (scene) => {
+    await scene.createTasks('soon', 3, { ...job, delay: duration(40_000) })
+    const task = { taskId: 'soon-0', labels: { size: 'large' } }
+    await scene.call('UpdateTask', { task, updateMask: { paths: ['labels'] } })
+    await cancel(scene, 'spam', 92)
+    await scene.pass(5)
+    assert.deepEqual([listPaused(scene), readUsage(scene)], [[], 0.03])
+  }))
+
+test('BACKLOG-4: cancelling a coming peak ends the pause on followers too', () =>
+  playPaused(3, { delay: duration(50_000) }, async (scene) => {
+    await cancel(scene, 'spam', 92)
+    await scene.pass(70)
+    assert.deepEqual(listPaused(scene), [])
+  }))
+
+test('BACKLOG-4: a node can be drained although all nodes have paused a queue', () =>
+  playPaused(3, {}, async (scene) => {
+    const nodeId = await scene.leaderOf(1)
+    await scene.call('DrainNode', { nodeId })
+    await scene.pass(10)
+    for (const shardId of [0, 1, 2, 3]) assert.notEqual(await scene.leaderOf(shardId), nodeId)
+  }))
+
+test('BACKLOG-4: no task is lost if each node is killed during a pause', () =>
+  playPaused(3, {}, async (scene) => {
+    await scene.createTasks('before', 9, { queue: 'mail' })
+    await scene.killEachNode()
+    await scene.createTasks('after', 9, { queue: 'mail' })
+    await cancel(scene, 'spam', 92)
+    assert.equal((await scene.awaitArrivals('', 18)).length, 18)
   }))

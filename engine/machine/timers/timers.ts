@@ -110,7 +110,7 @@ export class Timers {
   }
 
   /** Adds a timer of the old backlog. Any other kind was set after the start, and is in memory. */
-  loadOld(row: DueRow, queueId = row.extra?.queue): void {
+  loadOld(row: DueRow, queueId?: string): void {
     const isOld = this.#wheelOf(row) === this.fire && row.extra?.turn === undefined
     if (isOld) this.#insert(row, queueId)
   }

@@ -11,7 +11,7 @@ import {
   usualKeyBytes,
 } from '#engine/shard/backlog-budget'
 import type { ShardReplica } from '#engine/shard/replica'
-import { qualifyQueue } from '#machine'
+import { isWaiting, qualifyQueue } from '#machine'
 import type { NodeContext } from './node-context.ts'
 
 const warnEveryMs = 600_000
@@ -22,7 +22,9 @@ const shortShare = 0.7
  * queue thus stops at nine tenths, and leaves the rest to the others.
  */
 const usedPerFreeMax = 9
-/** Smaller queues may exceed `linesMax` by this share, since a large one can use up all of it. */
+/** A pause also ends once its queue takes less than this share of what would pause it. */
+const resumeShare = 1 / 4
+/** Smaller queues may exceed each limit by this share, since a large one can use up all of it. */
 const reserveShare = 0.1
 /** A sample reads this many records. It is renewed after a while, or once the usage has changed. */
 const sampling = { size: 256, everyMs: 60_000, usageStep: 0.005 } as const
@@ -42,6 +44,8 @@ export class BacklogWatch implements BackgroundJob {
   /** Each `namespace/queue` whose due tasks are not all listed on this node (BACKLOG-4). */
   readonly pausedQueues: Set<string> = new Set()
   readonly #options: BacklogWatchOptions
+  /** The paused queues that fit again. */
+  #fittingQueues: readonly string[] = []
   #warnAtMs = -Infinity
   #sampled = { atMs: 0, usage: 0 }
 
@@ -108,7 +112,8 @@ export class BacklogWatch implements BackgroundJob {
     const hasChanged = Math.abs(usage - this.#sampled.usage) >= sampling.usageStep
     if (usage < shortShare) {
       this.fullQueues = []
-      if (this.pausedQueues.size > 0) for (const replica of replicas) replica.relistQueues()
+      this.#fittingQueues = [...this.pausedQueues]
+      this.#sampled = { atMs, usage: 0 }
     } else if (hasChanged || atMs >= this.#sampled.atMs + sampling.everyMs) {
       this.#sampled = { atMs, usage }
       this.#restrainLargest(replicas, count, usage)
@@ -125,10 +130,17 @@ export class BacklogWatch implements BackgroundJob {
     this.fullQueues = [...byQueue]
       .filter(([, tasks]) => 2 * tasks.length * byQueue.size >= sample.length)
       .map(([queue]) => queue)
-    for (const [queue, tasks] of byQueue) {
-      // A pause would save nothing on tasks with ordering keys, which are always listed.
-      const share = Math.min(1, (tasks.filter((task) => !task.isOrdered).length * stride) / count)
-      if (share === 0 || share * usage < usedPerFreeMax * (1 - usage)) continue
+    const usageMax = Math.max(usedPerFreeMax * (1 - usage), reserveShare / byQueue.size)
+    const sampledMax = (usageMax / usage) * (count / stride)
+    // A pause would save nothing on tasks with ordering keys, which are always listed.
+    const countSampled = (queue: string): number =>
+      byQueue.get(queue)?.filter(({ isOrdered }) => !isOrdered).length ?? 0
+    // Adding one keeps a queue from resuming only because the sample has missed it.
+    this.#fittingQueues = [...this.pausedQueues].filter(
+      (queue) => countSampled(queue) + 1 < resumeShare * sampledMax,
+    )
+    for (const queue of byQueue.keys()) {
+      if (Math.min(countSampled(queue), count / stride) < sampledMax) continue
       if (!this.pausedQueues.has(queue)) this.#warnAtMs = -Infinity
       this.pausedQueues.add(queue)
       for (const { machine } of replicas) machine.paging.timers.unlistedQueues.add(queue)
@@ -136,6 +148,7 @@ export class BacklogWatch implements BackgroundJob {
   }
 
   #resumeListed(replicas: readonly ShardReplica[]): void {
+    for (const replica of replicas) replica.relistQueues(this.#fittingQueues)
     if (replicas.some(({ isSorting }) => isSorting)) return
     for (const queue of this.pausedQueues) {
       if (replicas.some(({ machine }) => machine.paging.timers.unlistedQueues.has(queue))) continue
@@ -153,8 +166,11 @@ function sampleListedTasks(
   if (handle?.appliedMeta() === undefined) return []
   const keys = machine.paging.listKeyColumns().flatMap((column) => column.sample(stride))
   return keys.flatMap((key) => {
-    const { queue, extra } = machine.peekTask(key)?.definition ?? {}
-    if (queue === undefined) return []
+    const task = machine.peekTask(key)
+    // A follower may keep the key of a cancelled or postponed task for days.
+    if (!task || !isWaiting(task) || task.nextAttemptAtMs >= machine.paging.timers.boundMs)
+      return []
+    const { queue, extra } = task.definition
     return { queue: qualifyQueue(key, queue), isOrdered: extra?.orderingKey !== undefined }
   })
 }
