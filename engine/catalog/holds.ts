@@ -26,8 +26,6 @@ export class Holds {
    */
   private readonly isCurrent: () => boolean
   private readonly unknownQueues: UnknownQueues | undefined
-  /** Each `namespace/queue` that only this node has paused, for lack of memory (BACKLOG-4). */
-  private readonly pausedHere: ReadonlySet<PausedScope>
   private readonly clock: Clock
   private generation = -1
   private scopes: ReadonlySet<PausedScope> = new Set()
@@ -40,14 +38,12 @@ export class Holds {
       readonly table: () => ResourceReader
       readonly isCurrent?: () => boolean
       readonly refresh?: Refresh
-      readonly pausedHere?: ReadonlySet<PausedScope>
     },
     clock: Clock,
   ) {
     this.table = source.table
     this.isCurrent = source.isCurrent ?? (() => true)
     this.unknownQueues = source.refresh && new UnknownQueues(source.table, source.refresh)
-    this.pausedHere = source.pausedHere ?? new Set()
     this.clock = clock
   }
 
@@ -57,19 +53,19 @@ export class Holds {
     const unknown = this.unknownQueues?.holdIfUnknown(taskKey, queue)
     if (unknown !== undefined) return unknown
     const scopes = this.getPausedScopes()
-    if (scopes.size + this.pausedHere.size === 0) return undefined
+    if (scopes.size === 0) return undefined
     if (scopes.has(clusterScope)) return clusterScope
     const namespace = siblingKey(taskKey, '')
     if (scopes.has(namespace)) return namespace
     const scope = siblingKey(taskKey, queue)
-    if (scopes.has(scope) || this.pausedHere.has(scope)) return scope
+    if (scopes.has(scope)) return scope
     if (concurrencyKey === undefined) return undefined
     const ofKey = childKey(scope, concurrencyKey)
     return scopes.has(ofKey) ? ofKey : undefined
   }
 
   isHeld(scope: PausedScope): boolean {
-    if (this.unknownQueues?.isHeld(scope) === true || this.pausedHere.has(scope)) return true
+    if (this.unknownQueues?.isHeld(scope) === true) return true
     return this.getPausedScopes().has(scope) || (scope === clusterScope && !this.isCurrent())
   }
 

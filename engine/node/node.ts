@@ -280,9 +280,7 @@ export class SchedNode implements NodeParts {
         ...this.shards.handles().map((handle) => ({
           handle,
           nodes: this.replicasOf(handle.id),
-          isLoading:
-            this.shards.backlog.pausedQueues.size > 0 ||
-            this.shards.locals.get(handle.id)?.replica.isLoading === true,
+          isLoading: this.shards.locals.get(handle.id)?.replica.isLoading === true,
         })),
         { handle: this.metadata.handle, nodes: [] },
       ],

@@ -5,8 +5,8 @@
 //       few. Its other tasks are admitted as lines empty, in the turns of their fairness keys.
 //   BACKLOG-3. A node that nears `tasksMax` warns, and asks the producers of its largest queues to
 //       slow down. It refuses nothing.
-//   BACKLOG-4. A queue that would exhaust `tasksMax` is paused on that node, and its further timers
-//       stay on disk. It resumes only once all are listed again, so no task starts out of order.
+//   BACKLOG-4. A queue that would exhaust `tasksMax` is "capped" on that node: its further timers
+//       stay on disk until it has worked off enough, and are then listed oldest first.
 
 import { limits } from '#machine'
 

@@ -121,7 +121,7 @@ export const backlogMutants: readonly Mutant[] = [
     file: 'engine/machine/timers/timers.ts',
     find: 'this.unlistedQueues.has(queue) &&',
     replace: 'false &&',
-    effect: 'a paused queue goes on filling the memory',
+    effect: 'a full queue goes on filling the memory',
   },
   {
     id: 'moved-task-stays-unlisted',

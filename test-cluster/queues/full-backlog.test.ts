@@ -16,9 +16,9 @@ function readUsage({ cluster }: Scene): number {
   return Math.max(...cluster.machines.map((m) => m.process?.node?.shards.backlog.usage.tasks ?? 0))
 }
 
-function listPaused({ cluster }: Scene): string[] {
+function listCapped({ cluster }: Scene): string[] {
   const watches = cluster.machines.flatMap(({ process }) => process?.node?.shards.backlog ?? [])
-  return [...new Set(watches.flatMap(({ pausedQueues }) => [...pausedQueues]))]
+  return [...new Set(watches.flatMap(({ cappedQueues }) => [...cappedQueues]))]
 }
 
 async function findProblem(scene: Scene) {
@@ -40,7 +40,7 @@ async function cancel(scene: Scene, name: string, count: number): Promise<void> 
 }
 
 for (const nodes of [1, 3]) {
-  test(`BACKLOG-4: ${nodes} nodes warn, pause a queue that does not fit, and resume it in order`, () =>
+  test(`BACKLOG-4: ${nodes} nodes warn, cap a queue that does not fit, and list the rest later`, () =>
     playScene({ nodes, shards: 1, backlog: budget }, async (scene) => {
       await scene.call('CreateQueue', { queue: { queueId: 'mail' } })
       await scene.createTasks('spam', 75, mail)
@@ -52,8 +52,7 @@ for (const nodes of [1, 3]) {
       await scene.createTasks('moved', 1, mail)
       await scene.pass(20)
       assert.equal(readUsage(scene), 0.92)
-      assert.match((await findProblem(scene))?.detail ?? '', /paused default\/mail\./)
-      assert.deepEqual(await lease(scene, 'mail'), [])
+      assert.match((await findProblem(scene))?.detail ?? '', /of default\/mail wait on disk/)
 
       const task = { taskId: 'moved-0', queue: 'default' }
       await scene.call('UpdateTask', { task, updateMask: { paths: ['queue'] } })
@@ -66,9 +65,21 @@ for (const nodes of [1, 3]) {
       const expected = ['urgent-0', ...listIds('listed', 17), ...listIds('unlisted', 30)]
       assert.deepEqual([...(await lease(scene, 'mail')), ...(await lease(scene, 'mail'))], expected)
     }))
+
+  test(`BACKLOG-4: ${nodes} nodes work off three times what fits, without an operator`, () =>
+    playScene({ nodes, shards: 2, backlog: budget }, async (scene) => {
+      await scene.createTasks('listed', 92, { delay: duration(5_000) })
+      await scene.pass(1)
+      await scene.createTasks('unlisted', 208, { delay: duration(5_000) })
+      assert.deepEqual([listCapped(scene), readUsage(scene)], [['default/default'], 0.92])
+      const requests = await scene.awaitArrivals('', 300)
+      assert.equal(new Set(requests.map(({ taskId }) => taskId)).size, 300)
+      await scene.pass(70)
+      assert.deepEqual(listCapped(scene), [])
+    }))
 }
 
-test('BACKLOG-4: a queue with ordering keys is not paused, since that would save nothing', () =>
+test('BACKLOG-4: a queue with ordering keys is not capped, since that would save nothing', () =>
   playScene({ nodes: 1, shards: 1, backlog: budget }, async (scene) => {
     await scene.createTasks('step', 120, {
       taskId: '',
@@ -80,18 +91,18 @@ test('BACKLOG-4: a queue with ordering keys is not paused, since that would save
     assert.equal((await lease(scene, 'default')).length, 1)
   }))
 
-/** Runs a script once 92 tasks have paused the queue `mail`. */
-function playPaused(nodes: number, fields: SceneTask, script: (scene: Scene) => Promise<void>) {
+/** Runs a script once 92 tasks have capped the queue `mail`. */
+function playCapped(nodes: number, fields: SceneTask, script: (scene: Scene) => Promise<void>) {
   return playScene({ nodes, shards: nodes, backlog: budget }, async (scene) => {
     await scene.call('CreateQueue', { queue: { queueId: 'mail' } })
     await scene.createTasks('spam', 92, { ...mail, ...fields })
     await scene.pass(10)
-    assert.deepEqual(listPaused(scene), ['default/mail'])
+    assert.deepEqual(listCapped(scene), ['default/mail'])
     await script(scene)
   })
 }
 
-test('BACKLOG-4: beside a full queue, another is paused only while it is large itself', () =>
+test('BACKLOG-4: beside a full queue, another is capped only while it is large itself', () =>
   playScene({ nodes: 1, shards: 1, backlog: budget }, async (scene) => {
     await scene.call('CreateQueue', { queue: { queueId: 'mail' } })
     await scene.createTasks('small', 2, job)
@@ -102,40 +113,40 @@ test('BACKLOG-4: beside a full queue, another is paused only while it is large i
     await scene.createTasks('large', 20, job)
     await scene.pass(2)
     await scene.createTasks('unlisted', 1, job)
-    assert.deepEqual(await lease(scene, 'default'), [])
+    assert.deepEqual(listCapped(scene), ['default/mail', 'default/default'])
     await cancel(scene, 'large', 20)
     await scene.pass(2)
     assert.deepEqual(await lease(scene, 'default'), ['unlisted-0'])
-    assert.deepEqual(listPaused(scene), ['default/mail'])
+    assert.deepEqual(listCapped(scene), ['default/mail'])
   }))
 
-test('BACKLOG-4: neither a pause nor its end lists the tasks of other queues twice', () =>
-  playPaused(1, {}, async (scene) => {
+test('BACKLOG-4: neither a cap nor its end lists the tasks of other queues twice', () =>
+  playCapped(1, {}, async (scene) => {
     await scene.createTasks('soon', 3, { ...job, delay: duration(40_000) })
     const task = { taskId: 'soon-0', labels: { size: 'large' } }
     await scene.call('UpdateTask', { task, updateMask: { paths: ['labels'] } })
     await cancel(scene, 'spam', 92)
     await scene.pass(5)
-    assert.deepEqual([listPaused(scene), readUsage(scene)], [[], 0.03])
+    assert.deepEqual([listCapped(scene), readUsage(scene)], [[], 0.03])
   }))
 
-test('BACKLOG-4: cancelling a coming peak ends the pause on followers too', () =>
-  playPaused(3, { delay: duration(50_000) }, async (scene) => {
+test('BACKLOG-4: cancelling a coming peak ends the cap on followers too', () =>
+  playCapped(3, { delay: duration(50_000) }, async (scene) => {
     await cancel(scene, 'spam', 92)
     await scene.pass(70)
-    assert.deepEqual(listPaused(scene), [])
+    assert.deepEqual(listCapped(scene), [])
   }))
 
-test('BACKLOG-4: a node can be drained although all nodes have paused a queue', () =>
-  playPaused(3, {}, async (scene) => {
+test('BACKLOG-4: a node can be drained although all nodes have capped a queue', () =>
+  playCapped(3, {}, async (scene) => {
     const nodeId = await scene.leaderOf(1)
     await scene.call('DrainNode', { nodeId })
     await scene.pass(10)
     for (const shardId of [0, 1, 2, 3]) assert.notEqual(await scene.leaderOf(shardId), nodeId)
   }))
 
-test('BACKLOG-4: no task is lost if each node is killed during a pause', () =>
-  playPaused(3, {}, async (scene) => {
+test('BACKLOG-4: no task is lost if each node is killed during a cap', () =>
+  playCapped(3, {}, async (scene) => {
     await scene.createTasks('before', 9, { queue: 'mail' })
     await scene.killEachNode()
     await scene.createTasks('after', 9, { queue: 'mail' })

@@ -53,16 +53,12 @@ function explain(shortage: MemoryShortage, { groups }: Report) {
   }
 }
 
-function explainBacklog({ pausedQueues = [] }: MemoryShortage) {
+function explainBacklog({ cappedQueues = [] }: MemoryShortage) {
+  const queues = cappedQueues.join(', ')
+  const detail =
+    queues === ''
+      ? 'Each due task takes memory. Those that no longer fit will have to wait on disk.'
+      : `Further tasks of ${queues} wait on disk for the backlog, whatever their priority or key.`
   const enlarge = 'restart the node with more memory and a larger heap'
-  if (pausedQueues.length === 0) {
-    return {
-      detail: 'Each due task takes memory. The node will pause the queues that no longer fit.',
-      remedy: `Work the backlog off, stop its producers, or ${enlarge}.`,
-    }
-  }
-  return {
-    detail: `The node has paused ${pausedQueues.join(', ')}. It still stores all tasks.`,
-    remedy: `Cancel or postpone due tasks, oldest first, until the rest fit, or ${enlarge}.`,
-  }
+  return { detail, remedy: `Work the backlog off, stop its producers, or ${enlarge}.` }
 }

@@ -37,8 +37,8 @@ export interface MemoryUse {
 
 export interface MemoryShortage extends Omit<MemoryUse, 'kind'> {
   readonly kind: MemoryUse['kind'] | 'backlog'
-  /** Each `namespace/queue` that the node has paused, because its backlog does not fit. */
-  readonly pausedQueues?: readonly string[]
+  /** Each `namespace/queue` of whose due tasks only a part fits into memory. */
+  readonly cappedQueues?: readonly string[]
   readonly isCritical: boolean
 }
 

@@ -15,15 +15,15 @@ import { isWaiting, qualifyQueue } from '#machine'
 import type { NodeContext } from './node-context.ts'
 
 const warnEveryMs = 600_000
-/** From this share of `tasksMax` on, the node warns and slows producers. Below it, pauses end. */
+/** From this share of `tasksMax` on, the node warns and slows producers. Below it, caps end. */
 const shortShare = 0.7
 /**
- * A queue is paused once it takes this many times the memory that is still free. A single large
+ * A queue is capped once it takes this many times the memory that is still free. A single large
  * queue thus stops at nine tenths, and leaves the rest to the others.
  */
 const usedPerFreeMax = 9
-/** A pause also ends once its queue takes less than this share of what would pause it. */
-const resumeShare = 1 / 4
+/** A cap also ends once its queue takes less than this share of what would cap it. */
+const relistShare = 1 / 4
 /** Smaller queues may exceed each limit by this share, since a large one can use up all of it. */
 const reserveShare = 0.1
 /** A sample reads this many records. It is renewed after a while, or once the usage has changed. */
@@ -32,7 +32,6 @@ const sampling = { size: 256, everyMs: 60_000, usageStep: 0.005 } as const
 interface BacklogWatchOptions extends Pick<NodeContext, 'clock' | 'warn'> {
   readonly shards: ReadonlyMap<unknown, Pick<LocalShard, 'replica' | 'waiting'>>
   readonly budget: () => BacklogBudget
-  readonly onResume: () => void
 }
 
 export class BacklogWatch implements BackgroundJob {
@@ -42,9 +41,9 @@ export class BacklogWatch implements BackgroundJob {
   /** Each `namespace/queue` whose producers this node asks to slow down (BACKLOG-3). */
   fullQueues: readonly string[] = []
   /** Each `namespace/queue` whose due tasks are not all listed on this node (BACKLOG-4). */
-  readonly pausedQueues: Set<string> = new Set()
+  readonly cappedQueues: Set<string> = new Set()
   readonly #options: BacklogWatchOptions
-  /** The paused queues that fit again. */
+  /** The capped queues that fit again. */
   #fittingQueues: readonly string[] = []
   #warnAtMs = -Infinity
   #sampled = { atMs: 0, usage: 0 }
@@ -60,18 +59,18 @@ export class BacklogWatch implements BackgroundJob {
     const isShort = this.usage.tasks >= shortShare || this.usage.lines >= 1
     if (!isShort || clock.monotonicMs() < this.#warnAtMs) return
     this.#warnAtMs = clock.monotonicMs() + warnEveryMs
-    const fields = { usage: this.usage, pausedQueues: [...this.pausedQueues] }
+    const fields = { usage: this.usage, cappedQueues: [...this.cappedQueues] }
     warn('the backlog is short of memory: reduce it, or add memory and enlarge the heap', fields)
   }
 
   listShortages(): MemoryShortage[] {
-    const pausedQueues = [...this.pausedQueues]
-    const isCritical = pausedQueues.length > 0 || this.usage.tasks >= 1
+    const cappedQueues = [...this.cappedQueues]
+    const isCritical = cappedQueues.length > 0 || this.usage.tasks >= 1
     if (this.usage.tasks < shortShare && !isCritical) return []
     const limitBytes = this.#options.budget().tasksMax * bytesOf.task
     const usedBytes = Math.round(this.usage.tasks * limitBytes)
     return [
-      { kind: 'backlog', usedBytes, ownBytes: usedBytes, limitBytes, isCritical, pausedQueues },
+      { kind: 'backlog', usedBytes, ownBytes: usedBytes, limitBytes, isCritical, cappedQueues },
     ]
   }
 
@@ -112,13 +111,13 @@ export class BacklogWatch implements BackgroundJob {
     const hasChanged = Math.abs(usage - this.#sampled.usage) >= sampling.usageStep
     if (usage < shortShare) {
       this.fullQueues = []
-      this.#fittingQueues = [...this.pausedQueues]
+      this.#fittingQueues = [...this.cappedQueues]
       this.#sampled = { atMs, usage: 0 }
     } else if (hasChanged || atMs >= this.#sampled.atMs + sampling.everyMs) {
       this.#sampled = { atMs, usage }
       this.#restrainLargest(replicas, count, usage)
     }
-    if (this.pausedQueues.size > 0) this.#resumeListed(replicas)
+    if (this.cappedQueues.size > 0) this.#relist(replicas)
     return usage
   }
 
@@ -132,28 +131,27 @@ export class BacklogWatch implements BackgroundJob {
       .map(([queue]) => queue)
     const usageMax = Math.max(usedPerFreeMax * (1 - usage), reserveShare / byQueue.size)
     const sampledMax = (usageMax / usage) * (count / stride)
-    // A pause would save nothing on tasks with ordering keys, which are always listed.
+    // A cap would save nothing on tasks with ordering keys, which are always listed.
     const countSampled = (queue: string): number =>
       byQueue.get(queue)?.filter(({ isOrdered }) => !isOrdered).length ?? 0
-    // Adding one keeps a queue from resuming only because the sample has missed it.
-    this.#fittingQueues = [...this.pausedQueues].filter(
-      (queue) => countSampled(queue) + 1 < resumeShare * sampledMax,
+    // Adding one keeps a cap from ending only because the sample has missed its queue.
+    this.#fittingQueues = [...this.cappedQueues].filter(
+      (queue) => countSampled(queue) + 1 < relistShare * sampledMax,
     )
     for (const queue of byQueue.keys()) {
       if (Math.min(countSampled(queue), count / stride) < sampledMax) continue
-      if (!this.pausedQueues.has(queue)) this.#warnAtMs = -Infinity
-      this.pausedQueues.add(queue)
+      if (!this.cappedQueues.has(queue)) this.#warnAtMs = -Infinity
+      this.cappedQueues.add(queue)
       for (const { machine } of replicas) machine.paging.timers.unlistedQueues.add(queue)
     }
   }
 
-  #resumeListed(replicas: readonly ShardReplica[]): void {
+  #relist(replicas: readonly ShardReplica[]): void {
     for (const replica of replicas) replica.relistQueues(this.#fittingQueues)
     if (replicas.some(({ isSorting }) => isSorting)) return
-    for (const queue of this.pausedQueues) {
+    for (const queue of this.cappedQueues) {
       if (replicas.some(({ machine }) => machine.paging.timers.unlistedQueues.has(queue))) continue
-      this.pausedQueues.delete(queue)
-      this.#options.onResume()
+      this.cappedQueues.delete(queue)
     }
   }
 }

@@ -96,8 +96,8 @@ export class Leaderships {
   private shed(): void {
     const { self, replicas, aside, isFit, isHealthy } = this.options
     const isUrgent = aside.isUrgent || this.options.isDrained()
-    // A loading peer serves most queues, but a node with a grave symptom may serve none. And if a
-    // backlog fits on no node, all of them count as loading until an operator has acted.
+    // A loading peer serves most queues, but a node with a grave symptom may serve none. A node
+    // that is loading itself is no better than that peer.
     const acceptsLoading = aside.isUrgent || this.listLoading().length > 0
     for (const replica of isUrgent ? replicas() : this.listMovable()) {
       if (giveWay(self, [replica], isFit) > 0) continue

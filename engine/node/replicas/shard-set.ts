@@ -82,28 +82,14 @@ export class ShardSet {
     })
     const { clock, quorumBoundedClock } = node
     const budget = this.computeBacklogBudget
-    const onResume = (): void => {
-      for (const { scheduler } of this.shards.values()) node.wakeups.soon(scheduler)
-    }
-    this.backlog = new BacklogWatch({
-      clock,
-      warn: node.warn,
-      shards: this.locals,
-      budget,
-      onResume,
-    })
+    this.backlog = new BacklogWatch({ clock, warn: node.warn, shards: this.locals, budget })
     const file = node.environment.historyFile?.(node.files)
     this.history = NodeHistory.open({ clock: quorumBoundedClock, file, warn: node.warn })
     // The table is read lazily, because the metadata group starts later.
     const table = (): ResourceReader => node.resources.table
     const refresh = (timeoutMs: number): Promise<void> => node.resources.refresh(timeoutMs)
     const holds = new Holds(
-      {
-        table,
-        refresh,
-        isCurrent: () => node.metadata.isCurrent,
-        pausedHere: this.backlog.pausedQueues,
-      },
+      { table, refresh, isCurrent: () => node.metadata.isCurrent },
       quorumBoundedClock,
     )
     this.holds = holds

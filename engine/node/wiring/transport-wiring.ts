@@ -45,11 +45,7 @@ export function connectPeers(
     ],
     isMember: () => node.startedMetadata?.state.nodes.some(({ id }) => id === self) === true,
     onCaller,
-    isDraining: () =>
-      node.stopping ||
-      node.leaderships.isGivingWay ||
-      node.shards.isLoading ||
-      node.shards.backlog.pausedQueues.size > 0,
+    isDraining: () => node.stopping || node.leaderships.isGivingWay || node.shards.isLoading,
     isDiskFull: () => node.diskSpace.forbidsWork,
     readVitals: () => node.health.readVitals(),
     admit: async (peer, theirs) => {
