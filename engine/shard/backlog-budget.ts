@@ -6,7 +6,7 @@
 //   BACKLOG-3. A node that nears `tasksMax` warns, and asks the producers of its largest queues to
 //       slow down. It refuses nothing.
 //   BACKLOG-4. A queue that would exhaust `tasksMax` is "capped" on that node: its further timers
-//       stay on disk until it has worked off enough, and are then listed oldest first.
+//       stay on disk until it has worked off enough, and are then listed roughly by age.
 
 import { limits } from '#machine'
 

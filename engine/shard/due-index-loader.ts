@@ -1,7 +1,8 @@
 // Loads timers from the due index on disk into the timing wheels, for a window of time ahead of the
-// clock. All tasks of the window are loaded. If it holds more removals than the budget allows, the
-// rest are noted as "unread spans", and are loaded in pieces as they are needed. A start
-// skips an old backlog (old-backlog.ts), and loads it while the shard serves its other queues.
+// clock. All tasks of the window are loaded, except those of a capped queue (BACKLOG-4). If it
+// holds more removals than the budget allows, the rest are noted as "unread spans", and are loaded
+// in pieces as they are needed. A start skips an old backlog (old-backlog.ts), and loads it while
+// the shard serves its other queues.
 
 import type { Clock } from '#base/clock'
 import {
@@ -40,6 +41,8 @@ interface LoaderSource extends TaskSource {
 }
 
 export class DueIndexLoader {
+  /** Whether the start's load is over, and any further backlog is that of a capped queue. */
+  hasRelisted = false
   private readonly source: LoaderSource
   private loading: Promise<void> | undefined
   private closed = false
@@ -125,7 +128,7 @@ export class DueIndexLoader {
     if (this.closed) return
     const range = keys.dueRange(group, { fromMs: 0, untilMs: backlog.untilMs })
     const earlyMs = new Set(backlog.earlyMs)
-    // A start has skipped the old timers of all queues, but a pause only those of its own.
+    // A start has skipped the old timers of all queues, but a cap only those of its own.
     const only = backlog === this.skipped ? undefined : new Set(backlog.queues)
     const add: Machine['addLoaded'] = (rows, queueIds) => {
       for (const row of rows) {
@@ -134,9 +137,13 @@ export class DueIndexLoader {
         if (!only || only.has(qualifyQueue(row.key, queueId ?? ''))) timers.loadOld(row, queueId)
       }
     }
+    const wantsMore = async (): Promise<boolean> => {
+      await nextSlice()
+      return !only || backlog.queues.some((queue) => !timers.unlistedQueues.has(queue))
+    }
     const view = store.view()
     try {
-      await this.scan(view, [{ ...range, priority: 'ahead' }], add, nextSlice)
+      await this.scan(view, [{ ...range, priority: 'ahead' }], add, wantsMore)
       if (!this.closed) timers.endBacklog()
     } finally {
       await view.close()
@@ -174,7 +181,7 @@ export class DueIndexLoader {
     view: ReadView,
     ranges: readonly ScanRange[],
     add: Machine['addLoaded'],
-    nextSlice?: () => Promise<void>,
+    wantsMore?: () => Promise<boolean>,
   ): Promise<void> {
     const { store, group, machine, clock } = this.source
     const search = { view, group, clock, queues: machine.counts(), store }
@@ -185,7 +192,7 @@ export class DueIndexLoader {
       if (!this.closed) add(rows, queueIds)
     }
     for await (const page of scanRanges(view, ranges)) {
-      if (nextSlice !== undefined) await nextSlice()
+      if (wantsMore !== undefined && !(await wantsMore())) return
       if (this.closed) return
       const rows = page.map(decodeDueRow)
       unnamed.push(...rows.filter(lacksQueue))

@@ -219,11 +219,12 @@ export class ShardReplica implements StateMachine {
     const { window } = this
     const { timers } = this.current.paging
     // While a snapshot is being installed, `window` may belong to the outgoing machine.
-    if (this.isLoading || this.handle?.appliedMeta() === undefined) return
+    if (isLoadingTimers(this.current) || this.handle?.appliedMeta() === undefined) return
     const queues = wanted.filter((queue) => timers.unlistedQueues.delete(queue))
     if (queues.length === 0) return
     const backlog = { untilMs: timers.boundMs, queues, earlyMs: [] }
     timers.beginBacklog(queues)
+    window.hasRelisted = true
     // The latest of those timers reach the due index only with a flush.
     this.treatFailureAsFatal(this.waitUntilFlushed().then(() => this.loadBacklog(backlog, window)))
   }
@@ -329,13 +330,17 @@ export class ShardReplica implements StateMachine {
 
   /** Whether some queues would have to wait for the disk if this replica were the leader. */
   get isLoading(): boolean {
-    return isLoadingTimers(this.current)
+    // A capped queue goes on while it is relisted, and all replicas relist at about the same time.
+    return isLoadingTimers(this.current) && !this.window.hasRelisted
   }
 
   /** Whether many due tasks have yet to be loaded, or to reach their lines. */
   get isSorting(): boolean {
     const count = this.current.uncollectedCount() + this.current.countUnreadJobs()
-    return this.isLoading || (this.handle?.isLeader === true && count > collectPerEntryMax)
+    return (
+      isLoadingTimers(this.current) ||
+      (this.handle?.isLeader === true && count > collectPerEntryMax)
+    )
   }
 
   /** Loads some unread removals. Returns undefined if none are needed. */

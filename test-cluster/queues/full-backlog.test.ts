@@ -153,3 +153,17 @@ test('BACKLOG-4: no task is lost if each node is killed during a cap', () =>
     await cancel(scene, 'spam', 92)
     assert.equal((await scene.awaitArrivals('', 18)).length, 18)
   }))
+
+test('BACKLOG-4: a relisting is no start, and loses nothing if a new cap cuts it short', () =>
+  playCapped(1, {}, async (scene) => {
+    await scene.createTasks('unlisted', 9, { queue: 'mail' })
+    const shards = scene.cluster.machines[0]?.process?.node?.shards ?? assert.fail()
+    for (const { replica } of shards.locals.values()) {
+      replica.relistQueues(['default/mail'])
+      assert.deepEqual([replica.isSorting, shards.isLoading], [true, false])
+      replica.machine.paging.timers.unlistedQueues.add('default/mail')
+    }
+    await scene.pass(5)
+    await cancel(scene, 'spam', 92)
+    assert.equal((await scene.awaitArrivals('unlisted', 9)).length, 9)
+  }))

@@ -141,7 +141,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     const { atMs, inFlight } = this.congestionEnd
     const regained = Math.floor((this.clock.monotonicMs() - atMs) * handshakeLimits.slotsPerMs)
     const slots = Math.min(this.limits.concurrency, inFlight + handshakeLimits.burst + regained)
-    return slots - this.running.size
+    return Math.max(0, slots - this.running.size)
   }
 
   start(attempt: StoredWebhookAttempt, done: Done): RunningAttempt {
