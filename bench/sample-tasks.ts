@@ -1,4 +1,4 @@
-// Sample task definitions for micro benchmarks. They resemble those that the API builds for the
+// Sample task definitions for the cost guards. They resemble those that the API builds for the
 // tasks of the cluster benchmarks.
 
 import { defaultRetryPolicy } from '#engine/shard/codec/definition-codec'
