@@ -255,15 +255,16 @@ export class ExecutorSession {
       ticket = attempt.webhook && this.options.connections?.begin(hostOfTask(task))
       const connectionsMax = ticket?.ownLimit
       const limited = connectionsMax === undefined ? attempt : { ...attempt, connectionsMax }
-      return this.options.executor.start(limited, onReport)
+      return this.options.executor.start(limited, (report) => {
+        // If a peer takes over the failed attempt, this report never reaches `done`.
+        this.recordLeaders(task, attempt, report)
+        onReport(report)
+      })
     }
     const done: Done = (report) => {
       const judged = evaluateRetryRules(rules, report)
       ticket?.end(judged)
-      if (report.leaders !== undefined && attempt.message?.destination.type === 'KAFKA') {
-        const { topic } = attempt.message.destination
-        this.options.connections?.recordLeaders(hostOfTask(task), topic, report.leaders)
-      }
+      this.recordLeaders(task, attempt, report)
       // The lease may have been lost meanwhile and the task granted again. Keep that newer attempt.
       if (this.running.get(number) === running) this.running.delete(number)
       if (running.isRevoked && judged.outcome !== 'SUCCEEDED') {
@@ -280,6 +281,12 @@ export class ExecutorSession {
     const running: Running = { token, run, isRevoked: false }
     this.running.set(number, running)
     this.options.onStart?.(task)
+  }
+
+  /** Without a Kafka topic's leaders, one failing partition would hold back the whole topic. */
+  private recordLeaders(task: TaskRecord, { message }: Attempt, { leaders }: AttemptReport): void {
+    if (leaders !== undefined && message?.destination.type === 'KAFKA')
+      this.options.connections?.recordLeaders(hostOfTask(task), message.destination.topic, leaders)
   }
 
   private disable(attempt: Attempt, reason: string): void {
