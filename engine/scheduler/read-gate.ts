@@ -28,6 +28,15 @@ export class ReadGate {
     return stale ? this.#handle.catchUp() : this.readIndex(timeoutMs)
   }
 
+  /**
+   * Waits until the leader may report statistics, and lets an idle Raft group sleep. A sleeping
+   * leader has applied its whole log, and heard from every member within an election timeout.
+   */
+  async prepareStatistics(timeoutMs: number): Promise<void> {
+    if (!this.#handle.isAsleep) await this.readIndex(timeoutMs)
+    this.assertIsLeader()
+  }
+
   readIndex(timeoutMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#handle.read(this.#clock.monotonicMs() + timeoutMs, (outcome) => {

@@ -215,8 +215,7 @@ export class ShardQueries {
   }
 
   async conditions(query: ConditionsQuery, timeoutMs: number): Promise<ShardConditions> {
-    await this.#gate.readIndex(timeoutMs)
-    this.#gate.assertIsLeader()
+    await this.#gate.prepareStatistics(timeoutMs)
     const replica = this.#replica
     const reasons = this.#reasons
     const known = { rates: replica.rates, reasons, written: () => replica.waitUntilFlushed() }

@@ -23,6 +23,8 @@ export interface RaftGroupHandle {
   readonly voters: readonly NodeId[]
   /** True if no other replica can lead, so there is no reason to wait for an election timeout. */
   readonly isOnlyVoter: boolean
+  /** True while the Raft group is quiescent. A proposal or a read wakes it (HOST-8). */
+  readonly isAsleep: boolean
   /**
    * Proposes a command, and calls `settle` once with the outcome. An entry that is not applied by
    * `deadlineMs`, on the monotonic clock, has the outcome `unknown`.
@@ -98,6 +100,10 @@ export class HostedRaftGroup implements RaftGroupHandle {
 
   get isLeader(): boolean {
     return this.#group.core.role === 'leader'
+  }
+
+  get isAsleep(): boolean {
+    return this.#group.isAsleep
   }
 
   get leader(): NodeId | 0 {

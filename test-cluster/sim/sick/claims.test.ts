@@ -125,3 +125,17 @@ test('a node that is slow while it loads its backlog shuts the gate, but is not 
       (await listObstacles(scene)).includes(`FINDING_KIND_NODE_STARTING ${victim.id}`),
     )
   }))
+
+// Every scrape of the metrics does this, and would otherwise never see an idle cluster at rest.
+test('counting the problems wakes no shard', () =>
+  playScene({ shards: 3, timing }, async (scene) => {
+    const nodes = [1, 2, 3].map((id) => getNode(scene, id))
+    const isAsleep = () =>
+      nodes.every(({ shards }) => shards.handles().every((one) => one.isAsleep))
+    await scene.pass(10)
+    await scene.waitUntil(isAsleep)
+    const reader = nodes.find(({ metadata }) => metadata.leads())?.leaderWork?.problems
+    const reading = await reader?.read({ needsForecast: false })
+    assert.deepEqual(reading?.list.listRanked(), [])
+    assert.ok(isAsleep())
+  }))
