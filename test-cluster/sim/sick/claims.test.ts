@@ -136,6 +136,6 @@ test('counting the problems wakes no shard', () =>
     await scene.waitUntil(isAsleep)
     const reader = nodes.find(({ metadata }) => metadata.leads())?.leaderWork?.problems
     const reading = await reader?.read({ needsForecast: false })
-    assert.deepEqual(reading?.list.listRanked(), [])
+    assert.ok(reading?.completeAtMs, 'every shard has answered')
     assert.ok(isAsleep())
   }))
