@@ -62,13 +62,18 @@ class NodesTest(unittest.TestCase):
         self.assertEqual(hosts, [first, second, second])
 
     def test_frequent_calls_take_turns_and_keep_their_connections(self) -> None:
-        ports: list[int] = []
+        calls: list[tuple[str, int]] = []
+
+        def have_taken_turns() -> bool:
+            self.assertLess(len(calls), 5_000)
+            return [host for host, _ in calls[-6:]] == endpoints * 3
 
         class Healthy(BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
             def do_GET(self) -> None:
-                ports.append(self.client_address[1])
+                if self.path != "/servingz":
+                    calls.append((self.headers["host"], self.client_address[1]))
                 self.wfile.write(b'HTTP/1.1 200\r\ncontent-length: 12\r\n\r\n{"task": {}}')
 
         server = ThreadingHTTPServer(("127.0.0.1", 0), Healthy)
@@ -77,13 +82,21 @@ class NodesTest(unittest.TestCase):
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         endpoints = [f"{host}:{server.server_port}" for host in ("127.0.0.1", "localhost")]
         with Client(endpoints) as client:
-            for _ in range(6):
+            while not have_taken_turns():
                 client.tasks.get("a")
+        self.assertEqual(len(set(calls)), 2)
+        calls.clear()
 
         async def call() -> None:
             async with AsyncClient(endpoints) as awaiting:
-                for _ in range(6):
+                while not have_taken_turns():
                     await awaiting.tasks.get("a")
 
         asyncio.run(call())
-        self.assertEqual([len(set(ports[:6])), len(set(ports[6:]))], [2, 2])
+        self.assertEqual(len(set(calls)), 2)
+
+    def test_no_call_leaves_a_working_node_for_a_silent_one(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            port = silent.getsockname()[1]
+            nodes = Nodes([f"localhost:{port}", f"127.0.0.1:{port}"], False)
+            self.assertEqual({nodes.pick_first().host for _ in range(50)}, {"localhost"})

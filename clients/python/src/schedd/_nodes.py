@@ -15,6 +15,7 @@ from schedd._http import IDLE_SECONDS_MAX, Endpoint, NoAnswer, format_request
 
 PROBE_SECONDS_MAX = 2.0
 PROBE_GAP_SECONDS = 1.0
+CALLS_UNTIL_SPREAD = 10
 
 
 class Nodes:
@@ -31,6 +32,7 @@ class Nodes:
             raise invalid_argument("endpoints", "give at least one, such as 127.0.0.1:7402")
         self.current = self._all[0]
         self._picked_at = float("-inf")
+        self._frequent_count = 0
         # This maps each avoided node to the time of its next probe. Threads share it without a
         # lock, which a fork could leave locked. At worst, a race causes one more probe.
         self._avoided: dict[Endpoint, float] = {}
@@ -44,10 +46,16 @@ class Nodes:
         Frequent calls go to the nodes in turn, so that an import does not load just one. Rare calls
         stay with one node, because its connection would expire before its next turn.
         """
-        self._start_due_probes()
         earlier, self._picked_at = self._picked_at, monotonic()
-        if (self._picked_at - earlier) * len(self._all) < IDLE_SECONDS_MAX:
+        is_frequent = (self._picked_at - earlier) * len(self._all) < IDLE_SECONDS_MAX
+        count = self._frequent_count + 1 if is_frequent else 0
+        if count == CALLS_UNTIL_SPREAD:
+            # The other nodes must pass a probe first, or a call could wait for a dead machine.
+            self._avoided.update({one: earlier for one in self._all if one != self.current})
+        elif count > CALLS_UNTIL_SPREAD:
             self.current = self._find_next(self.current) or self.current
+        self._frequent_count = count
+        self._start_due_probes()
         return self.current
 
     def _find_next(self, after: Endpoint) -> Optional[Endpoint]:
