@@ -75,7 +75,7 @@ export interface NodeCallTable {
   reached: Call<{ destination: string; node: NodeId }, void>
   /** Sends a message of an alert, after the caller has failed to. */
   notify: Call<{ channel: string; notification: Notification; options: SendOptions }, SendResult>
-  /** Asks whether the node would relay an attempt. One of the two nodes runs 0.9.0. */
+  /** Asks whether the node would relay an attempt whose lease cannot move. */
   openRelay: Call<object, RelayTicket>
   /** Starts that attempt, or waits a little for its report. */
   pollRelay: Call<RelayPoll, RelayAnswer>

@@ -171,8 +171,8 @@ export class WorkStealingSource {
   }
 }
 
-/** Such a task is better served by its holder's failure, which is recorded and may be retried. */
-function wouldEndIfReleased(task: TaskRecord, asOfMs: number): boolean {
+/** Returns whether the task's start deadline or maximum age forbids another grant. */
+export function wouldEndIfReleased(task: TaskRecord, asOfMs: number): boolean {
   const { startDeadlineMs, retry } = task.definition
   const hasDeadline = startDeadlineMs > 0 && task.attemptCount === 1 && !task.extra?.snoozeCount
   if (hasDeadline && asOfMs > dueAtMs(task.definition) + startDeadlineMs) return true

@@ -6,8 +6,9 @@
 //       then, neither retry rules nor circuit breakers see its failure.
 //   DIVERT-2. A request that may have arrived always counts, but its retry goes to another node.
 //   DIVERT-3. A node never sends under a lease that a peer may have taken.
-//   DIVERT-4. A peer of 0.9.0 takes no lease, so it relays the attempt within this node's lease.
-//       Otherwise a rolling upgrade would turn one node's firewall into dead letters.
+//   DIVERT-4. If a lease cannot move, the peer relays the attempt within it. A peer of 0.9.0 takes
+//       no lease, and a task gets no new one after its start deadline or maximum age. Otherwise one
+//       node's firewall would turn such tasks into dead letters.
 
 import type { NodeId, RaftGroupId } from '#base/brand'
 import { type Clock, pause, waitAtMost } from '#base/clock'
@@ -18,6 +19,7 @@ import { setBounded } from '#engine/kernel/caches'
 import { SchedulerError } from '#engine/kernel/errors'
 import { buildNotSentReport, type Sending } from '#engine/scheduler/executor-session'
 import type { OfferedLease } from '#engine/scheduler/steal-calls'
+import { wouldEndIfReleased } from '#engine/scheduler/work-stealing'
 import { hostOfTask } from '#engine/shard/task-host'
 import { isUndelivered } from '#engine/shard/task-output'
 import { idOf } from '#machine'
@@ -29,6 +31,8 @@ const egressLimits = {
   restMsMax: 40_000,
   /** A node that could not send refuses its peers' offers for this long. */
   refusalMs: 5_000,
+  /** A peer that has left an offer unanswered gets no retries for this long. */
+  silentMs: 30_000,
   /** A destination is forgotten after this long without a failure or an offer. */
   forgetMs: 100_000,
   /** An attempt that no peer has room for waits this long before it is given back. */
@@ -94,6 +98,7 @@ export class EgressFailover {
   readonly #options: Options
   readonly #destinations = new Map<string, Destination>()
   readonly #relayed = new Map<RelayedAttempt, Promise<AttemptReport>>()
+  readonly #silentUntilMs = new Map<NodeId, number>()
   #isStopping = false
 
   constructor(options: Options) {
@@ -191,7 +196,10 @@ export class EgressFailover {
     if (isUnanswered(task.attempts.at(-1))) {
       const countTimeouts = (node: NodeId): number =>
         task.attempts.filter((one) => one.nodeId === node && isUnanswered(one)).length
-      return listPeers().filter((peer) => countTimeouts(peer) < countTimeouts(self))
+      // An unanswered offer releases the retry, which would then be offered to that peer for ever.
+      const answers = (peer: NodeId): boolean =>
+        clock.monotonicMs() >= (this.#silentUntilMs.get(peer) ?? -Infinity)
+      return listPeers().filter((one) => answers(one) && countTimeouts(one) < countTimeouts(self))
     }
     if (helper === undefined) return undefined
     helper.restMs = Math.min(2 * helper.restMs, egressLimits.restMsMax)
@@ -212,13 +220,15 @@ export class EgressFailover {
     const release = () => buildNotSentReport(clock, 'it was left to another node')
     let mustRelease = false
     for (const node of peers.toSorted((a, b) => isHelper(b) - isHelper(a)).slice(0, nodesMax - 1)) {
-      let answer = await this.#ask(node, { group, destination, lease })
-      if (answer === 'TOO_OLD') {
-        // A mere retry after a timeout stays here, as it did in that version.
+      const canMove = !wouldEndIfReleased(task, clock.wallMs() + offerMs)
+      let answer = canMove ? await this.#ask(node, { group, destination, lease }) : 'MUST_RELAY'
+      if (answer === 'MUST_RELAY') {
+        // A mere retry after a timeout is not worth a relay.
         if (failedNodes.length === 0 && known.helper === undefined) continue
         const report = mustRelease ? release() : await this.#relay(trip, node)
+        if (isUnanswered(report)) return report
         const isBusy = report.outcome === 'NOT_SENT'
-        if (!isBusy && !isUndelivered(report.details?.kind)) {
+        if (!isBusy && !hasFailedUnsent(report)) {
           this.acceptHelper(destination, node)
           return report
         }
@@ -230,9 +240,9 @@ export class EgressFailover {
         this.movedCount += 1
         return release()
       }
-      // A silent peer may have taken the lease (DIVERT-3), and a busy one could send it later.
-      if (answer === undefined || (answer.outcome === 'BUSY' && answer.isReached))
-        mustRelease = true
+      // A silent peer may have taken the lease (DIVERT-3), and a busy helper can send it later.
+      const isAwaited = answer?.outcome === 'BUSY' && answer.isReached && known.helper !== undefined
+      if (answer === undefined || isAwaited) mustRelease = true
     }
     if (mustRelease) await pause(clock, crowdedMs)
     // After slow refusals, the rest of the lease is too short for a first try from here.
@@ -240,11 +250,13 @@ export class EgressFailover {
     return mustRelease || isLate || trip.isCut ? release() : undefined
   }
 
-  #ask(peer: NodeId, offer: LeaseOffer): Promise<OfferAnswer | 'TOO_OLD' | undefined> {
+  #ask(peer: NodeId, offer: LeaseOffer): Promise<OfferAnswer | 'MUST_RELAY' | undefined> {
     const asked = this.#options.cluster().call(peer, 'offerLease', offer, egressLimits.offerMs)
-    return asked.catch((error: unknown) =>
-      error instanceof SchedulerError && error.code === 'UNIMPLEMENTED' ? 'TOO_OLD' : undefined,
-    )
+    return asked.catch((error: unknown) => {
+      if (error instanceof SchedulerError && error.code === 'UNIMPLEMENTED') return 'MUST_RELAY'
+      this.#silentUntilMs.set(peer, this.#options.clock.monotonicMs() + egressLimits.silentMs)
+      return undefined
+    })
   }
 
   async #relay(trip: Trip, peer: NodeId): Promise<AttemptReport> {
@@ -285,6 +297,8 @@ export class EgressFailover {
       known[isUnanswered(report) ? 'unansweredCount' : 'unsentCount'] += 1
       if (!isUnanswered(report)) known.refusesUntilMs = known.notedAtMs + egressLimits.refusalMs
       if (helper === undefined || helper !== known.helper || helper.isNeeded) return
+      // A receiver that is slow now and then must not get a healthy node blamed.
+      if (isUnanswered(report) && known.unansweredCount < egressLimits.suspiciousTimeouts) return
       helper.isNeeded = true
       const fields = { destination, peer: helper.node, error: report.error }
       this.#options.warn('a peer sends to a destination that this node cannot reach', fields)
@@ -317,9 +331,14 @@ function nameDestination({ task, attempt: { webhook } }: Sending): string {
 }
 
 /** A node gets no help with a request that its own configuration forbids. */
-function mayMove({ failedNodes }: Sending, { outcome, details }: AttemptReport): boolean {
-  if (outcome !== 'FAILED_RETRYABLE' || !isUndelivered(details?.kind)) return false
-  return details?.kind !== 'BLOCKED' || failedNodes !== undefined
+function mayMove({ failedNodes }: Sending, report: AttemptReport): boolean {
+  if (!hasFailedUnsent(report)) return false
+  return report.details?.kind !== 'BLOCKED' || failedNodes !== undefined
+}
+
+/** The kind alone is not enough, since a connection can also break after the request was sent. */
+function hasFailedUnsent({ outcome, details }: AttemptReport): boolean {
+  return outcome === 'FAILED_RETRYABLE' && isUndelivered(details?.kind)
 }
 
 function isUnanswered(end: { readonly outcome: string; readonly status: number } | undefined) {

@@ -1,5 +1,4 @@
-// Sends attempts for peers of 0.9.0 that cannot reach their hosts, since those cannot offer their
-// leases. It is idle outside a rolling upgrade.
+// Sends attempts for peers that cannot reach their hosts, and whose leases cannot move (DIVERT-4).
 //   RELAY-2. A ticket starts at most one request, however often its polls are repeated. It is
 //       valid only in the process that issued it.
 

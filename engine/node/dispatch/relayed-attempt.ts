@@ -1,4 +1,4 @@
-// Has a peer of 0.9.0, which cannot take a lease, send one attempt under this node's lease. The
+// Has a peer send one attempt under this node's lease, if that lease cannot move (DIVERT-4). The
 // node gets a ticket, and polls with it until the report comes. Every poll can safely be repeated.
 //   RELAY-1. The peer sends only while this node trusts the lease (LEADER-3) and waits for the
 //       report. The deadline is given on the peer's own monotonic clock, counted from its last

@@ -346,7 +346,8 @@ export class ShardSet {
 /**
  * Lists the peers that could send for this node. Other zones come first, because a zone's nodes
  * usually share their way out. Equal peers follow in a ring, so work does not come straight back.
- * A drained peer is listed only if no other is left.
+ * A drained peer is listed only if no other is left. An isolated one may still answer pings, but it
+ * reaches no leader, so every offer to it would end in doubt.
  */
 export function listSendingPeers({ self, topology, peers }: NodeContext): NodeId[] {
   const { nodes } = topology
@@ -356,7 +357,7 @@ export function listSendingPeers({ self, topology, peers }: NodeContext): NodeId
   const living = [...nodes.slice(at + 1), ...nodes.slice(0, Math.max(0, at))]
     .sort((a, b) => rank(a) - rank(b))
     .map(({ id }) => id as NodeId)
-    .filter((id) => peers.isAlive(id))
+    .filter((id) => peers.isAlive(id) && peers.get(id)?.vitals?.isolated !== true)
   const active = living.filter((id) => drainOf(topology, id) === undefined)
   return active.length > 0 ? active : living
 }

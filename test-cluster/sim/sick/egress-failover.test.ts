@@ -153,11 +153,12 @@ test('an attempt whose queue has been paused meanwhile waits without cost', () =
     await assertEnd(scene, 'COMPLETED', 3)
   }))
 
-test('an attempt that began before its start deadline is retried instead of expiring', () =>
-  play({ ...connectionRefused, delayMs: 5_000 }, {}, (scene) => assertEnd(scene, 'COMPLETED', 3), {
-    startDeadline: { seconds: 2 },
-    retryPolicy: { maxAttempts: 2 },
-  }))
+test('DIVERT-4: a peer relays an attempt whose task would not survive a release', async () => {
+  const own = { ...connectionRefused, delayMs: 10_000 }
+  const short = { seconds: 5 }
+  for (const task of [{ startDeadline: short }, { retryPolicy: { maxAge: short } }])
+    await play(own, {}, (scene) => assertEnd(scene, 'COMPLETED', 2), task)
+})
 
 test('the leader takes an attempt that its predecessor cannot send', () =>
   play({ ...connectionRefused, delayMs: 8_000 }, {}, async (scene) => {
@@ -193,6 +194,13 @@ test('a moved attempt outlasts the stop of the node that gave it away', () =>
     await assertEnd(scene, 'COMPLETED', 2)
   }))
 
+function failOffers(scene: Scene, error: Error): void {
+  for (const { process } of scene.cluster.machines) {
+    const { egress } = process?.node?.shards ?? assert.fail()
+    egress.answerOffer = () => Promise.reject(error)
+  }
+}
+
 /** Makes every node answer offers as 0.9.0 does, and then creates the task `t-0`. */
 function playWithOlderPeers(
   own: SceneAnswer,
@@ -204,10 +212,7 @@ function playWithOlderPeers(
   return playScene({ shards: 1, answer }, async (scene) => {
     await scene.pass(5)
     leader = await scene.leaderOf(1)
-    for (const { process } of scene.cluster.machines) {
-      const { egress } = process?.node?.shards ?? assert.fail()
-      egress.answerOffer = () => Promise.reject(createUnknownCallError())
-    }
+    failOffers(scene, createUnknownCallError())
     await scene.createTasks('t', 1, { retryPolicy: { maxAttempts: 1 } })
     await scene.pass(1)
     await script(scene)
@@ -226,6 +231,11 @@ test('DIVERT-4: the attempt counts if older peers fail too, or its lease has no 
   await playWithOlderPeers(refused, refused, (scene) => assertEnd(scene, 'FAILED', 3))
   await playWithOlderPeers(silent, silent, (scene) => assertEnd(scene, 'FAILED', 1))
 })
+
+test('DIVERT-2: a relayed request whose connection breaks is not sent again', () =>
+  playWithOlderPeers(connectionRefused, { ...connectionRefused, outcome: 'BROKEN_OFF' }, (scene) =>
+    assertEnd(scene, 'FAILED', 2),
+  ))
 
 test('a finding names the node whose burst has timed out, but raises no alarm', () =>
   play({ manner: 'hangs' }, {}, async (scene) => {
@@ -251,3 +261,47 @@ test('one timeout among answers diverts no other request', () => {
     assert.deepEqual([countSenders('t'), countSenders('ok')], [2, 1])
   })
 })
+
+test('a peer that answers pings but cannot take a lease holds no task up', async () => {
+  const retryPolicy = { maxAttempts: 3 }
+  for (const answer of [connectionRefused, { manner: 'hangs' } as const]) {
+    await play(answer, answer, async (scene) => {
+      const { machines, network } = scene.cluster
+      const mute = (listTries(scene)[0].node % 3) + 1
+      for (const { id } of machines) {
+        network.stalls.set(`${mute} ${id} frames`, 'always')
+        network.stalls.set(`${mute} ${id} calls`, 'always')
+      }
+      await scene.pass(10)
+      await scene.createTasks('next', 1, { retryPolicy, attemptTimeout: { seconds: 1 } })
+      await scene.pass(40)
+      const { task } = await scene.call('GetTask', { taskId: 'next-0' })
+      assert.equal(task?.state, 'TASK_STATE_FAILED')
+    })
+  }
+})
+
+test('a retry stays here if no offer gets an answer', () =>
+  play(
+    { manner: 'hangs' },
+    {},
+    async (scene) => {
+      failOffers(scene, new Error('the peer has no route to the leader'))
+      await assertEnd(scene, 'FAILED', 2)
+    },
+    { attemptTimeout: { seconds: 2 }, retryPolicy: { maxAttempts: 2 } },
+  ))
+
+test('two timeouts at a slow receiver blame no node', () =>
+  play(
+    { manner: 'hangs' },
+    {},
+    async (scene) => {
+      await scene.pass(15)
+      await scene.createTasks('second', 1, { attemptTimeout: { seconds: 1 } })
+      await scene.pass(3)
+      const { warnings } = await scene.call('GetClusterStatus', {})
+      assert.doesNotMatch(warnings.join(), /check its routes/)
+    },
+    { attemptTimeout: { seconds: 1 }, retryPolicy: { maxAttempts: 2 } },
+  ))
