@@ -164,6 +164,8 @@ async function checkWithdrawal({ scene, victim }: SickRun): Promise<void> {
     await scene.createTasks('needed', 20, { delay: { seconds: '1' } })
     scene.kill(victim.id === 2 ? 3 : 2)
     await scene.awaitArrivals('needed', 20)
+    // Node 1 learns of the return from its next ping (SPACE-4).
+    await scene.pass(1)
     await assert.rejects(scene.createTasks('refused', 1), /nearly full/)
   }
   victim.isDiskFull = false
