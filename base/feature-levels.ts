@@ -114,6 +114,8 @@ export const rulesSince = {
   retriesAreCheckedAtStart: 13,
   /** A waiting retry does not start if an update has lowered the limit on attempts below it. */
   attemptsAreCheckedAtStart: 14,
+  /** A task that becomes at-most-once after a broken connection is not sent again. */
+  brokenRequestsCountAsSent: 14,
   /** The resume of a schedule that is not paused is remembered, so a repetition ends no pause. */
   idleResumesAreRemembered: 13,
   /** A run that waits for its jitter follows the changes of its schedule (SCHEDULE-19). */

@@ -63,7 +63,9 @@ export function failIfSentOnce(state: State, task: TaskRecord): boolean {
   if (!isRuleActive(state, 'retriesAreCheckedAtStart')) return false
   const { attemptsBefore = 0, redriveCount = 0 } = task.extra ?? {}
   const sent = task.attempts.filter((one) => {
-    if (unsentKinds.includes(one.details?.kind ?? 'NONE')) return false
+    // A connection that breaks after the request has the same kind as one that was refused.
+    const mayBeSent = hasUnknownOutcome(one) && isRuleActive(state, 'brokenRequestsCountAsSent')
+    if (!mayBeSent && unsentKinds.includes(one.details?.kind ?? 'NONE')) return false
     // The retry policy ignores an interrupted attempt, but only a redrive allows its repetition.
     return one.attempt > attemptsBefore || (redriveCount === 0 && hasUnknownOutcome(one))
   })

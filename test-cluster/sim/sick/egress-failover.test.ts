@@ -305,3 +305,15 @@ test('two timeouts at a slow receiver blame no node', () =>
     },
     { attemptTimeout: { seconds: 1 }, retryPolicy: { maxAttempts: 2 } },
   ))
+
+test('ATTEMPT-2: a broken connection counts as sent if its task becomes at-most-once', () =>
+  play(
+    { ...connectionRefused, outcome: 'BROKEN_OFF' },
+    {},
+    async (scene) => {
+      const deliveryGuarantee = 'DELIVERY_GUARANTEE_AT_MOST_ONCE'
+      await scene.call('UpdateTask', { task: { taskId: 't-0', deliveryGuarantee } })
+      await assertEnd(scene, 'FAILED', 1)
+    },
+    { retryPolicy: { minBackoff: { seconds: 10 } } },
+  ))
