@@ -82,6 +82,32 @@ test('LIMIT-37: tasks need one permit each although their shards seldom have a t
   })
 })
 
+for (const [kind, defaultKeyLimit] of [
+  ['slot', oneAtATime],
+  ['token', { maxDispatchesPerSecond: 2, maxBurstSize: 1 }],
+] as const) {
+  test(`LIMIT-37: a permit is not renewed while a more urgent task waits for its ${kind}`, () => {
+    const options = { ...oneNode, shards: 4, webhook: { concurrency: 16 } }
+    const answer = (url: string) => ({ delayMs: url.includes('urgent') ? 10 : 800 })
+    return playScene({ ...options, answer }, async (scene) => {
+      const keyCount = 100
+      const queue = { queueId: 'q', defaultKeyLimit, slowStart: duration(0) }
+      await scene.call('CreateQueue', { queue })
+      for (const name of ['a', 'b', 'c', 'd']) await createForKeys(scene, name, keyCount, 50)
+      await scene.pass(10)
+      await scene.createTasks('urgent', keyCount, (at) => ({
+        ...webhookTo(`urgent-${at}`),
+        queue: 'q',
+        concurrencyKey: `customer-${at}`,
+        priority: 9,
+      }))
+      const last = (await scene.awaitArrivals('urgent', keyCount)).at(-1) ?? assert.fail()
+      const lateMs = last.fromMs - last.scheduledMs
+      assert.ok(lateMs < 4_500, `it was ${lateMs} ms late`)
+    })
+  })
+}
+
 test('LIMIT-34: a task soon passes a thousand keys that are at their limits', () => {
   const options = { ...oneNode, shards: 1, webhook: { concurrency: 2_000 } }
   return playScene({ ...options, answer: () => ({ delayMs: 20_000 }) }, async (scene) => {

@@ -93,4 +93,9 @@ export interface PermitAnswer {
   /** What holds back the reported lines that still wait. */
   readonly blockers: readonly (readonly [number, Blocker])[]
   readonly ramps: PermitReport['ramps']
+  /**
+   * The keys of the shard's unspent permits for which urgent tasks have asked, with their highest
+   * priority (LIMIT-37). Coordinators before 0.10.0 do not send it.
+   */
+  readonly urgentKeys?: readonly (readonly [LimitScope, number])[]
 }

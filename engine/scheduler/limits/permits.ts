@@ -1,7 +1,8 @@
 // Gets the permits that a shard's limited tasks need, and gives back those that it cannot spend.
 //   LIMIT-4. A task in a limited scope starts only with a permit for exactly its scopes.
 //   LIMIT-37. A permit of a single key does not expire while its task only waits for its turn on
-//       a busy node. Asking again would make the node busier, and the turns still rarer.
+//       a busy node. Asking again would make the node busier, and the turns still rarer. It
+//       does expire once a more urgent task of that key has asked for a permit.
 //
 // A line of webhooks or messages always queues at the coordinator, and each permit makes one of its
 // tasks ready again. A line for workers asks only once a worker wants one of its tasks, so tasks
@@ -266,9 +267,10 @@ export class Permits {
     }
   }
 
-  #takeAnswer(link: Link, { grants, dismissed, blockers }: PermitAnswer): void {
+  #takeAnswer(link: Link, { grants, dismissed, blockers, urgentKeys = [] }: PermitAnswer): void {
     this.pacer.noteAnswer()
     for (const grant of grants) this.#takeGrant(link, grant)
+    if (urgentKeys.length > 0) this.#stopRenewals(new Map(urgentKeys))
     for (const [id, blocker] of blockers) {
       const demand = link.demands.get(id)
       if (demand === undefined) continue
@@ -335,6 +337,15 @@ export class Permits {
       return false
     permit.untilMs = Math.min(demand.link.confirmedMs + permitLimits.validMs, renewableUntilMs)
     return nowMs < permit.untilMs
+  }
+
+  /** Lets the permits expire whose keys are wanted at a higher priority. */
+  #stopRenewals(priorities: ReadonlyMap<LimitScope, number>): void {
+    for (const permit of this.#unspent) {
+      const { priority } = permit.demand.line
+      if (permit.scopes.some((scope) => (priorities.get(scope) ?? 0) > priority))
+        permit.renewableUntilMs = 0
+    }
   }
 
   #planExpiry(): void {
