@@ -321,8 +321,8 @@ class ShardMachine implements Machine {
     return findTaskAhead(this.#state, task)
   }
 
-  passTurn(waitList: string, priority: number): void {
-    this.#state.ready.passTurn(waitList, priority)
+  passTurn(waitList: string, priority: number, from: string): void {
+    this.#state.ready.passTurn(waitList, priority, from)
   }
 
   waitLists(type?: WaitListType): string[] {

@@ -259,8 +259,11 @@ export interface Machine {
   heldAt(key: string): string | undefined
   /** The key of the task with the same ordering key that blocks this one. */
   findOrderBlocker(task: TaskRecord): string | undefined
-  /** Lets one task of this priority that was released from the wait list go next. */
-  passTurn(waitList: string, priority: number): void
+  /**
+   * Lets one task of this priority that was released from the wait list go next. The task that
+   * gives up its turn was released from the wait list `from`, which is '' if it has not waited.
+   */
+  passTurn(waitList: string, priority: number, from: string): void
   waitLists(type?: WaitListType): string[]
   /** Counts the tasks on a wait list, optionally only those of one `namespace/queue`. */
   heldCount(waitList: string, queue?: string): number

@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { LeaseIndex } from '#engine/machine/attempts/leases'
 import { Ledger } from '#engine/scheduler/limits/ledger'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
+import { ShardAccount } from '#engine/scheduler/limits/shard-account'
 import { playScene, type Scene, webhookTo } from '../sim/scene.ts'
 import { duration } from '../sim/workload/wire.ts'
 import { LimitRig } from './limit-rig.ts'
@@ -107,6 +108,36 @@ for (const [kind, defaultKeyLimit] of [
     })
   })
 }
+
+test('passed turns keep permits from piling up, and leave other queues their share', (t) => {
+  const options = { ...oneNode, shards: 1, webhook: { concurrency: 64, connectionsPerOrigin: 2 } }
+  let answerCount = 0
+  const answer = () => ({ delayMs: 300 + ((37 * answerCount++) % 400) })
+  return playScene({ ...options, answer }, async (scene) => {
+    const { mock } = t.mock.method(ShardAccount.prototype, 'accept')
+    for (const queueId of ['q', 'limited'])
+      await scene.call('CreateQueue', { queue: { queueId, defaultKeyLimit: oneAtATime } })
+    await scene.createTasks('t', 1_600, (at) => ({
+      ...webhookTo(`host-${Math.floor(at / 25)}`),
+      queue: 'q',
+      concurrencyKey: `customer-${at}`,
+    }))
+    await scene.pass(4)
+    for (const queue of ['default', 'limited']) {
+      const before = scene.requests('t').length
+      await scene.createTasks(queue, 60, (at) => ({
+        ...webhookTo(`other-${at}`),
+        queue,
+        concurrencyKey: `customer-${at}`,
+      }))
+      await scene.awaitArrivals(queue, 60)
+      const count = scene.requests('t').length - before
+      assert.ok(count < 200, `${count} tasks started beside the 60 of ${queue}`)
+    }
+    const unspent = Math.max(...mock.calls.map(({ arguments: [report] }) => report.unspentCount))
+    assert.ok(unspent < 350, `${unspent} unspent permits`)
+  })
+})
 
 test('LIMIT-34: a task soon passes a thousand keys that are at their limits', () => {
   const options = { ...oneNode, shards: 1, webhook: { concurrency: 2_000 } }

@@ -6,6 +6,7 @@
 
 import { assert, defined } from '#base/assert'
 import { noId, NumberColumn, setElement } from '#base/compact/columns'
+import { QueueGroups } from './queue-groups.ts'
 import { Rotation, type TurnTaker } from './turns.ts'
 
 /** Says with whom a task takes turns. */
@@ -61,6 +62,8 @@ export class FairQueue {
   readonly #turns = new Rotation<QueueTasks>()
   /** These queues go next, without using up a turn of their own. */
   #extraTurns: QueueTasks[] | undefined
+  /** Few lanes need this index, so it exists only from its first use until the lane is empty. */
+  #groups: QueueGroups | undefined
 
   constructor(waitList: string, storage: LaneStorage) {
     this.waitList = waitList
@@ -87,6 +90,13 @@ export class FairQueue {
   addExtraTurn(among: string): void {
     const queue = this.#queues.get(among)
     if (queue !== undefined) (this.#extraTurns ??= []).push(queue)
+  }
+
+  /** Gives an extra turn to the tasks of another `namespace/queue`, if there are any. */
+  addExtraTurnBeside(queue: string): void {
+    this.#groups ??= new QueueGroups(this.#queues.keys())
+    const other = this.#groups.chooseOther(queue)
+    if (other !== undefined) this.addExtraTurn(other)
   }
 
   /** Returns the id whose turn it is, or `noId`. */
@@ -119,6 +129,8 @@ export class FairQueue {
     if (queue.count > 0) return
     this.#turns.remove(queue)
     this.#queues.delete(queue.name)
+    this.#groups?.delete(queue.name)
+    if (this.size === 0) this.#groups = undefined
     this.#extraTurns &&= this.#extraTurns.filter((one) => one !== queue)
   }
 
@@ -174,6 +186,7 @@ export class FairQueue {
       heapIndex: -1,
     }
     this.#queues.set(name, queue)
+    this.#groups?.add(name)
     this.#turns.add(queue, isFirst)
     return queue
   }

@@ -17,6 +17,7 @@ import { FairQueue, type KeyTasks, LaneStorage, noShare, type Share } from './fa
 import {
   buildApartGroupName,
   isWaitList,
+  parseQueueOfGroup,
   parseReleasedGroupName,
   buildReleasedGroupName,
   type WaitListType,
@@ -186,9 +187,16 @@ export class ReadyLanes {
     return this.#lanes.sizeOf(buildReleasedGroupName(waitList))
   }
 
-  /** Lets one key that was released from the wait list go next in its ready lane. */
-  passTurn(waitList: string, lane: number): void {
-    this.#lanes.queue(lane).addExtraTurn(buildReleasedGroupName(waitList))
+  /**
+   * Lets one key that was released from the wait list go next in its ready lane. If the turn was
+   * that of a host's wait list, another queue gets one too. Otherwise a queue with a hundred busy
+   * hosts would start a hundred tasks for each task of the others.
+   */
+  passTurn(waitList: string, lane: number, from = ''): void {
+    const ready = this.#lanes.queue(lane)
+    const group = buildReleasedGroupName(waitList)
+    if (isWaitList(from, 'host')) ready.addExtraTurnBeside(parseQueueOfGroup(group))
+    ready.addExtraTurn(group)
   }
 
   /** Moves up to `limit` keys from one lane of a wait list to the ready lanes; returns how many. */

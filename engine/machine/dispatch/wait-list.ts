@@ -144,3 +144,8 @@ export function buildApartGroupName(queue: string): string {
 export function parseReleasedGroupName(group: string): string {
   return group.startsWith(releasedPrefix) ? group.slice(releasedPrefix.length) : ''
 }
+
+/** Returns the `namespace/queue` of a ready group's tasks, or '' if they can be of several. */
+export function parseQueueOfGroup(group: string): string {
+  return /^(?:\w+\|)*([^/|]+\/[^/\n]+)/.exec(group)?.[1] ?? ''
+}

@@ -167,15 +167,16 @@ export class ShardLimits {
   }
 
   #holdInLine(task: TaskRecord, waitList: string): void {
+    const machine = this.#options.machine()
+    const from = machine.releasedFrom(task.key)
     this.waiting.hold(task, waitList)
     const line = this.waiting.find(task.key)?.line
     if (line?.memberCount !== 1 || !this.#isPaced(line)) return
     this.permits?.pacer.noteNewLine()
     // Tasks come to ask from their queue, from schedules and from hosts' wait lists, which all have
     // turns. Those that return with permits share a single turn, so they would pile up.
-    const machine = this.#options.machine()
     if (machine.releasedCount(waitList) > permitHoldersMax)
-      machine.passTurn(waitList, line.priority)
+      machine.passTurn(waitList, line.priority, from)
   }
 
   /** Returns whether only the line's own key limits it (LIMIT-34). */
