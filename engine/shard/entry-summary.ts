@@ -2,6 +2,8 @@
 // receiver statistics and the forecast all read this sum, so a replica visits each task only once.
 //   SUMMARY-1. A summary depends on its entry alone and carries that entry's time. A follower that
 //       applies the entry a minute late therefore counts the same as the leader did.
+//   SUMMARY-2. If one entry releases an unsent attempt and starts it again, neither counts. The
+//       attempt has only moved to another node, which must not lower the share of failures.
 
 import {
   type AttemptOutcome,
@@ -73,6 +75,7 @@ export class EntrySummary {
   readonly writes: Counted<string>[] = []
   #last: QueueSummary | undefined
   #lastQueue = ''
+  #unsentKeys: Set<string> | undefined
 
   constructor(
     atMs: number,
@@ -97,10 +100,14 @@ export class EntrySummary {
         queue.createdCount += 1
         return
       case 'started':
+        if (this.#unsentKeys?.delete(measurement.key))
+          return increase(queue.released, 'NOT_SENT', -1)
         return addStart(queue, measurement.delayMs)
       case 'attempted':
         return addAttempt(queue, measurement)
       case 'released':
+        if (measurement.outcome === 'NOT_SENT')
+          (this.#unsentKeys ??= new Set()).add(measurement.key)
         return increase(queue.released, measurement.outcome, 1)
       case 'repeated':
         return increase(queue.repeated, measurement.cause, 1)

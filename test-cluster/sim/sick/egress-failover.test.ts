@@ -48,8 +48,13 @@ const slowly = { delayMs: 20_000 }
 test('DIVERT-1: a peer delivers a task that has only one attempt', () =>
   play(connectionRefused, slowly, (scene) => assertEnd(scene, 'COMPLETED', 2)))
 
-test('DIVERT-1: the attempt counts if no node can connect', () =>
-  play(connectionRefused, connectionRefused, (scene) => assertEnd(scene, 'FAILED', 3)))
+test('DIVERT-1, SUMMARY-2: the attempt counts once if no node can connect', () =>
+  play(connectionRefused, connectionRefused, async (scene) => {
+    await assertEnd(scene, 'FAILED', 3)
+    const { stats } = await scene.call('GetQueueStats', { queueId: 'default' })
+    assert.ok(stats?.failureRate)
+    assert.equal(stats.dispatchRate, stats.failureRate)
+  }))
 
 test('DIVERT-2: a request that is forbidden, or may have arrived, does not move', async () => {
   const details = { kind: 'BLOCKED', errorType: '', contentType: '', truncated: false } as const
