@@ -50,8 +50,8 @@ export const creationIndexMutants: readonly Mutant[] = [
     id: 'restore-forgets-backfill',
     rule,
     file: 'engine/node/backup/restore-backup.ts',
-    find: 'shard: old, oldBacklog: _, ...kept }',
-    replace: 'shard: old, oldBacklog: _, backfill: __, ...kept }',
+    find: 'shard: old, ...kept }',
+    replace: 'shard: old, backfill: _, ...kept }',
     effect: 'a cluster restored from a backup takes its half-built index for complete',
   },
   {

@@ -42,7 +42,11 @@ const placeOf = (location: string, raftGroup: number) => ({
 })
 const plain = { writer: 'n', recipients: [], wrote: async () => {} }
 const packr = new Packr({ useRecords: false })
-const halfIndexed = { format: 3, backfill: { belowNumber: 9, afterKey: 'a/b' } } as const
+const keptFields = {
+  format: 3,
+  backfill: { belowNumber: 9, afterKey: 'a/b' },
+  oldBacklog: { untilMs: 7, queues: ['a/mail'], earlyMs: [3] },
+} as const
 
 /** Creates a store with the metadata group and two shards. */
 async function sourceOf(t: TestContext): Promise<StateStore> {
@@ -54,7 +58,7 @@ async function sourceOf(t: TestContext): Promise<StateStore> {
   batch.put(keys.metaKey(0 as RaftGroupId), packr.pack(directory))
   for (const raftGroup of [1, 2] as RaftGroupId[]) {
     const shard = { ...emptyShardMeta, appliedIndex: 70 + raftGroup, appliedTerm: 6, clockMs: 9 }
-    const packed = raftGroup === 2 ? halfIndexed : {}
+    const packed = raftGroup === 2 ? keptFields : {}
     batch.put(keys.metaKey(raftGroup), encodeMeta({ shard, membership: old, ...packed }))
     for (let i = 0; i < 3_000; i += 1) {
       batch.put(keys.liveKey(raftGroup, Buffer.from(`t${i}`)), Buffer.alloc(200, i + raftGroup))
@@ -228,8 +232,8 @@ test('all nodes restore the same state, with an index and a term above any used 
         assert.ok(!('drains' in state))
       } else {
         const { shard, membership, ...kept } = decodeMeta(bytes)
-        const message = 'FORMAT-1, INDEX-4: the state keeps its format and its backfill'
-        assert.deepEqual(kept, group === 2 ? halfIndexed : {}, message)
+        const message = 'FORMAT-1, INDEX-4, WHEEL-9: the format, backfill and backlog are kept'
+        assert.deepEqual(kept, group === 2 ? keptFields : {}, message)
         assert.partialDeepStrictEqual(shard, { appliedIndex: index, clockMs: 9 })
         assert.equal(membership.voters.length, 3)
       }

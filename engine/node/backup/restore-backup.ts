@@ -451,8 +451,8 @@ function buildRestoredShardMeta(
   { index, term, membership }: SnapshotMeta,
   { expireUntilMs, stoppedMs = 0, isCutover }: RestoreRequest,
 ): Uint8Array {
-  // A restore may change tasks, so it cannot vouch for the timers of an old backlog (WHEEL-9).
-  const { shard: old, oldBacklog: _, ...kept } = decodeMeta(stored)
+  // The old backlog stays valid (WHEEL-9): only a replay sets timers, and its flushes renew it.
+  const { shard: old, ...kept } = decodeMeta(stored)
   const shard = expireUntilMs === undefined ? old : mixCutoffIntoHash(old, expireUntilMs)
   // A cutover adds no doubt, but tasks may still be in doubt from an earlier restore.
   const lostPeriod = isCutover
