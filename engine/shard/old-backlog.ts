@@ -37,7 +37,8 @@ export function findOldBacklog(
   }
   const untilMs = Math.min(dueCounts.untilMs, Math.floor(nowMs) - ageMsMin)
   const whole = exemptNeededTimers(machine, { untilMs, queues: [], earlyMs: [] })
-  const backlog = whole && exemptSmallQueues(dueCounts, whole, tasksMin / 4)
+  const backlog =
+    whole && exemptSmallQueues(dueCounts.listTimesBefore(whole.untilMs), whole, tasksMin / 4)
   return backlog?.queues.length === 0 ? undefined : backlog
 }
 
@@ -45,8 +46,13 @@ export function findOldBacklog(
 function exemptNeededTimers({ paging }: Machine, backlog: OldBacklog): OldBacklog | undefined {
   const maintenanceMs = Math.min(backlog.untilMs, paging.timers.findFirstMaintenanceMs())
   const orderedMs = paging.listOrderedTimes(maintenanceMs, earlyTimesMax + 1)
-  const times = [...new Set([...backlog.earlyMs, ...orderedMs])].sort((a, b) => a - b)
-  const untilMs = Math.min(maintenanceMs, times[earlyTimesMax] ?? Infinity)
+  return addEarlyTimes({ ...backlog, untilMs: maintenanceMs }, orderedMs)
+}
+
+/** Lets a start load these times first. The backlog ends where they become too many. */
+export function addEarlyTimes(backlog: OldBacklog, addedMs: number[]): OldBacklog | undefined {
+  const times = [...new Set([...backlog.earlyMs, ...addedMs])].sort((a, b) => a - b)
+  const untilMs = Math.min(backlog.untilMs, times[earlyTimesMax] ?? Infinity)
   if (untilMs <= 0) return undefined
   return { untilMs, queues: backlog.queues, earlyMs: times.filter((ms) => ms < untilMs) }
 }
@@ -56,8 +62,11 @@ function exemptNeededTimers({ paging }: Machine, backlog: OldBacklog): OldBacklo
  * one dead receiver. They must not wait for another queue's millions, so a start loads their times
  * early, as long as that takes no more than `tasksMax` timers in all.
  */
-function exemptSmallQueues(counts: DueCounts, backlog: OldBacklog, tasksMax: number): OldBacklog {
-  const old = counts.listTimesBefore(backlog.untilMs)
+export function exemptSmallQueues(
+  old: ReturnType<DueCounts['listTimesBefore']>,
+  backlog: OldBacklog,
+  tasksMax: number,
+): OldBacklog {
   const countByTime = new Map<number, number>()
   for (const { dueMs, count } of old.flatMap(({ times }) => times)) {
     countByTime.set(dueMs, (countByTime.get(dueMs) ?? 0) + count)

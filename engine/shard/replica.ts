@@ -24,7 +24,7 @@ import {
 import type { Entry, Membership, SnapshotMeta } from '#raft/core'
 import type { RaftGroupHandle } from '#raft/host'
 import type { SnapshotAnswer, SnapshotCut, SnapshotStream, StateMachine } from '#raft/host/ports'
-import { keys, stagedChunks, type StateStore, undoLargeWrite } from '#storage'
+import { backlogRange, keys, stagedChunks, type StateStore, undoLargeWrite } from '#storage'
 import { type BacklogBudget, unlimitedBudget } from './backlog-budget.ts'
 import { decodeMeta, decodeTask, type StateFormat, type StoredMeta } from './codec/record-codec.ts'
 import { StateHashRing } from './state-hash-ring.ts'
@@ -39,6 +39,7 @@ import { Flusher } from './flusher.ts'
 import { findOldBacklog, hasLargeBacklog } from './old-backlog.ts'
 import { type NamespaceBytes, updatePayloadBytes } from './payload-bytes.ts'
 import { QueueRateTracker } from './queue-rates.ts'
+import { readReleasedIndex } from './released-index.ts'
 import { RowCache } from './row-cache.ts'
 import { installStream, stageStream } from './shard-snapshot.ts'
 import type { TaskTracer } from './task-tracer.ts'
@@ -181,6 +182,7 @@ export class ShardReplica implements StateMachine {
       bytes === undefined ? { shard: emptyShardMeta, membership: bootstrap } : decodeMeta(bytes)
     this.term = this.durable.shard.appliedTerm as Term
     await this.countPayloadBytes()
+    await this.adoptReleasedIndex()
     const { store, group } = this
     const onArrival = (): void => this.onApplied()
     const bounds = { cleanTasksMax: this.backlogBudget().cachedTasksMax }
@@ -238,6 +240,15 @@ export class ShardReplica implements StateMachine {
       payloadBytes = updatePayloadBytes(payloadBytes, changes)
     }
     this.flusher.stored = { ...this.durable, payloadBytes }
+  }
+
+  private async adoptReleasedIndex(): Promise<void> {
+    const { store, group, durable } = this
+    if (store.get(backlogRange(group).from) === undefined) return
+    const view = store.view()
+    const reading = readReleasedIndex(view, group, durable.shard, this.backlogBudget().oldTasksMin)
+    const oldBacklog = await reading.finally(() => view.close())
+    if (oldBacklog !== undefined) this.flusher.stored = { oldBacklog, ...durable }
   }
 
   bind(handle: RaftGroupHandle, onApplied: () => void): void {
