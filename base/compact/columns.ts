@@ -84,12 +84,12 @@ export class TextColumn<T> {
     return this.#pages.reduce((sum, page) => sum + (page?.liveBytes ?? 0), 0)
   }
 
-  /** Returns about one value in `stride`. */
-  sample(stride: number): T[] {
+  /** Returns about one value in `stride`. Each round returns other ones. */
+  sample(stride: number, round = 0): T[] {
     const until = Math.max(this.#plain.length, this.#pages.length * idsPerPage)
     // Even steps would always meet the same one of several kinds of values that alternate.
     const ids = Array.from({ length: Math.ceil(until / stride) }, (_, at) =>
-      Math.floor(stride * (at + (((at + 1) * Math.SQRT2) % 1))),
+      Math.floor(stride * (at + (((at + 1 + round) * Math.SQRT2) % 1))),
     )
     return ids.flatMap((id) => this.get(id) ?? [])
   }

@@ -100,3 +100,4 @@ export {
 } from './schedules/jittered-runs.ts'
 export { buildBucketKey } from './dispatch/stored-buckets.ts'
 export * from './timers/positions.ts'
+export { nameQueueParts, queueOfPart, type QueueParts } from './timers/queue-parts.ts'

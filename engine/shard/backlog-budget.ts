@@ -6,7 +6,8 @@
 //   BACKLOG-3. A node that nears `tasksMax` warns, and asks the producers of its largest queues to
 //       slow down. It refuses nothing.
 //   BACKLOG-4. A queue that would exhaust `tasksMax` is "capped" on that node: its further timers
-//       stay on disk until it has worked off enough, and are then listed roughly by age.
+//       stay on disk until it has worked off enough, and are then listed roughly by age. If one
+//       fairness key or priority has caused that, only this part of the queue is capped.
 
 import { limits } from '#machine'
 

@@ -13,6 +13,7 @@ import {
   type OldBacklog,
   positionAfter,
   qualifyQueue,
+  queueOfPart,
   type RemovalKind,
   trimSpans,
   type UnreadSpan,
@@ -128,8 +129,9 @@ export class DueIndexLoader {
     if (this.closed) return
     const range = keys.dueRange(group, { fromMs: 0, untilMs: backlog.untilMs })
     const earlyMs = new Set(backlog.earlyMs)
-    // A start has skipped the old timers of all queues, but a cap only those of its own.
-    const only = backlog === this.skipped ? undefined : new Set(backlog.queues)
+    // A start has skipped the old timers of all queues, but a cap only those of its own. All parts
+    // of that queue are read, since a stored timer may name another lane than its task has.
+    const only = backlog === this.skipped ? undefined : new Set(backlog.queues.map(queueOfPart))
     const add: Machine['addLoaded'] = (rows, queueIds) => {
       for (const row of rows) {
         if (earlyMs.has(row.dueMs) || (row.kind === 'FIRE' && paging.isQueued(row.key))) continue

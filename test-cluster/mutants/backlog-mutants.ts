@@ -119,7 +119,7 @@ export const backlogMutants: readonly Mutant[] = [
     id: 'full-queue-still-listed',
     rule: 'BACKLOG-4',
     file: 'engine/machine/timers/timers.ts',
-    find: 'this.unlistedQueues.has(queue) &&',
+    find: 'isInParts(this.unlistedQueues, queue, row) &&',
     replace: 'false &&',
     effect: 'a full queue goes on filling the memory',
   },

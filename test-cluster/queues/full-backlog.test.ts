@@ -18,7 +18,7 @@ function readUsage({ cluster }: Scene): number {
 
 function listCapped({ cluster }: Scene): string[] {
   const watches = cluster.machines.flatMap(({ process }) => process?.node?.shards.backlog ?? [])
-  return [...new Set(watches.flatMap(({ cappedQueues }) => [...cappedQueues]))]
+  return [...new Set(watches.flatMap(({ cappedQueues }) => [...cappedQueues]))].sort()
 }
 
 async function findProblem(scene: Scene) {
@@ -26,8 +26,8 @@ async function findProblem(scene: Scene) {
   return problems.find(({ problemId }) => problemId === 'memory/1/backlog')
 }
 
-async function lease(scene: Scene, queue: string): Promise<string[]> {
-  const poll = { workerId: 'w', queues: [queue], maxTasks: 100, wait: duration(1_000) }
+async function lease(scene: Scene, queue: string, handlers: string[] = []): Promise<string[]> {
+  const poll = { workerId: 'w', queues: [queue], handlers, maxTasks: 100, wait: duration(1_000) }
   return (await scene.call('LeaseTasks', poll)).assignments.map(({ task }) => task?.taskId ?? '')
 }
 
@@ -113,7 +113,7 @@ test('BACKLOG-4: beside a full queue, another is capped only while it is large i
     await scene.createTasks('large', 20, job)
     await scene.pass(2)
     await scene.createTasks('unlisted', 1, job)
-    assert.deepEqual(listCapped(scene), ['default/mail', 'default/default'])
+    assert.deepEqual(listCapped(scene), ['default/default', 'default/mail'])
     await cancel(scene, 'large', 20)
     await scene.pass(2)
     assert.deepEqual(await lease(scene, 'default'), ['unlisted-0'])
@@ -159,11 +159,58 @@ test('BACKLOG-4: a relisting is no start, and loses nothing if a new cap cuts it
     await scene.createTasks('unlisted', 9, { queue: 'mail' })
     const shards = scene.cluster.machines[0]?.process?.node?.shards ?? assert.fail()
     for (const { replica } of shards.locals.values()) {
-      replica.relistQueues(['default/mail'])
+      const { unlistedQueues } = replica.machine.paging.timers
+      const parts = [...unlistedQueues]
+      replica.relistQueues(parts)
       assert.deepEqual([replica.isSorting, shards.isLoading], [true, false])
-      replica.machine.paging.timers.unlistedQueues.add('default/mail')
+      for (const part of parts) unlistedQueues.add(part)
     }
     await scene.pass(5)
     await cancel(scene, 'spam', 92)
     assert.equal((await scene.awaitArrivals('unlisted', 9)).length, 9)
+  }))
+
+test('BACKLOG-4: a stuck tenant keeps out no other tenant or priority of its queue', () =>
+  playCapped(1, { fairness: { key: 'big' } }, async (scene) => {
+    const receipt = { queue: 'mail', target: { worker: { handler: 'receipt' } } }
+    await scene.createTasks('unlisted', 9, { ...mail, fairness: { key: 'big' } })
+    await scene.createTasks('urgent', 1, { ...receipt, fairness: { key: 'big' }, priority: 9 })
+    // This tenant grows until it is capped too, and must be relisted while the other is stuck.
+    for (const name of ['first', 'second']) {
+      await scene.createTasks(name, 4, { ...receipt, fairness: { key: 'small' } })
+      await scene.pass(1)
+    }
+    assert.deepEqual(await lease(scene, 'mail', ['receipt']), ['urgent-0', ...listIds('first', 4)])
+    await scene.pass(2)
+    assert.deepEqual(await lease(scene, 'mail', ['receipt']), listIds('second', 4))
+    await scene.pass(1)
+    assert.equal(readUsage(scene), 0.92)
+  }))
+
+test('BACKLOG-4: tasks that have ended during a load do not keep a follower full', () =>
+  playScene({ nodes: 3, shards: 1, backlog: { ...budget, tasksMax: 2_000 } }, async (scene) => {
+    for (const { process } of scene.cluster.machines) {
+      for (const { replica } of process?.node?.shards.locals.values() ?? []) {
+        for (const [number, key] of listIds('default/gone', 2_000).entries())
+          replica.machine.paging.timers.loadOld({
+            kind: 'FIRE',
+            dueMs: 0,
+            number,
+            priority: 0,
+            key,
+          })
+        replica.machine.collectDue(Infinity)
+      }
+    }
+    await scene.pass(2)
+    assert.ok(readUsage(scene) < 0.7)
+  }))
+
+test('BACKLOG-4: a whole queue is capped if the cap of a part does not stop its growth', () =>
+  playCapped(1, {}, async (scene) => {
+    for (const priority of [1, 2]) {
+      await scene.createTasks(`lane${priority}`, 20, { ...mail, priority })
+      await scene.pass(1)
+    }
+    assert.equal(readUsage(scene), 1.12)
   }))

@@ -58,7 +58,7 @@ function explainBacklog({ cappedQueues = [] }: MemoryShortage) {
   const detail =
     queues === ''
       ? 'Each due task takes memory. Those that no longer fit will have to wait on disk.'
-      : `Further tasks of ${queues} wait on disk for the backlog, however urgent they are.`
+      : `Further tasks of ${queues} wait on disk until the backlog has shrunk.`
   const enlarge = 'restart the node with more memory and a larger heap'
   return { detail, remedy: `Work off, cancel or postpone the oldest tasks, or ${enlarge}.` }
 }

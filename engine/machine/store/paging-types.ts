@@ -34,6 +34,8 @@ export interface Paging {
   listKeyColumns(): MeasuredTexts[]
   /** Returns whether a task has left the timing wheel for a lane. */
   isQueued(key: string): boolean
+  /** Removes the key of a task that no longer waits from its lane. */
+  dequeue(key: string): void
   /** Counts the decoded tasks that are cached. */
   countCached(): number
 }

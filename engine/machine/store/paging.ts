@@ -24,6 +24,7 @@ export function createPaging(state: State): Paging {
       [ready.ids, order, ...timers.fireWheels].reduce((sum, { size }) => sum + size, 0),
     listKeyColumns: () => [ready.ids, ...timers.fireWheels].map(({ keys }) => keys),
     isQueued: (key) => ready.has(key),
+    dequeue: (key) => ready.leave(key),
     countCached: () => tasks.cleanCount,
   }
 }

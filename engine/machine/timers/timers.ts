@@ -10,6 +10,7 @@
 import { assert, defined } from '#base/assert'
 import type { DueRow } from '../machine.ts'
 import { qualifyQueue } from '../qualified-name.ts'
+import { isInParts } from './queue-parts.ts'
 import { TimingWheel } from './timing-wheel.ts'
 import { UnreadRemovals } from './unread-removals.ts'
 
@@ -24,7 +25,7 @@ export class Timers {
    * wheel of their own until then, so that no task passes an older or more urgent one on disk.
    */
   #withheld: { queues: ReadonlySet<string>; wheel: TimingWheel } | undefined
-  /** The further timers of each `namespace/queue` in this set stay on disk (BACKLOG-4). */
+  /** The further timers of these queues, or parts of queues, stay on disk (BACKLOG-4). */
   readonly unlistedQueues: Set<string> = new Set()
   #loadedUntilMs = 0
   #boundMs = 0
@@ -151,9 +152,10 @@ export class Timers {
     const hasQueue = row.kind === 'FIRE' && queueId !== undefined
     const queue = hasQueue ? qualifyQueue(row.key, queueId) : ''
     // A task with an ordering key is in memory in any case (ORDER-8).
-    if (this.unlistedQueues.has(queue) && row.extra?.turn === undefined) return
-    const wheel = this.#withheld?.queues.has(queue) ? this.#withheld.wheel : this.#wheelOf(row)
-    wheel.insert(row, queue)
+    if (isInParts(this.unlistedQueues, queue, row) && row.extra?.turn === undefined) return
+    const withheld = this.#withheld
+    if (withheld && isInParts(withheld.queues, queue, row)) withheld.wheel.insert(row, queue)
+    else this.#wheelOf(row).insert(row, queue)
   }
 
   #wheelOf(row: DueRow): TimingWheel {

@@ -11,7 +11,14 @@ import {
   usualKeyBytes,
 } from '#engine/shard/backlog-budget'
 import type { ShardReplica } from '#engine/shard/replica'
-import { isWaiting, qualifyQueue } from '#machine'
+import {
+  isWaiting,
+  nameQueueParts,
+  qualifyQueue,
+  queueOfPart,
+  type QueueParts,
+  timerOfTask,
+} from '#machine'
 import type { NodeContext } from './node-context.ts'
 
 const warnEveryMs = 600_000
@@ -26,8 +33,15 @@ const usedPerFreeMax = 9
 const relistShare = 1 / 4
 /** Smaller queues may exceed each limit by this share, since a large one can use up all of it. */
 const reserveShare = 0.1
+/** The parts of a capped queue that have less than this share of it are spared. */
+const largeShare = 1 / 32
 /** A sample reads this many records. It is renewed after a while, or once the usage has changed. */
 const sampling = { size: 256, everyMs: 60_000, usageStep: 0.005 } as const
+
+interface SampledTask {
+  readonly parts: QueueParts
+  readonly isOrdered: boolean
+}
 
 interface BacklogWatchOptions extends Pick<NodeContext, 'clock' | 'warn'> {
   readonly shards: ReadonlyMap<unknown, Pick<LocalShard, 'replica' | 'waiting'>>
@@ -40,16 +54,23 @@ export class BacklogWatch implements BackgroundJob {
   usage: { tasks: number; lines: number } = { tasks: 0, lines: 0 }
   /** Each `namespace/queue` whose producers this node asks to slow down (BACKLOG-3). */
   fullQueues: readonly string[] = []
-  /** Each `namespace/queue` whose due tasks are not all listed on this node (BACKLOG-4). */
-  readonly cappedQueues: Set<string> = new Set()
+  readonly #cappedParts = new Set<string>()
   readonly #options: BacklogWatchOptions
-  /** The capped queues that fit again. */
-  #fittingQueues: readonly string[] = []
+  /** The capped parts that fit again. */
+  #fittingParts: readonly string[] = []
+  /** From this usage on, the caps of parts have failed to stop the growth. */
+  #wholeCapUsage = Infinity
+  #sampleCount = 0
   #warnAtMs = -Infinity
   #sampled = { atMs: 0, usage: 0 }
 
   constructor(options: BacklogWatchOptions) {
     this.#options = options
+  }
+
+  /** Each `namespace/queue` whose due tasks are not all listed on this node (BACKLOG-4). */
+  get cappedQueues(): Set<string> {
+    return new Set(Array.from(this.#cappedParts, queueOfPart))
   }
 
   run(): void {
@@ -111,64 +132,89 @@ export class BacklogWatch implements BackgroundJob {
     const hasChanged = Math.abs(usage - this.#sampled.usage) >= sampling.usageStep
     if (usage < shortShare) {
       this.fullQueues = []
-      this.#fittingQueues = [...this.cappedQueues]
+      this.#fittingParts = [...this.#cappedParts]
       this.#sampled = { atMs, usage: 0 }
     } else if (hasChanged || atMs >= this.#sampled.atMs + sampling.everyMs) {
       this.#sampled = { atMs, usage }
       this.#restrainLargest(replicas, count, usage)
     }
-    if (this.cappedQueues.size > 0) this.#relist(replicas)
+    if (this.#cappedParts.size > 0) this.#relist(replicas)
     return usage
   }
 
   /** The stored counts cannot find the largest queues, because they include distant tasks. */
   #restrainLargest(replicas: readonly ShardReplica[], count: number, usage: number): void {
     const stride = Math.ceil(count / sampling.size)
-    const sample = replicas.flatMap((replica) => sampleListedTasks(replica, stride))
-    const byQueue = Map.groupBy(sample, ({ queue }) => queue)
+    this.#sampleCount += 1
+    const sample = replicas.flatMap((replica) => this.#sampleListedTasks(replica, stride))
+    const byQueue = Map.groupBy(sample, ({ parts: [queue] }) => queue)
     this.fullQueues = [...byQueue]
       .filter(([, tasks]) => 2 * tasks.length * byQueue.size >= sample.length)
       .map(([queue]) => queue)
     const usageMax = Math.max(usedPerFreeMax * (1 - usage), reserveShare / byQueue.size)
     const sampledMax = (usageMax / usage) * (count / stride)
     // A cap would save nothing on tasks with ordering keys, which are always listed.
-    const countSampled = (queue: string): number =>
-      byQueue.get(queue)?.filter(({ isOrdered }) => !isOrdered).length ?? 0
-    // Adding one keeps a cap from ending only because the sample has missed its queue.
-    this.#fittingQueues = [...this.cappedQueues].filter(
-      (queue) => countSampled(queue) + 1 < relistShare * sampledMax,
+    const unordered = sample.filter(({ isOrdered }) => !isOrdered)
+    const byPart = this.#groupByPart(unordered, usage)
+    const countQueue = (part: string): number =>
+      byQueue.get(queueOfPart(part))?.filter(({ isOrdered }) => !isOrdered).length ?? 0
+    // Adding one keeps a cap from ending only because the sample has missed its queue. A part that
+    // has been worked off must not wait for the other parts, which may be stuck.
+    this.#fittingParts = [...this.#cappedParts].filter(
+      (part) =>
+        countQueue(part) + 1 < relistShare * sampledMax ||
+        (!byPart.has(part) && countQueue(part) * largeShare >= 1),
     )
-    for (const queue of byQueue.keys()) {
-      if (Math.min(countSampled(queue), count / stride) < sampledMax) continue
-      if (!this.cappedQueues.has(queue)) this.#warnAtMs = -Infinity
-      this.cappedQueues.add(queue)
-      for (const { machine } of replicas) machine.paging.timers.unlistedQueues.add(queue)
+    for (const [part, { length }] of byPart) {
+      if (Math.min(countQueue(part), count / stride) < sampledMax) continue
+      if (length < largeShare * countQueue(part)) continue
+      if (!this.#cappedParts.has(part)) this.#warnAtMs = -Infinity
+      this.#cappedParts.add(part)
+      for (const { machine } of replicas) machine.paging.timers.unlistedQueues.add(part)
     }
+  }
+
+  /**
+   * A large fairness key is a part of its own, so that its cap spares the others. The small keys of
+   * a lane form one part. Timers that older builds stored can slip past such caps, because they
+   * lack their lane or key. Whole queues are therefore capped if the usage keeps growing.
+   */
+  #groupByPart(sample: readonly SampledTask[], usage: number): Map<string, SampledTask[]> {
+    if (this.#cappedParts.size === 0) this.#wholeCapUsage = Math.max(1, usage) + reserveShare
+    const byKey = Map.groupBy(sample, ({ parts: [, , key] }) => key)
+    return Map.groupBy(sample, ({ parts: [queue, lane, key] }) => {
+      if (usage >= this.#wholeCapUsage || this.#cappedParts.has(queue)) return queue
+      const isLarge = (byKey.get(key)?.length ?? 0) >= largeShare * sample.length
+      return isLarge || this.#cappedParts.has(key) ? key : lane
+    })
+  }
+
+  #sampleListedTasks({ machine, handle }: ShardReplica, stride: number): SampledTask[] {
+    // The store's rows do not match the machine while a snapshot is being installed.
+    if (handle?.appliedMeta() === undefined) return []
+    const { paging } = machine
+    const keys = paging.listKeyColumns().flatMap((one) => one.sample(stride, this.#sampleCount))
+    return keys.flatMap((key) => {
+      const task = machine.peekTask(key)
+      if (task && isWaiting(task) && task.nextAttemptAtMs < paging.timers.boundMs) {
+        const timer = timerOfTask(task)
+        const parts = nameQueueParts(qualifyQueue(key, task.definition.queue), timer)
+        return { parts, isOrdered: timer.extra?.turn !== undefined }
+      }
+      // A follower lists a task that has ended or was postponed while its timer was being loaded,
+      // and would keep it for days. The next tick looks for more of them.
+      if (paging.isQueued(key)) this.#sampled.atMs = -Infinity
+      paging.dequeue(key)
+      return []
+    })
   }
 
   #relist(replicas: readonly ShardReplica[]): void {
-    for (const replica of replicas) replica.relistQueues(this.#fittingQueues)
+    for (const replica of replicas) replica.relistQueues(this.#fittingParts)
     if (replicas.some(({ isSorting }) => isSorting)) return
-    for (const queue of this.cappedQueues) {
-      if (replicas.some(({ machine }) => machine.paging.timers.unlistedQueues.has(queue))) continue
-      this.cappedQueues.delete(queue)
+    for (const part of this.#cappedParts) {
+      if (replicas.some(({ machine }) => machine.paging.timers.unlistedQueues.has(part))) continue
+      this.#cappedParts.delete(part)
     }
   }
-}
-
-function sampleListedTasks(
-  { machine, handle }: ShardReplica,
-  stride: number,
-): { queue: string; isOrdered: boolean }[] {
-  // The store's rows do not match the machine while a snapshot is being installed.
-  if (handle?.appliedMeta() === undefined) return []
-  const keys = machine.paging.listKeyColumns().flatMap((column) => column.sample(stride))
-  return keys.flatMap((key) => {
-    const task = machine.peekTask(key)
-    // A follower may keep the key of a cancelled or postponed task for days.
-    if (!task || !isWaiting(task) || task.nextAttemptAtMs >= machine.paging.timers.boundMs)
-      return []
-    const { queue, extra } = task.definition
-    return { queue: qualifyQueue(key, queue), isOrdered: extra?.orderingKey !== undefined }
-  })
 }
