@@ -31,6 +31,13 @@ async function lease(scene: Scene, queue: string, handlers: string[] = []): Prom
   return (await scene.call('LeaseTasks', poll)).assignments.map(({ task }) => task?.taskId ?? '')
 }
 
+async function countLeases(scene: Scene): Promise<number> {
+  await scene.pass(5)
+  let count = 0
+  for (let poll = 0; poll < 5; poll += 1) count += (await lease(scene, 'mail')).length
+  return count
+}
+
 function listIds(name: string, count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${name}-${at}`)
 }
@@ -71,6 +78,7 @@ for (const nodes of [1, 3]) {
       await scene.createTasks('listed', 92, { delay: duration(5_000) })
       await scene.pass(1)
       await scene.createTasks('unlisted', 208, { delay: duration(5_000) })
+      await scene.pass(1)
       assert.deepEqual([listCapped(scene), readUsage(scene)], [['default/default'], 0.92])
       const requests = await scene.awaitArrivals('', 300)
       assert.equal(new Set(requests.map(({ taskId }) => taskId)).size, 300)
@@ -147,16 +155,16 @@ test('BACKLOG-4: a node can be drained although all nodes have capped a queue', 
 
 test('BACKLOG-4: no task is lost if each node is killed during a cap', () =>
   playCapped(3, {}, async (scene) => {
-    await scene.createTasks('before', 9, { queue: 'mail' })
+    await scene.createTasks('before', 9, mail)
     await scene.killEachNode()
-    await scene.createTasks('after', 9, { queue: 'mail' })
+    await scene.createTasks('after', 9, mail)
     await cancel(scene, 'spam', 92)
-    assert.equal((await scene.awaitArrivals('', 18)).length, 18)
+    assert.equal(await countLeases(scene), 18)
   }))
 
 test('BACKLOG-4: a relisting is no start, and loses nothing if a new cap cuts it short', () =>
   playCapped(1, {}, async (scene) => {
-    await scene.createTasks('unlisted', 9, { queue: 'mail' })
+    await scene.createTasks('unlisted', 9, mail)
     const shards = scene.cluster.machines[0]?.process?.node?.shards ?? assert.fail()
     for (const { replica } of shards.locals.values()) {
       const { unlistedQueues } = replica.machine.paging.timers
@@ -167,7 +175,7 @@ test('BACKLOG-4: a relisting is no start, and loses nothing if a new cap cuts it
     }
     await scene.pass(5)
     await cancel(scene, 'spam', 92)
-    assert.equal((await scene.awaitArrivals('unlisted', 9)).length, 9)
+    assert.equal(await countLeases(scene), 9)
   }))
 
 test('BACKLOG-4: a stuck tenant keeps out no other tenant or priority of its queue', () =>
