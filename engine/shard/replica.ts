@@ -246,9 +246,13 @@ export class ShardReplica implements StateMachine {
     const { store, group, durable } = this
     if (store.get(backlogRange(group).from) === undefined) return
     const view = store.view()
-    const reading = readReleasedIndex(view, group, durable.shard, this.backlogBudget().oldTasksMin)
-    const oldBacklog = await reading.finally(() => view.close())
-    if (oldBacklog !== undefined) this.flusher.stored = { oldBacklog, ...durable }
+    try {
+      const { oldTasksMin } = this.backlogBudget()
+      const oldBacklog = await readReleasedIndex(view, group, durable.shard, oldTasksMin)
+      if (oldBacklog !== undefined) this.flusher.stored = { oldBacklog, ...durable }
+    } finally {
+      await view.close()
+    }
   }
 
   bind(handle: RaftGroupHandle, onApplied: () => void): void {
