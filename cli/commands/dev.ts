@@ -14,6 +14,7 @@ interface DevOptions {
   readonly demo?: boolean
 }
 
+const defaultPort = '7400'
 /** The demo's receiver listens this far above the first port. */
 const demoPortOffset = 90
 /** A node that exits, or is killed as an experiment, is restarted after this. */
@@ -24,7 +25,11 @@ export function registerDev(program: Command): void {
     .command('dev')
     .description('run a local cluster of three nodes')
     .option('--nodes <count>', 'number of nodes: 1, 3 or 5', '3')
-    .option('--port <port>', "first of node 1's three ports; each further node adds 10", '7400')
+    .option(
+      '--port <port>',
+      "first of node 1's three ports; each further node adds 10",
+      defaultPort,
+    )
     .option('--directory <path>', 'data directory', join('.schedd', 'dev'))
     .option('--demo', 'start a webhook receiver and fire tasks at it')
     .action(async (options: DevOptions) => {
@@ -75,6 +80,11 @@ async function dev(options: DevOptions): Promise<number> {
     watchNode({ node, say, stopped })
   }
   say(`  dashboard ${dashboard}`)
+  if (options.port !== defaultPort) {
+    const urls = cluster.nodes.map(({ admin }) => `http://${admin}`)
+    say('to reach these ports, applications and schedctl need:')
+    say(`  export SCHEDD_ENDPOINTS=${urls.join()} SCHEDCTL_ENDPOINTS=${cluster.endpoints.join()}`)
+  }
   const demo = new AsyncDisposableStack()
   try {
     if (options.demo === true) {

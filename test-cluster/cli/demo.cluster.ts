@@ -64,6 +64,7 @@ test('the demo shows a webhook, a worker and a broker, and ends', async (t) => {
     )
   await arrivesBy('webhook')
   await arrivesBy('worker')
+  assert.ok(said.includes(`export SCHEDD_ENDPOINTS=http://127.0.0.1:${port + 2},`), said)
   assert.match(said, /schedctl group get all-\w+\n/)
   assert.equal(said.match(/^ {2}node \d .* pid \d+$/gm)?.length, 3, said)
   await t.test('a task arrives by Redis', async (t) => {
