@@ -121,8 +121,8 @@ test('there is no room while many hosts wait for a handshake (REUSE-8)', async (
   assert.equal(thread.inFlight, count, 'the room returns although no attempt has ended')
   const firstRoom = thread.room
   assert.ok(firstRoom < 50_000, 'it returns gradually')
-  // Attempts that time out make room too, but add no slots.
-  await until(() => thread.room + thread.inFlight > firstRoom + count)
+  await until(() => thread.room > firstRoom)
+  assert.equal(thread.inFlight, count, 'it grows although no attempt has ended')
 })
 
 // If this broke, receivers would reject the signatures of a node whose system clock has jumped.

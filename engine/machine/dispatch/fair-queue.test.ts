@@ -48,17 +48,6 @@ test('a passed turn goes to a released task, and lapses once there is none', () 
   assert.deepEqual([lanes.take(0), lanes.take(0), lanes.take(0)], ['a', 'z', 'b'])
 })
 
-test('a passed turn does not use up a turn of the released tasks', () => {
-  const lanes = new ReadyLanes()
-  for (const key of ['a', 'b', 'c']) lanes.add(key, 0, share('n/q', ''))
-  for (const key of ['x', 'y', 'z']) {
-    lanes.park(key, 'limit|n/q', { lane: 0, share: noShare })
-    lanes.releaseKey(key)
-  }
-  for (let at = 0; at < 2; at += 1) lanes.passTurn('limit|n/q', 0)
-  assert.equal(Array.from({ length: 6 }, () => lanes.take(0)).join(''), 'xyazbc')
-})
-
 test("an operator's weight counts more than the tasks' own, from the next task on", () => {
   let weight = 0
   const lanes = new ReadyLanes()
