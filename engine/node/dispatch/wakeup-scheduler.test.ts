@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nextTurn, systemClock } from '#base/clock'
-import { WakeupScheduler } from './wakeup-scheduler.ts'
+import { turnMsMax, WakeupScheduler } from './wakeup-scheduler.ts'
 
 test('the shard that has waited longest goes first', async () => {
   const wakeups = new WakeupScheduler(systemClock, assert.ifError)
@@ -14,4 +14,25 @@ test('the shard that has waited longest goes first', async () => {
   }
   await nextTurn(systemClock)
   assert.deepEqual(order, [1, 2, 3])
+})
+
+// If this broke, a node that leads dozens of shards would lose them at the start of a peak.
+test('a long run yields, and reaches every shard before it repeats one', async () => {
+  let nowMs = 0
+  const wakeups = new WakeupScheduler({ ...systemClock, monotonicMs: () => nowMs }, assert.ifError)
+  const order: number[] = []
+  const shards = [1, 2, 3, 4].map((grantedAtMs) => ({
+    grantedAtMs,
+    pump() {
+      nowMs += turnMsMax / 2
+      if (order.push(grantedAtMs) === 1) wakeups.soon(this)
+    },
+  }))
+  for (const shard of shards) wakeups.soon(shard)
+  await nextTurn(systemClock)
+  assert.deepEqual(order, [1, 2])
+  wakeups.remove(shards[2] ?? assert.fail())
+  await nextTurn(systemClock)
+  await nextTurn(systemClock)
+  assert.deepEqual(order, [1, 2, 4, 1])
 })

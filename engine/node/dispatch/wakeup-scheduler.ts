@@ -5,6 +5,11 @@
 import type { Clock, Timer } from '#base/clock'
 
 export const sleepMaxMs = 1_000
+/**
+ * A run that has taken this long continues in the next turn of the event loop. Each shard bounds
+ * its own step, but dozens of steps in a row would keep the node from answering its peers.
+ */
+export const turnMsMax = 50
 
 export interface Pumped {
   /** The monotonic time at which the scheduler last took executor slots. */
@@ -20,6 +25,8 @@ export class WakeupScheduler {
   private readonly clock: Clock
   private readonly onError: (error: unknown) => void
   private readonly due = new Set<Pumped>()
+  /** The schedulers that the current run has yet to pump, in order. */
+  private readonly remaining = new Set<Pumped>()
   private readonly hurried = new Set<Pumped>()
   /** The timer of each sleeping scheduler, with the monotonic time at which it fires. */
   private readonly alarms = new Map<Pumped, { readonly atMs: number; readonly timer: Timer }>()
@@ -38,6 +45,7 @@ export class WakeupScheduler {
     this.alarms.get(pumped)?.timer.cancel()
     this.alarms.delete(pumped)
     this.due.delete(pumped)
+    this.remaining.delete(pumped)
   }
 
   /** `endStep` is called after each run, and returns the time from its start to the next. */
@@ -100,14 +108,24 @@ export class WakeupScheduler {
   }
 
   private readonly run = (): void => {
-    if (this.stopped) return
-    const beganMs = this.clock.monotonicMs()
     // Run the shard that has waited longest first. When slots are scarce it takes them all, and is
     // last in the next run.
     const due = [...this.due].sort((a, b) => a.grantedAtMs - b.grantedAtMs)
+    for (const pumped of due) this.remaining.add(pumped)
     this.due.clear()
+    this.continueRun(this.clock.monotonicMs())
+  }
+
+  private continueRun(beganMs: number): void {
+    if (this.stopped) return
+    const untilMs = this.clock.monotonicMs() + turnMsMax
     try {
-      for (const pumped of due) pumped.pump()
+      for (const pumped of this.remaining) {
+        if (this.clock.monotonicMs() >= untilMs)
+          return this.clock.soon(() => this.continueRun(beganMs))
+        this.remaining.delete(pumped)
+        pumped.pump()
+      }
     } catch (error) {
       this.onError(error)
     }
