@@ -105,7 +105,8 @@ test('there is no room while many hosts wait for a handshake (REUSE-8)', async (
   const silent = createServer((socket) => socket.on('error', () => {}))
   const { url } = await listen(t, silent, { scheme: 'https' })
   const thread = startThread(t, { concurrency: 100_000 })
-  const count = handshakeLimits.burst + handshakeLimits.waitingMax + 40
+  // The thread already starts handshakes while the later attempts are on their way.
+  const count = handshakeLimits.burst + 2 * handshakeLimits.waitingMax
   // With a limit of its own, each namespace has its own pool.
   for (let n = 0; n < count; n++) {
     thread.start(
