@@ -64,8 +64,11 @@ describe('a test file', () => {
   })
 
   test('fails if it exits with 0 before its last test', async () => {
-    const text = `test('a', () => {})
-      test('b', () => new Promise(() => setTimeout(() => process.exit(0), 100)))
+    const text = `import { statSync } from 'node:fs'
+      const report = process.execArgv.find((word) => word.endsWith('.jsonl')).replace(/.*?=/, '')
+      const exitOnceReported = () => statSync(report, { throwIfNoEntry: false })?.size && process.exit(0)
+      test('a', () => {})
+      test('b', () => new Promise(() => setInterval(exitOnceReported, 10)))
       test('c', () => {})`
     assert.match((await run(text)).problem ?? '', /did not run to its end/)
   })
