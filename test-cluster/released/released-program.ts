@@ -44,7 +44,7 @@ export const releases: readonly Release[] = [
 ]
 /** Each release costs minutes, so those in the middle are tested only before a new release. */
 export const testedReleases: readonly Release[] =
-  process.env['RELEASED_ALL'] === '1' ? releases : [firstRelease, ...releases.slice(-2)]
+  process.env['RELEASED_ALL'] === '1' ? releases : [firstRelease, lastRelease]
 
 /** The last version that writes state format 2. */
 export const lastWithoutCreationIndex: Release = { version: '0.3.0', commit: '8f05284e' }

@@ -1,7 +1,7 @@
 // Follows docs/operate/upgrade.md from each release under load: it upgrades three nodes, rolls
 // back, upgrades again and finalizes. A failure means that an operator gets stuck, that two
 // versions apply the same log differently, or that a task is lost, early, repeated or rejected.
-// Run: 3 parts
+// Run: 2 parts
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
