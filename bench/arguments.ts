@@ -61,7 +61,6 @@ export const peerIds = [
   'bullmq-everysec',
   'bullmq-replicas',
   'graphile-worker',
-  'pg-boss',
 ] as const
 
 const sceneNames = scenes.map(({ name }) => name)
@@ -74,11 +73,9 @@ const comparableWithVersions = [
   'steady',
   'sustained',
   'aged-midnight',
-  'aged-removals',
   'aged-start',
   'aged-backlog',
   'aged-campaign',
-  'aged-transfer',
   'everyday',
   ...sceneNames,
 ]
@@ -110,7 +107,7 @@ is also a name: ${sceneNames.join(', ')}
   --producers N      sustained: N producers, each of which waits for its batch
   --slow-fsync       every sync of every server takes ${syncDelayMs} ms longer; needs a C compiler
   --repeat N         repetitions, each on a fresh cluster (default 1; with peers 2: forth and back)
-  --peers            beside BullMQ, Graphile Worker and pg-boss, in the scenarios that they can run
+  --peers            beside BullMQ and Graphile Worker, in the scenarios that they can run
   --peer ID          only beside this one, repeatable: ${peerIds.join(', ')}
   --against VERSION  runs this earlier version, or the checkout in this folder, at the same time,
                      and prints the ratios; for ${comparableWithVersions.join(', ')}

@@ -1,10 +1,8 @@
 // Lists the scenarios that `npm run bench` can run.
 
 import { agedMidnight } from './aged/midnight.ts'
-import { agedRemovals } from './aged/removals.ts'
 import { agedBacklog, agedCampaign, agedStart } from './aged/restarts.ts'
 import { agedSplit } from './aged/split.ts'
-import { agedTransfer } from './aged/transfer.ts'
 import { sceneScenarios } from './everyday/scenes.ts'
 import type { ComparedScenario, Scenario } from './scenario.ts'
 import { burst } from './scenarios/burst.ts'
@@ -31,11 +29,9 @@ export const scenarios: readonly Scenario[] = [
   sleepers,
   growth,
   agedMidnight,
-  agedRemovals,
   agedStart,
   agedBacklog,
   agedCampaign,
-  agedTransfer,
   agedSplit,
 ]
 

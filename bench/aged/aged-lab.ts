@@ -69,8 +69,7 @@ export class AgedLab {
     }
   }
 
-  /** Call this again before a node that was added later starts. */
-  writeConditions(): void {
+  private writeConditions(): void {
     const conditions: Conditions = { shiftMs: this.shiftMs, hasCloudDisk: this.disk === 'cloud' }
     for (const { directory } of this.lab.cluster.processes) {
       writeFileSync(join(directory, 'conditions.json'), JSON.stringify(conditions))

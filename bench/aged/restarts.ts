@@ -177,15 +177,6 @@ async function runJobs(lab: Lab, queue: string, count: number): Promise<number> 
   }
 }
 
-/** Waits for five seconds in which no node uses more than 15 % of a core. */
-export async function waitUntilIdle(lab: Lab): Promise<void> {
-  for (;;) {
-    const before = lab.cpuMs()
-    await pause(5_000)
-    if (lab.cpuMs().every((ms, node) => ms - (before[node] ?? 0) <= 750)) return
-  }
-}
-
 async function measureMemory(lab: Lab, aged: AgedLab): Promise<Figure[]> {
   const readings = await aged.readNodes()
   const bytes = {

@@ -1,5 +1,5 @@
 // The interface of a peer, which is another scheduler that the benchmarks compare with schedd.
-// bullmq.ts, graphile-worker.ts and pg-boss.ts implement it.
+// bullmq.ts and graphile-worker.ts implement it.
 
 import type { ServerProcess } from '../../test-cluster/servers/server-process.ts'
 import type { DueTask } from '../subject.ts'

@@ -3,12 +3,10 @@
 import { bullMq, replicatedBullMq } from './bullmq.ts'
 import { graphileWorker } from './graphile-worker.ts'
 import type { Peer } from './peer.ts'
-import { pgBoss } from './pg-boss.ts'
 
 export const peers: readonly Peer[] = [
   bullMq('always'),
   bullMq('everysec'),
   replicatedBullMq,
   graphileWorker,
-  pgBoss,
 ]

@@ -1,4 +1,4 @@
-// Starts the PostgreSQL server for benchmarks of Graphile Worker and pg-boss. It is tuned as guides
+// Starts the PostgreSQL server for benchmarks of Graphile Worker and DBOS. It is tuned as guides
 // for busy job queues recommend, and fsync stays on.
 
 import { startPostgres } from '../../test-cluster/servers/postgresql.ts'

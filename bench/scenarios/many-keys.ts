@@ -18,6 +18,8 @@ const answerMs = 200
 const drainTimeoutMs = 600_000
 /** A period at rest is long enough to include a reading of the metrics. */
 const restMs = 11_000
+/** The CPU with limits may be this many times that of the control. */
+const bar = { atMost: 1.3 }
 
 export const limitedKeys: Scenario = {
   name: 'limited-keys',
@@ -56,7 +58,7 @@ async function runLimitedKeys(lab: Lab, options: ScenarioOptions): Promise<Scena
     figures: [
       { name: 'main thread without keys', value: (1_000 * plainMs) / count, unit: 'µs' },
       { name: 'main thread with limited keys', value: (1_000 * limitedMs) / count, unit: 'µs' },
-      { name: 'with limited keys ÷ without', value: limitedMs / plainMs, unit: '×' },
+      { name: 'with limited keys ÷ without', value: limitedMs / plainMs, unit: '×', bar },
     ],
     faults: [...plain.faults, ...limited.faults],
   }
@@ -79,7 +81,7 @@ async function runBlockedKeys(lab: Lab, options: ScenarioOptions): Promise<Scena
     figures: [
       { name: 'CPU when idle', value: idle, unit: '%' },
       { name: 'CPU with blocked keys', value: blocked, unit: '%' },
-      { name: 'with blocked keys ÷ idle', value: blocked / idle, unit: '×' },
+      { name: 'with blocked keys ÷ idle', value: blocked / idle, unit: '×', bar },
       { name: "a new customer's delay", value: await lab.sink.fetchMaxDelay(0), unit: 'ms' },
     ],
     faults: [...first.faults, ...errors, ...fresh.faults],
