@@ -225,6 +225,12 @@ export class CircuitBreakers {
     return Math.max(1, Math.floor((this.options.concurrency - this.inFlight) * unknownShare))
   }
 
+  /** Returns whether the host is held back, or has a suspect route. */
+  isSuspect(name: string, nowMs: number): boolean {
+    const host = this.hosts.get(name)
+    return host !== undefined && (host.routes !== undefined || host.circuit.isRestricted(nowMs))
+  }
+
   /** Returns the host's suspect routes, or undefined if it has none. */
   suspectsOf(name: string): SuspectRoutes | undefined {
     return this.hosts.get(name)?.routes
@@ -306,6 +312,7 @@ export class CircuitBreakers {
   openHosts(nowMs: number): { readonly host: string; readonly wait: HostWait }[] {
     const found: { host: string; wait: HostWait }[] = []
     for (const [name, host] of this.hosts) {
+      if (host.routes === undefined && host.circuit.open === undefined) continue
       sweepRoutes(host, nowMs)
       const circuit = ['', ...this.listFailingRoutes(name, nowMs)]
         .map((route) => findCircuit(host, route))

@@ -179,3 +179,36 @@ test('LIMIT-33: hanging attempts still count after their shard has got another l
     await checkDelays(scene, 'mail', 30, 10_000)
   })
 })
+
+test('the problem list counts the attempts of all shards, but only for hosts that have failed', () => {
+  const refused: SceneAnswer = { outcome: 'FAILED_PERMANENT', status: 400 }
+  const answer = (url: string): SceneAnswer => (url.endsWith('/bad') ? refused : {})
+  return playScene({ nodes: 1, answer }, async (scene) => {
+    const send = async (host: string, path: string, count: number): Promise<void> => {
+      await scene.createTasks(`${host}-${path}`, count, () => webhookTo(host, path))
+      await scene.pass(2)
+    }
+    for (const host of ['healthy', 'flaky', 'broken']) await send(host, 'good', 3)
+    await send('flaky', 'bad', 2)
+    await send('broken', 'bad', 3)
+    // The host of the latest dead letter is shown as part of that problem.
+    await send('latest', 'bad', 1)
+    const { problems } = await scene.call('ListProblems', {})
+    const ofReceivers = problems.filter(({ subject }) => subject.endsWith('.example'))
+    assert.deepEqual(
+      ofReceivers.map(({ subject, detail }) => `${subject}: ${/\d+ of \d+/.exec(detail)?.[0]}`),
+      ['broken.example: 3 of 6'],
+    )
+    const { shards } = scene.cluster.machines[0]?.process?.node ?? assert.fail()
+    const reads = { readsDue: false, readsSchedules: false, readsDetails: true }
+    const query = { ...reads, scopes: ['default/'], receivers: [] }
+    const answers = await Promise.all(
+      [...shards.locals.values()].map(({ queries }) => queries.conditions(query, 1_000)),
+    )
+    const stats = answers.flatMap(({ receivers = [] }) => receivers.flatMap(([, some]) => some))
+    assert.deepEqual(
+      new Set(stats.map(({ host }) => host)),
+      new Set(['flaky', 'broken', 'latest'].map((name) => `https://${name}.example`)),
+    )
+  })
+})

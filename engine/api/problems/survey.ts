@@ -1,6 +1,7 @@
 // A survey is the raw data behind the problem list: the statistics of all shards, summed by queue
 // and by receiver, and the connected workers. Other files decide what counts as a problem.
 
+import type { RaftGroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
 import { joinReceivers, type ReceiverStats } from '#engine/scheduler/limits/receiver-stats'
 import type { FailureSample } from '#engine/shard/stats/failure-samples'
@@ -17,7 +18,7 @@ import type {
   UnreadableCount,
 } from '#engine/scheduler/reports/shard-conditions'
 import type { HoldReason } from '#engine/scheduler/reports/task-hold'
-import { type QualifiedName, splitKey } from '#machine'
+import { joinKey, type QualifiedName, splitKey } from '#machine'
 import type { ShardContext } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'
@@ -106,9 +107,7 @@ export class Survey {
     timeoutMs: number,
   ): Promise<Survey> {
     const [answers, workers] = await Promise.all([
-      onEveryShard(context, { timeoutMs }, (shard, deadlineMs) =>
-        context.router.call(shard, 'conditions', query, deadlineMs).catch(ignoreSchedulerError),
-      ),
+      askShards(context, query, timeoutMs),
       query.readsDetails === true ? context.workers() : [],
     ])
     return new Survey(answers, workers)
@@ -160,6 +159,36 @@ export class Survey {
     queues.set(id, totals)
     return totals
   }
+}
+
+/**
+ * Thousands of healthy receivers would hold up calls at every scrape, so each shard first reports
+ * only those that are in trouble there. Whether they are failing depends on their successes on the
+ * other shards too, which a second round fetches.
+ */
+async function askShards(
+  context: SurveyContext,
+  query: ConditionsQuery,
+  timeoutMs: number,
+): Promise<(ShardConditions | undefined)[]> {
+  const ask = (shard: RaftGroupId, asked: ConditionsQuery, deadlineMs: number) =>
+    context.router.call(shard, 'conditions', asked, deadlineMs).catch(ignoreSchedulerError)
+  const answers = await onEveryShard(context, { timeoutMs }, (shard, deadlineMs) =>
+    ask(shard, { ...query, receivers: [] }, deadlineMs),
+  )
+  const failed = answers
+    .flatMap((answer) => answer?.receivers ?? [])
+    .flatMap(([namespace, stats]) =>
+      stats.flatMap(({ host, failureCount }) => (failureCount > 0 ? joinKey(namespace, host) : [])),
+    )
+  if (failed.length === 0) return answers
+  const receivers = [...new Set(failed)]
+  const again = { ...query, readsDue: false, readsSchedules: false, receivers }
+  return await onEveryShard(context, { timeoutMs }, async (shard, deadlineMs) => {
+    const first = answers[shard - 1]
+    const second = first && (await ask(shard, again, deadlineMs))
+    return second && { ...first, receivers: second.receivers ?? [] }
+  })
 }
 
 /**

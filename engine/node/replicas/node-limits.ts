@@ -123,8 +123,8 @@ export class NodeLimits {
       limitWaits: (queue) => limits.permits?.listWaits(queue) ?? [],
       connectionsAt: (host) => this.connections.describeUse(host),
       hostReasonAt: (host, route) => hosts.reasonAt(host, route),
-      receiversOf: (name) =>
-        hosts.reports.listReceivers(replica.machine, name, this.#options.clock.wallMs()),
+      receiversOf: (name, wanted) =>
+        hosts.reports.listReceivers(replica.machine, name, this.#options.clock.wallMs(), wanted),
       hostDelaysOf: (queue) =>
         hosts.reports.listHostDelays(replica.machine, queue, this.#options.clock.wallMs()),
     }

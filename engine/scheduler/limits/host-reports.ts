@@ -39,8 +39,16 @@ export class HostReports {
     return mergeHostDelays(delays)
   }
 
-  /** Returns statistics for a namespace's hosts that had recent attempts or have waiting tasks. */
-  listReceivers(machine: Machine, namespace: string, wallMs: number): ReceiverStats[] {
+  /**
+   * Returns statistics for a namespace's hosts that had recent attempts or have waiting tasks. If
+   * `wanted` is given, a healthy host's attempts are listed only if it holds its `namespace/host`.
+   */
+  listReceivers(
+    machine: Machine,
+    namespace: string,
+    wallMs: number,
+    wanted?: ReadonlySet<string>,
+  ): ReceiverStats[] {
     const nowMs = this.#monotonicMs()
     const waitedFor = machine.waitLists('host').flatMap((waitList) => {
       const list = parseWaitList(waitList)
@@ -53,26 +61,27 @@ export class HostReports {
     })
     const open = new Map(this.#breakers.openHosts(nowMs).map(({ host, wait }) => [host, wait]))
     const toWallMs = (atMs = 0): number => (atMs === 0 ? 0 : wallMs + Math.ceil(atMs - nowMs))
-    return joinReceivers([...this.#receivers.listStats(namespace, wallMs), ...waitedFor]).map(
-      (stats) => {
-        const host = joinKey(namespace, stats.host)
-        const failing = this.#breakers.listFailingRoutes(host, nowMs)
-        const waits = [...failing, ''].map((route) =>
-          this.#breakers.explainWait(host, nowMs, route),
-        )
-        const wait = open.get(host) ?? waits.find((one) => one !== undefined)
-        const failingRoutes = failing.map(describeRoute).filter((route) => route !== '')
-        const [openSinceMs, nextProbeMs] = [toWallMs(wait?.sinceMs), toWallMs(wait?.untilMs)]
-        const errorRoutes = this.#breakers.routeErrors.list(host, nowMs).map(describeRoute)
-        return {
-          ...stats,
-          reason: wait?.reason ?? '',
-          openSinceMs,
-          nextProbeMs,
-          failingRoutes,
-          errorRoutes,
-        }
-      },
-    )
+    const isWanted = (host: string): boolean =>
+      wanted === undefined || wanted.has(host) || this.#breakers.isSuspect(host, nowMs)
+    return joinReceivers([
+      ...this.#receivers.listStats(namespace, wallMs, isWanted),
+      ...waitedFor,
+    ]).map((stats) => {
+      const host = joinKey(namespace, stats.host)
+      const failing = this.#breakers.listFailingRoutes(host, nowMs)
+      const waits = [...failing, ''].map((route) => this.#breakers.explainWait(host, nowMs, route))
+      const wait = open.get(host) ?? waits.find((one) => one !== undefined)
+      const failingRoutes = failing.map(describeRoute).filter((route) => route !== '')
+      const [openSinceMs, nextProbeMs] = [toWallMs(wait?.sinceMs), toWallMs(wait?.untilMs)]
+      const errorRoutes = this.#breakers.routeErrors.list(host, nowMs).map(describeRoute)
+      return {
+        ...stats,
+        reason: wait?.reason ?? '',
+        openSinceMs,
+        nextProbeMs,
+        failingRoutes,
+        errorRoutes,
+      }
+    })
   }
 }

@@ -79,17 +79,27 @@ export class ReceiverTracker {
     tracked.lastError = lastError
   }
 
-  /** Returns the statistics of a namespace's hosts that had an attempt within the window. */
-  listStats(namespace: string, nowMs: number): ReceiverStats[] {
+  /**
+   * Returns the statistics of a namespace's hosts that had an attempt within the window. Those
+   * without a recent failure are left out unless `isWanted` accepts their `namespace/host`.
+   */
+  listStats(
+    namespace: string,
+    nowMs: number,
+    isWanted: (name: string) => boolean,
+  ): ReceiverStats[] {
     const prefix = keyPrefix(namespace)
-    return [...this.hosts].flatMap(([name, { counts, ...last }]) => {
-      const attemptCount = name.startsWith(prefix) ? counts.total(columns.attempts, nowMs) : 0
-      if (attemptCount === 0) return []
+    const listed: ReceiverStats[] = []
+    for (const [name, tracked] of this.hosts) {
+      if (!name.startsWith(prefix)) continue
+      if (nowMs - tracked.lastFailureMs > receiverLimits.windowMs && !isWanted(name)) continue
+      const { counts, ...last } = tracked
+      const attemptCount = counts.total(columns.attempts, nowMs)
       const failureCount = counts.total(columns.failures, nowMs)
-      return [
-        { ...emptyReceiverStats(name.slice(prefix.length)), ...last, attemptCount, failureCount },
-      ]
-    })
+      const empty = emptyReceiverStats(name.slice(prefix.length))
+      if (attemptCount > 0) listed.push({ ...empty, ...last, attemptCount, failureCount })
+    }
+    return listed
   }
 
   private startTracking(host: string): Tracked {

@@ -52,6 +52,11 @@ export interface ConditionsQuery {
   /** Whether to report paused and failing schedules, and missed runs. */
   readonly readsSchedules: boolean
   readonly readsDetails?: boolean
+  /**
+   * The details cover these receivers (`namespace/host`), and those that are in trouble on this
+   * shard. Without this field, and on nodes before 0.10.0, they cover all.
+   */
+  readonly receivers?: readonly string[]
 }
 
 export interface ShardConditions {
@@ -186,6 +191,7 @@ export class ConditionReader {
       return [[queue, dead, retrying, started, failed, lateMs, host]]
     })
     const namespaces = query.readsDetails === true ? [...new Set(names.map(namespaceOf))] : []
+    const wanted = query.receivers && new Set(query.receivers)
     return {
       queues,
       unseenLateMs: hasAllDue ? 0 : nowMs,
@@ -193,7 +199,7 @@ export class ConditionReader {
       hasAllPaused,
       ...(followed?.schedules.groupByQueue(isWatched) ?? { paused: [] }),
       missed: followed?.missed.listMisses(source.machine, isWatched, nowMs) ?? [],
-      receivers: namespaces.map((namespace) => [namespace, source.reasons.receiversOf(namespace)]),
+      receivers: namespaces.map((name) => [name, source.reasons.receiversOf(name, wanted)]),
       details: query.readsDetails === true ? await this.collectDetails(source, queues, due) : [],
     }
   }

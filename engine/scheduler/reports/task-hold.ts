@@ -39,8 +39,11 @@ export interface WaitReasons {
   readonly connectionsAt?: (host: string) => ConnectionUse | undefined
   /** Returns the hosts that tasks of `namespace/queue` wait for. */
   readonly hostDelaysOf: (queue: string) => readonly HostDelay[]
-  /** Returns recent statistics for the hosts of a namespace. */
-  readonly receiversOf: (namespace: string) => readonly ReceiverStats[]
+  /** Returns recent statistics for the hosts of a namespace. `wanted` limits the healthy ones. */
+  readonly receiversOf: (
+    namespace: string,
+    wanted?: ReadonlySet<string>,
+  ) => readonly ReceiverStats[]
 }
 
 export function receiversWithLimits(reasons: WaitReasons, namespace: string): ReceiverStats[] {
