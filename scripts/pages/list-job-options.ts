@@ -39,7 +39,7 @@ ${formatOptions('call')}
 
 A schedule needs exactly one of \`cron\`, \`every\`, \`rrule\` and \`monthly\`, which stands for a
 cron expression. \`cron\` takes several expressions as a list, or in Go as one on each line. The
-schedule gets the job's labels. For other fields, such as calendars, create a plain schedule.
+schedule gets the job's labels. For other fields, such as jitter, create a plain schedule.
 
 ${formatOptions('schedule')}`
 
