@@ -10,7 +10,7 @@ import { resolveImport } from './tidy/import-rules.ts'
 type Imports = Readonly<Record<string, string>>
 
 const subpathImport = /(?<=\b(?:from |import[ (]|require\()['"])#[\w/-]+/g
-const inDist = { cwd: dist, exclude: ['**/node_modules'] }
+const inDist = { cwd: dist, exclude: ['**/node_modules', 'site'] }
 
 export function resolveSubpathImports(): string {
   const scopes = globSync('**/package.json', inDist).map((file) => {

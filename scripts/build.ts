@@ -59,7 +59,7 @@ export function buildSteps(): Step[] {
 /** Builds only dist/client, without compiling the server. */
 export function clientBuildSteps(): Step[] {
   return [
-    step('empty dist/', emptyDist),
+    step('empty dist/, except for the site', emptyDistExceptSite),
     commandStep('compile (tsc)', 'tsc', ['-p', 'tsconfig.client.json', '--outDir', dist]),
     step('copy what is not code', copyAssets),
     step('the client as CommonJS', () => writeCommonJs(compiledImports())),
@@ -79,6 +79,14 @@ function step(name: string, act: () => string | Promise<string>): Step {
 
 function emptyDist(): string {
   rmSync(dist, { recursive: true, force: true })
+  return ''
+}
+
+/** A reader of the quickstart builds the client while their browser shows dist/site. */
+function emptyDistExceptSite(): string {
+  for (const name of globSync('*', { cwd: dist })) {
+    if (name !== 'site') rmSync(join(dist, name), { recursive: true, force: true })
+  }
   return ''
 }
 
