@@ -66,9 +66,9 @@ describe('a test file', () => {
   test('fails if it exits with 0 before its last test', async () => {
     const text = `import { statSync } from 'node:fs'
       const report = process.execArgv.find((word) => word.endsWith('.jsonl')).replace(/.*?=/, '')
-      const exitOnceReported = () => statSync(report, { throwIfNoEntry: false })?.size && process.exit(0)
+      const hasReport = () => statSync(report, { throwIfNoEntry: false })?.size > 0
       test('a', () => {})
-      test('b', () => new Promise(() => setInterval(exitOnceReported, 10)))
+      test('b', () => new Promise(() => setInterval(() => hasReport() && process.exit(0), 10)))
       test('c', () => {})`
     assert.match((await run(text)).problem ?? '', /did not run to its end/)
   })
