@@ -20,10 +20,10 @@ function record(...passes: Record<string, number>[]) {
       faults: value === 0 ? ['tasks were lost'] : [],
     }))
     const report = { commit: 'abc', machine: {}, measured: [{ runs }] }
-    recording = addPass(recording, 'burst', report as unknown as Report)
+    recording = addPass(recording, 'ingest', report as unknown as Report)
   }
   const read = createReader(recording as Recording)
-  return (side: string, figure = 'drain') => read('burst', figure, side)
+  return (side: string, figure = 'drain') => read('ingest', figure, side)
 }
 
 test('a side that ran once is compared with the same pass', () => {

@@ -7,7 +7,7 @@ import type { Figure } from '../distribution.ts'
 import type { SceneRun } from '../everyday/table.ts'
 import type { MachineFacts } from '../machine-load.ts'
 import type { ScenarioResult } from '../scenario.ts'
-import { lastRelease, type StepName } from './plan.ts'
+import type { StepName } from './plan.ts'
 
 /** One system's results in one step. Each figure has a value for each pass, or null. */
 export interface SideResults {
@@ -75,12 +75,10 @@ function listRuns(measured: Report['measured'][number]): Omit<SceneRun, 'scene'>
   }
   if ('side' in measured) return [{ ...measured, faults: [] }]
   if ('runs' in measured) return measured.runs.map((run) => ({ ...run, side: run.contestant.id }))
-  if (measured.name.includes('÷')) return []
-  const side = measured.name.endsWith(lastRelease) ? lastRelease : 'schedd'
   return measured.repetitions.map(({ figures, result }) => {
     // A comparison with peers has a shorter name for the same figure.
     const memory = figures.filter(({ name }) => name === 'memory of all processes (PSS)')
     const renamed = figures.map((one) => (memory.includes(one) ? { ...one, name: 'memory' } : one))
-    return { side, figures: renamed, faults: result.faults }
+    return { side: 'schedd', figures: renamed, faults: result.faults }
   })
 }

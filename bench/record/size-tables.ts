@@ -4,22 +4,19 @@ import type { Row } from '../../scripts/pages/generated-page.ts'
 import type { StepName } from './plan.ts'
 import { combine, convertFor, divide, type Read, type Series, showMedian } from './series.ts'
 
-const growthSteps = ['growth-3', 'growth-6', 'growth-9'] as const
+const growthSteps = ['growth-3', 'growth-9'] as const
 const idleFigure = 'idle: busiest thread'
 
 function agedStore(read: Read): Row[] {
   const lines = [
-    ["midnight's p99 delay with a warm cache (s)", 'aged-warm', 'dispatch delay p99'],
-    ['on an imitated cloud disk (s)', 'aged-cloud', 'dispatch delay p99'],
-    ['a cold start (s)', 'start-1', 'ready after'],
-    ['with 30 million tasks (s)', 'start-30', 'ready after'],
-    ['the live heap after it (MiB)', 'start-30', 'live heap'],
-    ['a backup (s)', 'transfer', 'backup: time'],
-    ['its size (MiB)', 'transfer', 'backup: size'],
-    ['moving four replicas (s)', 'transfer', '4 moves: time'],
+    ['a start after a crash, with a cold page cache (s)', 'aged-start', 'ready after'],
+    ['memory after that start (MiB)', 'aged-start', 'memory'],
+    ['a backup (s)', 'aged-split', 'backup'],
+    ['a restore (s)', 'aged-split', 'restore'],
+    ['the outage for going from 16 shards to 64 (s)', 'aged-split', 'longest wait of a write'],
   ] as const
   return [
-    ['', 'one run'],
+    ['', 'one node'],
     ...lines.map(([label, step, name]) => [label, showMedian(convertFor(label, read(step, name)))]),
   ]
 }
@@ -35,7 +32,7 @@ function growth(read: Read): Row[] {
     return [label, ...cells(figure), showMedian(ratio)]
   }
   return [
-    ['real nodes', 3, 6, 9, 'ratio'],
+    ['real nodes', 3, 9, 'capacity of 9 ÷ 3'],
     ['idle (% of a core)', ...cells(idleFigure), ''],
     costRow('a webhook (µs)', 'webhooks'),
     costRow('a job (µs)', 'jobs'),
@@ -60,23 +57,8 @@ function simulatedGrowth(read: Read): Row[] {
   ]
 }
 
-function split(read: Read): Row[] {
-  const lines = [
-    ['the longest wait of a write (s)', 'longest wait of a write'],
-    ['of it the backup (s)', 'backup'],
-    ['of it the restore (s)', 'restore'],
-    ["memory in the restore's first quarter (MiB)", 'memory of a restore, quarter 1'],
-    ['in its last quarter (MiB)', 'memory of a restore, quarter 4'],
-  ] as const
-  return [
-    ['', 'one run'],
-    ...lines.map(([label, name]) => [label, showMedian(convertFor(label, read('split', name)))]),
-  ]
-}
-
 export const sizeTables = {
   'aged store': agedStore,
   growth,
   'simulated growth': simulatedGrowth,
-  split,
 }

@@ -1,11 +1,10 @@
-// Says which recorded figures each table of the manual shows, and which aims they have.
+// Says which recorded figures each table of the manual shows, and which requirements they have.
 
 import type { Row } from '../../scripts/pages/generated-page.ts'
 import type { StepName } from './plan.ts'
 import type { Recording } from './recording.ts'
 import {
   type Aim,
-  combine,
   convertFor,
   divide,
   inSeconds,
@@ -20,12 +19,13 @@ import { sizeTables } from './size-tables.ts'
 type BuildTable = (read: Read, recording: Recording) => Row[]
 /** A row's label, and the figure that it shows. */
 type Line = readonly [label: string, figure: string, aim?: Aim]
+/** A column's heading, and where its figures come from. The default side is schedd. */
+type Column = readonly [heading: string, step: StepName, side?: string]
 
 const callAim = { atMost: 100 }
 const delayAim = { atMost: 30 }
 const peer = 'BullMQ or Celery'
 const replicatedPeer = 'BullMQ with replicas'
-const webhookPeers = ['bullmq-always', 'bullmq-replicas']
 
 /** Each scene has a label. */
 const scenes = [
@@ -44,31 +44,35 @@ const costLines: readonly Line[] = [
   ['memory (MiB)', 'memory'],
 ]
 
-/** Compares a step with both kinds of BullMQ if they took part. */
-function compareSides(step: StepName, lines: readonly Line[]): BuildTable {
-  return (read, { steps }) => {
-    const peers = webhookPeers.filter((id) => steps[step]?.sides[id] !== undefined)
-    const rows = lines.map(([label, figure, aim]) => {
-      const of = (side?: string): Series => convertFor(label, readWorst(read, step, figure, side))
-      const others = peers.map((id) => showMedian(of(id)))
-      return [label, showSpread(of(), aim), ...others]
-    })
-    const names = peers.length > 0 ? ['BullMQ', replicatedPeer] : []
-    return [['', 'schedd', ...names], ...rows]
-  }
+const latencyLines: readonly Line[] = [
+  ['p99 delay (s)', 'dispatch delay p99', delayAim],
+  ['p99 of creations (ms)', 'creation p99', callAim],
+  ['p99 of cancels (ms)', 'cancel p99', callAim],
+]
+
+const peakLines: readonly Line[] = [
+  ['webhooks per second', 'drain'],
+  ...latencyLines,
+  ['median creation (ms)', 'creation p50'],
+  ...costLines,
+]
+
+function tabulate(columns: readonly Column[], lines: readonly Line[]): BuildTable {
+  return (read) => [
+    ['', ...columns.map(([heading]) => heading)],
+    ...lines.map(([label, figure, aim]) => [
+      label,
+      ...columns.map(([, step, side]) =>
+        showSpread(convertFor(label, read(step, figure, side)), aim),
+      ),
+    ]),
+  ]
 }
 
-/** A figure of the "worst minute" is the higher one of the two minutes. */
-function readWorst(read: Read, step: StepName, figure: string, side?: string): Series {
-  const of = (minute: string): Series => read(step, figure.replace('worst minute', minute), side)
-  return combine(of('minute 1'), of('minute 2'), Math.max)
-}
-
-const steadyLines: readonly Line[] = [
-  ['delivered in the second minute', 'minute 2: delivered'],
-  ['p99 dispatch delay (s)', 'worst minute: delay p99', delayAim],
-  ['p99 of creations (ms)', 'worst minute: creation p99', callAim],
-  ['p99 of cancels (ms)', 'worst minute: cancel p99', callAim],
+const besideBullMq = (step: StepName): Column[] => [
+  ['three nodes', step],
+  ['BullMQ', step, 'bullmq-always'],
+  [replicatedPeer, step, 'bullmq-replicas'],
 ]
 
 const headline: BuildTable = (read) => {
@@ -81,12 +85,21 @@ const headline: BuildTable = (read) => {
     const cells = sides.map((side) => showMedian(convertFor(label, read('midnight', figure, side))))
     return [label, '', ...cells]
   }
+  const toCustomers = ['schedd', 'bullmq-always'].map((side) =>
+    showMedian(inSeconds(read('realistic-50', 'dispatch delay p99', side))),
+  )
   return [
     ['', 'one node', 'BullMQ', 'three nodes', replicatedPeer],
     ['jobs enqueued per second by one caller', ...rates('enqueue')],
     ['jobs run per second with 1 slot', ...rates('backlog-1')],
     ['the same with 100 slots', ...rates('backlog-100')],
-    atMidnight('p99 delay when 200,000 are due at once (s)', 'dispatch delay p99'),
+    [
+      'p99 delay when 50,000 webhooks to 3,000 HTTPS hosts are due at once (s)',
+      ...toCustomers,
+      '',
+      '',
+    ],
+    atMidnight('p99 delay when 200,000 plain webhooks are due at once (s)', 'dispatch delay p99'),
     atMidnight('p99 of creations during and after that peak (ms)', 'creation p99'),
     atMidnight('memory after that peak (MiB)', 'memory'),
   ]
@@ -110,16 +123,13 @@ const jobRatios: BuildTable = (read) => [
   }),
 ]
 
-const slowCalls: BuildTable = (read) => {
-  const states = ['computing', 'waiting for a core', 'asleep']
-  const shares = (step: StepName): string[] =>
-    states.map((state) => showSpread(read(step, `in slow calls: ${state}`)))
-  return [
-    ['% of the time', ...states],
-    ['one node, 200,000 a minute', ...shares('sustained-200')],
-    ['three nodes, midnight', ...shares('midnight')],
-  ]
-}
+const steps: BuildTable = (read) => [
+  ['steps per second', 'one node', 'DBOS', 'ratio'],
+  ...['1 at once', '100 at once'].map((load) => [
+    `jobs: ${load}`,
+    ...[load, `${load}, DBOS`, `${load} ÷ DBOS`].map((name) => showSpread(read('steps', name))),
+  ]),
+]
 
 export const tables: Readonly<Record<string, BuildTable>> = {
   ...sizeTables,
@@ -130,51 +140,57 @@ export const tables: Readonly<Record<string, BuildTable>> = {
   ],
   'job rates': jobRates,
   'job ratios': jobRatios,
-  sustained: compareSides('sustained-200', [
-    ...steadyLines,
-    ['main thread per task (µs)', 'CPU of it main threads'],
+  steps,
+  steady: tabulate(
+    [
+      ['realistic', 'steady-realistic'],
+      ['plain', 'steady-plain'],
+    ],
+    [
+      ['webhooks per second', 'capacity'],
+      ['the next rate tried, which failed', 'the next rate'],
+      ...latencyLines,
+      ...costLines,
+    ],
+  ),
+  sustained: tabulate(
+    [['one node', 'sustained']],
+    [
+      ['delivered in the second minute', 'minute 2: delivered'],
+      ['their p99 delay (s)', 'minute 2: delay p99', delayAim],
+      ['p99 of creations (ms)', 'whole run: creation p99', callAim],
+      ['p99 of cancels (ms)', 'whole run: cancel p99', callAim],
+      ...costLines,
+    ],
+  ),
+  'realistic peak': tabulate(
+    [
+      ['one node, 50,000', 'realistic-50'],
+      ['BullMQ, 50,000', 'realistic-50', 'bullmq-always'],
+      ['one node, 200,000', 'realistic-200'],
+    ],
+    [...peakLines, ['connections opened per host', 'connections for each host']],
+  ),
+  'plain peak': tabulate(besideBullMq('midnight'), peakLines),
+  'simulated peak': tabulate(
+    [['three simulated machines', 'simulated-midnight', 'burst of midnight, 3/16/10']],
+    [
+      ['p99 delay (s)', 'delay p99', delayAim],
+      ['p99 of creations and cancels (ms)', 'call p99', callAim],
+    ],
+  ),
+  ingest: tabulate(besideBullMq('ingest'), [
+    ['tasks created per second', 'acknowledged'],
     ...costLines,
   ]),
-  overload: compareSides('overload', [
-    ...steadyLines,
-    ['p99 delay in the second minute (s)', 'minute 2: delay p99'],
-  ]),
-  midnight: compareSides('midnight', [
-    ['p99 dispatch delay (s)', 'dispatch delay p99', delayAim],
-    ['median creation (ms)', 'creation p50'],
-    ['p99 of creations (ms)', 'creation p99', callAim],
-    ['the same after the last delivery (ms)', 'creation p99 after the peak'],
-    ['p99 of cancels (ms)', 'cancel p99', callAim],
-    ['CPU per task until the last delivery (µs)', 'CPU nodes until the last answer'],
-    ...costLines,
-  ]),
-  'simulated midnight': (read) => {
-    const of = (figure: string): Series =>
-      read('simulated-midnight', figure, 'burst of midnight, 3/16/10')
-    return [
-      ['p99 dispatch delay (s)', 'p99 of creations and cancels (ms)'],
-      [showMedian(inSeconds(of('delay p99')), { atMost: 20 }), showMedian(of('call p99'), callAim)],
-    ]
-  },
-  'slow calls': slowCalls,
-  burst: compareSides('burst', [
-    ['webhooks per second', 'drain'],
-    ['p99 of creations (ms)', 'probe ack p99'],
-    ...costLines,
-  ]),
-  ingest: compareSides('ingest', [['tasks created per second', 'acknowledged'], ...costLines]),
-  removals: compareSides('removals', [
-    ['webhooks per second without removals', 'without removals'],
-    ['beside removals', 'beside removals'],
-  ]),
-  failover: (read) => {
-    const of = (figure: string): string => showMedian(read('failover', figure))
-    return [
-      ['', 'one run'],
-      ['the longest delay after the median kill (ms)', of('gap p50')],
-      ['after the worst kill (ms)', of('longest gap')],
-      ['of an attempt that the killed node held (ms)', of('latest that a dead node had in hand')],
-      ['tasks delivered twice', of('repeated')],
-    ]
-  },
+  failover: tabulate(
+    [['three nodes', 'failover']],
+    [
+      ['the longest delay after the median kill (s)', 'gap p50'],
+      ['after the worst kill (s)', 'longest gap'],
+      ['of an attempt that the killed node held (s)', 'latest that a dead node had in hand'],
+      ['tasks lost', 'lost'],
+      ['tasks delivered twice', 'repeated'],
+    ],
+  ),
 }
