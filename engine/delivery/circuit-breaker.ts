@@ -225,8 +225,9 @@ export class CircuitBreakers {
     return Math.max(1, Math.floor((this.options.concurrency - this.inFlight) * unknownShare))
   }
 
-  /** Returns whether the host is held back, or has a suspect route. */
+  /** Returns whether the host is held back, or has a suspect or failing route. */
   isSuspect(name: string, nowMs: number): boolean {
+    if (this.routeErrors.has(name, nowMs)) return true
     const host = this.hosts.get(name)
     return host !== undefined && (host.routes !== undefined || host.circuit.isRestricted(nowMs))
   }

@@ -189,7 +189,9 @@ test('the problem list counts the attempts of all shards, but only for hosts tha
       await scene.pass(2)
     }
     for (const host of ['healthy', 'flaky', 'broken']) await send(host, 'good', 3)
-    await send('flaky', 'bad', 2)
+    await scene.createTasks('insecure', 2, {
+      target: { webhook: { url: 'http://flaky.example/bad' } },
+    })
     await send('broken', 'bad', 3)
     // The host of the latest dead letter is shown as part of that problem.
     await send('latest', 'bad', 1)
@@ -208,7 +210,22 @@ test('the problem list counts the attempts of all shards, but only for hosts tha
     const stats = answers.flatMap(({ receivers = [] }) => receivers.flatMap(([, some]) => some))
     assert.deepEqual(
       new Set(stats.map(({ host }) => host)),
-      new Set(['flaky', 'broken', 'latest'].map((name) => `https://${name}.example`)),
+      new Set(['http://flaky.example', 'https://broken.example', 'https://latest.example']),
     )
+  })
+})
+
+test('a failing route stays a problem after a thousand other hosts have displaced its counts', () => {
+  const answer = (url: string): SceneAnswer => (url.endsWith('/bad') ? serverError : {})
+  return playScene({ nodes: 1, shards: 1, answer }, async (scene) => {
+    const retryPolicy = { minBackoff: { seconds: 3_000 }, maxBackoff: { seconds: 3_000 } }
+    await scene.createTasks('bad', 8, { ...webhookTo('app', 'bad'), retryPolicy })
+    await scene.pass(2)
+    await scene.createTasks('other', 1_000, (at) => webhookTo(`h${at}`))
+    await scene.pass(10)
+    await scene.createTasks('good', 3, webhookTo('app', 'good'))
+    await scene.pass(6)
+    const { problems } = await scene.call('ListProblems', {})
+    assert.match(problems.map(({ title }) => title).join(), /app.example is failing at \/bad/)
   })
 })

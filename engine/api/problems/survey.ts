@@ -179,15 +179,26 @@ async function askShards(
   const failed = answers
     .flatMap((answer) => answer?.receivers ?? [])
     .flatMap(([namespace, stats]) =>
-      stats.flatMap(({ host, failureCount }) => (failureCount > 0 ? joinKey(namespace, host) : [])),
+      stats
+        .filter(({ failureCount }) => failureCount > 0)
+        // The list joins a host's HTTP and HTTPS attempts.
+        .flatMap(({ host }) => ['http:', 'https:'].map((to) => host.replace(/^https?:/, to)))
+        .map((host) => joinKey(namespace, host)),
     )
   if (failed.length === 0) return answers
-  const receivers = [...new Set(failed)]
-  const again = { ...query, readsDue: false, readsSchedules: false, receivers }
+  const wanted = new Set(failed)
+  const again = { ...query, readsDue: false, readsSchedules: false, receivers: [...wanted] }
   return await onEveryShard(context, { timeoutMs }, async (shard, deadlineMs) => {
     const first = answers[shard - 1]
     const second = first && (await ask(shard, again, deadlineMs))
-    return second && { ...first, receivers: second.receivers ?? [] }
+    if (first === undefined || second === undefined) return undefined
+    // A host that first failed between the rounds lacks successes, so its first report stays.
+    const select = ({ receivers = [] }: ShardConditions, isWanted: boolean) =>
+      receivers.map(
+        ([name, all]) =>
+          [name, all.filter(({ host }) => wanted.has(joinKey(name, host)) === isWanted)] as const,
+      )
+    return { ...first, receivers: [...select(first, false), ...select(second, true)] }
   })
 }
 
