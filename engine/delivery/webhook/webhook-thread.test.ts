@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import type { IncomingMessage } from 'node:http'
 import { createServer } from 'node:net'
 import test, { type TestContext } from 'node:test'
+import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '#base/assert'
 import { type Clock, systemClock } from '#base/clock'
 import type { DecryptedCredential, SecretSource } from '#engine/catalog/secrets/secret-source'
@@ -105,8 +106,8 @@ test('there is no room while many hosts wait for a handshake (REUSE-8)', async (
   const silent = createServer((socket) => socket.on('error', () => {}))
   const { url } = await listen(t, silent, { scheme: 'https' })
   const thread = startThread(t, { concurrency: 100_000 })
-  // The thread already starts handshakes while the later attempts are on their way.
-  const count = handshakeLimits.burst + 2 * handshakeLimits.waitingMax
+  // The excess must be worked off within the five seconds that an attempt waits for a connection.
+  const count = handshakeLimits.burst + handshakeLimits.waitingMax + 40
   // With a limit of its own, each namespace has its own pool.
   for (let n = 0; n < count; n++) {
     thread.start(
@@ -118,11 +119,12 @@ test('there is no room while many hosts wait for a handshake (REUSE-8)', async (
     thread.start(attemptOn(url), () => resolve(thread.room)).cut('it only fetches a report')
   })
   assert.equal(room, 0)
-  await until(() => thread.room > 0)
+  // A busy wait would starve the thread, which has a lower priority.
+  while (thread.room === 0) await pause(5)
   assert.equal(thread.inFlight, count, 'the room returns although no attempt has ended')
   const firstRoom = thread.room
   assert.ok(firstRoom < 50_000, 'it returns gradually')
-  await until(() => thread.room > firstRoom)
+  while (thread.room <= firstRoom) await pause(5)
   assert.equal(thread.inFlight, count, 'it grows although no attempt has ended')
 })
 
