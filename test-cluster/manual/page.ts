@@ -17,8 +17,11 @@ export function manualPages(): string[] {
   return globSync(patterns, { cwd: root }).sort()
 }
 
+const guidesWithOneProgram = ['docs/guides/billing.md', 'docs/guides/steps.md']
+
 /** recipes.cluster.ts runs these pages, once in each language. */
-export const isRecipe = (page: string): boolean => page.startsWith('docs/recipes/')
+export const isRecipe = (page: string): boolean =>
+  page.startsWith('docs/recipes/') || guidesWithOneProgram.includes(page)
 
 export type Step = { readonly line: number; readonly code: string } & (
   | {
