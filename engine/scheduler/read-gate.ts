@@ -29,11 +29,12 @@ export class ReadGate {
   }
 
   /**
-   * Waits until the leader may report statistics, and lets an idle Raft group sleep. A sleeping
-   * leader has applied its whole log, and heard from every member within an election timeout.
+   * Waits until the leader may report statistics. An idle leader does so without a read index,
+   * which would keep its Raft group from sleeping. It has applied its whole log, and its quorum
+   * check bounds how long it can overlook a successor.
    */
   async prepareStatistics(timeoutMs: number): Promise<void> {
-    if (!this.#handle.isAsleep) await this.readIndex(timeoutMs)
+    if (!this.#handle.isIdleLeader) await this.readIndex(timeoutMs)
     this.assertIsLeader()
   }
 

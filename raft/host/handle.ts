@@ -25,6 +25,8 @@ export interface RaftGroupHandle {
   readonly isOnlyVoter: boolean
   /** True while the Raft group is quiescent. A proposal or a read wakes it (HOST-8). */
   readonly isAsleep: boolean
+  /** True for a leader that is asleep, or that is idle and counts the ticks until it may sleep. */
+  readonly isIdleLeader: boolean
   /**
    * Proposes a command, and calls `settle` once with the outcome. An entry that is not applied by
    * `deadlineMs`, on the monotonic clock, has the outcome `unknown`.
@@ -104,6 +106,10 @@ export class HostedRaftGroup implements RaftGroupHandle {
 
   get isAsleep(): boolean {
     return this.#group.isAsleep
+  }
+
+  get isIdleLeader(): boolean {
+    return this.isLeader && this.#group.idleTicks > 0
   }
 
   get leader(): NodeId | 0 {

@@ -127,15 +127,22 @@ test('a node that is slow while it loads its backlog shuts the gate, but is not 
   }))
 
 // Every scrape of the metrics does this, and would otherwise never see an idle cluster at rest.
-test('counting the problems wakes no shard', () =>
+test('counting the problems neither keeps a shard awake nor wakes it', () =>
   playScene({ shards: 3, timing }, async (scene) => {
     const nodes = [1, 2, 3].map((id) => getNode(scene, id))
-    const isAsleep = () =>
-      nodes.every(({ shards }) => shards.handles().every((one) => one.isAsleep))
+    const handles = nodes.flatMap(({ shards }) => shards.handles())
+    const countProblems = async () => {
+      const reader = nodes.find(({ metadata }) => metadata.leads())?.leaderWork?.problems
+      const reading = await reader?.read({ needsForecast: false })
+      assert.ok(reading?.completeAtMs, 'every shard must answer')
+    }
     await scene.pass(10)
-    await scene.waitUntil(isAsleep)
-    const reader = nodes.find(({ metadata }) => metadata.leads())?.leaderWork?.problems
-    const reading = await reader?.read({ needsForecast: false })
-    assert.ok(reading?.completeAtMs, 'every shard has answered')
-    assert.ok(isAsleep())
+    for (const handle of handles) handle.read(Infinity, () => {})
+    assert.ok(!handles.some((one) => one.isAsleep))
+    // These counts follow each other sooner than a shard falls asleep.
+    for (let round = 0; round < 25; round += 1) {
+      await scene.pass(0.2)
+      await countProblems()
+    }
+    assert.ok(handles.every((one) => one.isAsleep))
   }))
