@@ -30,8 +30,8 @@ export class ReadGate {
 
   /**
    * Waits until the leader may report statistics. An idle leader does so without a read index,
-   * which would keep its Raft group from sleeping. It has applied its whole log, and its quorum
-   * check bounds how long it can overlook a successor.
+   * which would keep its Raft group from sleeping. It has applied its whole log, and heard from
+   * every member within an election timeout. That suffices for statistics, but not for other reads.
    */
   async prepareStatistics(timeoutMs: number): Promise<void> {
     if (!this.#handle.isIdleLeader) await this.readIndex(timeoutMs)

@@ -25,7 +25,7 @@ export interface RaftGroupHandle {
   readonly isOnlyVoter: boolean
   /** True while the Raft group is quiescent. A proposal or a read wakes it (HOST-8). */
   readonly isAsleep: boolean
-  /** True for a leader that is asleep, or that is idle and counts the ticks until it may sleep. */
+  /** True for a leader without work that has heard from all members within an election timeout. */
   readonly isIdleLeader: boolean
   /**
    * Proposes a command, and calls `settle` once with the outcome. An entry that is not applied by
@@ -109,7 +109,7 @@ export class HostedRaftGroup implements RaftGroupHandle {
   }
 
   get isIdleLeader(): boolean {
-    return this.isLeader && this.#group.idleTicks > 0
+    return this.#host.sleep.isIdleLeader(this.#group)
   }
 
   get leader(): NodeId | 0 {

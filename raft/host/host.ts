@@ -193,6 +193,7 @@ export class Host {
       if (!isRoutine(group, message)) this.sleep.wakeUp(group)
       // A heartbeat reply from before the leader fell asleep is obsolete.
       else if (group.isAsleep) continue
+      else this.sleep.recordReply(group, nodeOf(message.from))
       group.receive(message)
       this.runner.wake(group)
     }

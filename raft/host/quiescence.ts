@@ -90,15 +90,25 @@ export class Quiescence {
     return group.idleTicks >= this.options.electionTicks
   }
 
+  recordReply(group: RaftGroup, from: NodeId): void {
+    group.lastReplyTicks.set(from, this.now)
+  }
+
+  /** Returns true for a leader that sleeps, or that is idle and still hears from all members. */
+  isIdleLeader(group: RaftGroup): boolean {
+    if (group.core.role !== 'leader' || group.idleTicks === 0) return false
+    if (group.isAsleep) return true
+    return this.silentTicks(group, group.lastReplyTicks) < this.options.electionTicks
+  }
+
   /** The longest silence among the nodes that this replica depends on (HOST-6, HOST-7). */
-  private silentTicks(group: RaftGroup): number {
-    const { core, lastNoticeTicks, self } = group
-    if (core.role !== 'leader')
-      return this.now - (lastNoticeTicks.get(nodeOf(core.leader) as NodeId) ?? 0)
+  private silentTicks(group: RaftGroup, heardAt = group.lastNoticeTicks): number {
+    const { core, self } = group
+    if (core.role !== 'leader') return this.now - (heardAt.get(nodeOf(core.leader) as NodeId) ?? 0)
     let most = 0
     for (const member of members(core.membership)) {
       if (member === self) continue
-      const at = lastNoticeTicks.get(nodeOf(member))
+      const at = heardAt.get(nodeOf(member))
       most = Math.max(most, at === undefined ? Number.POSITIVE_INFINITY : this.now - at)
     }
     return most

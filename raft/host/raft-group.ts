@@ -100,6 +100,8 @@ export class RaftGroup {
    * leader, and a leader tracks all members.
    */
   readonly lastNoticeTicks: Map<NodeId, number> = new Map()
+  /** On a leader: the tick of each node's last heartbeat reply. */
+  readonly lastReplyTicks: Map<NodeId, number> = new Map()
   /** A sleep notice that this follower accepted and has yet to acknowledge. */
   noticeToAcknowledge: { readonly to: NodeId; readonly note: SleepNotice } | undefined
 

@@ -146,3 +146,20 @@ test('counting the problems neither keeps a shard awake nor wakes it', () =>
     }
     assert.ok(handles.every((one) => one.isAsleep))
   }))
+
+// Its statistics would hide the problems that have arisen on its successor.
+test('a leader that is cut off does not count as idle once it has a successor', () =>
+  playScene({ shards: 1, timing }, async (scene) => {
+    await scene.pass(10.6)
+    const handles = [1, 2, 3].flatMap((id) => getNode(scene, id).shards.handles())
+    const leader = handles.find((one) => one.isIdleLeader)
+    assert.ok(leader)
+    const leaderId = handles.indexOf(leader) + 1
+    for (const other of [1, 2, 3].filter((id) => id !== leaderId)) {
+      scene.cluster.network.clog(other, leaderId, 60_000)
+      scene.cluster.network.clog(leaderId, other, 60_000)
+    }
+    await scene.waitUntil(() => handles.some((one) => one.isLeader && one !== leader))
+    assert.ok(leader.isLeader, 'the old leader must not have stepped down yet')
+    assert.ok(!leader.isIdleLeader)
+  }))
