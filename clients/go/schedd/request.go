@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	userAgent        = "schedd-go/0.10.0"
+	userAgent        = "schedd-go/0.11.0"
 	responseBytesMax = 32 << 20
 )
 
