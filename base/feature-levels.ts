@@ -128,6 +128,8 @@ export const rulesSince = {
   schedulesKeepExpiries: 14,
   /** A snoozed task is marked, and counted apart from those that have failed. */
   snoozesAreMarked: 14,
+  /** A caller's task never takes the place of a run, or of another task that we named (ID-1). */
+  serverIdsAreProtected: 15,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
@@ -208,6 +210,8 @@ export const shardsSince = {
   orderedDeletes: 14,
   /** Jobs store their steps (STEP-1). */
   steps: 14,
+  /** A caller may name a task after one whose id has an `@` (ID-1). */
+  derivedIds: 15,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

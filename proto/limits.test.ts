@@ -44,13 +44,19 @@ test('the patterns allow names up to the limits, and no longer ones', () => {
   }
 })
 
-test('only the server makes ids with @, and every one it makes can be asked for', () => {
+test('every id that the server or a caller can make can be asked for', () => {
   const longest = `${'s'.repeat(apiLimits.scheduleIdCharsMax)}@20271224T180000.000Z`
   assert.ok(longest.length <= apiLimits.taskIdCharsMax)
   assert.doesNotMatch(longest, namePatterns.taskId)
   assert.match(longest, namePatterns.existingTaskId)
   assert.match('a'.repeat(apiLimits.taskIdCharsMax), namePatterns.existingTaskId)
-  for (const id of ['@x', 'x@', 'a/b', 'a@b@c']) {
+  const derived = `s@20271224T180000.000Z-${'x'.repeat(207)}`
+  assert.match(derived, namePatterns.derivedTaskId)
+  assert.doesNotMatch(`${derived}x`, namePatterns.derivedTaskId)
+  const callback = `${derived}~callback-${2 ** 40}`
+  assert.match(callback, namePatterns.existingTaskId)
+  assert.ok(callback.length <= 255, 'it fits into the message id of AMQP')
+  for (const id of ['@x', 'x@', 'a/b']) {
     assert.doesNotMatch(id, namePatterns.existingTaskId)
   }
 })

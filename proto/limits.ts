@@ -6,12 +6,21 @@ const minuteMs = 60 * secondMs
 const hourMs = 60 * minuteMs
 const dayMs = 24 * hourMs
 
-/** Valid names. `@` and `/` are reserved for the server: routes, occurrences, resource paths. */
+/** Valid names. `/` separates the parts of a resource path, and `@` ends a route (shard-of.ts). */
 export const namePatterns = {
   namespace: /^[a-z0-9-]{1,63}$/,
   taskId: /^[A-Za-z0-9_.:~-]{1,200}$/,
-  /** Ids that the server generates may contain an `@`. */
-  existingTaskId: /^[A-Za-z0-9_.:~-]{1,200}(?:@[A-Za-z0-9_.:~-]{1,100})?$/,
+  /**
+   * An id with `@` that the server has made, with any prefix and suffix. After each `@` comes a
+   * run's time, or the mark of a child, a copy, a callback or a task with a key. That rules out
+   * e-mail addresses, which would put all users with one name on one shard. The length lets every
+   * affix of a plain id fit its children and copies too, and keeps a callback's id within the 255
+   * bytes of an AMQP message id. The Python and Go outboxes have the same pattern.
+   */
+  derivedTaskId:
+    /^(?=.{1,230}$)[\w.:~-]{1,200}(?:@(?:\d{8}T\d{6}\.\d{3}Z|c-[0-9a-f]{24}|rerun-[0-9a-f]{16}|callback-\d|[0-9a-f]{32})[\w.:~-]*)+$/,
+  /** Matches every id that a stored task can have. */
+  existingTaskId: /^[A-Za-z0-9_.:~-]{1,200}(?:@[A-Za-z0-9_.:~@-]{1,300})?$/,
   scheduleId: /^[A-Za-z0-9_.:~-]{1,160}$/,
   queueId: /^[A-Za-z0-9_.-]{1,100}$/,
   /** The id of a calendar, secret, credential or connection. */
@@ -23,6 +32,17 @@ export const namePatterns = {
   requestId: /^[\x21-\x7e]{1,128}$/,
   headerName: /^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,128}$/,
 } as const
+
+/** Returns why a caller cannot give this id to a new task, or undefined if it can. */
+export function findTaskIdProblem(id: string): string | undefined {
+  if (namePatterns.taskId.test(id) || namePatterns.derivedTaskId.test(id)) return undefined
+  const rule = 'must be 1 to 200 of [A-Za-z0-9_.:~-]'
+  if (!id.includes('@')) return rule
+  return (
+    `${rule}, or another task's id with a prefix or suffix, up to 230 in all; ` +
+    "instead of an e-mail address, use the user's id or a hash of the address"
+  )
+}
 
 export const apiLimits = {
   // ----------------------------------------------------------------------------------------- names

@@ -15,7 +15,7 @@ export const retryMs = 200
  */
 export function deriveTaskId(namespace: string, task: Task, requestId: string): string | undefined {
   // One malformed id would fail the lookup of all others.
-  if (task.taskId) return namePatterns.taskId.test(task.taskId) ? task.taskId : undefined
+  if (task.taskId) return namePatterns.existingTaskId.test(task.taskId) ? task.taskId : undefined
   if (task.dedupe) return undefined
   const unique = sha256(`${namespace}\n${requestId}\n0`)
   if (!task.orderingKey) return `t-${unique}`

@@ -584,6 +584,8 @@ export type RunAnswer = 'STARTED' | 'BUFFERED' | 'SKIPPED' | 'EXISTS'
 
 export type RefusalCode =
   | 'TASK_EXISTS'
+  /** The id belongs to a task that only the server creates (ID-1). */
+  | 'ID_RESERVED'
   | 'TASK_NOT_FOUND'
   | 'TASK_ENDED'
   /** The task has not ended, so deleting it requires `force`. */

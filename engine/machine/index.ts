@@ -57,7 +57,7 @@ export * from './records/step-records.ts'
 export { findStepFault, mayStoreSteps } from './steps/save-step.ts'
 export { findStep, listWaitingSteps } from './steps/step-list.ts'
 export * from './records/schedule-records.ts'
-export { occurrenceKey } from './schedules/occurrence-name.ts'
+export { occurrenceKey, parseOccurrenceKey } from './schedules/occurrence-name.ts'
 export {
   collectedBytes,
   contentBytes,

@@ -50,6 +50,7 @@ test('one terminal result, growing tokens, never early (TASK-1, LEASE-2, ATTEMPT
 const everyEnd = [
   'CANCELLED_BY_CLIENT',
   'DEDUPE_KEY_HELD',
+  'ID_RESERVED',
   'MAX_AGE',
   'MAX_ATTEMPTS',
   'NONE',

@@ -1,7 +1,7 @@
 // Counts how many runs of each schedule have ended since its old runs were last checked for
 // removal. The counts are hints that show which schedules need another check.
 
-import { type MachineEvent, taskStates } from '#machine'
+import { type MachineEvent, parseOccurrenceKey, taskStates } from '#machine'
 
 /**
  * The number of schedules that are tracked. An evicted schedule returns with its next run. A leader
@@ -24,7 +24,7 @@ export class EndedRuns {
       // An update may have lowered the number of runs to keep, so force a check of the schedule.
       if (type === 'SCHEDULE_UPDATED') this.add(key, Infinity)
       if (state === undefined || !taskStates[state].isTerminal) continue
-      const schedule = parseScheduleKeyOfRun(key)
+      const schedule = parseOccurrenceKey(key)
       if (schedule !== undefined) this.add(schedule, 1)
     }
   }
@@ -58,14 +58,4 @@ export class EndedRuns {
     this.counts.delete(scheduleKey)
     this.belowThreshold.delete(scheduleKey)
   }
-}
-
-/**
- * Returns the key of the schedule if the task is one of its runs, whose keys have the form
- * `namespace/schedule@time`. Keys of callbacks and children also contain an `@`, and are excluded.
- */
-export function parseScheduleKeyOfRun(taskKey: string): string | undefined {
-  const at = taskKey.indexOf('@')
-  if (at === -1 || taskKey.startsWith('c-', at + 1)) return undefined
-  return taskKey.includes('callback-', at) ? undefined : taskKey.slice(0, at)
 }

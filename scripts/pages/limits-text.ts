@@ -12,7 +12,7 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | name | length | characters |
 |---|---|---|
 | namespace | {namespaceCharsMax} | \`a-z 0-9 -\` |
-| task id | {taskIdCharsMax} | \`A-Z a-z 0-9 _ . : ~ -\` |
+| task id | {taskIdCharsMax} | \`A-Z a-z 0-9 _ . : ~ -\`, or [another task's id](../guides/tasks.md#name-a-task-after-another) with these around it |
 | schedule id | {scheduleIdCharsMax} | as a task id |
 | worker id, handler | {workerIdCharsMax}, {handlerCharsMax} | as a task id |
 | queue id | {queueIdCharsMax} | \`A-Z a-z 0-9 _ . -\` |

@@ -394,9 +394,10 @@ export interface TaskInput extends TaskChanges {
   /**
    * The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
    * characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
-   * derives that from `requestId`, if given, so that a retry gets the same id. Only the server
-   * creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. A deleted
-   * task with a dedupe or ordering key may be created again with the id that it had.
+   * derives that from `requestId`, if given, so that a retry gets the same id. Ids that the server
+   * makes may have an `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. With a
+   * prefix or a suffix, such an id is a valid id for a new task, up to 230 characters in all. A
+   * deleted task with a dedupe or ordering key may be created again with the id that it had.
    */
   readonly taskId?: string
   /**
@@ -1892,9 +1893,10 @@ export interface Task extends Target {
   /**
    * The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
    * characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
-   * derives that from `requestId`, if given, so that a retry gets the same id. Only the server
-   * creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. A deleted
-   * task with a dedupe or ordering key may be created again with the id that it had.
+   * derives that from `requestId`, if given, so that a retry gets the same id. Ids that the server
+   * makes may have an `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. With a
+   * prefix or a suffix, such an id is a valid id for a new task, up to 230 characters in all. A
+   * deleted task with a dedupe or ordering key may be created again with the id that it had.
    */
   readonly taskId: string
   /**
@@ -4084,7 +4086,10 @@ export type DeadLetterReason =
 
 /** Why an occurrence did not run. */
 export type SkipReason =
-  /** The previous run had not finished, and the overlap policy is SKIP. */
+  /**
+   * The previous run had not finished, and the overlap policy is SKIP. Or a task that is older than
+   * the schedule has the run's id.
+   */
   | 'OVERLAP'
   /** The schedule, its queue or its namespace was paused. */
   | 'PAUSED'

@@ -1,11 +1,12 @@
 // Checks that a payload passes through an outbox row unchanged.
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import test from 'node:test'
 import * as fc from '../../scripts/testing/fast-check.ts'
 import { payloadOf } from '../base/field-codecs.ts'
 import type { TaskInput } from '../generated/types.ts'
-import { serializeOutboxTask, parseOutboxTask } from './outbox-rows.ts'
+import { checkLimits, serializeOutboxTask, parseOutboxTask } from './outbox-rows.ts'
 
 function sent(task: TaskInput): [hex: string, contentType: string] {
   const { payload, contentType } = payloadOf(task)
@@ -54,4 +55,11 @@ test('a row whose payload is unclear is refused with the field', () => {
   }
   for (const [row, message] of Object.entries(rows))
     assert.throws(() => parseOutboxTask(row), message)
+})
+
+test('the outbox takes the ids that a node takes, as do those of Python and Go', () => {
+  const file = new URL('../../test-cluster/conformance/vectors/task-ids.json', import.meta.url)
+  const ids = JSON.parse(readFileSync(file, 'utf8')) as Record<'valid' | 'invalid', string[]>
+  for (const taskId of ids.valid) checkLimits({ taskId })
+  for (const taskId of ids.invalid) assert.throws(() => checkLimits({ taskId }), /taskId/, taskId)
 })

@@ -3,7 +3,7 @@
 //   OUTBOX-4. A task's payload is copied from its row byte for byte. Parsing and serializing it
 //       again would round a 64-bit id.
 
-import { apiLimits, namePatterns } from '../../proto/limits.ts'
+import { apiLimits, findTaskIdProblem, namePatterns } from '../../proto/limits.ts'
 import { invalidArgument, SchedulerError } from '../base/errors.ts'
 import { payloadOf } from '../base/field-codecs.ts'
 import type { TaskInput } from '../generated/types.ts'
@@ -13,8 +13,9 @@ import type { TaskInput } from '../generated/types.ts'
  * error would come after the caller's transaction has committed.
  */
 export function checkLimits(task: TaskInput): void {
+  const idProblem = task.taskId && findTaskIdProblem(task.taskId)
+  if (idProblem) throw invalidArgument('taskId', idProblem)
   const names = [
-    ['taskId', task.taskId, namePatterns.taskId],
     ['queue', task.queue, namePatterns.queueId],
     ['worker.handler', task.worker?.handler, namePatterns.handler],
   ] as const

@@ -213,6 +213,14 @@ export const machineMutants: readonly Mutant[] = [
     effect: 'a task that is of no use any more is sent all the same',
   },
   {
+    id: 'caller-takes-run-id',
+    rule: 'ID-1',
+    file: 'engine/machine/tasks/reserved-ids.ts',
+    find: 'return isRun ? reserved : undefined',
+    replace: 'return undefined',
+    effect: "a follow-up is dropped because a run has its id, or takes a future run's place",
+  },
+  {
     id: 'callback-twice',
     rule: 'CALLBACK-1',
     file: 'engine/machine/tasks/task-ends.ts',

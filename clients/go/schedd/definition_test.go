@@ -5,6 +5,7 @@ package schedd
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -131,6 +132,19 @@ func TestEnqueueTxWritesTheJobToTheOutbox(t *testing.T) {
 	equal(t, must(job.EnqueueTx(t.Context(), tx, refund{1}, EnqueueOptions{ID: "r-1"})), "r-1")
 	contains(t, tx.text, "insert into schedd_outbox")
 	contains(t, tx.text, `"refund:failure"`)
+}
+
+func TestTheOutboxTakesTheIDsThatANodeTakes(t *testing.T) {
+	var ids struct{ Valid, Invalid []string }
+	check(t, json.Unmarshal(must(os.ReadFile("../../../test-cluster/conformance/vectors/task-ids.json")), &ids), nil)
+	job := Define[refund, None]("refund")
+	for _, id := range ids.Valid {
+		equal(t, must(job.EnqueueTx(t.Context(), &recordedSQL{}, refund{1}, EnqueueOptions{ID: id})), id)
+	}
+	for _, id := range ids.Invalid {
+		_, err := job.EnqueueTx(t.Context(), &recordedSQL{}, refund{1}, EnqueueOptions{ID: id})
+		check(t, err, ErrInvalidArgument)
+	}
 }
 
 func TestNotesKeepTheNewestLinesUntilTheyAreConfirmed(t *testing.T) {

@@ -20,7 +20,10 @@ var (
 	rowNames = map[string]string{
 		"scheduleTime": "at", "retryPolicy": "retry", "payload": "payloadBase64", "httpStatuses": "statuses",
 	}
-	taskIDPattern  = regexp.MustCompile(`^[A-Za-z0-9_.:~-]{0,200}$`)
+	// taskIDPattern matches a plain id, or one that the server has made with a prefix or a suffix,
+	// as in proto/limits.ts.
+	taskIDPattern = regexp.MustCompile(`^[\w.:~-]{1,200}(?:@(?:\d{8}T\d{6}\.\d{3}Z|c-[0-9a-f]{24}|` +
+		`rerun-[0-9a-f]{16}|callback-\d|[0-9a-f]{32})[\w.:~-]*)*$`)
 	queuePattern   = regexp.MustCompile(`^[A-Za-z0-9_.-]{0,100}$`)
 	handlerPattern = regexp.MustCompile(`^[A-Za-z0-9_.:~-]{0,128}$`)
 	methodPattern  = regexp.MustCompile(`^(|POST|PUT|PATCH|GET|DELETE|HEAD)$`)
@@ -31,8 +34,9 @@ var (
 // mistakes that a node most often refuses.
 func buildOutboxRow(task Task, path string) (map[string]any, error) {
 	switch {
-	case !taskIDPattern.MatchString(task.ID):
-		return nil, invalid(path+".ID", "must be 1 to 200 of [A-Za-z0-9_.:~-]")
+	case task.ID != "" && (len(task.ID) > 230 || !taskIDPattern.MatchString(task.ID)):
+		return nil, invalid(path+".ID", "must be 1 to 200 of [A-Za-z0-9_.:~-], or another task's id with a prefix or "+
+			"suffix, up to 230 in all; instead of an e-mail address, use the user's id or a hash of the address")
 	case !queuePattern.MatchString(task.Queue):
 		return nil, invalid(path+".Queue", "must be 1 to 100 of [A-Za-z0-9_.-]")
 	case task.ID == "" && (task.IfExists == IfExistsKeep || task.IfExists == IfExistsReplace):

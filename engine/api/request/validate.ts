@@ -80,10 +80,7 @@ export function checkNamespace(v: Violations, field: string, value: string | und
 export function checkTaskId(v: Violations, field: string, value = ''): string {
   if (value === '') v.add(field, 'is required')
   else if (!namePatterns.existingTaskId.test(value)) {
-    v.add(
-      field,
-      'must be 1 to 200 of [A-Za-z0-9_.:~-] (and "@time" for an occurrence of a schedule)',
-    )
+    v.add(field, 'must be 1 to 200 of [A-Za-z0-9_.:~-], and may continue after an "@"')
   }
   return value
 }

@@ -107,7 +107,9 @@ export async function readRun(
   call: CallContext,
 ): Promise<TaskRecord | undefined> {
   const tasks = [occurrenceKey(key, nominalMs)]
-  return (await readShard(context, shard, { tasks }, call)).tasks[0]
+  const [task] = (await readShard(context, shard, { tasks }, call)).tasks
+  // A caller's task can have the key of an occurrence (ID-1).
+  return task?.origin === undefined ? undefined : task
 }
 
 export async function writeSchedule(

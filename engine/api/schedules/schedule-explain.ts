@@ -256,7 +256,12 @@ function explainRun(task: TaskRecord): Explanation {
   const { origin, state, createdAtMs, endedAtMs, endReason } = task
   const run = origin?.run
   if (state === 'SKIPPED' && run !== undefined) {
-    return buildExplanation(run.skipReason, `it did not run: ${reasons[run.skipReason]}`, endedAtMs)
+    // A single occurrence is named like a range only if a caller's task has its id (ID-1).
+    const isIdTaken = run.skipReason === 'OVERLAP' && task.key.endsWith('~skipped-1')
+    const why = isIdTaken
+      ? 'a task that is older than the schedule has its id; delete that task, and backfill this time'
+      : reasons[run.skipReason]
+    return buildExplanation(run.skipReason, `it did not run: ${why}`, endedAtMs)
   }
   const id = idOf(task.key)
   const source = run?.source ?? 'SCHEDULE'

@@ -30,6 +30,7 @@ import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import { linkChild } from './siblings.ts'
 import { amendFamily, insertTask, nowMs, ok, removeTask, type State } from '../state.ts'
 import { findOtherHandler } from '../tasks/job-keys.ts'
+import { refuseIfRunId } from '../tasks/reserved-ids.ts'
 import { refuseExisting } from '../tasks/create-task.ts'
 import { findPreviousOutcome } from '../tasks/write-preconditions.ts'
 import { dueAtMs, hasEnded, plainTask, waitDeadlineMs, neverMs } from '../tasks/task-rules.ts'
@@ -46,6 +47,8 @@ interface ChildDestination {
 export function createGroup(state: State, command: CreateGroup): Outcome {
   const { key, definition, requestHash: hash, children } = command
   const existing = state.tasks.read(key)
+  const reserved = refuseIfRunId(state, key, existing)
+  if (reserved !== undefined) return reserved
   if (existing !== undefined) {
     return findPreviousOutcome(existing, hash) ?? refuseExisting(existing, definition)
   }

@@ -19,12 +19,23 @@ export function occurrenceKey(scheduleKey: string, nominalMs: number): string {
 
 /**
  * Returns the part of a task key before the `@`. For a schedule's run, or a descendant of a run,
- * that is the schedule's key.
+ * that is the schedule's key. Other tasks may begin with it too.
  */
 export function extractScheduleKey(taskKey: string): string | undefined {
   const at = taskKey.indexOf('@')
   return at === -1 ? undefined : taskKey.slice(0, at)
 }
+
+/**
+ * Returns the schedule's key if a task's key has the form of a run or of a skipped range. A caller's
+ * task can have that form too, so only `origin` proves that the task is a run (ID-1).
+ */
+export function parseOccurrenceKey(taskKey: string): string | undefined {
+  const at = taskKey.indexOf('@')
+  return at !== -1 && timeSuffix.test(taskKey.slice(at)) ? taskKey.slice(0, at) : undefined
+}
+
+const timeSuffix = /^@\d{8}T\d{6}\.\d{3}Z(?:~skipped-\d+)?$/
 
 /** Formats a time from 1970 on in the ISO 8601 basic format, with milliseconds. */
 export function formatBasicUtc(timeMs: number): string {

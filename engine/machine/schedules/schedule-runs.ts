@@ -62,6 +62,7 @@ import {
 import { bufferedBytes } from '../store/record-sizes.ts'
 import { keepSlotWhileStopping, noteStopped } from './stopping-runs.ts'
 import { cancelNow } from '../tasks/cancel-task.ts'
+import { isRunIdTaken } from '../tasks/reserved-ids.ts'
 import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
 
 interface Offer extends Omit<BufferedRun, 'missedCount' | 'firstMissedMs'> {
@@ -91,6 +92,9 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
   const { nominalMs, source, overlap, definition } = offer
   const fireAtMs = capJitterIfInDoubt(state, schedule, offer)
   const life = lifeOf(schedule)
+  // Whoever triggers a run is told that its id is taken. Any other occurrence needs a record.
+  if (source !== 'MANUAL' && isRunIdTaken(state, occurrenceKey(schedule.key, nominalMs)))
+    return skipOffer(state, schedule, offer, 'OVERLAP')
   if (!canCreateRun(state, schedule, offer)) return 'EXISTS'
   if (life.buffer.some((run) => run.nominalMs === nominalMs)) return 'EXISTS'
   if (isOwn(source) && hasReachedRunsMax(life))
@@ -305,7 +309,7 @@ export function skip(
 ): void {
   const { firstMs, lastMs, count, reason, isMissed } = skipped
   const named = occurrenceKey(schedule.key, lastMs)
-  const key = count === 1 ? named : `${named}~skipped-${count}`
+  const key = count === 1 && !isRunIdTaken(state, named) ? named : `${named}~skipped-${count}`
   if (state.tasks.read(key) !== undefined) return
   const life = lifeOf(schedule)
   const range = { missedCount: count - 1, firstMissedMs: count === 1 ? 0 : firstMs }
@@ -330,7 +334,7 @@ export function skip(
           firstMissedMs: life.firstMissedMs || firstMs,
         }
       : {}),
-    ...(count === 1 ? { lastTaskMs: lastMs } : {}),
+    ...(key === named ? { lastTaskMs: lastMs } : {}),
   })
 }
 

@@ -27,6 +27,7 @@ import { hasEnded, isWaiting, plainTask } from './task-rules.ts'
 import { cancelNow } from './cancel-task.ts'
 import { createCopy, rejoinLineage } from './copies.ts'
 import { redefine } from './edit-task.ts'
+import { refuseIfNamedByServer, refuseIfRunId } from './reserved-ids.ts'
 import { refuseIfStillNeeded } from './write-preconditions.ts'
 
 export function createTask(state: State, command: CreateTask): Outcome {
@@ -39,6 +40,8 @@ export function createTask(state: State, command: CreateTask): Outcome {
     const reused = refuseIfRequestReused(existing, requestHash)
     if (reused !== undefined) return reused
   }
+  const reserved = refuseIfRunId(state, key, existing)
+  if (reserved !== undefined) return reserved
   if (command.replaces === true) return replaceTask(state, existing, command)
   if (existing !== undefined) return refuseExisting(existing, command.definition)
   if (wasCreated(state, key, requestHash)) return ok(0, true)
@@ -90,8 +93,8 @@ function replaceTask(state: State, task: TaskRecord | undefined, command: Create
   if (task !== undefined) {
     const isOfOtherJob = command.isJob === true && findOtherHandler(task, definition) !== undefined
     if (isOfOtherJob) return refuseExisting(task, definition)
-    const needed = refuseIfStillNeeded(state, task)
-    if (needed !== undefined) return needed
+    const refused = refuseIfNamedByServer(state, task) ?? refuseIfStillNeeded(state, task)
+    if (refused !== undefined) return refused
     failIfInDoubt(state, task)
     const { version, lease } = task
     // This also covers a cancelled task whose handler has not stopped yet (LEASE-7).

@@ -6,7 +6,6 @@
 //       from a bounded number of reads. It says where it is incomplete.
 
 import { type Clock, nextTurn } from '#base/clock'
-import { parseScheduleKeyOfRun } from '#engine/shard/ended-runs'
 import type { DueCounter } from '#engine/shard/query/due-counter'
 import type { TaskSource } from '#engine/shard/query/task-scan'
 import type { QueueRateTracker } from '#engine/shard/queue-rates'
@@ -19,6 +18,7 @@ import {
   type Machine,
   type MachineEvent,
   namespaceOf,
+  parseOccurrenceKey,
   parseWaitList,
   siblingKey,
   parseWorkerWaitLists,
@@ -274,10 +274,11 @@ function trackEvent(
     const task = machine.readTask(key)
     if (task?.state === event.state && task !== undefined) missed.note(task)
   } else if (type === 'TASK_FAILED' || type === 'TASK_COMPLETED') {
-    const schedule = parseScheduleKeyOfRun(key)
+    const schedule = parseOccurrenceKey(key)
     if (schedule === undefined) return
-    if (type === 'TASK_FAILED') schedules.note(machine, schedule, key)
-    else if (schedules.has(schedule)) schedules.note(machine, schedule)
+    const isFailedRun = type === 'TASK_FAILED' && machine.readTask(key)?.origin !== undefined
+    if (isFailedRun) schedules.note(machine, schedule, key)
+    else if (type === 'TASK_FAILED' || schedules.has(schedule)) schedules.note(machine, schedule)
   } else if (event.state === undefined && type.startsWith('SCHEDULE_')) schedules.note(machine, key)
 }
 

@@ -1,6 +1,12 @@
 // Lists a schedule's occurrence records, the newest first. Their keys sort by nominal time.
 
-import { type Machine, occurrenceKey, type ScheduleRecord, type TaskRecord } from '#machine'
+import {
+  type Machine,
+  occurrenceKey,
+  parseOccurrenceKey,
+  type ScheduleRecord,
+  type TaskRecord,
+} from '#machine'
 import { keys } from '#storage'
 import type { TaskSource } from './task-scan.ts'
 
@@ -54,15 +60,19 @@ async function scanOccurrences(
   if (covering !== undefined) tasks.push(covering)
   const from = keys.taskKey(group, `${scheduleKey}@`)
   const until = keys.taskKey(group, occurrenceKey(scheduleKey, beforeMs))
-  let scanned = 0
-  for await (const page of store.scan({ from, until, reverse: true, limitRows: limit })) {
+  // Only runs count towards the limit, because the next page begins at the last run of this one.
+  // Any number of callbacks, and of tasks that are named after a run, may lie between two runs.
+  let runCount = 0
+  for await (const page of store.scan({ from, until, reverse: true, firstPageRows: limit })) {
     for (const row of page) {
-      scanned += 1
       const task = readRun(source.machine, scheduleKey, row.key)
-      if (task !== undefined) tasks.push(task)
+      if (task === undefined) continue
+      tasks.push(task)
+      runCount += 1
+      if (runCount >= limit) return { tasks, isCut: true }
     }
   }
-  return { tasks, isCut: scanned >= limit }
+  return { tasks, isCut: false }
 }
 
 /** Finds the record of a skipped range that begins before `beforeMs` and ends at or after it. */
@@ -89,8 +99,8 @@ async function findSpanningSkip(
 
 function readRun(machine: Machine, scheduleKey: string, row: Uint8Array): TaskRecord | undefined {
   const parsed = keys.parseKey(row)
-  if (parsed?.type !== 'task') return undefined
+  if (parsed?.type !== 'task' || parseOccurrenceKey(parsed.key) === undefined) return undefined
   const task = machine.readTask(parsed.key)
-  // Callback tasks share the key prefix, but are not occurrences.
+  // A caller's task can have the key of an occurrence (ID-1).
   return task?.origin?.scheduleKey === scheduleKey ? task : undefined
 }

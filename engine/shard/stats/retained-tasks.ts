@@ -8,7 +8,7 @@ import type { RetentionCounts, RetentionScope } from '#engine/catalog/retention-
 import { memoized } from '#engine/kernel/caches'
 import { decodeSchedule } from '../codec/schedule-spec.ts'
 import { deadQueueHash } from '../dead-letter-index.ts'
-import { type EndedRuns, parseScheduleKeyOfRun } from '../ended-runs.ts'
+import type { EndedRuns } from '../ended-runs.ts'
 import { indexTermOf, isQueueIndexed } from '../index-terms.ts'
 import type { TaskSource } from '../query/task-scan.ts'
 import {
@@ -18,6 +18,7 @@ import {
   linksChildrenToCopy,
   keyPrefix,
   type Machine,
+  parseOccurrenceKey,
   splitKey,
   type TaskRecord,
   type TaskState,
@@ -262,12 +263,14 @@ async function findOldestRuns(
   for await (const page of store.scan({ from, until, priority: 'scan' })) {
     for (const row of page) {
       const key = keys.parseKey(row.key)
-      if (key?.type !== 'task' || parseScheduleKeyOfRun(key.key) !== scheduleKey) continue
+      if (key?.type !== 'task' || parseOccurrenceKey(key.key) !== scheduleKey) continue
       count += 1
       if (oldest.length >= limit) continue
       const task = machine.readTask(key.key)
-      if (task !== undefined && hasEnded(task) && isRemovable(source, task))
-        oldest.push(toRetainedTask(task))
+      if (task === undefined) continue
+      // A caller's task can have a run's id if it is older than the schedule (ID-1).
+      if (task.origin === undefined) count -= 1
+      else if (hasEnded(task) && isRemovable(source, task)) oldest.push(toRetainedTask(task))
     }
   }
   return { count, oldest }

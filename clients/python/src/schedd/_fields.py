@@ -115,9 +115,10 @@ class TaskFields(TaskChanges, total=False):
     task_id: Optional[str]
     """The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
     characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
-    derives that from `request_id`, if given, so that a retry gets the same id. Only the server
-    creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. A deleted
-    task with a dedupe or ordering key may be created again with the id that it had."""
+    derives that from `request_id`, if given, so that a retry gets the same id. Ids that the server
+    makes may have an `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. With a
+    prefix or a suffix, such an id is a valid id for a new task, up to 230 characters in all. A
+    deleted task with a dedupe or ordering key may be created again with the id that it had."""
     dedupe: Optional[models.Dedupe]
     """Prevents a second task with the same key. If unset, only `task_id` makes the task unique. The
     key stays in the queue in which the task was created, even if the task moves."""

@@ -24,9 +24,18 @@ PROBE_TIMEOUT = timedelta(seconds=2)
 PRIORITY_MAX = 9
 
 _DESTINATIONS = ("rabbitmq", "nats", "redisStream", "kafka", "sqs")
+# A plain id, or one that the server has made with a prefix or a suffix, as in proto/limits.ts.
+_TASK_ID = re.compile(
+    r"(?=.{1,230}$)[\w.:~-]{1,200}(?:@(?:\d{8}T\d{6}\.\d{3}Z|c-[0-9a-f]{24}|rerun-[0-9a-f]{16}"
+    r"|callback-\d|[0-9a-f]{32})[\w.:~-]*)*",
+    re.ASCII,
+)
+_TASK_ID_RULE = (
+    "must be 1 to 200 of [A-Za-z0-9_.:~-], or another task's id with a prefix or suffix, up to 230 "
+    "in all; instead of an e-mail address, use the user's id or a hash of the address"
+)
 # The allowed characters and the maximum length of each name.
 _NAMES = {
-    "task_id": ("A-Za-z0-9_.:~-", 200),
     "queue": ("A-Za-z0-9_.-", 100),
     "worker": ("A-Za-z0-9_.:~-", 128),
 }
@@ -119,6 +128,8 @@ def _check(fields: Mapping[str, Any], wire: Json, prefix: str) -> None:
     _check_target(wire["target"], f"{prefix}message")
     for at, callback in enumerate(wire.get("callbacks", ())):
         _check_target(callback.get("target", {}), f"{prefix}callbacks[{at}].target")
+    if not _TASK_ID.fullmatch(fields.get("task_id") or "unset"):
+        raise invalid_argument(f"{prefix}task_id", _TASK_ID_RULE)
     for key, (characters, length) in _NAMES.items():
         if not re.fullmatch(f"[{characters}]{{0,{length}}}", fields.get(key) or ""):
             raise invalid_argument(prefix + key, f"must be 1 to {length} of [{characters}]")

@@ -626,9 +626,10 @@ class Task:
     task_id: str = ""
     """The task's id, which is unique in the namespace as long as the task is stored. 1 to 200
     characters of `[A-Za-z0-9_.:~-]`. If it is empty on creation, the server generates one. It
-    derives that from `request_id`, if given, so that a retry gets the same id. Only the server
-    creates ids with `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. A deleted
-    task with a dedupe or ordering key may be created again with the id that it had."""
+    derives that from `request_id`, if given, so that a retry gets the same id. Ids that the server
+    makes may have an `@`, such as `schedule_id@20271224T180000.000Z` for an occurrence. With a
+    prefix or a suffix, such an id is a valid id for a new task, up to 230 characters in all. A
+    deleted task with a dedupe or ordering key may be created again with the id that it had."""
     queue: str = ""
     """The queue whose limits and order apply to the task. 1 to 100 characters of `[A-Za-z0-9_.-]`.
     The default is `default`. A queue that does not exist is an error, unless the namespace creates

@@ -3,7 +3,7 @@
 
 import type { RaftGroupId } from '#base/brand'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
-import { Violations } from '#engine/kernel/violations'
+import { invalid, Violations } from '#engine/kernel/violations'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { ReadRequest, WriteAnswer } from '#engine/scheduler/shard-calls'
 import type { TaskHold } from '#engine/scheduler/reports/task-hold'
@@ -175,6 +175,10 @@ const refusals: Readonly<Partial<Record<ErrorCode, string>>> = {
 function refusalToError(refusal: Extract<Outcome, { ok: false }>, key: string): SchedulerError {
   const { code, version, heldBy, state } = refusal
   if (code === 'TASK_NOT_FOUND') return notFound(key)
+  if (code === 'ID_RESERVED') {
+    const why = "is reserved for a schedule's run, or for another task that the server has named"
+    return invalid('task.task_id', `${idOf(key)} ${why}; choose another, for example with a suffix`)
+  }
   if (heldBy !== undefined) {
     const message =
       `another task holds the dedupe key: ${heldBy}; the key is free when its window has ` +

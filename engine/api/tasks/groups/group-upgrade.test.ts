@@ -1,4 +1,4 @@
-// Checks that no group or digest enters the log while a node of version 0.5.0 may have to apply it.
+// Checks that no group, digest or derived id enters the log while an older node may misread it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -27,4 +27,17 @@ test('groups and digests are refused until the upgrade is finalized', async (t) 
   level = commandLevel
   for (const [method, request] of calls) await rpc(method, request)
   assert.equal(machine.taskCount, 3)
+})
+
+test('only former ids may contain an @ until the upgrade is finalized', async (t) => {
+  let level = 14
+  const { rpc } = await startTaskFixture(t, () => level)
+  const task = { target: { worker: { handler: 'h' } }, delay: { seconds: 60 } }
+  const create = (more: object) => rpc('CreateTask', { task: { ...task, ...more } })
+  const formerId = `a@rerun-${'0'.repeat(16)}`
+  await create({ taskId: formerId })
+  const newer = [{ taskId: `${formerId}-b` }, { taskId: formerId, ifExists: 'IF_EXISTS_REPLACE' }]
+  for (const one of newer) await assert.rejects(create(one), /cluster finalize/)
+  level = commandLevel
+  for (const one of newer) await create(one)
 })

@@ -6,7 +6,7 @@ import { hashContent } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
 import type { WireTask } from '#engine/kernel/wire-types'
 import type { Command, DedupeConflict, Reservation } from '#machine'
-import { apiLimits, namePatterns } from '#proto'
+import { apiLimits, findTaskIdProblem } from '#proto'
 import { computeRequestHash, locate, type Located } from '#engine/api/request/shard-calls'
 import { checkNamespace, checkPayload, type InputContext } from '#engine/api/request/validate'
 import type { Warning } from '#engine/api/request/warnings'
@@ -53,15 +53,15 @@ export function buildNewTask(
   origin: Origin,
   v: Violations,
 ): NewTask {
-  const formerId = given.taskId && formerIdPattern.test(given.taskId) ? given.taskId : undefined
+  const mayBeFormer = formerIdPattern.test(given.taskId ?? '')
+  // A task with an ordering or dedupe key cannot choose its id, but may get its former one back.
+  const formerId = mayBeFormer && (given.orderingKey || given.dedupe) ? given.taskId : undefined
   const task = formerId === undefined ? given : { ...given, taskId: '' }
   const { path, requestId, references, nowMs, latestMs } = origin
   const namespace = checkNamespace(v, `${path}namespace`, references.namespace)
   const reservation = parseDedupe(task, namespace, { violations: v, path, nowMs })
   checkOrdered(v, path, task)
-  if (task.taskId && !namePatterns.taskId.test(task.taskId)) {
-    v.add(`${path}task_id`, 'must be 1 to 200 of [A-Za-z0-9_.:~-]')
-  }
+  checkChosenId(context, v, path, task)
   const id = task.taskId || newTaskId(context.random, task, origin, reservation)
   if (formerId !== undefined) checkFormerId(v, path, { formerId, id, reservation })
   const name = locate(context, namespace, formerId ?? id)
@@ -89,7 +89,7 @@ export function buildNewTask(
     command = { ...plain, reservation, ...chooseRequestMemory(reservation.onConflict, requestId) }
   } else if (ifExists === 'IF_EXISTS_REPLACE') {
     command = { ...plain, replaces: true, ...chooseRequestMemory('REPLACE', requestId) }
-  } else if (formerId !== undefined && task.labels?.[originalLabel] !== undefined) {
+  } else if (mayBeFormer && task.labels?.[originalLabel] !== undefined) {
     command = { ...plain, rejoins: locate(context, namespace, task.labels[originalLabel]).key }
   }
   const isJob = task.asGiven !== undefined
@@ -103,6 +103,19 @@ const noBytes = new Uint8Array(0)
 
 /** Matches the ids that we give to tasks with an ordering or dedupe key, and to copies. */
 const formerIdPattern = /^(?:[od]-[0-9a-f]{26}@[0-9a-f]{32}|[\w.:~-]{1,200}@rerun-[0-9a-f]{16})$/
+
+function checkChosenId(context: TaskContext, v: Violations, path: string, task: WireTask): void {
+  const { taskId, ifExists } = task
+  if (!taskId) return
+  const problem = findTaskIdProblem(taskId)
+  if (problem !== undefined) return v.add(`${path}task_id`, problem)
+  // Older nodes take such a task for a run, and would remove it with its schedule's old runs. They
+  // do know former ids, as long as those replace nothing.
+  const isKnown = formerIdPattern.test(taskId) && ifExists !== 'IF_EXISTS_REPLACE'
+  if (!taskId.includes('@') || isKnown || context.router.allows('derivedIds')) return
+  const remedy = 'upgrade all nodes, then run "schedctl cluster finalize"'
+  v.add(`${path}task_id`, `cannot contain "@" yet: ${remedy}`)
+}
 
 /**
  * Checks the id of a deleted task that is being created again. The task keeps that id, because

@@ -24,9 +24,24 @@ export function buildCopyPrefix(keyOrId: string): string {
 }
 
 /** Returns the id of the first original, so that one label finds all copies of a piece of work. */
-export function findOriginalId({ key, definition }: TaskRecord): string {
-  const isCopy = /[@~]rerun-\w+$/.test(key)
-  return (isCopy ? decodeSpec(definition.spec).labels[originalLabel] : undefined) ?? idOf(key)
+export function findOriginalId({ key, definition, extra }: TaskRecord): string {
+  const id = idOf(key)
+  // The label alone proves nothing, because a job may pass its labels on to the tasks it creates.
+  const labelled = decodeSpec(definition.spec).labels[originalLabel]
+  if (labelled === undefined) return id
+  const hasElder = (extra?.lineage?.keys.indexOf(key) ?? -1) > 0
+  return hasElder || isNamedAsCopyOf(id, labelled) ? labelled : id
+}
+
+/**
+ * Recognises a copy whose record lists no older task of its lineage, because it was made before
+ * feature level 14, was undeleted, or has had too many copies itself.
+ */
+function isNamedAsCopyOf(id: string, originalId: string): boolean {
+  const prefix = buildCopyPrefix(originalId)
+  if (id.startsWith(prefix)) return /^[0-9a-f]{16}$/.test(id.slice(prefix.length))
+  const stem = /^(.+)~rerun-\w{18}(?:@rerun-[0-9a-f]{16})?$/.exec(id)?.[1]
+  return stem !== undefined && originalId.replace('@', '~').startsWith(stem)
 }
 
 /** Builds the labels of a copy, or returns undefined if there is no room for ours. */

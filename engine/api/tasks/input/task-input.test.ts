@@ -429,7 +429,7 @@ test('names are held to their patterns', () => {
     [letters(limits.taskIdCharsMax + 1), true],
     ['nightly@20271224T180000.000Z', false],
     ['a/b', true],
-    ['a@b@c', true],
+    ['a@', true],
   ] as const) {
     assert.equal(
       violates((v) => checkTaskId(v, 'task_id', value)),
