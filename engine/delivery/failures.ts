@@ -14,13 +14,17 @@ export interface Failure {
 
 /**
  * Classifies an error that occurred before the response began. `wasSent` says whether at least part
- * of the request was sent.
+ * of the request was sent. `status` is that of a response whose headers could not be parsed.
  */
 export function classifyNetworkError(
   error: Error,
-  context: { readonly place: string; readonly wasSent: boolean },
+  context: {
+    readonly place: string
+    readonly wasSent: boolean
+    readonly status?: number | undefined
+  },
 ): Failure {
-  const { place } = context
+  const { place, status } = context
   const cause = firstCause(error)
   const code = codeOf(cause)
   if (!context.wasSent) {
@@ -28,7 +32,8 @@ export function classifyNetworkError(
     return { outcome: chooseUnsentOutcome(code), kind: classifyUnsent(code), error: why }
   }
   const outcome = isTimeout(code) ? 'TIMED_OUT' : 'BROKEN_OFF'
-  const why = `outcome unknown: ${explainUnanswered(place, code, cause)} before its answer`
+  const when = status === undefined ? 'before its answer' : `after the status ${status}`
+  const why = `outcome unknown: ${explainUnanswered(place, code, cause)} ${when}`
   return { outcome, kind: outcome === 'TIMED_OUT' ? 'TIMEOUT' : 'CONNECT', error: why }
 }
 

@@ -261,9 +261,7 @@ function ofBroken(on: On): Record<string, Expected> {
       /^outcome unknown: .*ECONNRESET.* before its answer$/,
     ),
     'half-closed': on('/half-closed', before, /^outcome unknown: .* ended .* before its answer$/),
-    'endless-headers': on('/endless-headers', before, /^outcome unknown: .* too many headers/),
     'not-http': on('/not-http', before, /^outcome unknown: .* sent invalid HTTP/),
-    'two-lengths': on('/two-lengths', before, /^outcome unknown: .*CONTENT_LENGTH/),
   }
 }
 
@@ -273,7 +271,9 @@ function ofAnswers(http: string, on: On): Record<string, Expected> {
   const redirect = /a redirect to \/redirect-loop: redirects are not followed$/
   return {
     well: { url: `${http}/well`, attempts: [done] },
-    // The status decides, whatever becomes of the body.
+    // The status decides, even if the rest of the response cannot be read.
+    'endless-headers': { url: `${http}/endless-headers`, attempts: [done] },
+    'two-lengths': { url: `${http}/two-lengths`, attempts: [done] },
     'endless-body': { url: `${http}/endless-body`, attempts: [done] },
     'hangs-in-body': { url: `${http}/hangs-in-body`, attempts: [done] },
     'resets-in-body': { url: `${http}/resets-in-body`, attempts: [done] },

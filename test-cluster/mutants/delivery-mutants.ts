@@ -27,4 +27,20 @@ export const deliveryMutants: readonly Mutant[] = [
     replace: 'if (this.attempt.token < 0) {',
     effect: 'a request that waited for a connection is sent under a lease that is over',
   },
+  {
+    id: 'flawed-success-repeated',
+    rule: 'DELIVERY-8',
+    file: 'engine/delivery/webhook/delivery.ts',
+    find: 'wasSent ? findPartialHead(error) : undefined',
+    replace: 'wasSent ? undefined : findPartialHead(error)',
+    effect: 'a receiver that answers 200 with a malformed header gets the task again',
+  },
+  {
+    id: 'stale-status-succeeds',
+    rule: 'DELIVERY-8',
+    file: 'engine/delivery/webhook/lenient-parser.ts',
+    find: 'Object.values(headerErrors).includes(errorNumber)',
+    replace: 'errorNumber > 0',
+    effect: "an answer that is not HTTP takes the status of the connection's previous response",
+  },
 ]

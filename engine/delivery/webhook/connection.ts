@@ -28,10 +28,7 @@ const testMsMax = 1_000
 const delayedAckMsMax = 200
 /** A new connection is quicker than waiting longer for a server's deadline to pass. */
 const deadlineWaitMsMax = 500
-/**
- * The limit is generous because exceeding it hides the response's status, so that finished work
- * would be repeated.
- */
+/** The limit is generous, because a response that exceeds it loses its body and its connection. */
 const responseHeaderBytesMax = 64 * 1_024
 
 interface Options {

@@ -2,7 +2,8 @@
 // reported exactly once (DELIVERY-1).
 //   DELIVERY-2. Nothing is sent after the report.
 //   DELIVERY-8. Once a status is received, it decides the outcome even if reading the body fails.
-//       Finished work is not repeated just because its response body was lost.
+//       So does a 2xx status whose headers are malformed. Finished work is not repeated just
+//       because the rest of its response could not be read.
 
 import type { Dispatcher } from 'undici'
 import { assert, AssertionFailure, defined } from '#base/assert'
@@ -14,6 +15,7 @@ import type { InFlightAttempt } from '../in-flight.ts'
 import { mayBeSent } from '../lease-deadline.ts'
 import { setHeader } from './authentication.ts'
 import type { Destination } from './destination.ts'
+import { findPartialHead } from './lenient-parser.ts'
 import { reportTokenHeader } from './request-headers.ts'
 import {
   describeErrorResponse,
@@ -260,12 +262,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     // bug is not reported as the receiver's fault.
     if (error instanceof AssertionFailure) queueMicrotask(() => raise(error))
     if (this.stage === 'ANSWERING') this.abortResponse()
-    else if (this.stage !== 'REPORTED') {
-      const wasSent = this.stage === 'SENT'
-      this.wasLost = wasSent
-      const failure = classifyNetworkError(error, { place: this.destination.place, wasSent })
-      this.finish(failure.outcome, { ...failure, waitMs: 0 })
-    }
+    else if (this.stage !== 'REPORTED') this.finishByError(error)
     this.carrier?.settled(false)
   }
 
@@ -279,6 +276,25 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     this.isCut = true
     this.finishByStatus()
     this.controller?.abort(cutOff)
+  }
+
+  /**
+   * Of a response with malformed headers, only a success counts (DELIVERY-8). A failure stays
+   * retryable, because the unread headers may say how to handle it.
+   */
+  private finishByError(error: Error): void {
+    const wasSent = this.stage === 'SENT'
+    const head = wasSent ? findPartialHead(error) : undefined
+    if (head !== undefined && classifyResponse(head.status, head.headers) === 'SUCCEEDED') {
+      this.status = head.status
+      this.headers = head.headers
+      this.abortResponse()
+      return
+    }
+    this.wasLost = wasSent && head === undefined
+    const { place } = this.destination
+    const failure = classifyNetworkError(error, { place, wasSent, status: head?.status })
+    this.finish(failure.outcome, { ...failure, waitMs: 0 })
   }
 
   private appendResponseBytes(chunk: Uint8Array, room: number): void {

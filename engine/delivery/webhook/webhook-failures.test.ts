@@ -88,11 +88,6 @@ test('connections that end within the exchange: the outcome is unknown', async (
       how: 'end',
       error: /sent invalid HTTP\/1\.1 \(.*Expected HTTP/,
     },
-    '/headers': {
-      text: `HTTP/1.1 200 OK\r\n${`x: ${'y'.repeat(1_000)}\r\n`.repeat(100)}\r\n`,
-      how: 'end',
-      error: /too many headers/,
-    },
     '/upgrade': {
       text: 'HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: x\r\n\r\n',
       how: 'end',
