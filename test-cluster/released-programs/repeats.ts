@@ -3,7 +3,12 @@
 
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Release, releases, unpackReleased } from '../released/released-program.ts'
+import {
+  type Release,
+  releases,
+  testsAllReleases,
+  unpackReleased,
+} from '../released/released-program.ts'
 import { checkout } from './project.ts'
 
 export interface TestSources {
@@ -24,7 +29,7 @@ function readTests(cwd: string, { files, test }: TestSources): { name: string; c
 
 /** Lists the release's tests whose code a later test repeats. RELEASED_ALL=1 turns this off. */
 export async function listRepeatedTests(release: Release, sources: TestSources): Promise<string[]> {
-  if (process.env['RELEASED_ALL'] === '1') return []
+  if (testsAllReleases) return []
   const later = await Promise.all(releases.slice(releases.indexOf(release) + 1).map(unpackReleased))
   const laterTests = [...later, checkout].flatMap((folder) => readTests(folder, sources))
   const laterCode = new Set(laterTests.map(({ code }) => code))

@@ -8,14 +8,14 @@ import { SchedulerClient } from '#sdk'
 import { clusterFor, eventually } from '../rig/cluster-fixture.ts'
 import { orSkip } from '../servers/missing-tool.ts'
 import { eventMsMax } from './mixed-cluster.ts'
-import { unpackReleased } from './released-program.ts'
+import { lastBeforeLevel14, unpackReleased } from './released-program.ts'
 
 /** With this heap, a shard of 0.9.0 keeps fewer than 2,000 jobs in memory. */
 const env = { NODE_OPTIONS: '--max-old-space-size=192 --max-semi-space-size=8' }
 const jobCount = 2_500
 
 test('a backlog on the disk of 0.9.0 keeps its order in an upgrade and a rollback', async (t) => {
-  const released = await orSkip(t, unpackReleased({ version: '0.9.0', commit: '6cea2f03' }))
+  const released = await orSkip(t, unpackReleased(lastBeforeLevel14))
   if (released === undefined) return
   let program = released
   const of = () => ({ env, program: () => program })

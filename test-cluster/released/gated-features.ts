@@ -10,10 +10,13 @@ import type { SchedulerClient } from '#sdk'
 import { backUp, patiently, reload, schedctl } from '../backup/operator.ts'
 import { clientFor, clusterFor, eventually } from '../rig/cluster-fixture.ts'
 import { prepareBrokerChecks } from './broker-checks.ts'
+import type { Step } from './fill/step.ts'
 import { level12Namespace } from './fill/level-12.ts'
 import { level13Namespace } from './fill/level-13.ts'
+import { level14Namespace } from './fill/level-14.ts'
 import { useLevel12 } from './level-12-checks.ts'
 import { useLevel13 } from './level-13-checks.ts'
+import { useLevel14 } from './level-14-checks.ts'
 import { checkLimits, createLimitedQueues } from './limit-checks.ts'
 import { type MixedCluster, placeLeaders } from './mixed-cluster.ts'
 import { rootKey } from './node-at.ts'
@@ -23,6 +26,7 @@ import {
   lastBeforeLevel11,
   lastBeforeLevel12,
   lastBeforeLevel13,
+  lastBeforeLevel14,
   type Release,
 } from './released-program.ts'
 import { ask } from './rest.ts'
@@ -55,17 +59,22 @@ export async function prepareStageChecks(
   if (release === lastBeforeLevel11) return await prepareJobs(mixed, client)
   if (release === lastBeforeLevel12) return await prepareLimitsAndBroker(t, mixed, client)
   if (release === lastBeforeLevel13) return await prepareLevel12(mixed)
-  return await prepareLevel13(mixed)
+  if (release === lastBeforeLevel14) return await prepareLevel(mixed, level13Namespace, useLevel13)
+  return await prepareLevel(mixed, level14Namespace, useLevel14)
 }
 
-/** A new node refuses nothing that came with level 13, and the release reads what it stores. */
-async function prepareLevel13({ cluster }: MixedCluster): Promise<StageChecks> {
+/** A new node refuses nothing that came with the release, and the release reads what it stores. */
+async function prepareLevel(
+  { cluster }: MixedCluster,
+  namespace: Step,
+  useLevel: (address: string, stage: string) => Promise<void>,
+): Promise<StageChecks> {
   const admin = cluster.nodes[0]?.admin ?? ''
-  await ask(admin, level13Namespace.call, level13Namespace.body)
+  await ask(admin, namespace.call, namespace.body)
   return {
-    mixed: () => useLevel13(admin, 'mixed'),
-    upgraded: () => useLevel13(admin, 'upgraded'),
-    rolledBack: () => useLevel13(admin, 'rolled-back'),
+    mixed: () => useLevel(admin, 'mixed'),
+    upgraded: () => useLevel(admin, 'upgraded'),
+    rolledBack: () => useLevel(admin, 'rolled-back'),
   }
 }
 

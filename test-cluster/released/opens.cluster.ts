@@ -22,6 +22,7 @@ import { extendDigest, finishGroupsAndDigest } from './level-10-checks.ts'
 import { finishDeploy, finishWaitingRuns } from './level-11-checks.ts'
 import { endRecordedLeases, rollBackDeploy, undoRecordedCancel } from './level-12-checks.ts'
 import { finishLevel13 } from './level-13-checks.ts'
+import { finishLevel14, reopenPaidDay, suspendRecordedJob } from './level-14-checks.ts'
 import { type NodeAt, startNodeAt } from './node-at.ts'
 import { type Answers, fetchAnswers, getList } from './questions.ts'
 import { fieldsNewSince } from './released-fields.ts'
@@ -30,10 +31,12 @@ import {
   hasLevel11,
   hasLevel12,
   hasLevel13,
+  hasLevel14,
   type Release,
   recordedVersions,
   lastRelease,
   testedReleases,
+  testsAllReleases,
   unpackReleased,
 } from './released-program.ts'
 import { ask, type JsonObject, Refused, asString } from './rest.ts'
@@ -48,10 +51,16 @@ import {
 const home = '/v1/namespaces/default'
 const dayMs = 86_400_000
 
-for (const release of recordedVersions)
+/** Leaves out a fixture that CI need not test, because others have the same formats. */
+const listVersionsExcept = (repeated: string): readonly Release[] =>
+  recordedVersions.filter(({ version }) => testsAllReleases || version !== repeated)
+
+// Version 0.2.0 was never released, and has the formats of 0.1.0.
+for (const release of listVersionsExcept('0.2.0'))
   test(`a node with the data of ${release.version}`, (t) => open(t, release))
 
-for (const release of recordedVersions.filter(hasLevel10)) {
+// The archive of 0.8.0 has the files of 0.7.0, and its kinds of entries are also in that of 0.9.0.
+for (const release of listVersionsExcept('0.8.0').filter(hasLevel10)) {
   test(`the log archive of ${release.version} is restored`, (t) => restore(t, release))
 }
 
@@ -112,6 +121,10 @@ async function open(t: TestContext, release: Release): Promise<void> {
   if (hasLevel12(release)) {
     await t.test('keeps what its leases knew', () => endRecordedLeases(now.address))
   }
+  if (hasLevel14(release)) {
+    await t.test('wakes a job whose call has ended', () => suspendRecordedJob(now.address))
+    await reopenPaidDay(now.address)
+  }
   await now.cluster.killAll()
 
   const later = await startAt(recording.atMs + dayMs)
@@ -133,6 +146,9 @@ async function open(t: TestContext, release: Release): Promise<void> {
   }
   if (hasLevel13(release)) {
     await t.test('keeps its jittered runs and its slow rate', () => finishLevel13(later.address))
+  }
+  if (hasLevel14(release)) {
+    await t.test('continues its steps, copies and moved runs', () => finishLevel14(later.address))
   }
   await t.test('does not run paused work', () => assertHeld(later, requests))
 }
@@ -291,6 +307,7 @@ async function restore(t: TestContext, release: Release): Promise<void> {
 
   await t.test('gives the recorded answers', () => compareRestored(restored.address, release))
   await extendDigest(restored.address)
+  if (hasLevel14(release)) await reopenPaidDay(restored.address)
   await restored.cluster.killAll()
 
   const later = await startNodeAt({ directory, name, atMs: atMs + dayMs })
@@ -302,6 +319,7 @@ async function restore(t: TestContext, release: Release): Promise<void> {
   await finishWaitingRuns(later.address, requests)
   if (hasLevel12(release)) await undoRecordedCancel(later.address)
   if (hasLevel13(release)) await finishLevel13(later.address)
+  if (hasLevel14(release)) await finishLevel14(later.address)
 }
 
 async function compareRestored(address: string, release: Release): Promise<void> {

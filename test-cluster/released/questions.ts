@@ -64,7 +64,10 @@ async function askNamespace(address: string, namespace: string): Promise<Answers
       questions.map((each) => `${home}/${list}/${encodeURIComponent(asString(one[id]))}/${each}`),
     ),
   )
-  return { ...answers, ...(await fetchAnswers(address, paths)) }
+  const steps = getList(answers[`${home}/tasks?${full}`], 'tasks')
+    .filter((task) => task['steps'] !== undefined)
+    .map(({ taskId }) => `${home}/tasks/${asString(taskId)}/steps?view=VIEW_FULL`)
+  return { ...answers, ...(await fetchAnswers(address, [...paths, ...steps])) }
 }
 
 /** Returns a list field of a response. An omitted field is an empty list. */

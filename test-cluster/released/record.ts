@@ -23,6 +23,7 @@ import {
 } from './fill/level-11.ts'
 import { level12FridaySteps, level12MondaySteps } from './fill/level-12.ts'
 import { level13FridaySteps, level13MondaySteps } from './fill/level-13.ts'
+import { level14FridaySteps, level14MondaySteps } from './fill/level-14.ts'
 import { editorKey, resources } from './fill/resources.ts'
 import { schedules } from './fill/schedules.ts'
 import { receiverPort, type Step } from './fill/step.ts'
@@ -38,6 +39,7 @@ import { type NodeAt, shardCount, startNodeAt } from './node-at.ts'
 import { type Answers, fetchAnswers, askEverything } from './questions.ts'
 import { interruptAttempts, removeInBulk, undoDeletion } from './record-level-12.ts'
 import { refuseAsUnreadable, rerunFinished, reviseContent } from './record-level-13.ts'
+import { linkCopies, takeSteps, withdrawRenewedRun } from './record-level-14.ts'
 import { recordRecovery } from './record-recovery.ts'
 import { lastRelease, unpackReleased } from './released-program.ts'
 import { ask, asString } from './rest.ts'
@@ -140,9 +142,12 @@ async function record(): Promise<void> {
     // The base backup is taken while the node is empty, so a restore must replay everything.
     await friday.cluster.process(1).event('backupCompleted')
     await runSteps(friday.address, resources)
+    // A bundle needs at least two segments.
+    await awaitArchive(friday)
     const { key } = await ask(friday.address, editorKey.call, editorKey.body)
     await runSteps(friday.address, [...tasks, ...schedules, ...level10Steps, ...level11FridaySteps])
     await runSteps(friday.address, [...level12FridaySteps, ...level13FridaySteps])
+    await runSteps(friday.address, level14FridaySteps)
     await fanOut(friday.address)
     await awaitStableAnswers(friday.address)
     // The second revision waits for the first one's worker, and by Monday for its own.
@@ -152,6 +157,10 @@ async function record(): Promise<void> {
 
     const monday = await start(mondayMs)
     await awaitStableAnswers(monday.address)
+    await runSteps(monday.address, level14MondaySteps)
+    await takeSteps(monday.address)
+    await linkCopies(monday.address)
+    await withdrawRenewedRun(monday.address)
     await awaitBundle(backup.location)
     await runSteps(monday.address, [...level12MondaySteps, ...level13MondaySteps])
     await rerunFinished(monday.address)

@@ -32,7 +32,9 @@ export const lastBeforeLevel11: Release = { version: '0.6.0', commit: 'cc34c0ef'
 export const lastBeforeLevel12: Release = { version: '0.7.0', commit: '251eac93' }
 /** The last release without reruns, renewed keys, stored buckets and compressed backups. */
 export const lastBeforeLevel13: Release = { version: '0.8.0', commit: 'c1269a9b' }
-export const lastRelease: Release = { version: '0.9.0', commit: '6cea2f03' }
+/** The last release without steps, linked copies and calendars that move runs to an earlier day. */
+export const lastBeforeLevel14: Release = { version: '0.9.0', commit: '6cea2f03' }
+export const lastRelease: Release = { version: '0.10.0', commit: '73745735' }
 /** Rolling upgrades and rollbacks are tested from these. */
 export const releases: readonly Release[] = [
   firstRelease,
@@ -40,11 +42,15 @@ export const releases: readonly Release[] = [
   lastBeforeLevel11,
   lastBeforeLevel12,
   lastBeforeLevel13,
+  lastBeforeLevel14,
   lastRelease,
 ]
+/** Is true in the run before a new release, which adds the tests that take too long for CI. */
+export const testsAllReleases: boolean = process.env['RELEASED_ALL'] === '1'
 /** Each release costs minutes, so those in the middle are tested only before a new release. */
-export const testedReleases: readonly Release[] =
-  process.env['RELEASED_ALL'] === '1' ? releases : [firstRelease, lastRelease]
+export const testedReleases: readonly Release[] = testsAllReleases
+  ? releases
+  : [firstRelease, lastRelease]
 
 /** The last version that writes state format 2. */
 export const lastWithoutCreationIndex: Release = { version: '0.3.0', commit: '8f05284e' }
@@ -58,6 +64,7 @@ export const recordedVersions: readonly Release[] = [
   lastBeforeLevel11,
   lastBeforeLevel12,
   lastBeforeLevel13,
+  lastBeforeLevel14,
   lastRelease,
 ]
 
@@ -79,6 +86,11 @@ export function hasLevel12({ version }: Release): boolean {
 /** Returns true if the release's fixture has the data of `fill/level-13.ts`. */
 export function hasLevel13({ version }: Release): boolean {
   return isOlder(lastBeforeLevel13.version, version)
+}
+
+/** Returns true if the release's fixture has the data of `fill/level-14.ts`. */
+export function hasLevel14({ version }: Release): boolean {
+  return isOlder(lastBeforeLevel14.version, version)
 }
 
 /**
