@@ -127,7 +127,8 @@ function reportDown({ shards }: Status, node: Node): Finding {
 
 function findClockOffset(node: Node): Finding[] {
   const ms = Math.round(spanToMs(node.clockOffset))
-  if (Math.abs(ms) <= clockOffsetMsMax) return []
+  // A ping that is slow in one direction looks like an offset, but only to the node that sent it.
+  if (Math.abs(ms) - spanToMs(node.clockError) <= clockOffsetMsMax) return []
   const message = `${formatNode(node)} is ${ms} ms off: check its time synchronization`
   const warnings = [`${formatNode(node)}: its clock is off by ${ms} ms; check its time service`]
   return [createFinding('CLOCK_OFFSET', message, { nodeId: node.nodeId, warnings })]

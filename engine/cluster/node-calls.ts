@@ -27,6 +27,8 @@ import type { PeerNetwork } from './transport/peer-network.ts'
 /** The property names of requests and answers are a wire format. */
 export interface NodeCallTable {
   status: Call<object, NodeReport>
+  /** Fetches the status of a third node, which the caller cannot reach. */
+  relayStatus: Call<{ node: number }, NodeReport>
   /**
    * Asks a Raft group's leader to transfer leadership to `target`. Returns the resulting leader.
    */

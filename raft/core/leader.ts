@@ -54,7 +54,7 @@ function hasActiveQuorum(raft: RaftState): boolean {
   const self = leadership.peer(raft.self)
   if (self !== undefined) self.recentActive = true
   const result = voteResult(raft.membership, leadership.isActive)
-  for (const peer of leadership.peers) peer.startCheckPeriod()
+  for (const peer of leadership.peers) peer.startCheckPeriod(leadership.matchOf(raft.self))
   return result === 'won'
 }
 

@@ -35,6 +35,8 @@ export interface PeerStatus {
    * two. In between it can be either.
    */
   readonly recentActive: boolean
+  /** True if the peer lacks entries, and has stored none for three to four election timeouts. */
+  readonly isStalled: boolean
   readonly learner: boolean
 }
 

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { logIndex, nodeId } from '#base/brand'
 import { defaultRaftConfig, type RaftConfig } from './config.ts'
 import { Inflights } from './inflights.ts'
-import { Progress } from './progress.ts'
+import { Progress, stalledPeriodsMin } from './progress.ts'
 
 const config: RaftConfig = { ...defaultRaftConfig, self: nodeId(1), seed: 1 }
 const log = { lastIndex: logIndex(20), committed: logIndex(10) }
@@ -100,8 +100,29 @@ test('a responsive peer is live at any moment, also right after a quorum check',
   assert.equal(peer.isLive, false, 'not to be missed, but nothing was heard of it yet')
   peer.recordReply()
   assert.deepEqual([peer.isLive, peer.recentActive], [true, true])
-  peer.startCheckPeriod()
+  peer.startCheckPeriod(5)
   assert.deepEqual([peer.isLive, peer.recentActive], [true, false])
-  peer.startCheckPeriod()
+  peer.startCheckPeriod(5)
   assert.equal(peer.isLive, false, 'silent for a whole timeout')
+})
+
+test('a follower is stalled only while it lacks entries and stores none', () => {
+  const peer = replicating(5)
+  const passPeriods = (count: number, leaderMatch: number): boolean => {
+    for (let passed = 0; passed < count; passed += 1) {
+      peer.recordReply()
+      peer.startCheckPeriod(leaderMatch)
+    }
+    return peer.isStalled
+  }
+  assert.equal(passPeriods(100, 5), false, 'it is idle')
+  for (let match = 6; match < 10; match += 1) {
+    assert.equal(passPeriods(stalledPeriodsMin, 20), false, 'it is slow')
+    peer.recordAccepted(logIndex(match))
+  }
+  assert.equal(passPeriods(stalledPeriodsMin + 1, 20), true)
+  peer.recordAccepted(logIndex(9))
+  assert.equal(peer.isStalled, true, 'a repeated acknowledgement is no progress')
+  peer.recordAccepted(logIndex(10))
+  assert.equal(peer.isStalled, false)
 })

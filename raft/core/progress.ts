@@ -17,6 +17,12 @@ import { Inflights } from './inflights.ts'
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot'
 
+/**
+ * A follower is stalled if it lacks entries, and acknowledges none for this many quorum-check
+ * periods. That is longer than a follower may be silent, so a slow write does not count.
+ */
+export const stalledPeriodsMin = 3
+
 export class Progress {
   readonly node: NodeId
   readonly inflights: Inflights
@@ -40,6 +46,8 @@ export class Progress {
   answeredBefore = false
   /** The newest read context that the follower echoed in a heartbeat reply (thesis 6.4). */
   readContext = 0
+  /** The number of check periods that have begun with entries missing, since `match` last grew. */
+  #laggingPeriodCount = 0
 
   constructor(node: NodeId, next: LogIndex, config: RaftConfig) {
     assert(next >= 1, 'next is an index of the log')
@@ -86,8 +94,9 @@ export class Progress {
     this.answeredNow = true
   }
 
-  /** Starts a new quorum-check period. */
-  startCheckPeriod(): void {
+  /** Starts a new quorum-check period. `leaderMatch` is the last index on the leader's own disk. */
+  startCheckPeriod(leaderMatch: number): void {
+    if (this.match < leaderMatch) this.#laggingPeriodCount += 1
     this.recentActive = false
     this.answeredBefore = this.answeredNow
     this.answeredNow = false
@@ -101,10 +110,19 @@ export class Progress {
     return this.answeredNow || this.answeredBefore
   }
 
+  /**
+   * Whether the follower has stopped storing entries. It may still answer heartbeats, for example
+   * if the network drops only large packets. Only reports use this, and replication does not.
+   */
+  get isStalled(): boolean {
+    return this.#laggingPeriodCount > stalledPeriodsMin && this.#state !== 'snapshot'
+  }
+
   /** Records that the follower holds everything up to `index`. Returns true if `match` advanced. */
   recordAccepted(index: LogIndex): boolean {
     if (index <= this.match) return false
     this.match = index
+    this.#laggingPeriodCount = 0
     if (this.next <= index) this.next = logIndex(index + 1)
     this.probeSent = false
     return true

@@ -352,9 +352,9 @@ export class Raft implements RaftNode, RaftState {
       commit: this.committed,
       applied: this.applied,
       membership: this.membership,
-      peers: followers.map(({ node, match, next, state, isLive }) => {
+      peers: followers.map(({ node, match, next, state, isLive, isStalled }) => {
         const learner = !isVoter(this.membership, node)
-        return { node, match, next, state, recentActive: isLive, learner }
+        return { node, match, next, state, recentActive: isLive, isStalled, learner }
       }),
     }
   }

@@ -297,6 +297,7 @@ function matchAt(raft: ReplicaRunner['raft'], node: number): number {
 function listIgnoredFields(scope: Scope): ReadonlySet<string> {
   // These fields are only reported to the host.
   const names = ['Progress.answeredNow', 'Progress.answeredBefore']
+  names.push('Progress.private_laggingPeriodCount')
   // Only quorum checks, and leaders that have compacted their log, read this field.
   if (!scope.checkQuorum && scope.compactionsMax === 0) names.push('Progress.recentActive')
   if (scope.readsMax === 0) names.push('PendingReads.private_nextRequestId')

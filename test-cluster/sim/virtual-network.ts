@@ -54,6 +54,11 @@ export class VirtualNetwork {
    * The value says whether the connections that replace them stall too.
    */
   readonly stalls: Map<string, 'once' | 'always'> = new Map()
+  /**
+   * These nodes get no entries of shards, as if large packets were dropped. Heartbeats and the
+   * metadata group's small entries still arrive.
+   */
+  readonly losingEntries: Set<number> = new Set()
   networkFaults: NetworkFaults = noNetworkFaults
   /** If true, snapshot streams often break in the middle. */
   breaksStreams = false
@@ -167,6 +172,7 @@ export class VirtualNetwork {
   healAll(): void {
     this.breaksStreams = false
     this.stalls.clear()
+    this.losingEntries.clear()
     for (const link of this.links.values()) {
       link.isCut = false
       link.cloggedUntilMs = 0

@@ -173,7 +173,9 @@ export class VirtualPeers implements PeerNetwork {
   // ---------------------------------------------------------------------------------------- frames
 
   send(to: NodeId, group: RaftGroupId, message: PeerMessage): void {
-    if (this.sim.network.silencedGroups.has(group)) return
+    const { silencedGroups, losingEntries } = this.sim.network
+    const isLarge = group !== 0 && message.type === 'AppendEntries' && message.entries.length > 0
+    if (silencedGroups.has(group) || (isLarge && losingEntries.has(nodeOf(to)))) return
     this.sim.onRaft(this.options.self, group, message)
     this.frameTo(nodeOf(to)).messages.push({ group, message })
   }

@@ -20,7 +20,7 @@ import {
 import { quantileMs } from '#engine/shard/dispatch-delay'
 import type { Duration__Output } from '#proto'
 import type { ApiNode } from './api-node.ts'
-import { collectReports } from './cluster-view.ts'
+import { collectReports } from './node-reports.ts'
 
 export async function readClusterActivity(
   node: ApiNode,

@@ -63,6 +63,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
     // A node whose link or clock fails replicates well, but only while all others are there.
     const ailments = select('NODE_SICK', 'NODE_STOPPING', 'MEMORY_SHORT')
     const sick = new Set(ailments.flatMap((one) => (one.blocksRestart ? one.nodeId : [])))
+    const living = new Set(nodes.flatMap(({ nodeId, alive }) => (alive ? nodeId : [])))
     const pause = clusterPauseInForce(node.resources.table, node.quorumBoundedClock.wallMs())
     return {
       clusterId: state.clusterName,
@@ -78,7 +79,7 @@ export const clusterMethods: Methods<'ClusterService', ClusterContext> = {
       faultTolerance: assessFaultTolerance({
         members: state.nodes
           .filter(({ id }) => invitationOf(state, id) === undefined)
-          .map((one) => ({ ...one, machine: hostOf(one), isAlive: node.isAlive(one.id) })),
+          .map((one) => ({ ...one, machine: hostOf(one), isAlive: living.has(one.id) })),
         voters: groups.map(({ replicas }) =>
           replicas
             .filter(isVoter)

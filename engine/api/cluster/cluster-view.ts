@@ -8,7 +8,6 @@ import {
   clockLagMs,
   type RaftGroupReport,
   type MemberReport,
-  type NodeReport,
 } from '#engine/cluster/metadata/node-status'
 import {
   type ClusterNode,
@@ -29,6 +28,8 @@ import type { Duration__Output } from '#proto'
 import { isVoter } from '#proto/findings'
 import { computeWantedFreeBytes } from '#storage'
 import type { ApiNode } from './api-node.ts'
+import { type ClockOffsets, compareClocks } from './clock-offsets.ts'
+import { collectAllReports, type NodeReports } from './node-reports.ts'
 import { toTransferMessage } from '../operations/transfer-view.ts'
 
 export type NodeView = Output<'Node'>
@@ -44,11 +45,11 @@ export interface ClusterView {
 
 export async function viewCluster(node: ApiNode): Promise<ClusterView> {
   const state = node.topology
-  const reports = await collectReports(node)
+  const seen = await observe(node)
   const ids = [metadataGroupId, ...state.placement.map((_, i) => (i + 1) as RaftGroupId)]
-  const raftGroups = ids.map((raftGroup) => buildShardView(node, reports, raftGroup))
-  const nodes = state.nodes.map((one) => buildNodeView(node, one, reports.get(one.id), raftGroups))
-  return { nodes, groups: raftGroups, reports }
+  const raftGroups = ids.map((raftGroup) => buildShardView(node, seen, raftGroup))
+  const nodes = state.nodes.map((one) => buildNodeView(node, one, seen, raftGroups))
+  return { nodes, groups: raftGroups, reports: seen.reports }
 }
 
 export async function viewNode(node: ApiNode, id: number): Promise<NodeView | null> {
@@ -57,18 +58,30 @@ export async function viewNode(node: ApiNode, id: number): Promise<NodeView | nu
 
 export async function viewShard(node: ApiNode, id: number): Promise<ShardView> {
   const { shards } = node.topology
-  if (id >= 0 && id <= shards)
-    return buildShardView(node, await collectReports(node), id as RaftGroupId)
+  if (id >= 0 && id <= shards) return buildShardView(node, await observe(node), id as RaftGroupId)
   throw invalid('shard_id', `must be 0 (the metadata group) to ${shards}`)
 }
 
-export type NodeReports = ReadonlyMap<number, NodeReport>
+/** What the answering node has found out for one view. */
+interface Observations {
+  readonly reports: NodeReports
+  readonly clocks: ClockOffsets
+  /** Returns whether a node answers this one, directly or through a peer. */
+  readonly isAlive: (id: number) => boolean
+}
 
-/** Returns the reports of the nodes that answer in time. By default all live nodes are asked. */
-export async function collectReports(node: ApiNode, ids?: readonly number[]): Promise<NodeReports> {
-  ids ??= node.topology.nodes.map(({ id }) => id).filter((id) => node.isAlive(id))
-  const answers = await Promise.all(ids.map((id) => node.cluster.tryCall(id, 'status', {})))
-  return new Map(ids.flatMap((id, at) => (answers[at] ? [[id, answers[at]]] : [])))
+async function observe(node: ApiNode): Promise<Observations> {
+  // Most reports describe this moment, even if waiting for a late one takes seconds.
+  const living = new Set<number>(node.nodeIds().filter((id) => node.isAlive(id)))
+  const reports = await collectAllReports(node)
+  const peers = node.clocks.peers().filter((peer) => node.nodeIds().includes(peer.node))
+  const hasWrongClock = (id: number): boolean =>
+    reports.get(id)?.findings?.some(({ subject }) => subject === 'clock') === true
+  return {
+    reports,
+    clocks: compareClocks(node.self, peers, hasWrongClock),
+    isAlive: (id) => reports.has(id) || living.has(id),
+  }
 }
 
 // ----------------------------------------------------------------------------------------- nodes
@@ -76,11 +89,13 @@ export async function collectReports(node: ApiNode, ids?: readonly number[]): Pr
 function buildNodeView(
   node: ApiNode,
   { id, zone, name, host, labels, client, peer: peerAddress, admin }: ClusterNode,
-  report: NodeReport | undefined,
+  seen: Observations,
   raftGroups: readonly ShardView[],
 ): NodeView {
   const { self, clock, clocks, peers, topology: state } = node
   const own = id === self
+  const report = seen.reports.get(id)
+  const offset = seen.clocks.byNode.get(id)
   const peer = peers.get(id as NodeId)
   const sample = clocks.peers().find((each) => each.node === id)
   const wallMs = clock.wallMs()
@@ -96,10 +111,10 @@ function buildNodeView(
     peerAddress,
     adminAddress: admin,
     version: own ? version : (peers.failureOf(id as NodeId)?.version ?? peer?.version ?? ''),
-    alive: node.isAlive(id),
+    alive: seen.isAlive(id),
     state: nodeState(state, id, led.length > 0),
-    clockOffset: sample === undefined ? null : toSignedDuration(sample.offsetMs),
-    clockError: sample === undefined ? null : toDuration(Math.ceil(sample.errorMs)),
+    clockOffset: offset === undefined ? null : toSignedDuration(offset.offsetMs),
+    clockError: offset === undefined ? null : toDuration(Math.ceil(offset.errorMs)),
     lastSeenTime: heardMs === undefined ? null : toTimestamp(Math.round(heardMs)),
     startTime: toTimestamp(report?.startedMs ?? 0),
     replicaCount: state.placement.filter((nodes) => nodes.includes(id)).length,
@@ -137,7 +152,8 @@ function nodeState(state: Topology, node: number, leads: boolean): NodeView['sta
  * Describes a Raft group from its leader's report. If there is no leader, the replica with the
  * highest term is used.
  */
-function buildShardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGroupId): ShardView {
+function buildShardView(node: ApiNode, seen: Observations, raftGroup: RaftGroupId): ShardView {
+  const { reports, clocks } = seen
   const state = node.topology
   const ofRaftGroup = [...reports].flatMap(([id, { groups }]) =>
     groups.filter((each) => each.group === raftGroup).map((each) => ({ ...each, id })),
@@ -145,13 +161,14 @@ function buildShardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGrou
   ofRaftGroup.sort((a, b) => b.term - a.term || Number(b.leads) - Number(a.leads))
   const best = ofRaftGroup.find(({ leads }) => leads) ?? ofRaftGroup[0]
   // A late report is no outage. The followers know whether that node still leads them.
-  const isLate = (id: number): boolean => node.isAlive(id) && !reports.has(id)
+  const isLate = (id: number): boolean => seen.isAlive(id) && !reports.has(id)
   const leader = best?.leads ? best.id : best && isLate(best.leader) ? best.leader : 0
   const replicas = buildReplicaViews(node, reports, raftGroup, best)
   const voting = replicas.filter(isVoter)
   const living = voting.filter(({ alive, nodeId }) => alive || isLate(nodeId))
   const isUnknown = replicas.length > 0 && replicas.every(({ nodeId }) => isLate(nodeId))
   const tasks = best?.tasks
+  const medianWallMs = node.clock.wallMs() + clocks.correctionMs
   return {
     shardId: raftGroup,
     leaderNodeId: leader,
@@ -172,7 +189,7 @@ function buildShardView(node: ApiNode, reports: NodeReports, raftGroup: RaftGrou
     readyCount: String(tasks?.ready ?? 0),
     leaseCount: String(tasks?.leases ?? 0),
     awaitedCount: String(tasks?.awaited ?? 0),
-    clockLag: tasks === undefined ? null : toDuration(clockLagMs(tasks, node.clock.wallMs())),
+    clockLag: tasks === undefined ? null : toDuration(clockLagMs(tasks, medianWallMs)),
   }
 }
 
@@ -207,16 +224,19 @@ function buildReplicaViews(
     const match = (leader === 0 ? own?.last : member?.match) ?? 0
     const lag = Math.max(0, (best?.last ?? 0) - match)
     const isWithdrawn = raftGroup !== metadataGroupId && reports.get(id)?.isWithdrawn === true
+    // A new leader needs a few seconds to call a follower stalled. Until the follower has
+    // acknowledged something, an election must not make it look healthy.
+    const isUnproven = member?.heard === false || member?.match === 0
     return {
       nodeId: id,
       role: roleOf(id === leader, member),
       matchIndex: String(match),
       lagEntries: String(lag),
-      stalled: isWithdrawn || (leader !== 0 && member?.heard === false && lag > 0),
+      stalled: isWithdrawn || (leader !== 0 && isUnproven && lag > 0),
       lastContactTime: toTimestamp(heard.get(id) ?? 0),
       installingSnapshot: member?.takesSnapshot === true || installing !== undefined,
       ...(transfer && { transfer: toTransferMessage(transfer) }),
-      alive: node.isAlive(id) && own !== undefined,
+      alive: own !== undefined,
       digest: stateHash === undefined ? '' : formatStateHash(stateHash),
       digestIndex: String(stateHash?.index ?? 0),
     }

@@ -1,6 +1,7 @@
 // Works out how many machines or zones may fail now without stopping any Raft group, and the next
 // step that raises those numbers. It assumes that the worst possible machines fail.
-//   HEALTH-2. A voter counts only while it replicates and its node is not sick.
+//   HEALTH-2. A voter counts only while it stores its leader's entries, and its node is not sick.
+//       Answering heartbeats is not enough.
 
 import { safeMachinesMin } from '#engine/cluster/metadata/topology'
 import type { Output } from '#engine/kernel/wire-types'

@@ -13,7 +13,7 @@ import type { Output } from '#engine/kernel/wire-types'
 import type { Methods } from '../request/methods.ts'
 import { checkRequestId } from '../request/validate.ts'
 import { type ApiNode, type ClusterContext, replicaUnfitError } from './api-node.ts'
-import { collectReports, type NodeReports } from './cluster-view.ts'
+import { collectReports, type NodeReports } from './node-reports.ts'
 
 export const recoveryMethods: Methods<'ClusterService', ClusterContext> = {
   async RecoverCluster({ node }, request) {

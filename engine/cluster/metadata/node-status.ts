@@ -138,7 +138,13 @@ export interface MemberReport {
    * The member's last replicated log index. A follower knows only its own, and reports others as 0.
    */
   readonly match: number
-  readonly heard: boolean
+  /**
+   * True if the member answers its leader, and is not stalled. Versions before 0.11.0 read only
+   * this field, and so do not count on a stalled member either.
+   */
+  readonly heard: boolean // released name
+  /** True if the member lacks entries and stores none. Versions before 0.11.0 omit it. */
+  readonly isStalled?: boolean
   readonly takesSnapshot: boolean
   /** The snapshot that the reporting replica sends to this member, or is installing itself. */
   readonly transfer?: TransferProgress
@@ -193,7 +199,8 @@ export function raftGroupReport(
         number: memberNumberOf(member),
         votes: votes.has(member),
         match: isSelf ? status.lastIndex : (peer?.match ?? 0),
-        heard: isSelf || peer?.recentActive === true,
+        heard: isSelf || (peer?.recentActive === true && !peer.isStalled),
+        isStalled: peer?.isStalled === true,
         takesSnapshot: peer?.state === 'snapshot',
         ...(transfer && { transfer }),
       }

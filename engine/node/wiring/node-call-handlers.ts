@@ -76,6 +76,7 @@ export function nodeCallHandlers(node: Node): NodeCallHandlers {
       }
       return buildNodeReport(node, await measured.usage)
     },
+    relayStatus: (request) => node.cluster.call(request.node, 'status', {}),
     transfer: ({ group, target }) =>
       transfer(findSnapshotSource(node, group).handle, target, clock),
     digests: async ({ group, from }) => {

@@ -87,7 +87,7 @@ test('HEALTH-1: a firewall of a receiver only warns, but a full heap or an unrea
 test('a late report of a leader is no outage', () =>
   playScene({ shards: 3 }, async (scene) => {
     await scene.pass(5)
-    scene.cluster.network.clog(2, 1, scene.cluster.queue.nowMs + 1_100)
+    for (const to of [1, 3]) scene.cluster.network.clog(2, to, scene.cluster.queue.nowMs + 2_100)
     const { health, shards, warnings } = await scene.call('GetClusterStatus', {})
     assert.equal(health, 'CLUSTER_HEALTH_DEGRADED')
     assert.match(warnings.join(), /node 2.* did not report its status in time/)

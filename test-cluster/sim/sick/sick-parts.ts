@@ -121,6 +121,15 @@ export const sickParts: Readonly<Record<string, SickPart>> = {
     run.scene.cluster.network.stalls.set(`${run.victim.id} ${run.neighbour.id} frames`, 'always')
     return expectBadLink(run)
   },
+  'a node gets heartbeats, but no entries': ({ scene, victim }) => {
+    scene.cluster.network.losingEntries.add(victim.id)
+    const check = async (): Promise<void> => {
+      const { findings } = await scene.call('GetClusterStatus', {})
+      const behind = findings.filter(({ kind }) => kind === 'FINDING_KIND_REPLICA_BEHIND')
+      assert.deepEqual(new Set(behind.map(({ nodeId }) => nodeId)), new Set([victim.id]))
+    }
+    return { check }
+  },
   'a link flaps': (run) => {
     run.flap((isCut) => setLink(run, run.neighbour, isCut))
     return expectBadLink(run)

@@ -17,6 +17,7 @@ import {
 import type { VirtualMachine } from '../virtual-machine.ts'
 import { VirtualStream } from '../virtual-stream.ts'
 import { StreamingWorker } from '../workload/streaming-worker.ts'
+import { checkAgreement } from './agreement.ts'
 
 const lateMsMax = 30_000
 export const shards = 5
@@ -92,6 +93,7 @@ export class SickRun {
     await scene.call('PauseQueue', { queueId: 'paused' })
     await scene.pass(10)
     if (problem !== undefined) await this.#checkProblems(problem)
+    await checkAgreement(scene)
     for (const machine of aside ?? []) assert.equal(countLed(machine), 0, `${machine.name} leads`)
     for (const machine of notServing ? scene.cluster.machines : []) {
       const why = machine.process?.node?.health.whyNotServing()
