@@ -95,7 +95,7 @@ async function serve(
     const gateway = { routes: new Routes(serviceNames), answer, onError }
     const [api, signIn] = [new RestGateway(gateway), new SignInRoutes(node, gateway)]
     const options = { log, health, api, signIn, security, refusals: calls.refusals }
-    await adminPort.serve(createAdminRoutes(node, options))
+    await adminPort.serve(createAdminRoutes(node, options), node.health.reachedLimits.record)
   } catch (error) {
     await calls.close()
     throw error

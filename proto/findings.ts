@@ -32,6 +32,7 @@ const kinds = {
   DISK_LOW: ['disks', 'blocks'],
   FILES_DAMAGED: ['disks', 'warns'],
   MEMORY_SHORT: ['memory', 'warns'],
+  CALLS_REFUSED: ['calls', 'warns'],
   HOST_UNREACHABLE: ['receivers', 'warns'],
   ACCESS: ['access', 'warns'],
   PLACEMENT: ['machines', 'warns'],

@@ -57,11 +57,13 @@ import {
 } from './reflection/reflection-service.ts'
 import { withBoundedRequests } from './request/bounded-requests.ts'
 import { unboxRequest, withBoxedRequests } from './request/boxed-requests.ts'
+import { callsMax, computeHttpConnectionsMax, divideCalls } from './request/call-capacity.ts'
 import { CallStreams, type StreamedMethod } from './request/call-streams.ts'
 import { tracedMethod, withCallerTrace } from './request/caller-trace.ts'
 import type { CallContext, Proof } from './request/context.ts'
 import { withFieldLevels } from './request/field-levels.ts'
 import { withKnownNamespaces } from './request/known-namespace.ts'
+import { isLongPoll, LongPolls, reportRefusal } from './request/long-polls.ts'
 import { type Handler, type Handlers, serve } from './request/methods.ts'
 import {
   createCallContext,
@@ -119,18 +121,9 @@ const reflectedServices = [
 
 type GrpcCall = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getPeer'>
 
-/** The maximum number of concurrent calls on one connection. */
-const concurrentStreamsMax = 1_000
 const shutdownGraceMs = 2_000
 /** At shutdown, workers have this long to report results before they are disconnected. */
 const workersGraceMs = 1_000
-
-/** The long-polling methods, which are allowed a longer deadline than all others. */
-const longPolls: ReadonlySet<string> = new Set([
-  'TaskService/WaitTask',
-  'OperationService/WaitOperation',
-  'WorkerService/LeaseTasks',
-])
 
 export interface Api {
   readonly unary: Handlers
@@ -208,7 +201,11 @@ export function buildApiHandlers(node: ApiNode): Api {
     'EventService/ListAuditEvents': (request, call) => audits.list(request, call),
   }
   const streams: Api['streams'] = {
-    'EventService/WatchEvents': (call) => events.watch(call),
+    'EventService/WatchEvents': (call) =>
+      events.watch(call).catch((error: unknown) => {
+        reportRefusal(error, node.health.reachedLimits.record)
+        throw error
+      }),
     'ClusterService/WatchShardMap': (call) => maps.watch(call),
     'WorkerService/PollTasks': (call, demand) =>
       new PollStream(gateway, call as unknown as PollCall, demand).run(),
@@ -276,12 +273,16 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   const { onError, security } = options
   const server = new Server({
     'grpc.max_receive_message_length': apiLimits.requestBytesMax,
-    'grpc.max_concurrent_streams': concurrentStreamsMax,
+    'grpc.max_concurrent_streams': callsMax,
     'grpc-node.flow_control_window': 8 << 20,
     'grpc.enable_channelz': 0,
   })
   const api = options.api ?? buildApiHandlers(node)
   const { guard, gateway, maps } = api
+  const limitLongPolls = (protocol: 'http' | 'grpc', count: number): LongPolls =>
+    new LongPolls({ protocol, ...divideCalls(count), onRefusal: node.health.reachedLimits.record })
+  const grpcPolls = limitLongPolls('grpc', callsMax)
+  const httpPolls = limitLongPolls('http', computeHttpConnectionsMax())
   const certificates = new PeerIdentities<string>()
   const proofOf = (call: GrpcCall): Proof => ({
     authorization: String(call.metadata.get('authorization')[0] ?? ''),
@@ -291,7 +292,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
     const maxMs = findDeadlineMaxMs(path)
     const readsTrace = path === tracedMethod && node.environment.tracer !== undefined
     const limits = { clock: node.clock, maxMs, readsTrace, proofOf: guard && proofOf }
-    return unboxRequest(unary(limits, findHandler(api, path), onError))
+    return unboxRequest(unary(limits, grpcPolls.limit(path, findHandler(api, path)), onError))
   }
   const calls = new CallStreams({ clock: node.clock, methods: listStreamedMethods(api), onError })
   const streams: Api['streams'] = {
@@ -339,11 +340,9 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   })
   return {
     answer: (path, request, call) => {
-      const timeoutMs = longPolls.has(path) ? waitMaxMs : defaultDeadlineMs
-      return findHandler(api, path)(
-        request as never,
-        createCallContext(node.clock, timeoutMs, call),
-      )
+      const timeoutMs = isLongPoll(path) ? waitMaxMs : defaultDeadlineMs
+      const handle = httpPolls.limit(path, findHandler(api, path))
+      return handle(request as never, createCallContext(node.clock, timeoutMs, call))
     },
     refusals: guard?.refusals,
     setServing: (serving, service) =>
@@ -375,7 +374,7 @@ function listStreamedMethods(api: Api): Map<string, StreamedMethod> {
 }
 
 function findDeadlineMaxMs(path: string): number {
-  return longPolls.has(path) ? waitMaxMs : deadlineMaxMs
+  return isLongPoll(path) ? waitMaxMs : deadlineMaxMs
 }
 
 function findHandler({ unary: known }: Api, path: string): Handler {

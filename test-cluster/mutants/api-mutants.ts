@@ -105,4 +105,28 @@ export const apiMutants: readonly Mutant[] = [
     replace: '0',
     effect: 'a failover times out attempts that had ended in time, and they run twice',
   },
+  {
+    id: 'waits-take-the-workers-room',
+    rule: 'POLL-1',
+    file: 'engine/api/request/long-polls.ts',
+    find: "(kind === 'polls' || waits < waitsMax)",
+    replace: 'waitsMax > 0',
+    effect: 'waits for results shut out the workers that would produce them',
+  },
+  {
+    id: 'refused-waits-pile-up',
+    rule: 'POLL-1',
+    file: 'engine/api/request/long-polls.ts',
+    find: 'this.#quickTryCounts[kind] >= quickTriesMax',
+    replace: 'quickTriesMax < 0',
+    effect: 'a burst of waits beyond the limit fills the port',
+  },
+  {
+    id: 'polls-fill-the-port',
+    rule: 'POLL-1',
+    file: 'engine/api/request/long-polls.ts',
+    find: 'waits + polls < longPollsMax &&',
+    replace: 'polls < longPollsMax &&',
+    effect: 'waits and polls together shut out probes and short calls',
+  },
 ]

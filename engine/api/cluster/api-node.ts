@@ -21,6 +21,7 @@ import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import { LocalShard } from '#engine/scheduler/local-shard'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { CallContext, ResourceContext } from '../request/context.ts'
+import type { OnRefusal } from '../request/long-polls.ts'
 import { notFound } from '../request/resource-calls.ts'
 import type { Warn } from '../service/leader-job.ts'
 
@@ -39,7 +40,11 @@ export interface ApiNode {
   readonly router: Router
   readonly cluster: NodeCalls
   readonly diskSpace: { readonly findFullNode: () => number | undefined }
-  readonly health: { readonly isCutOff: boolean; readonly aside: { readonly isAside: boolean } }
+  readonly health: {
+    readonly isCutOff: boolean
+    readonly aside: { readonly isAside: boolean }
+    readonly reachedLimits: { readonly record: OnRefusal }
+  }
   readonly peers: PeerRegistry
   readonly metadata: MetadataGroup
   readonly resources: MetadataClient

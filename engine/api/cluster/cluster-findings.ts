@@ -24,6 +24,7 @@ import { accessWarnings } from './access-warnings.ts'
 import type { ApiNode } from './api-node.ts'
 import { listBackupFindings } from './backup-health.ts'
 import { type ClusterView, type NodeView, viewCluster } from './cluster-view.ts'
+import { listLimitFindings } from './limit-findings.ts'
 import { placementWarnings } from './machine-rule.ts'
 import { listMemoryFindings } from './memory-findings.ts'
 
@@ -77,6 +78,7 @@ function readReport(node: NodeView, report: NodeReport | undefined): Finding[] {
       createFinding(kind, `${name}: ${text}`, { nodeId, subject, ...(isSuspicion && noProblem) }),
     ),
     ...listMemoryFindings(nodeId, report),
+    ...listLimitFindings(nodeId, report),
     ...(report.quarantinedCount ? [createFinding('FILES_DAMAGED', damage, { nodeId })] : []),
   ]
 }

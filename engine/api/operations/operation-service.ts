@@ -88,7 +88,7 @@ export const operationMethods: Methods<'OperationService', ServiceContext> = {
     const withinMs = Math.min(wantedMs, call.timeoutMs - responseMarginMs, apiLimits.waitMsMax)
     const untilMs = context.clock.monotonicMs() + withinMs
     await refresh(context, call)
-    return await waitUntilEnded(context, id, untilMs)
+    return await waitUntilEnded(context, id, untilMs, call.hasHungUp)
   },
 
   /**
@@ -206,11 +206,13 @@ async function waitUntilEnded(
   context: ResourceContext,
   id: string,
   untilMs: number,
+  hasHungUp?: () => boolean,
 ): Promise<Output<'GetOperationResponse'>> {
   const { clock } = context
   for (;;) {
     const operation = readOperation(context, id)
-    if (hasEnded(operation) || untilMs - clock.monotonicMs() <= waitStepMs) return { operation }
+    const isOver = untilMs - clock.monotonicMs() <= waitStepMs || hasHungUp?.() === true
+    if (hasEnded(operation) || isOver) return { operation }
     await pause(clock, waitStepMs)
   }
 }

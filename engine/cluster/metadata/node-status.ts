@@ -51,11 +51,22 @@ export interface NodeFinding {
   readonly isSuspicion?: boolean
 }
 
+/** A limit on connections or long polls at which a node has lately refused callers. */
+export interface ReachedLimit {
+  readonly limit: string
+  readonly message: string
+}
+
 export interface NodeReport extends DiskReport {
   readonly startedMs: number
   readonly memoryBytes: number
   /** Version 0.8.0 omits it. */
   readonly memoryShortages?: readonly MemoryShortage[]
+  /**
+   * Versions before 0.11.0 omit it. It is not part of `findings`, because 0.10.0 takes a finding of
+   * an unknown kind for a sickness, and would stop a rolling upgrade.
+   */
+  readonly reachedLimits?: readonly ReachedLimit[]
   /** True if the disk is too full for new work. Older builds omit it. */
   readonly isDiskFull?: boolean
   /** True if the node is full and stores no more entries of its shards (SPACE-8). */

@@ -4,6 +4,7 @@
 
 import type { RequestListener } from 'node:http'
 import { defined } from '#base/assert'
+import type { OnRefusal } from '#engine/api/request/long-polls'
 import { toRichStatus } from '#engine/api/request/status'
 import { errorAnswer } from '#engine/api/rest/rest-error'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -16,6 +17,7 @@ export class AdminPort {
   private readonly options: HttpPortOptions
   private port: HttpPort | undefined
   private answer: RequestListener = answerWhileStarting
+  private onRefusal: OnRefusal | undefined
 
   constructor({ node, cluster, admin }: NodeConfig, security: PortSecurity | undefined) {
     const own = cluster.nodes.find(({ id }) => id === node.id)
@@ -26,6 +28,10 @@ export class AdminPort {
       security,
       keepAliveMs: admin.keepAliveSeconds * 1_000,
       answer: (...exchange) => this.answer(...exchange),
+      onFull: (count) => {
+        const message = `all ${count} connections of the HTTP port are in use, so it drops new ones`
+        this.onRefusal?.('httpConnectionsMax', message)
+      },
     }
   }
 
@@ -38,8 +44,9 @@ export class AdminPort {
   }
 
   /** Starts serving the real routes. Rejects if the port is taken. */
-  async serve(answer: RequestListener): Promise<void> {
+  async serve(answer: RequestListener, onRefusal: OnRefusal): Promise<void> {
     this.answer = answer
+    this.onRefusal = onRefusal
     this.port ??= await openHttpPort(this.options)
   }
 

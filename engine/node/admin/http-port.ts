@@ -1,14 +1,19 @@
 // An HTTP server with optional TLS (cluster/tls/secure-port.ts), and its connection limits.
 //   PORT-1. A connection is closed if its request stalls or the port closes, so an open browser tab
 //       never delays a node's shutdown.
-//   PORT-2. Idle connections do not keep new clients out: they are closed when the port is full.
+//   PORT-2. Idle connections do not keep new clients out: they are closed before the port is
+//       full. Long polls cannot fill it either (POLL-1), so its limit is a last resort.
 
 import { createServer, type RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
+import { computeHttpConnectionsMax } from '#engine/api/request/call-capacity'
 import { createPort, type PortSecurity } from '#engine/cluster/tls/secure-port'
 
-/** The maximum number of concurrent connections. */
-const connectionsMax = 1_000
+/**
+ * Idle connections are closed when the port is this full. A TLS connection takes a moment to close,
+ * and the rest of the port is for those that arrive meanwhile.
+ */
+const crowdedShare = 0.98
 /**
  * The time that a client has to send the headers. It counts from connecting, or from the first byte
  * of a later request.
@@ -36,6 +41,8 @@ export interface HttpPortOptions {
   readonly keepAliveMs?: number
   readonly headersMsMax?: number
   readonly connectionsMax?: number
+  /** Is called for each connection that is closed unanswered, because the port is full. */
+  readonly onFull?: (connectionsMax: number) => void
 }
 
 /** Rejects when the port is taken. */
@@ -51,16 +58,19 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
   )
   const sockets = new Set<Socket>()
   const listener = createPort(options.security, (socket) => void server.emit('connection', socket))
-  listener.maxConnections = options.connectionsMax ?? connectionsMax
+  listener.maxConnections = options.connectionsMax ?? computeHttpConnectionsMax()
   // The port may have filled up with busy connections that have become idle since (PORT-2).
-  listener.on('drop', () => server.closeIdleConnections())
+  listener.on('drop', () => {
+    server.closeIdleConnections()
+    options.onFull?.(listener.maxConnections)
+  })
   // Track the sockets here, because the HTTP server does not know about connections that have sent
   // nothing or are still in the TLS handshake.
   listener.on('connection', (socket) => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
     socket.setKeepAlive(true, probeAfterMs)
-    if (sockets.size >= listener.maxConnections) server.closeIdleConnections()
+    if (sockets.size >= crowdedShare * listener.maxConnections) server.closeIdleConnections()
   })
   await new Promise<void>((resolve, reject) => {
     listener.once('error', reject)

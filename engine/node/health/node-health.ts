@@ -24,6 +24,7 @@ import { measureClockSkew } from './clock-health.ts'
 import { DiskHealth } from './disk-health.ts'
 import { MemoryWatch } from './memory-watch.ts'
 import { hasLeader, isMajorityAlive, outageAfterMs } from './outage-watch.ts'
+import { ReachedLimits } from './reached-limits.ts'
 import { asideLimits, type Headcount, StandAside } from './stand-aside.ts'
 import {
   type Comparison,
@@ -64,6 +65,7 @@ export class NodeHealth {
   readonly disk: DiskHealth
   readonly memory: MemoryWatch
   readonly aside: StandAside
+  readonly reachedLimits: ReachedLimits
   /** True if this node misses shards that another node may reach, so that callers should leave. */
   isCutOff = false
   readonly #node: Node
@@ -83,6 +85,7 @@ export class NodeHealth {
     this.disk = new DiskHealth(node.clock, (electionTicks * tickMs) / 2)
     this.memory = new MemoryWatch(node.warn)
     this.aside = new StandAside(node.warn)
+    this.reachedLimits = new ReachedLimits(node.clock, node.warn)
   }
 
   readVitals(): WireVitals {

@@ -142,6 +142,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
     startedMs: node.startedMs,
     memoryShortages: [...health.memory.listShortages(), ...shards.backlog.listShortages()],
     memoryBytes: memory.bytes,
+    reachedLimits: health.reachedLimits.list(),
     ...disk,
     isDiskFull: node.diskSpace.isFull,
     isWithdrawn: node.withdrawal.isWithdrawn,
