@@ -212,6 +212,8 @@ export const shardsSince = {
   steps: 14,
   /** A caller may name a task after one whose id has an `@` (ID-1). */
   derivedIds: 15,
+  /** Filters and counts tell snoozed tasks from those that have failed. */
+  retryingKinds: 15,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

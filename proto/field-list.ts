@@ -14,6 +14,13 @@ export {
 export type { FieldRow, Section, Syntax } from './field-row.ts'
 export type { Message } from './message-json.ts'
 export { findOperationWords } from './operation-words.ts'
+export {
+  formatStateWords,
+  nameState,
+  parseStateWords,
+  retryingWords,
+  snoozedWords,
+} from './state-words.ts'
 export { type ResourceName, type ResourceNames, resources } from './resources.ts'
 export { fieldRows }
 

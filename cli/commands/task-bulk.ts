@@ -1,6 +1,7 @@
 // `schedctl task cancel|run|delete|rerun`, by id or by filter, and `schedctl task label|policy`.
 
 import type { TaskState } from '#sdk'
+import { nameState } from '#proto/fields'
 import {
   announce,
   announceTasks,
@@ -227,6 +228,10 @@ async function preview(
     const state = enumName('TASK_STATE_', task?.state)
     const isForced = states === waitingStates && task?.lastError?.kind === 'FAILURE_KIND_DEPENDENCY'
     const would = states.includes(state) || isForced ? 'would' : 'would not'
-    await done(taskKind, task, `task/${taskId}, ${state}, ${would} be ${verb} (dry run)`)
+    await done(
+      taskKind,
+      task,
+      `task/${taskId}, ${nameState(task ?? {})}, ${would} be ${verb} (dry run)`,
+    )
   }
 }

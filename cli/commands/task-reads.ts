@@ -1,6 +1,8 @@
 // `schedctl task get|list|count|failures|attempts|steps|wait|explain|result`.
 
 import type { MessageOutputs } from '#proto'
+import { nameState, parseStateWords, snoozedWords } from '#proto/fields'
+import type { TaskState } from '#sdk'
 import { command } from '../session/command.ts'
 import { exitCodes } from '../process/exit-codes.ts'
 import { failureGroupKind } from '../views/failure-kinds.ts'
@@ -9,7 +11,6 @@ import {
   attemptKind,
   childKind,
   countKind,
-  enumName,
   explanationKind,
   resultKind,
   taskKind,
@@ -19,16 +20,25 @@ import {
   failureFilterOptions,
   parseTaskFilter,
   taskFilterOptions,
-  parseWireStates,
+  stateWords,
 } from '../options/task-filter.ts'
 import { parseDuration, msToSpan } from '../input/times.ts'
-import { parseOptionalName } from '../input/values.ts'
+import { parseOptionalName, parseOptionalNames } from '../input/values.ts'
 import { stepKind } from '../views/step-kinds.ts'
 
 /** The duration of one long poll, which is well below the default timeout of a call. */
 const pollMs = 3_000
+const kindPollMs = 250
 
 const orders = { NEWEST: 'create_time desc', NEXT: 'next_attempt_time' } as const
+
+/** Counts snoozed tasks in a row of their own, as the dashboard does. Its name works as a filter. */
+function splitSnoozed({ state, count, snoozedCount }: MessageOutputs['TaskStateCount']) {
+  return [
+    { state, count: Number(count) - Number(snoozedCount) },
+    { state: snoozedWords.join(), count: Number(snoozedCount) },
+  ].filter((row) => row.count > 0)
+}
 
 export const taskReadCommands = [
   command({
@@ -71,8 +81,10 @@ export const taskReadCommands = [
       const filter = await parseTaskFilter(options)
       const { count, byState, lowerBound } = await call('CountTasks', { namespace, filter })
       if (count === '0') await checkNamespace()
-      const rows = [...(await toProtoJsonList('TaskStateCount', byState)), { state: 'ALL', count }]
-      await out.list(countKind, [rows])
+      const rows = out.isTable
+        ? byState.flatMap(splitSnoozed)
+        : await toProtoJsonList('TaskStateCount', byState)
+      await out.list(countKind, [[...rows, { state: 'ALL', count }]])
       if (lowerBound) out.note('these are lower bounds: counting stopped at a limit')
     },
   }),
@@ -83,12 +95,11 @@ export const taskReadCommands = [
     examples: ['task failures --ended-from "1h ago"'],
     notes: 'To retry the tasks of a row, give its CAUSE to "dlq redrive --cause".',
     async run({ call, out, checkNamespace, namespace }, options) {
-      const filter = await parseTaskFilter(options)
-      const { groups, lowerBound } = await call('CountFailures', {
-        namespace,
-        filter,
-        byCause: true,
-      })
+      // Only `--failure expired` sets states here, and CountFailures takes none.
+      const { states = [], ...filter } = await parseTaskFilter(options)
+      const counted = await call('CountFailures', { namespace, filter, byCause: true })
+      const { lowerBound } = counted
+      const groups = counted.groups.filter((one) => states.length === 0 || one.expiredCount !== '0')
       if (groups.length === 0) await checkNamespace()
       await out.list(failureGroupKind, [await toProtoJsonList('FailureGroup', groups)])
       if (lowerBound) out.note('these are lower bounds: counting stopped at a limit')
@@ -123,16 +134,26 @@ export const taskReadCommands = [
       '--state <states>': 'states to wait for, comma-separated',
     },
     examples: ['task wait order-1 --for 2m'],
-    async run({ call, show, out, namespace }, options, taskId) {
+    async run({ call, show, out, namespace, interrupted }, options, taskId) {
       const untilMs = Date.now() + parseDuration(options.for, '--for')
-      const states = parseWireStates(options.state)
+      const words = parseOptionalNames(options.state, '--state', stateWords) ?? []
+      const { states: names, retryingKinds: kinds } = parseStateWords<TaskState>(words)
+      const states = names.map((name) => `TASK_STATE_${name}` as const)
       let response: MessageOutputs['WaitTaskResponse']
+      let state: string
       do {
         const timeout = msToSpan(Math.max(0, Math.min(untilMs - Date.now(), pollMs)))
         response = await call('WaitTask', { namespace, taskId, timeout, states })
+        state = nameState(response.task ?? {})
+        // The server returns every RETRYING task at once, so only polling sees its kind change.
+        const kind = state === 'RETRYING' ? 'BACKOFF' : state
+        const isRetrying = response.task?.state === 'TASK_STATE_RETRYING'
+        if (isRetrying && kinds.length > 0 && !kinds.some((one) => one === kind)) {
+          response = { ...response, timedOut: true }
+          if (await interrupted(kindPollMs)) break
+        }
       } while (response.timedOut && Date.now() < untilMs)
       await show(taskKind, response.task)
-      const state = enumName('TASK_STATE_', response.task?.state)
       if (response.timedOut) {
         out.note(`task ${taskId} is still ${state} after ${options.for}`)
         process.exitCode = exitCodes.deadline

@@ -18,7 +18,7 @@ import { listClearablePaths } from '../options/resource-options.ts'
 import { scheduleStates } from '../options/schedule-filter.ts'
 import { pathsOfOptions } from '../options/schedule-options.ts'
 import { outputFormats } from '../settings/settings.ts'
-import { failureKinds, taskStates, triggerSources } from '../options/task-filter.ts'
+import { failureWords, stateWords, taskStates, triggerSources } from '../options/task-filter.ts'
 import { timeFormats } from '../input/times.ts'
 import { kebabCase } from '../input/values.ts'
 
@@ -49,10 +49,10 @@ const resourceWords = Object.entries<ResourceNames>(resources).flatMap(
 export const knownWords: Readonly<Record<string, readonly string[]>> = {
   '--output <format>': outputFormats,
   '--time-format <format>': timeFormats,
-  '--state <states>': toKebabCaseAll(taskStates),
+  '--state <states>': toKebabCaseAll(stateWords),
   'schedule --state <states>': toKebabCaseAll(scheduleStates),
   'schedule occurrences --state <states>': toKebabCaseAll(taskStates),
-  '--failure <kinds>': toKebabCaseAll(failureKinds),
+  '--failure <kinds>': toKebabCaseAll(failureWords),
   '--source <sources>': toKebabCaseAll(triggerSources),
   ...Object.fromEntries([...enumWords, ...resourceWords]),
   '--method <method>': fieldAt('WebhookTarget', 'method').values ?? [],

@@ -1,6 +1,7 @@
 // The options that select tasks for `task list`, `task count` and bulk operations.
 
 import type { TaskFilter } from '#proto'
+import { parseStateWords, retryingWords } from '#proto/fields'
 import type { FailureKind, TargetKind, TaskState, TimeRange, TriggerSource } from '#sdk'
 import { type Options, repeatable } from '../session/command.ts'
 import { UsageError } from '../process/failure.ts'
@@ -14,7 +15,8 @@ import {
 } from '../input/values.ts'
 
 export const taskFilterOptions = {
-  '--state <states>': 'filter by states, for example failed,retrying',
+  '--state <states>':
+    'filter by states, for example failed,sleeping; retrying is backoff, snoozed, sleeping or waiting',
   '--queue <queues>': 'filter by queues, comma-separated',
   ...flags.selector,
   '--schedule <id>': 'only occurrences of this schedule',
@@ -50,7 +52,7 @@ export async function parseTaskFilter(
   const { payloadContains: contains, payloadField: fields } = options
   return filterOf(
     withoutUndefined({
-      states: parseOptionalNames(options.state, '--state', taskStates),
+      ...parseStatesAndFailures(options),
       queues: options.queue === undefined ? undefined : parseCommaList(options.queue, '--queue'),
       labelSelector: options.selector,
       scheduleId: options.schedule,
@@ -64,7 +66,6 @@ export async function parseTaskFilter(
       payload:
         (contains ?? fields) === undefined ? undefined : withoutUndefined({ contains, fields }),
       causeId: options.cause,
-      failureKinds: parseOptionalNames(options.failure, '--failure', failureKinds),
       httpStatuses: parseHttpStatuses(options.status, '--status'),
       attemptCountMin: parseOptionalInteger(options.attempts, '--attempts'),
       overdueByMs: parseOptionalDuration(options.overdue, '--overdue'),
@@ -75,11 +76,32 @@ export async function parseTaskFilter(
   )
 }
 
+function parseStatesAndFailures({ state, failure }: Options<typeof taskFilterOptions>) {
+  const words = parseOptionalNames(state, '--state', stateWords)
+  const { states, retryingKinds } = parseStateWords<TaskState>(words ?? [])
+  const failures = parseOptionalNames(failure, '--failure', failureWords)
+  const kinds = failures?.filter((word) => word !== 'EXPIRED')
+  if (kinds?.length === failures?.length) {
+    return {
+      states: words && states,
+      retryingKinds: retryingKinds.length > 0 ? retryingKinds : undefined,
+      failureKinds: kinds,
+    }
+  }
+  if (words === undefined && kinds?.length === 0) return { states: ['EXPIRED'] as const }
+  throw new UsageError(
+    '--failure expired cannot be combined with other kinds or with --state',
+    'it stands for --state expired, since an expired task has had no attempt',
+    'use a separate command for the expired tasks',
+  )
+}
+
 export const liveStates = ['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'] as const
 export const endedStates = ['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED'] as const
 export const taskStates: readonly TaskState[] = [...liveStates, ...endedStates]
+export const stateWords = [...taskStates, ...retryingWords]
 
-export const failureKinds: readonly FailureKind[] = [
+const failureKinds: readonly FailureKind[] = [
   'HTTP_STATUS',
   'TIMEOUT',
   'CONNECT',
@@ -93,6 +115,9 @@ export const failureKinds: readonly FailureKind[] = [
   'TARGET_DISABLED',
   'DEPENDENCY',
 ]
+
+/** `task failures` shows EXPIRED among the kinds of failure. */
+export const failureWords = [...failureKinds, 'EXPIRED' as const]
 
 export const triggerSources: readonly TriggerSource[] = [
   'API',

@@ -5,6 +5,7 @@ import {
   type DefinedMessage,
   formatDestinationText,
   type Message,
+  nameState,
   offeredFields,
 } from '#proto/fields'
 import {
@@ -90,14 +91,6 @@ export function state(prefix: string, value: unknown, show: CellFormatter): stri
   return style === undefined ? name : show.colour(style, name)
 }
 
-/** The API calls a task RETRYING whenever it is between attempts, even if none has failed. */
-function formatTaskState(task: Task, show: CellFormatter): string {
-  if (!task.snoozed || task.state !== 'TASK_STATE_RETRYING')
-    return state('TASK_STATE_', task.state, show)
-  if (task.steps?.callingCount) return 'WAITING'
-  return task.steps?.sleepingCount ? 'SLEEPING' : 'SNOOZED'
-}
-
 export function formatTarget(item: Pick<Task, 'target'>): string {
   const { queue, worker, webhook } = item.target ?? {}
   if (queue !== undefined) return formatDestinationText(queue)
@@ -112,7 +105,7 @@ export const taskKind: MessageKind = defineKind('Task', {
   idField: 'taskId',
   columns: [
     { header: 'TASK', isWhole: true, cell: (task) => text(task.taskId) },
-    { header: 'STATE', cell: (task, show) => formatTaskState(task, show) },
+    { header: 'STATE', cell: (task, show) => state('', nameState(task), show) },
     { header: 'DUE', cell: (task, show) => describeWait(task) || show.time(task.scheduleTime) },
     { header: 'ATTEMPTS', cell: (task) => text(task.attemptCount ?? 0) },
     { header: 'QUEUE', cell: (task) => text(task.queue) },
@@ -145,7 +138,7 @@ export const groupKind: MessageKind = {
   details: (task: Task, show) => [
     ['task', text(task.taskId)],
     ['job', text(task.target?.worker?.handler)],
-    ['state', formatTaskState(task, show)],
+    ['state', state('', nameState(task), show)],
     ['reason', enumName('END_REASON_', task.endReason)],
     ...familyDetails(task, show),
   ],
@@ -198,7 +191,7 @@ function taskDetails(task: Task, show: CellFormatter): Details {
     ['task', text(task.taskId)],
     ['job', text(task.target?.worker?.handler)],
     ['namespace', text(task.namespace)],
-    ['state', formatTaskState(task, show)],
+    ['state', state('', nameState(task), show)],
     ['reason', enumName('END_REASON_', task.endReason)],
     ...familyDetails(task, show),
     [findActiveWait(task) ? 'not before' : 'due', show.time(task.scheduleTime)],

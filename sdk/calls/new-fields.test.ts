@@ -23,3 +23,9 @@ test('the mode PREVIOUS_DAY needs 0.10.0, wherever a request has it', () => {
     undefined,
   )
 })
+
+test('a filter for snoozed tasks needs 0.11.0, or it would select failed ones too', () => {
+  const field = findNewField({ filter: { retryingKinds: ['RETRYING_KIND_SNOOZED'] } }) ?? ''
+  assert.throws(() => assertFieldIsKnown(field, 14), /retrying_kinds needs schedd 0\.11\.0/)
+  assertFieldIsKnown(field, 15)
+})

@@ -6,9 +6,17 @@ import type { ScheduleSpec, TaskFilter, TaskOverrides } from '../../proto/index.
 import { SchedulerError } from '../base/errors.ts'
 
 /** A cluster reaches a version's feature level only once all its nodes know its fields. */
-const levelOfVersion = { '0.9.0': 13, '0.10.0': 14 } as const
+const levelOfVersion = { '0.9.0': 13, '0.10.0': 14, '0.11.0': 15 } as const
 
 const previousDay = 'CALENDAR_MODE_PREVIOUS_DAY'
+const retryingKinds = 'filter.retrying_kinds'
+
+/** The version that each field needs, if that is later than 0.9.0. */
+const versionOfField: Readonly<Record<string, keyof typeof levelOfVersion>> = {
+  only_settled: '0.10.0',
+  [previousDay]: '0.10.0',
+  [retryingKinds]: '0.11.0',
+}
 
 /** A request, or a part of one, that can contain a schedule's times. */
 interface SpecHolder {
@@ -36,6 +44,7 @@ interface Request extends SpecHolder {
 /** Returns the name of a field in the request that an older node must not get, if there is one. */
 export function findNewField(request: Request): string | undefined {
   const { filter, overrides, newIdempotencyKey, onlySettled } = request
+  if (filter?.retryingKinds?.length) return retryingKinds
   if (hasPreviousDay(request)) return previousDay
   if (onlySettled) return 'only_settled'
   if (filter?.payload) return 'filter.payload'
@@ -45,7 +54,7 @@ export function findNewField(request: Request): string | undefined {
 }
 
 export function assertFieldIsKnown(field: string, featureLevel: number): void {
-  const version = ['only_settled', previousDay].includes(field) ? '0.10.0' : '0.9.0'
+  const version = versionOfField[field] ?? '0.9.0'
   if (featureLevel >= levelOfVersion[version]) return
   const remedy = 'upgrade all nodes, then run "schedctl cluster finalize"'
   const message = `${field} needs schedd ${version}: ${remedy}`

@@ -642,6 +642,7 @@ export function taskFilterToWire(input: TaskFilterOptions): MessageInputs['TaskF
     parentId: input.parentId ?? '',
     includeDescendants: input.includeDescendants ?? false,
     payload: input.payload ? payloadFilterToWire(input.payload) : null,
+    retryingKinds: wireEnums('RETRYING_KIND_', input.retryingKinds),
   }
 }
 

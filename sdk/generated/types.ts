@@ -896,7 +896,10 @@ export interface TaskFilterOptions {
   readonly targetKinds?: readonly TargetKind[]
   /** At least this many attempts. */
   readonly attemptCountMin?: number
-  /** Matches unfinished tasks that have been due for longer than this. */
+  /**
+   * Matches unfinished tasks that have been due for longer than this. A snooze, a sleep or a wait
+   * for a call makes a task due anew at its end.
+   */
   readonly overdueByMs?: number
   /** The `causeId` of a FailureGroup. */
   readonly causeId?: string
@@ -909,6 +912,11 @@ export interface TaskFilterOptions {
    * the other fields select is read. It is not supported for events.
    */
   readonly payload?: PayloadFilter
+  /**
+   * Of the RETRYING tasks, matches only those of these kinds. `states` must include RETRYING, and
+   * its other states are not affected. It is not supported for events.
+   */
+  readonly retryingKinds?: readonly RetryingKind[]
 }
 
 /**
@@ -4032,7 +4040,10 @@ export type TaskState =
   | 'CLAIMED'
   /** An executor is running it. */
   | 'RUNNING'
-  /** An attempt failed, and the next one is scheduled. */
+  /**
+   * An attempt has failed or snoozed, and the next one is scheduled. RetryingKind tells the cases
+   * apart.
+   */
   | 'RETRYING'
   /** Terminal: an attempt succeeded. */
   | 'COMPLETED'
@@ -4111,6 +4122,17 @@ export type SkipReason =
   | 'QUOTA'
   /** The schedule had ended: end time, runs used up, or deleted. */
   | 'SCHEDULE_ENDED'
+
+/** What a RETRYING task waits for. */
+export type RetryingKind =
+  /** It waits for a retry after a failure. All other kinds are `snoozed`. */
+  | 'BACKOFF'
+  /** Its handler or receiver has postponed it. */
+  | 'SNOOZED'
+  /** It is a job that sleeps in a step, and waits for no call. */
+  | 'SLEEPING'
+  /** It is a job that waits in a step for a job that it has called. */
+  | 'WAITING'
 
 /** The lifecycle state of a schedule. */
 export type ScheduleState =

@@ -104,6 +104,7 @@ const taskFields: Fields<TaskFilterOptions> = {
   httpStatuses: listOf(elsewhere),
   deadLetterReasons: listOf(text),
   skipReasons: listOf(text),
+  retryingKinds: listOf(text),
   attemptCountMin: whole,
   concurrencyKey: text,
   orderingKey: text,

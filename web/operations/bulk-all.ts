@@ -13,6 +13,7 @@ import { type Filter, toTaskFilterOptions, toTaskQuery } from '../tasks/filter.t
 import { parseNumberField } from '../form-input.ts'
 import { plural } from '../wording.ts'
 import { cancel, type FilterKind, fixFields, retry } from './bulk-kinds.ts'
+import { countSnoozed } from '../tasks/state-chips.ts'
 import { formatNotes } from './operation-words.ts'
 import { rerun } from './policy-kinds.ts'
 import { watchOperation } from './progress.ts'
@@ -74,7 +75,10 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
   const amount = (answer.byState ?? [])
     .filter(({ state = '' }) => kind.states.test(state))
     .reduce((sum, { count = 0 }) => sum + Number(count), 0)
-  return { amount, isLowerBound: answer.lowerBound === true, filter }
+  const snoozed = kind.states.test('TASK_STATE_RETRYING') ? countSnoozed(answer) : 0
+  const notes =
+    snoozed > 0 ? [`The filter matches ${plural(snoozed, 'snoozed or sleeping task')}.`] : []
+  return { amount, isLowerBound: answer.lowerBound === true, filter, notes }
 }
 
 /**
@@ -102,7 +106,7 @@ async function countByDryRun(
  * the browser's clock may be wrong.
  */
 async function limitToExistingDeadLetters({ namespace }: Route, filter: Filter): Promise<Filter> {
-  const { states: _, ...ofDeadLetters } = filter
+  const { states: _, retryingKinds: __, ...ofDeadLetters } = filter
   const query = { ...toTaskQuery(ofDeadLetters), pageSize: '1' }
   const at = path`/v1/namespaces/${namespace}/deadLetters`
   const [newest] = (await get<'ListDeadLettersResponse'>(at, query)).deadLetters ?? []

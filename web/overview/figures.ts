@@ -7,6 +7,7 @@ import { count, durationMs, shortCount, formatSpan } from '../format.ts'
 import { useEvent, useLive } from '../live.ts'
 import type { Message } from '../messages.ts'
 import { linkTo, type Route } from '../route.ts'
+import { countSnoozed } from '../tasks/state-chips.ts'
 import { describeSnoozed } from '../tasks/words.ts'
 
 type Counts = Message<'CountTasksResponse'>
@@ -33,7 +34,10 @@ export function Figures(props: {
     )
   })
   return loaded(counts, (all) => {
-    const snoozed = queues.reduce((sum, { stats }) => sum + Number(stats?.snoozedCount ?? 0), 0)
+    // Until an upgrade from 0.10.0 is finalized, only the queues count their snoozed tasks.
+    const snoozed =
+      countSnoozed(all) ||
+      queues.reduce((sum, { stats }) => sum + Number(stats?.snoozedCount ?? 0), 0)
     const ofState = (
       name: string,
       states: string,

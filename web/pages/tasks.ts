@@ -2,6 +2,7 @@
 
 import { type ComponentChildren, h } from 'preact'
 import { useState } from 'preact/hooks'
+import { parseStateWords, snoozedWords } from '#proto/fields'
 import { type ApiError, apiEvents, get, path } from '../api.ts'
 import { chips, empty, Menu, page, table, useSelection } from '../controls.ts'
 import { downloadButton } from '../download.ts'
@@ -41,12 +42,9 @@ import {
 import { useInputs } from '../tasks/inputs.ts'
 import { pairLines } from '../form-input.ts'
 import { type Bounds, useRangedPages } from '../tasks/ranged-pages.ts'
+import { planStateChips, taskStates } from '../tasks/state-chips.ts'
 import { NewTask } from './new-task.ts'
 
-const states = [
-  ...['PENDING', 'READY', 'CLAIMED', 'RUNNING', 'RETRYING'],
-  ...['COMPLETED', 'FAILED', 'CANCELLED', 'EXPIRED', 'SKIPPED'],
-]
 const waitingStates = ['PENDING', 'READY', 'RETRYING']
 const searches = ['id', 'queue', 'schedule', 'target', 'labels', 'error'] as const
 
@@ -104,7 +102,7 @@ export function Tasks(props: PageProps): ComponentChildren {
 
 function StateChips(props: { readonly route: Route; readonly filter: Filter }): ComponentChildren {
   const { route } = props
-  const { states: _, ...filter } = props.filter
+  const { states: _, retryingKinds: _kinds, ...filter } = props.filter
   const { states: chosen, page: __, row: ___, ...others } = route.query
   const at = path`/v1/namespaces/${route.namespace}/tasks:count`
   // The server keeps counters per queue. Any other filter makes it scan tasks, so poll less often.
@@ -114,16 +112,20 @@ function StateChips(props: { readonly route: Route; readonly filter: Filter }): 
     get<'CountTasksResponse'>(at, toTaskQuery(filter), signal),
   )
   useEvent(apiEvents, 'changed', reload)
-  const all = states.map((state) => {
-    const found = value?.byState?.find((each) => each.state === toTaskState(state))
-    // If counting stopped at its limit, the count of a missing state is unknown rather than zero.
-    const count = found?.count ?? (value === undefined || value.lowerBound ? undefined : 0)
-    return { value: state, label: state.toLowerCase(), count }
-  })
+  const { chips: all, words } = planStateChips(value, splitCommaList(chosen))
+  const snoozed = words.filter((word) => snoozedWords.some((one) => one === word))
+  const rest = words.filter((word) => !snoozed.includes(word))
   const choose = (next: readonly string[]): void =>
     go(route, { query: { ...route.query, ...firstPage, states: next.join() } })
+  // One chip stands for all kinds of snoozes. While it is on, a second row chooses among them.
+  const anySnooze = snoozedWords.join()
+  const isOn = snoozed.length > 0
+  const kinds = snoozedWords.map((word) => ({ value: word, label: word.toLowerCase() }))
   return [
-    chips('States', all, splitCommaList(chosen), choose),
+    chips('States', all, isOn ? [...rest, anySnooze] : rest, (next) =>
+      choose(next.flatMap((word) => (word === anySnooze && isOn ? snoozed : [word]))),
+    ),
+    isOn && chips('Kinds of snoozes', kinds, snoozed, (next) => choose([...rest, ...next])),
     value?.lowerBound && h('p', { class: 'note' }, 'There are more: counting stopped at a limit.'),
   ]
 }
@@ -139,8 +141,10 @@ const fallbacks = new Map<string, Order>()
 function useTasks(route: Route) {
   const filter = parseTaskFilter(route.query)
   const range = readRange(route)
-  const wanted = splitCommaList(route.query['states'])
-  const started = (wanted.length > 0 ? wanted : states).filter((one) => !/PENDING|READY/.test(one))
+  const wanted = parseStateWords(splitCommaList(route.query['states'])).states
+  const started = (wanted.length > 0 ? wanted : taskStates).filter(
+    (one) => !/PENDING|READY/.test(one),
+  )
   // The server can sort by due time only if the list is limited to waiting states and has no other
   // filter, because it reads that order from its index of due times.
   const isByDue =

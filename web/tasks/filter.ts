@@ -1,5 +1,6 @@
 // Parses a task filter from a page's URL, and converts it to API parameters and schedctl options.
 
+import { formatStateWords, parseStateWords } from '#proto/fields'
 import type { Query } from '../api.ts'
 import { formatEnum } from '../format.ts'
 import type { Message } from '../messages.ts'
@@ -21,9 +22,11 @@ export const splitCommaList = (text = ''): string[] => text.split(',').filter((p
  * them.
  */
 export function parseTaskFilter(address: UrlParameters): Filter {
-  const { states, queue, failure, status = '', kind } = address
+  const { queue, failure, status = '', kind } = address
+  const { states, retryingKinds } = parseStateWords(splitCommaList(address['states']))
   const fields = {
-    states: splitCommaList(states).map((state) => `TASK_STATE_${state}`),
+    states: states.map((state) => `TASK_STATE_${state}`),
+    retryingKinds: retryingKinds.map((one) => `RETRYING_KIND_${one}`),
     queues: splitCommaList(queue),
     taskIdPrefix: address['id'],
     scheduleId: address['schedule'],
@@ -92,7 +95,8 @@ export function toTaskFilterOptions(filter: Filter): CommandOptions {
   const names = (values: readonly string[] | undefined, prefix: string): string | undefined =>
     values?.map((value) => formatEnum(value, prefix).replaceAll(' ', '_')).join()
   const options = {
-    state: names(filter.states, 'TASK_STATE'),
+    state:
+      filter.states && formatStateWords(filter.states, filter.retryingKinds).join().toLowerCase(),
     queue: filter.queues?.join(),
     prefix: filter.taskIdPrefix,
     schedule: filter.scheduleId,

@@ -1,5 +1,6 @@
 // Formats failure causes and server messages for display.
 
+import { nameState } from '#proto/fields'
 import { formatEnum, count } from '../format.ts'
 import { capitalized } from '../wording.ts'
 import type { Message, Task } from '../messages.ts'
@@ -31,11 +32,8 @@ export function sentence(text = ''): string {
   return `${capitalized(text)}${/[.!?]$/.test(text) ? '' : '.'}`
 }
 
-/** The API calls a task RETRYING whenever it is between attempts, even if none has failed. */
-export function nameTaskState({ state, snoozed, steps }: Task): string {
-  if (!snoozed || state !== 'TASK_STATE_RETRYING') return formatEnum(state, 'TASK_STATE')
-  if (steps?.callingCount) return 'waiting'
-  return steps?.sleepingCount ? 'sleeping' : 'snoozed'
+export function nameTaskState(task: Task): string {
+  return nameState(task).toLowerCase()
 }
 
 /** Counts the tasks that wait for a retry after a failure, without those that have snoozed. */

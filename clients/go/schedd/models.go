@@ -584,7 +584,8 @@ const (
 	TaskClaimed TaskState = "TASK_STATE_CLAIMED"
 	// An executor is running it.
 	TaskRunning TaskState = "TASK_STATE_RUNNING"
-	// An attempt failed, and the next one is scheduled.
+	// An attempt has failed or snoozed, and the next one is scheduled. RetryingKind tells the cases
+	// apart.
 	TaskRetrying TaskState = "TASK_STATE_RETRYING"
 	// Terminal: an attempt succeeded.
 	TaskCompleted TaskState = "TASK_STATE_COMPLETED"
@@ -1594,7 +1595,8 @@ type TaskFilter struct {
 	TargetKinds []string
 	// At least this many attempts.
 	MinAttemptCount int
-	// Matches unfinished tasks that have been due for longer than this.
+	// Matches unfinished tasks that have been due for longer than this. A snooze, a sleep or a wait
+	// for a call makes a task due anew at its end.
 	OverdueBy time.Duration
 	// The CauseID of a FailureGroup.
 	CauseID string `api:"causeId"`
@@ -1605,6 +1607,9 @@ type TaskFilter struct {
 	// Matches tasks by their payload, and needs the editor role. No index helps, so every task that
 	// the other fields select is read. It is not supported for events.
 	Payload *PayloadFilter
+	// Of the RETRYING tasks, matches only those of these kinds. States must include RETRYING, and
+	// its other states are not affected. It is not supported for events.
+	RetryingKinds []RetryingKind
 }
 
 // TimeRange is a range of time, half open.
@@ -1625,6 +1630,20 @@ type PayloadFilter struct {
 	// in `items.0.sku=a`. At most 16 conditions of 1024 characters.
 	Fields []string
 }
+
+// RetryingKind says what a RETRYING task waits for. Empty: not set.
+type RetryingKind string
+
+const (
+	// It waits for a retry after a failure. All other kinds are `snoozed`.
+	RetryingKindBackoff RetryingKind = "RETRYING_KIND_BACKOFF"
+	// Its handler or receiver has postponed it.
+	RetryingKindSnoozed RetryingKind = "RETRYING_KIND_SNOOZED"
+	// It is a job that sleeps in a step, and waits for no call.
+	RetryingKindSleeping RetryingKind = "RETRYING_KIND_SLEEPING"
+	// It is a job that waits in a step for a job that it has called.
+	RetryingKindWaiting RetryingKind = "RETRYING_KIND_WAITING"
+)
 
 // ScheduleFilter is a filter that selects schedules. Fields are joined by AND, the values of a
 // repeated field by OR. An empty filter matches all.

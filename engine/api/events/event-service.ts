@@ -33,6 +33,9 @@ export class EventService {
       v.add('task_filter.include_descendants', 'is not for events; filter by a label of the tasks')
     }
     if (filter.payload) v.add('task_filter.payload', 'is not for events; list the tasks instead')
+    if (filter.retryingKinds) {
+      v.add('task_filter.retrying_kinds', 'is not for events; list the tasks instead')
+    }
     checkTypes(v, request.types)
     const positions = readToken(v, 'resume_token', request.resumeToken)
     v.check()

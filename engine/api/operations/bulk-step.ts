@@ -37,6 +37,8 @@ export interface BulkKind<R> {
   readonly commandFor: CommandFor<R>
   readonly list: (page: BulkPage) => Promise<Listed<R>>
   readonly read: (page: BulkPage, keys: readonly string[]) => Promise<readonly (R | undefined)[]>
+  /** Adds notes about the records that a dry run has counted to the page's tally. */
+  readonly noteCounted?: (page: BulkPage, records: readonly R[], nowMs: number) => void
   /** Changes the records and adds the outcomes to the page's tally. */
   readonly change: (page: BulkPage, records: readonly R[]) => Promise<void>
   /**
@@ -123,6 +125,7 @@ async function processPage<R extends Versioned>(
   const unchanged = skipped + records.length - wanted.length
   page.tally.unchanged += unchanged
   if (page.onlyCounts) page.tally.succeeded += wanted.length
+  if (page.request.dryRun) kind.noteCounted?.(page, wanted, nowMs)
   if (page.onlyCounts || wanted.length === 0) return nextAfterId
   const versions = wanted.map(({ key, version }) => [key, version] as const)
   const { notes } = page.tally

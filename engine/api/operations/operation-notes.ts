@@ -23,6 +23,7 @@ const texts = {
   STARTED_AGAIN: 'more would run, because the copy of a parent starts its children again',
   STILL_NEEDED: 'cannot be deleted, because a group or chain still needs them',
   HAS_CHILDREN: 'with children, which are cancelled too if unfinished, whatever the filter says',
+  SNOOZED: 'snoozed, sleeping or waiting for a call; --state backoff selects only failed retries',
   REFUSED: 'cannot run again',
   NOT_SETTLED: 'kept, because no rerun has done the work',
   FAILED_COPY: 'deleted although a rerun has failed too; --settled (only_settled) keeps such work',

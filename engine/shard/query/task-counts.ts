@@ -20,6 +20,8 @@ export interface TaskCountQuery {
 
 export interface CountedTasks {
   readonly byState: Readonly<Record<string, number>>
+  /** How many of the RETRYING tasks have not failed. A leader before 0.11.0 does not send this. */
+  readonly snoozed?: number
   /** Counting stopped at a limit, so the true counts may be higher. */
   readonly lowerBound: boolean
 }
@@ -58,6 +60,7 @@ function countFromCounters({ machine }: TaskSource, query: TaskCountQuery): Coun
   const add = (state: VisibleTaskState, count: number): void => {
     counts.set(state, (counts.get(state) ?? 0) + count)
   }
+  let snoozed = 0
   for (const { namespace, queue, counts: ofQueue } of machine.counts()) {
     if (namespace !== query.namespace || queues?.includes(queue) === false) continue
     for (const [position, state] of countedStates.entries()) add(state, ofQueue[position] ?? 0)
@@ -65,12 +68,14 @@ function countFromCounters({ machine }: TaskSource, query: TaskCountQuery): Coun
     add('PENDING', -pending)
     add('RETRYING', -retrying)
     add('READY', pending + retrying)
+    // The due counts do not tell snoozes from retries. Assuming snoozes hides no failure.
+    snoozed += Math.max(0, machine.countSnoozed(namespace, queue) - retrying)
   }
   const byState: Record<string, number> = {}
   for (const [state, count] of counts) {
     if (count > 0 && states?.includes(state) !== false) byState[state] = count
   }
-  return { byState, lowerBound: false }
+  return { byState, snoozed, lowerBound: false }
 }
 
 async function countBySearch(
@@ -78,16 +83,16 @@ async function countBySearch(
   { namespace, filter }: TaskCountQuery,
   written: () => Promise<void>,
 ): Promise<CountedTasks> {
-  const byState: Record<string, number> = {}
+  const counts: Tally = { byState: {}, snoozed: 0 }
   let after = ''
   for (let looked = 0; looked < countScanMax; looked += pageLimit) {
     const page = { namespace, filter, after, scanMax: pageLimit, limit: pageLimit }
     const { tasks, next } = await searchTasks(source, page, written)
-    tally(byState, source, tasks)
-    if (next === undefined) return { byState, lowerBound: false }
+    tally(counts, source, tasks)
+    if (next === undefined) return { ...counts, lowerBound: false }
     after = next
   }
-  return { byState, lowerBound: true }
+  return { ...counts, lowerBound: true }
 }
 
 /** Counts in order of creation. Returns undefined if the shard has no creation index yet. */
@@ -96,26 +101,28 @@ async function countByCreation(
   { namespace, filter }: TaskCountQuery,
   written: () => Promise<void>,
 ): Promise<CountedTasks | undefined> {
-  const byState: Record<string, number> = {}
+  const counts: Tally = { byState: {}, snoozed: 0 }
   const bounds = { scanMax: pageLimit, limit: pageLimit }
   let before = 0
   for (let looked = 0; looked < countScanMax; looked += pageLimit) {
     const page = await findNewest(source, { namespace, filter, before, ...bounds }, written)
     if (page.isUnordered) return undefined
-    tally(byState, source, page.tasks)
-    if (page.next === null) return { byState, lowerBound: false }
+    tally(counts, source, page.tasks)
+    if (page.next === null) return { ...counts, lowerBound: false }
     before = page.next.before
   }
-  return { byState, lowerBound: true }
+  return { ...counts, lowerBound: true }
 }
 
-function tally(
-  byState: Record<string, number>,
-  { machine }: TaskSource,
-  tasks: readonly TaskRecord[],
-): void {
+interface Tally {
+  readonly byState: Record<string, number>
+  snoozed: number
+}
+
+function tally(counts: Tally, { machine }: TaskSource, tasks: readonly TaskRecord[]): void {
   for (const task of tasks) {
     const state = machine.stateOf(task)
-    byState[state] = (byState[state] ?? 0) + 1
+    counts.byState[state] = (counts.byState[state] ?? 0) + 1
+    if (state === 'RETRYING' && task.extra?.snoozeKind !== undefined) counts.snoozed += 1
   }
 }

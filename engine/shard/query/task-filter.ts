@@ -7,6 +7,8 @@ import {
   hasEnded,
   idOf,
   isBlocked,
+  isSnoozed,
+  listWaitingSteps,
   type Machine,
   type Stage,
   type TaskRecord,
@@ -39,6 +41,8 @@ export interface TimeBounds {
  */
 export interface TaskFilter {
   readonly states?: readonly VisibleTaskState[]
+  /** Narrows the state RETRYING, and no other. */
+  readonly retryingKinds?: readonly string[]
   readonly queues?: readonly string[]
   readonly labels?: Selector
   readonly scheduleId?: string
@@ -80,6 +84,8 @@ export interface TaskFilter {
   readonly skipReasons?: readonly string[]
   readonly attemptCountMin?: number
   readonly overdueByMs?: number
+  /** The time of the request, for `overdueByMs`. A shard's clock stands still while nothing fires. */
+  readonly askedAtMs?: number
   /** Tasks that have the cancel mark of the operation with this id (UNDO-1). */
   readonly markedBy?: string
   readonly payload?: PayloadFilter
@@ -114,9 +120,10 @@ export function createTaskMatcher(
 
 function matchesRecord(filter: TaskFilter, task: TaskRecord, { state, nowMs }: Moment): boolean {
   const { definition, origin, endedAtMs } = task
-  const { idPrefix, scheduleId, overdueByMs } = filter
+  const { idPrefix, scheduleId, overdueByMs, askedAtMs = 0 } = filter
   return (
     isAmong(filter.states, state) &&
+    (state !== 'RETRYING' || isAmong(filter.retryingKinds, findRetryingKind(task))) &&
     isAmong(filter.queues, definition.queue) &&
     isEqual(filter.concurrencyKey, definition.extra?.concurrencyKey) &&
     isEqual(filter.orderingKey, definition.extra?.orderingKey) &&
@@ -132,8 +139,28 @@ function matchesRecord(filter: TaskFilter, task: TaskRecord, { state, nowMs }: M
     isWithin(filter.nominalTime, origin?.nominalMs ?? 0) &&
     isWithin(filter.nextAttemptTime, task.nextAttemptAtMs) &&
     (overdueByMs === undefined ||
-      (endedAtMs === 0 && !isBlocked(task) && nowMs - definition.fireAtMs > overdueByMs))
+      (endedAtMs === 0 &&
+        !isBlocked(task) &&
+        Math.max(nowMs, askedAtMs) - findDueSinceMs(task) > overdueByMs))
   )
+}
+
+/** It must agree with `nameState` in proto/state-words.ts, which sees the task's API message. */
+function findRetryingKind(task: TaskRecord): string {
+  if (task.extra?.snoozeKind === undefined) return 'BACKOFF'
+  const waiting = listWaitingSteps(task)
+  if (waiting.some(({ kind }) => kind === 'CALL')) return 'WAITING'
+  return waiting.length > 0 ? 'SLEEPING' : 'SNOOZED'
+}
+
+/**
+ * A task that has asked to wait is due again at the end of that wait, which has restarted its age.
+ * A failure does not move the time, because nobody has planned that delay.
+ */
+function findDueSinceMs(task: TaskRecord): number {
+  if (isSnoozed(task)) return task.nextAttemptAtMs
+  const { snoozeCount = 0, agesFromMs = 0 } = task.extra ?? {}
+  return Math.max(task.definition.fireAtMs, snoozeCount > 0 ? agesFromMs : 0)
 }
 
 function matchesParent({ parentId, parentNumber, stage }: TaskFilter, task: TaskRecord): boolean {

@@ -1751,6 +1751,15 @@ class PayloadFilter:
     `items.0.sku=a`. At most 16 conditions of 1024 characters."""
 
 
+RetryingKind = Annotated[Literal[
+    "UNSPECIFIED",
+    "BACKOFF",
+    "SNOOZED",
+    "SLEEPING",
+    "WAITING",
+], "RETRYING_KIND_"]
+
+
 class TaskFilter(TypedDict, total=False):
     """A filter that selects tasks. Fields are joined by AND, the values of a repeated field by OR.
     An empty filter matches all."""
@@ -1803,7 +1812,8 @@ class TaskFilter(TypedDict, total=False):
     min_attempt_count: int
     """At least this many attempts."""
     overdue_by: timedelta
-    """Matches unfinished tasks that have been due for longer than this."""
+    """Matches unfinished tasks that have been due for longer than this. A snooze, a sleep or a wait
+    for a call makes a task due anew at its end."""
     cause_id: str
     """The `cause_id` of a FailureGroup."""
     parent_id: str
@@ -1813,6 +1823,9 @@ class TaskFilter(TypedDict, total=False):
     payload: PayloadFilter
     """Matches tasks by their payload, and needs the editor role. No index helps, so every task that
     the other fields select is read. It is not supported for events."""
+    retrying_kinds: Sequence[RetryingKind]
+    """Of the RETRYING tasks, matches only those of these kinds. `states` must include RETRYING, and
+    its other states are not affected. It is not supported for events."""
 
 
 class ScheduleFilter(TypedDict, total=False):

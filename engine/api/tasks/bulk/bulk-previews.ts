@@ -35,6 +35,14 @@ export const previewCancels: Preview = async (_context, { tally }, tasks) => {
   return tasks
 }
 
+/** The state RETRYING also selects healthy tasks, which whoever cancels failures does not expect. */
+export function noteSnoozed({ tally }: BulkPage, tasks: Tasks, nowMs: number): void {
+  for (const { key, state, nextAttemptAtMs, extra } of tasks) {
+    const isSnoozed = state === 'RETRYING' && extra?.snoozeKind !== undefined
+    if (isSnoozed && nextAttemptAtMs > nowMs) addNote(tally, 'SNOOZED', key)
+  }
+}
+
 /** Leaves out the tasks that their families will still need when their turn comes (GROUP-4). */
 export const previewDeletions: Preview = async (context, page, tasks, screen) => {
   const members = tasks.filter(({ extra, endedAtMs }) => extra?.family && endedAtMs > 0)

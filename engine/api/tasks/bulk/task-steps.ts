@@ -32,7 +32,7 @@ import { checkLabels } from '#engine/api/request/label-input'
 import type { Methods, RequestOf } from '#engine/api/request/methods'
 import { assertFeatureEnabled } from '#engine/api/request/shard-calls'
 import { type BulkEdit, labelEdit, policyEdit } from './bulk-edits.ts'
-import { type Preview, previewCancels, previewDeletions } from './bulk-previews.ts'
+import { type Preview, noteSnoozed, previewCancels, previewDeletions } from './bulk-previews.ts'
 import {
   type FamilyOrder,
   hasDeferredTasks,
@@ -216,6 +216,7 @@ function editStep(context: ShardContext, edit: BulkEdit): OperationStep {
       commandFor: createEditCommand(edit),
       isDone: (task) => task !== undefined && edit.apply(task.definition, request) === undefined,
       list: (page) => listTasks(context, page),
+      noteCounted: noteSnoozed,
       read: (page, keys) => readTasks(context, page, keys),
       change: (page, tasks) => editTasks(context, page, tasks, edit),
     })
@@ -272,6 +273,7 @@ function createTaskStep(
   const kind: BulkKind<TaskRecord> = {
     commandFor,
     isDone,
+    noteCounted: noteSnoozed,
     async list(page) {
       const list = async (afterId: string, idPrefix = ''): Promise<Listed<TaskRecord>> => {
         const listed = await listTasks(context, { ...page, afterId }, idPrefix)

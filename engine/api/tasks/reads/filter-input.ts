@@ -42,6 +42,10 @@ export function parseTaskFilter(given: FieldPath, wire: WireFilter | null | unde
     return values.map((value: string | number) => String(value).replace(prefix, ''))
   }
   set('states', list('states', wire.states, 'TASK_STATE_'))
+  set('retryingKinds', list('retrying_kinds', wire.retryingKinds, 'RETRYING_KIND_'))
+  if (wire.retryingKinds.length > 0 && !wire.states.includes('TASK_STATE_RETRYING')) {
+    v.add(at('retrying_kinds'), 'narrows the state RETRYING: add that to states')
+  }
   set('queues', list('queues', wire.queues, ''))
   set('triggerSources', list('trigger_sources', wire.triggerSources, 'TRIGGER_SOURCE_'))
   set('failureKinds', list('failure_kinds', wire.failureKinds, 'FAILURE_KIND_'))

@@ -27,6 +27,8 @@ export async function resolveFilter(
   if (filter.payload !== undefined) admitPayloadSearch(context, namespace, call)
   if (filter.causeId !== undefined)
     assertFeatureEnabled(context, 'failureCauses', 'filter.cause_id')
+  if (filter.retryingKinds !== undefined)
+    assertFeatureEnabled(context, 'retryingKinds', 'filter.retrying_kinds')
   const parentNumber = await readParentNumber(context, namespace, filter, call)
   // Add nothing until all nodes are upgraded. An older leader would ignore the two flags below, so
   // a bulk operation would apply them on only some shards.
@@ -42,6 +44,7 @@ export async function resolveFilter(
     ...(parentNumber !== undefined && { parentNumber }),
     ...(searchesResponse && { searchesResponse }),
     ...(seeksHandler && { seeksHandler }),
+    ...(filter.overdueByMs !== undefined && { askedAtMs: context.clock.wallMs() }),
   }
 }
 

@@ -150,9 +150,15 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
     const countOf = (state: VisibleTaskState): number =>
       answers.reduce((sum, answer) => sum + (answer.byState[state] ?? 0), 0)
     const states = [...countedStates, 'READY' as const].filter((state) => countOf(state) > 0).sort()
-    const byState = states.map(
-      (state) => ({ state: `TASK_STATE_${state}`, count: String(countOf(state)) }) as const,
-    )
+    // Older leaders do not count snoozes, and no filter could select them yet.
+    const snoozed = context.router.allows('retryingKinds')
+      ? answers.reduce((sum, answer) => sum + (answer.snoozed ?? 0), 0)
+      : 0
+    const byState = states.map((state) => ({
+      state: `TASK_STATE_${state}` as const,
+      count: String(countOf(state)),
+      snoozedCount: String(state === 'RETRYING' ? snoozed : 0),
+    }))
     const count = states.reduce((sum, state) => sum + countOf(state), 0)
     return { count: String(count), byState, lowerBound: answers.some((each) => each.lowerBound) }
   },

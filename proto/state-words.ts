@@ -1,0 +1,45 @@
+// The words for a task's state in schedctl and the dashboard, and the filters that they stand for.
+// The API calls a task RETRYING whenever it is between attempts, even if none has failed. Lists tell
+// those tasks apart, and every word that they show works in a filter.
+
+/** The words for RETRYING tasks that have not failed. They are values of the enum RetryingKind. */
+export const snoozedWords = ['SNOOZED', 'SLEEPING', 'WAITING'] as const
+/** BACKOFF selects the others, which lists show as RETRYING. That word selects all of them. */
+export const retryingWords: readonly RetryingWord[] = ['BACKOFF', ...snoozedWords]
+
+export type RetryingWord = 'BACKOFF' | (typeof snoozedWords)[number]
+
+interface ShownTask {
+  readonly state?: string | undefined
+  readonly snoozed?: boolean | undefined
+  readonly steps?: { readonly callingCount?: number; readonly sleepingCount?: number } | null
+}
+
+/** Returns the word that lists show for the task, in upper case. */
+export function nameState({ state = '', snoozed, steps }: ShownTask): string {
+  if (!snoozed || state !== 'TASK_STATE_RETRYING') return state.replace('TASK_STATE_', '')
+  if (steps?.callingCount) return 'WAITING'
+  return steps?.sleepingCount ? 'SLEEPING' : 'SNOOZED'
+}
+
+/** Converts words in upper case to the fields `states` and `retrying_kinds` of a filter. */
+export function parseStateWords<State extends string>(
+  words: readonly (State | RetryingWord)[],
+): { states: (State | 'RETRYING')[]; retryingKinds: RetryingWord[] } {
+  const isKind = (word: string): word is RetryingWord => retryingWords.some((one) => one === word)
+  return {
+    states: [...new Set(words.map((word) => (isKind(word) ? 'RETRYING' : word)))],
+    retryingKinds: words.some((word) => word === 'RETRYING') ? [] : words.filter(isKind),
+  }
+}
+
+/** The reverse of `parseStateWords`, for the enum names of the API. */
+export function formatStateWords(
+  states: readonly string[] = [],
+  retryingKinds: readonly string[] = [],
+): string[] {
+  const kinds = retryingKinds.map((kind) => kind.replace('RETRYING_KIND_', ''))
+  return states
+    .map((state) => state.replace('TASK_STATE_', ''))
+    .flatMap((word) => (word === 'RETRYING' && kinds.length > 0 ? kinds : [word]))
+}
