@@ -22,9 +22,7 @@ async function collectHandedIds(t: TestContext, plainId: string) {
   })
   const parent = job('parent', { run: (_: null, { start }) => start(all([probe.with(null)])) })
   const failing = job('failing', {
-    run(_: null) {
-      throw new NonRetryableError('it always fails')
-    },
+    run: (input: null) => Promise.reject(new NonRetryableError(`it fails for ${input}`)),
     onFailure() {},
   })
   const jobs = [probe, caller, parent, failing]

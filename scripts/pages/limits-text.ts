@@ -29,10 +29,10 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | payload | {payloadBytesDefaultMax}; \`tasks.payloadBytesMax\` allows up to {payloadBytesMax} | |
 | due time | {horizonMs} ahead | now |
 | priority | 0 to {priorityMax} | |
-| labels | {labelCountMax}; key {labelKeyCharsMax}, value {labelValueCharsMax} | |
+| labels | {labelCountMax}; key {labelKeyCharsMax}, value {labelValueCharsMax} | Those that an application adds to its workers, queues and schedules do not count. |
 | metadata | {metadataCountMax} entries, {metadataBytesMax} in all | |
 | metadata entry | key {metadataKeyCharsMax}, value {metadataValueCharsMax} | |
-| callbacks | {callbackCountMax} | |
+| callbacks | {callbackCountMax} | That of a job's failure handler does not count. |
 | row of \`task create --file\` | {cli/task-file/rows#rowCharsMax} | |
 | jitter | {jitterMsMax} | |
 | start deadline | {startDeadlineMsMin} to {startDeadlineMsMax} | |

@@ -3,8 +3,8 @@
 //   CLIENT-14. A missing task id is derived from the request id, so a repeated request names the
 //       same task, even from another process.
 
-import { randomFillSync } from 'node:crypto'
-import { idOnShard } from '../../proto/index.ts'
+import { createHash, randomFillSync } from 'node:crypto'
+import { apiLimits, idOnShard } from '../../proto/index.ts'
 import { wallMs } from './clock.ts'
 
 const alphabet = '0123456789ABCDEFGHJKMNPQRSTVWXYZ'
@@ -54,6 +54,15 @@ export function newRequestId(location?: Location): string {
   if (location === undefined) return ownPrefix + id
   const { namespace, shard, shardCount } = location
   return ownPrefix + (idOnShard(namespace, id.slice(0, -2), { shard, shardCount, alphabet }) ?? id)
+}
+
+/**
+ * Derives the request id of one item from that of its batch. A hash stands in for the batch's id
+ * only if the suffix does not fit, because a repeated batch must derive what older clients did.
+ */
+export function deriveItemRequestId(batchId: string, suffix: string): string {
+  const fits = batchId.length + suffix.length <= apiLimits.requestIdCharsMax
+  return (fits ? batchId : createHash('sha256').update(batchId).digest('hex')) + suffix
 }
 
 /**

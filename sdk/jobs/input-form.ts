@@ -76,14 +76,20 @@ export function findIgnoredField(
   return listIgnoredFields(form, input).find((path) => !undeclared.has(toPattern(path)))
 }
 
+/** Leaves the task as it is if the server would refuse the result. A worker can do without a hint. */
 function addMetadata(task: TaskInput, more: Readonly<Record<string, string>>): TaskInput {
   const metadata = { ...task.metadata, ...more }
   const entries = Object.entries(metadata)
   const fits =
     entries.length <= apiLimits.metadataCountMax &&
+    Object.values(more).every(isValidValue) &&
     Buffer.byteLength(entries.flat().join('')) <= apiLimits.metadataBytesMax
   return fits ? { ...task, metadata } : task
 }
+
+/** A property's name may contain half of a surrogate pair, which the server refuses. */
+const isValidValue = (text: string): boolean =>
+  text.length <= apiLimits.metadataValueCharsMax && !/\p{Surrogate}/u.test(text)
 
 /**
  * A step often uses only a part of the previous result. If another language has written its form,

@@ -57,7 +57,7 @@ import type {
 } from './schedule-types.ts'
 import { elsewhere, flag } from '../base/shape.ts'
 import { toWireOverrides } from '../tasks/task-codec.ts'
-import { newRequestId } from '../base/task-id.ts'
+import { deriveItemRequestId, newRequestId } from '../base/task-id.ts'
 import {
   counts,
   pageOf,
@@ -121,7 +121,9 @@ export class ScheduleClient {
       const shared = this.calls.budget(options)
       const some = inputs.slice(from, from + inFlightMax).map(async (input, at) => {
         const position = from + at
-        const requestId = options.requestId ? `${options.requestId}/${position}` : newRequestId()
+        const requestId = options.requestId
+          ? deriveItemRequestId(options.requestId, `/${position}`)
+          : newRequestId()
         try {
           const wire = wireScheduleOf(input, requestId)
           const schedule = { ...wire, namespace: wire.namespace || this.calls.namespace }

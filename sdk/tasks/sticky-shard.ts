@@ -4,7 +4,7 @@
 
 import type { Cluster } from '../calls/cluster.ts'
 import type { TaskInput } from '../generated/types.ts'
-import { newRequestId } from '../base/task-id.ts'
+import { deriveItemRequestId, newRequestId } from '../base/task-id.ts'
 
 /**
  * The maximum number of consecutive tasks for one shard. Larger bursts are spread over several
@@ -31,7 +31,7 @@ export class StickyShard {
    */
   chooseItemRequestId(input: TaskInput, position: number, given: string | undefined): string {
     if (given === undefined) return this.newRequestId(input)
-    return input.taskId || position === 0 ? given : `${given}-${position}`
+    return input.taskId || position === 0 ? given : deriveItemRequestId(given, `-${position}`)
   }
 
   /** A new request id, which also determines the task id if the task has none. */

@@ -44,6 +44,18 @@ export const callCases: readonly Case[] = [
     },
   },
   {
+    name: 'request ids: those of a batch stay valid and distinct up to the longest one',
+    async run(s) {
+      const requestIds = [125, 126, 127, 128].flatMap((length) =>
+        ['a', 'b'].map((end) => end.padStart(length, 'x')),
+      )
+      for (const requestId of [...requestIds, ...requestIds]) {
+        await s.ok('createBatch', { payload: 'p', requestId })
+      }
+      assert.equal((await s.taskIds()).length, 2 * requestIds.length)
+    },
+  },
+  {
     name: 'errors: a refusal has its code and message, and is not retried',
     async run(s) {
       const missing = await s.fails('getTask', { taskId: 'nobody' }, 'TASK_NOT_FOUND no')

@@ -93,7 +93,7 @@ func (b *batch[T]) create(ctx context.Context, count int, options []Option, item
 			items, size = nil, 0
 		}
 		size += len(encoded)
-		requestID := fmt.Sprintf("%s/%d", batchID, i)
+		requestID := extendID(batchID, fmt.Sprintf("/%d", i), requestIDBytesMax)
 		items = append(items, &batchItem[T]{body: body, requestID: requestID, result: &results[i]})
 	}
 	b.createAll(ctx, items, options)

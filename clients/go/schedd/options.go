@@ -2,6 +2,8 @@ package schedd
 
 import (
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
 	"time"
 )
 
@@ -57,6 +59,20 @@ func chooseRequestID(options []Option) string {
 		}
 	}
 	return newRequestID()
+}
+
+const requestIDBytesMax = 128
+
+// extendID appends a suffix to an id. If the result is too long, a hash of it takes the place of its
+// end, so that it is still valid, distinct, and the same in every try.
+func extendID(id, suffix string, bytesMax int) string {
+	whole := id + suffix
+	if len(whole) <= bytesMax || len(id) > bytesMax {
+		return whole
+	}
+	hash := sha256.Sum256([]byte(whole))
+	end := hex.EncodeToString(hash[:16])
+	return whole[:bytesMax-len(end)] + end
 }
 
 func newRequestID() string { return "go-" + rand.Text() }

@@ -170,11 +170,7 @@ func checkPoolSizes(field string, sizes map[string]int, served []string) error {
 func (a *Application) buildWorkerConfig(p pool, warnings map[*implementation]*sync.Once) (WorkerConfig, error) {
 	config := a.Worker
 	config.Queues, config.Concurrency, config.Handlers = p.queues, p.concurrency, map[string]Handler{}
-	if config.ID != "" {
-		config.ID += p.name
-	} else {
-		config.ID = truncate(newWorkerID()+p.name, workerIDBytesMax)
-	}
+	config.ID = extendID(cmp.Or(config.ID, newWorkerID()), p.name, workerIDBytesMax)
 	if p.hasPlainHandlers && len(p.queues) > 0 {
 		maps.Copy(config.Handlers, a.Worker.Handlers)
 	} else {

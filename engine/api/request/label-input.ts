@@ -1,4 +1,6 @@
 // Validation of labels (searchable) and metadata (not searchable): count, length and total size.
+// The entries that a client adds and cannot leave out do not count, so that they never make a valid
+// call invalid.
 
 import { apiLimits, namePatterns } from '#proto'
 import { type InputContext, tooMany } from './validate.ts'
@@ -10,12 +12,17 @@ const labelLimits = {
   count: apiLimits.labelCountMax,
   key: apiLimits.labelKeyCharsMax,
   value: apiLimits.labelValueCharsMax,
+  // An application gives these to its workers, queues and schedules.
+  uncounted: ['application', 'declared', 'pools', 'revision', 'steps', 'version'].map(
+    (name) => `schedd/${name}`,
+  ),
 }
 const metadataLimits = {
   name: 'metadata',
   count: apiLimits.metadataCountMax,
   key: apiLimits.metadataKeyCharsMax,
   value: apiLimits.metadataValueCharsMax,
+  uncounted: ['schedd/tracking-id'],
 }
 
 export function checkLabels(labels: TextMap, context: InputContext): void {
@@ -29,7 +36,11 @@ function checkMap(
 ): void {
   if (map === undefined) return
   const keys = Object.keys(map)
-  if (keys.length > limits.count) v.add(`${path}${limits.name}`, tooMany(keys, limits.count))
+  if (keys.length > limits.count) {
+    const counted = keys.filter((key) => !limits.uncounted.includes(key))
+    if (counted.length > limits.count)
+      v.add(`${path}${limits.name}`, tooMany(counted, limits.count))
+  }
   const fieldOf = (key: string): string => `${path}${limits.name}[${JSON.stringify(key)}]`
   for (const key of keys) {
     if (!namePatterns.labelKey.test(key)) {
@@ -47,6 +58,7 @@ export function checkMetadata(metadata: TextMap, context: InputContext): void {
   const { violations: v, path } = context
   let bytes = 0
   for (const key in metadata) {
+    if (metadataLimits.uncounted.includes(key)) continue
     bytes += Buffer.byteLength(key) + Buffer.byteLength(metadata[key] ?? '')
   }
   if (bytes <= apiLimits.metadataBytesMax) return

@@ -54,7 +54,7 @@ func execute(ctx context.Context, c command) (message, error) {
 	case "createTask":
 		return describeTask(client.Tasks.Create(ctx, buildTask(c), requestID))
 	case "createBatch":
-		_, err := client.Tasks.CreateBatch(ctx, []schedd.Task{buildTask(c), buildTask(c)})
+		_, err := client.Tasks.CreateBatch(ctx, []schedd.Task{buildTask(c), buildTask(c)}, requestID)
 		return nil, err
 	case "getTask":
 		return describeTask(client.Tasks.Get(ctx, c.TaskID))

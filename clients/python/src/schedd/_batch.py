@@ -1,5 +1,6 @@
 """Splits the items of `create_many` into batches and tracks their outcomes. It does no I/O."""
 
+import hashlib
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -11,6 +12,7 @@ from schedd._inputs import encode_schedule, encode_task
 from schedd._tracing import active_trace_context
 from schedd._wire import Json
 
+REQUEST_ID_CHARACTERS_MAX = 128
 BATCH_TASKS_MAX = 500
 # By default, nginx refuses a request of more than 1 MiB. The request ids need room too.
 BATCH_BYTES_MAX = 768 * 1024
@@ -49,8 +51,16 @@ def encode_new_task(fields: TaskFields, prefix: str = "") -> Json:
     return {"traceContext": active_trace_context(), **encode_task(TaskFields, fields, prefix)}
 
 
+def _derive_item_id(request_id: str, position: int) -> str:
+    """Hashes the id only if it must, since a repeated batch has to derive what older clients did."""
+    item_id = f"{request_id}.{position}"
+    if len(item_id) <= REQUEST_ID_CHARACTERS_MAX:
+        return item_id
+    return f"{hashlib.sha256(request_id.encode()).hexdigest()}.{position}"
+
+
 def build_task_items(tasks: Iterable[TaskFields], request_id: str) -> list[Item]:
-    items = [(Item({}, f"{request_id}.{at}"), fields) for at, fields in enumerate(tasks)]
+    items = [(Item({}, _derive_item_id(request_id, at)), fields) for at, fields in enumerate(tasks)]
     for at, (item, fields) in enumerate(items):
         try:
             item.body = encode_new_task(fields, f"tasks[{at}].")
@@ -61,7 +71,7 @@ def build_task_items(tasks: Iterable[TaskFields], request_id: str) -> list[Item]
 
 
 def build_schedule_items(schedules: Mapping[str, ScheduleFields], request_id: str) -> list[Item]:
-    items = [Item({}, f"{request_id}.{at}", name) for at, name in enumerate(schedules)]
+    items = [Item({}, _derive_item_id(request_id, at), name) for at, name in enumerate(schedules)]
     for item in items:
         try:
             item.body = {**encode_schedule(schedules[item.id]), "scheduleId": item.id}

@@ -35,7 +35,8 @@ def check_limits(fields: Mapping[str, Any], now: Optional[datetime]) -> None:
         _check_span("jitter.max", jitter.max, timedelta(), DAY)
     _check_retry(fields.get("retry") or RetryPolicy())
     _check_texts("labels", fields.get("labels") or {}, 255)
-    metadata = fields.get("metadata") or {}
+    metadata = dict(fields.get("metadata") or {})
+    metadata.pop("schedd/tracking-id", None)  # A node does not count what the client has added.
     _check_texts("metadata", metadata, 4096)
     size = sum(len(f"{key}{value}".encode()) for key, value in metadata.items())
     _check_count("metadata", size, 16 * 1024, "bytes")

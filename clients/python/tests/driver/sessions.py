@@ -84,7 +84,7 @@ class Session:
             return describe_task(await call(client.tasks.create, request_id=request_id, **fields))
         if op == "createBatch":
             tasks = [{"worker": "job", "payload": c["payload"]}] * 2
-            for result in await call(client.tasks.create_many, tasks):
+            for result in await call(client.tasks.create_many, tasks, request_id=request_id):
                 if result.error:
                     raise result.error
             return {}

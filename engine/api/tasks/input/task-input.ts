@@ -181,8 +181,12 @@ export function parseCallbacks<Event extends string>(
   const { violations: v, path } = context
   const { callbacks = [], priority, labels, retention } = owner
   if (callbacks.length === 0) return []
-  if (callbacks.length > apiLimits.callbackCountMax) {
-    v.add(`${path}callbacks`, tooMany(callbacks, apiLimits.callbackCountMax))
+  // The callback that runs a job's failure handler is added for the caller, so it does not count.
+  const failureHandler = `${owner.target?.worker?.handler ?? ''}:failure`
+  const added = callbacks.findIndex(({ target }) => target?.worker?.handler === failureHandler)
+  const counted = added === -1 ? callbacks : callbacks.toSpliced(added, 1)
+  if (counted.length > apiLimits.callbackCountMax) {
+    v.add(`${path}callbacks`, tooMany(counted, apiLimits.callbackCountMax))
     return []
   }
   return callbacks.map((callback, position) => {
