@@ -7,6 +7,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Locator } from 'playwright-core'
+import { application, job, RetryAfter, Snooze } from '#sdk'
 import { startReceiver } from '../receiver/receiver.ts'
 import { press } from './forms.ts'
 import {
@@ -107,6 +108,47 @@ test('tasks are found by their payload, given a new policy, and run again', asyn
   await page.getByText('Copy of').waitFor()
   const copy = await client.getTask(decodeURIComponent(page.url().split('/').at(-1) ?? ''))
   assert.deepEqual([copy.attemptTimeoutMs, copy.retry?.maxAttempts], [120_000, 7])
+})
+
+test('the overview and the chips count snoozed tasks apart, and select them', async (t) => {
+  const shown = await joinDashboard(t)
+  if (shown === undefined) return
+  const { client, page, namespace } = shown
+  const jobs = [
+    job('failing', { run: () => Promise.reject(new RetryAfter('2h')) }),
+    job('polling', { run: () => Promise.reject(new Snooze('2h')) }),
+    job('napping', { run: (_, { step }) => step.sleep('nap', '2h') }),
+  ]
+  const app = application({ name: 'shop', jobs, client })
+  const worker = await app.start({ log() {}, onHandlerError() {} })
+  for (const { name } of jobs) {
+    await client.createTask({ taskId: `${name}-1`, worker: { handler: name } })
+    await client.waitTask(`${name}-1`, { states: ['RETRYING'] })
+  }
+  await worker.stop()
+  const awaitRows = async (...names: string[]): Promise<void> => {
+    for (const { name } of jobs) {
+      const link = page.getByRole('link', { name: new RegExp(`${name}-1`) })
+      await link.waitFor({ state: names.includes(name) ? 'visible' : 'detached' })
+    }
+  }
+  const toggle = (name: RegExp): Promise<void> => page.getByRole('button', { name }).click()
+  await page.goto(`/#/${namespace}/overview`)
+  await page.getByRole('link', { name: /retrying\s*1\s*and 2 snoozed or sleeping/i }).click()
+  await awaitRows('failing', 'polling', 'napping')
+  await toggle(/^retrying\s*1$/i)
+  await awaitRows('polling', 'napping')
+  await toggle(/^snoozed$/i)
+  await awaitRows('napping')
+  await saveScreenshots(page, 'snoozed-chips')
+  await toggle(/^retrying\s*1$/i)
+  await toggle(/^snoozed or sleeping\s*2$/i)
+  await awaitRows('failing')
+  await toggle(/^snoozed or sleeping\s*2$/i)
+  await awaitRows('failing', 'polling', 'napping')
+  await page.getByText('Change all').click()
+  await page.getByText('Cancel all matching').click()
+  await page.getByText('The filter matches 2 snoozed or sleeping tasks.').waitFor()
 })
 
 test('a dead letter that succeeded too late is marked, and a retry asks first', async (t) => {

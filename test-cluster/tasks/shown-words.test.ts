@@ -1,9 +1,11 @@
-// Feeds the words that schedctl and the dashboard show back into their filters. A failure means
-// that a user cannot select what a list shows, or cancels healthy jobs along with failed ones.
+// Feeds the words that schedctl shows back into its filters, and into those of the API. The dashboard
+// shares these words. A failure means that a user cannot select what a list shows, or cancels
+// healthy jobs along with failed ones.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { internalRoot } from '#proto'
+import { type Message, nameState, parseStateWords } from '#proto/fields'
 import { application, job, NonRetryableError, RetryAfter, Snooze } from '#sdk'
 import { Schedctl } from '../../cli/testing/schedctl-process.ts'
 import { failureGroupKind } from '../../cli/views/failure-kinds.ts'
@@ -11,10 +13,8 @@ import { occurrenceKind, scheduleKind } from '../../cli/views/schedule-kinds.ts'
 import { eventKind } from '../../cli/views/resource-kinds.ts'
 import { taskKind } from '../../cli/views/task-kinds.ts'
 import { startShardedCluster } from '../../testkit/testing/recorded-cluster.ts'
-import type { Message, Task } from '../../web/messages.ts'
-import { parseTaskFilter, toTaskFilterOptions, toTaskQuery } from '../../web/tasks/filter.ts'
-import { planStateChips } from '../../web/tasks/state-chips.ts'
-import { nameTaskState } from '../../web/tasks/words.ts'
+
+type Task = Message<'Task'>
 
 /** Starts a cluster with a task in each lasting state, which is named after its job. */
 async function startShop(t: TestContext) {
@@ -54,11 +54,14 @@ async function startShop(t: TestContext) {
   }
   const list = async (options: string): Promise<string[]> =>
     (await table(`task list --columns task ${options}`)).flat().sort()
-  async function get<Answer>(path: string, states = ''): Promise<Answer> {
-    const query = Object.entries(toTaskQuery(parseTaskFilter({ states })))
-    const pairs = query.flatMap(([name, value]) => [value].flat().map((one) => `${name}=${one}`))
+  async function get<Answer>(path: string, word?: string): Promise<Answer> {
+    const { states, retryingKinds } = parseStateWords(word === undefined ? [] : [word])
+    const pairs = [
+      ...states.map((one) => `filter.states=TASK_STATE_${one}`),
+      ...retryingKinds.map((one) => `filter.retryingKinds=RETRYING_KIND_${one}`),
+    ]
     const answer = await fetch(`${schedd.url}/v1/namespaces/default/${path}?${pairs.join('&')}`)
-    assert.ok(answer.ok, states)
+    assert.ok(answer.ok, word)
     return (await answer.json()) as Answer
   }
   return { clock, run, table, list, get }
@@ -70,7 +73,7 @@ test('what is shown can be selected', async (t) => {
   const { clock, run, table, list, get } = await startShop(t)
   const listByRest = async (states?: string): Promise<readonly Task[]> =>
     (await get<Message<'ListTasksResponse'>>('tasks', states)).tasks ?? []
-  const shown = Map.groupBy(await listByRest(), (task) => nameTaskState(task).toUpperCase())
+  const shown = Map.groupBy(await listByRest(), nameState)
   const retrying = ['calling', 'failing', 'napping', 'polling']
 
   await t.test('each state selects the tasks that are shown with it', async () => {
@@ -83,8 +86,7 @@ test('what is shown can be selected', async (t) => {
     for (const [name, tasks] of shown) {
       // RETRYING has always selected every task between attempts.
       const word = name === 'RETRYING' ? 'BACKOFF' : name
-      const { state } = toTaskFilterOptions(parseTaskFilter({ states: word }))
-      assert.deepEqual(await list(`--state ${String(state)}`), idsOf(tasks), word)
+      assert.deepEqual(await list(`--state ${word.toLowerCase()}`), idsOf(tasks), word)
       assert.deepEqual(idsOf(await listByRest(word)), idsOf(tasks), word)
       await run(`task wait ${idsOf(tasks)[0]} --state ${word} --for 1s`)
     }
@@ -102,12 +104,7 @@ test('what is shown can be selected', async (t) => {
       assert.equal(rows.flatMap(([words = '']) => words.split(',')).length, shown.size)
       for (const [words = '', amount] of rows) assert.equal(Number(amount), count(words), words)
     }
-    const counts = await get<Message<'CountTasksResponse'>>('tasks:count')
-    for (const chip of planStateChips(counts, []).chips) {
-      assert.equal(chip.count, count(chip.value.replace('BACKOFF', 'RETRYING')), chip.label)
-      assert.equal(chip.count, (await listByRest(chip.value)).length, chip.label)
-    }
-    const { byState = [] } = counts
+    const { byState = [] } = await get<Message<'CountTasksResponse'>>('tasks:count')
     const snoozed = byState.find(({ state }) => state === 'TASK_STATE_RETRYING')
     const stats = (await run('queue stats default')).stdout
     const figures = /retrying: +(\d+)\nof them snoozed: +(\d+)/.exec(stats)?.slice(1)

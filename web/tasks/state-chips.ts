@@ -42,6 +42,8 @@ export function planStateChips(
       { value: snoozedWords.join(), label: 'snoozed or sleeping', count: count && snoozed },
     ]
   })
-  const words = given.flatMap((word) => (word === 'RETRYING' && isSplit ? retryingWords : [word]))
+  const words = given.flatMap((word): readonly string[] =>
+    word === 'RETRYING' && isSplit ? retryingWords : [word],
+  )
   return { chips, words }
 }

@@ -209,7 +209,7 @@ export async function changeRecords<R>(
     const outcome = outcomes[i]
     if (outcome === undefined) throw new SchedulerError('INTERNAL', 'a command has no outcome')
     if (outcome.ok && !outcome.repeated) tally.succeeded += 1
-    else if (outcome.ok || harmlessCodes.includes(outcome.code)) tally.unchanged += 1
+    else if (outcome.ok || harmlessCodes.some((code) => code === outcome.code)) tally.unchanged += 1
     else if (outcome.code === 'VERSION_MISMATCH') conflicts.push(key)
     else
       tally.failures.push(

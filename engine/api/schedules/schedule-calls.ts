@@ -1,6 +1,7 @@
 // Helpers that read and write a schedule on its shard, and convert the results to API responses and
 // errors.
 
+import { assert } from '#base/assert'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
@@ -188,6 +189,7 @@ export function requireAccepted({ outcome, key }: WrittenSchedule): Accepted {
   if (outcome.ok) return outcome
   const { code, version } = outcome
   if (code === 'SCHEDULE_NOT_FOUND') throw notFound(key)
+  assert(code !== 'ID_RESERVED', 'only the creation of a task is refused for its id')
   const etag = formatEtag(version)
   const messages: Readonly<Partial<Record<ErrorCode, string>>> = {
     SCHEDULE_EXISTS: 'exists already; update it, or choose another schedule_id',
