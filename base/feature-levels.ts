@@ -130,6 +130,12 @@ export const rulesSince = {
   snoozesAreMarked: 14,
   /** A caller's task never takes the place of a run, or of another task that we named (ID-1). */
   serverIdsAreProtected: 15,
+  /** Sleeps and calls enter the order of a job's outcomes at its next grant, by time (STEP-8). */
+  stepsEndInOrder: 15,
+  /** A step's result is stored although its lease has ended (STEP-9). */
+  lateStepsAreStored: 15,
+  /** Once its maximum wait is over, no edit cancels a debounced job that waits (STEP-10). */
+  debouncedJobsFinish: 15,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

@@ -620,6 +620,8 @@ export type StepFault =
   | 'RESULTS_TOO_LARGE'
   | 'OUTDATED_PAYLOAD'
   | 'NEEDS_NEW_KEY'
+  | 'STORED_LATE'
+  | 'SUCCEEDED_LATE'
 
 /** Which rule of groups a command would break. */
 export type GroupFault =
@@ -680,7 +682,7 @@ export type Outcome =
       /** The reason for GROUP_REFUSED. `position` is the index of the child at fault. */
       readonly fault?: GroupFault
       readonly position?: number
-      /** The reason for STEP_REFUSED. */
+      /** The reason for STEP_REFUSED, or STORED_LATE with STALE_LEASE. */
       readonly stepFault?: StepFault
       /** The state of the existing task, given with TASK_EXISTS. */
       readonly state?: TaskState

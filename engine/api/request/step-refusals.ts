@@ -20,9 +20,18 @@ const sentences: Readonly<Record<StepFault, string>> = {
   NEEDS_NEW_KEY:
     'has stored steps, which belong to its present payload and need a worker; set ' +
     'new_idempotency_key (--new-key) to drop them and start from the top',
+  STORED_LATE:
+    "is no longer leased under this token, but the step's result is stored; take no further " +
+    'step, because another attempt continues the job',
+  SUCCEEDED_LATE:
+    'has got a late result for this step from an earlier attempt; end this attempt, and the ' +
+    'next one continues with that result',
 }
 
 export function toStepError(fault: StepFault, key: string): SchedulerError {
-  const metadata = { task: key, rule: fault }
-  return new SchedulerError('STEP_REFUSED', `task ${key} ${sentences[fault]}`, { metadata })
+  // Clients make a dead letter if a refusal names a rule, and a late result is nobody's mistake.
+  const isLate = fault === 'STORED_LATE' || fault === 'SUCCEEDED_LATE'
+  const metadata = { task: key, ...(!isLate && { rule: fault }) }
+  const code = fault === 'STORED_LATE' ? 'STALE_LEASE' : 'STEP_REFUSED'
+  return new SchedulerError(code, `task ${key} ${sentences[fault]}`, { metadata })
 }

@@ -13,6 +13,7 @@ import {
   countedAttempts,
   formatIdempotencyKey,
   limits,
+  listGrantedSteps,
   namespaceOf,
   type TaskRecord,
 } from '#machine'
@@ -40,6 +41,7 @@ export function buildAssignment(
   const own = taskToWire(task, { shard, clockMs, full: true, isForReceiver: true })
   const reported = findReportedWait(task)
   const wire = reported ? { ...own, awaited: progressToWire(reported.task, reported.stage) } : own
+  const steps = task.extra?.steps ? listGrantedSteps(task.extra.steps) : []
   const traceContext = tracer?.headersOf(task)
   return {
     task: traceContext === undefined ? wire : { ...wire, traceContext },
@@ -48,7 +50,7 @@ export function buildAssignment(
     idempotencyKey: formatIdempotencyKey(task),
     lastAttempt: isOnce || (maxAttempts > 0 && countedAttempts(task) >= maxAttempts),
     lostWorkerCount: countLostWorkers(task),
-    steps: task.extra?.steps?.list.map((step) => stepToWire({ ...step, log: [] }, true)) ?? [],
+    steps: steps.map((step) => stepToWire({ ...step, log: [] }, true)),
     stepScope: '',
     inputForm: '',
     mayIgnoreFields: false,

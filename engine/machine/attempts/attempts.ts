@@ -40,6 +40,7 @@ import {
 import { markOthers } from '../tasks/lineage.ts'
 import type { AttemptOutcome } from '../records/states.ts'
 import { countedAttempts, dueAtMs, hasEnded } from '../tasks/task-rules.ts'
+import { isSpared } from '../steps/debounced-jobs.ts'
 import { failExhaustedSteps } from '../steps/step-failures.ts'
 import { computeWakeMs } from '../steps/step-waits.ts'
 
@@ -327,7 +328,8 @@ function release(
     'resetsAttempts' | 'agesAnew' | 'isUnread' | 'awaitsSteps'
   >,
 ): void {
-  if (task.extra?.isReplaced === true) {
+  const goesOn = next.awaitsSteps === true && isSpared(state, task.extra?.sparedFromMs)
+  if (task.extra?.isReplaced === true && !goesOn) {
     endAttempt(state, task, attempt, replaced)
     return
   }

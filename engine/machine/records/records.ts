@@ -368,7 +368,7 @@ export interface TaskExtra {
   readonly reservation: Reservation | undefined
   /** The event that the task reports, if it is a callback. */
   readonly cause: CallbackCause | undefined
-  /** True if a later task is replacing this one, so the attempt in flight is its last. */
+  /** True if a later task is replacing this one, so it is not retried (but see STEP-10). */
   readonly isReplaced?: boolean | undefined
   /** The last attempt that a worker snoozed or released, to recognise a repeated report. */
   readonly released?: ReleasedAttempt | undefined
@@ -397,6 +397,8 @@ export interface TaskExtra {
   /** This tells a snooze from a retry's backoff. It lasts until the next grant or redrive. */
   readonly snoozeKind?: (typeof snoozeKinds)[number] | undefined
   readonly steps?: Steps | undefined
+  /** From this time on, edits do not cancel the debounced job while it waits (STEP-10). */
+  readonly sparedFromMs?: number | undefined
 }
 
 /** Links a task with its original and its copies, which stand for the same work (copies.ts). */

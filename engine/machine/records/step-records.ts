@@ -34,6 +34,8 @@ export interface StepRecord extends StepReport {
   readonly attemptCount: number
   /** How many steps the task had when this one last changed. No later step can have preceded it. */
   readonly stepCountAtChange: number
+  /** True if the step has ended since the last grant, and no handler knows its outcome (STEP-8). */
+  readonly isUnseen?: boolean | undefined
 }
 
 export interface Steps {

@@ -7,6 +7,7 @@ import { noSteps, type StepRecord } from '../records/step-records.ts'
 import { amendSteps, type State } from '../state.ts'
 import { listStepsToRedrive } from './step-failures.ts'
 import { replaceStepList } from './step-list.ts'
+import { unmarkUnseen } from './step-order.ts'
 import { collectEndedCalls } from './step-waits.ts'
 
 /** Takes back the failures that ended the job, and calls `redrive` for their failed children. */
@@ -25,7 +26,7 @@ export function redriveSteps(
     // The handler takes a forgotten step anew. For a call, that creates another child.
     if (child === undefined || child.state === 'CANCELLED' || child.state === 'EXPIRED') return []
     children.push(child)
-    return [{ ...step, state: 'WAITING', endedAtMs: 0 }]
+    return [{ ...unmarkUnseen(step), state: 'WAITING', endedAtMs: 0 }]
   })
   amendSteps(state, task, { steps: replaceStepList({ ...before, uncaught: '' }, list) })
   for (const child of children)
@@ -35,6 +36,6 @@ export function redriveSteps(
 }
 
 /** The other children run again only if a client names them. */
-function isSafeToRepeat(child: TaskRecord): boolean {
+export function isSafeToRepeat(child: TaskRecord): boolean {
   return child.definition.guarantee === 'AT_LEAST_ONCE' && !isKnownDone(child)
 }

@@ -1,15 +1,22 @@
 // Applies the commands with which a running attempt stores its steps.
-//   STEP-1. A completed step never changes, and only the lease in force stores a step. A task loses
-//       its completed steps only together with its idempotency key.
+//   STEP-1. A completed step never changes once a handler may have seen it, and only the lease in
+//       force continues from a step. A task loses its completed steps only together with its
+//       idempotency key.
 //   STEP-2. Each step gets the task's whole timeout, attempts and maximum age. A loop of a thousand
 //       steps would otherwise have to fit into the limits that were meant for one.
+//   STEP-9. A result that arrives after its lease has ended is stored, unless the step has another
+//       outcome or the task has other content. Otherwise a function that blocks its worker for
+//       longer than a lease would succeed, and be repeated, in every attempt.
 
+import { hasEarlierContent } from '../attempts/attempt-facts.ts'
 import { keepNewestLines } from '../attempts/attempt-output.ts'
+import { hasSucceeded, maySucceedLate } from '../attempts/late-success.ts'
 import type { BlameStep, Outcome, SaveStep, StepFault } from '../command.ts'
 import { addCalledChild } from '../groups/group-commands.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import type { Lease, TaskRecord } from '../records/records.ts'
-import { noSteps, type StepRecord, type StepReport } from '../records/step-records.ts'
+import { noSteps, type StepRecord, type StepReport, type Steps } from '../records/step-records.ts'
 import { amendSteps, extendLease, nowMs, ok, type State } from '../state.ts'
 import { markIfMayHaveRunBeforeRestore } from '../tasks/lost-period.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
@@ -17,15 +24,24 @@ import { listFailingSteps } from './step-failures.ts'
 import { copyResult, findStep, hasRoomForResult, putSteps } from './step-list.ts'
 
 const stale: Outcome = { ok: false, code: 'STALE_LEASE', version: 0 }
+const storedLate: Outcome = { ...stale, stepFault: 'STORED_LATE' }
 
 export function saveStep(state: State, { key, token, step, child }: SaveStep): Outcome {
   const task = state.tasks.read(key)
-  if (!mayStoreSteps(task, token)) return stale
+  if (!mayStoreSteps(task, token)) {
+    // The answer is a refusal in any case, so that the handler takes no further step.
+    return task && saveLateResult(state, task, token, step) ? storedLate : stale
+  }
   const { version } = task
   const before = findStep(task, step.name)
+  // A late result has arrived while this attempt ran the same step. The handler continues with its
+  // own result, so a replay needs that one. After a failure it must not continue at all.
+  const meetsLateResult = before?.isUnseen === true && before.kind === 'RUN' && step.kind === 'RUN'
+  if (meetsLateResult && step.state !== 'COMPLETED')
+    return { ok: false, code: 'STEP_REFUSED', version, stepFault: 'SUCCEEDED_LATE' }
   // An attempt runs a step once, so a second report under the same token repeats the first.
   const isOpen = before === undefined || (before.state === 'RETRYING' && before.token !== token)
-  if (!isOpen && before.kind === step.kind) return ok(version, true)
+  if (!isOpen && !meetsLateResult && before.kind === step.kind) return ok(version, true)
   const stepFault = findStepFault(task, step)
   if (stepFault !== undefined) return { ok: false, code: 'STEP_REFUSED', version, stepFault }
   const added = child && addCalledChild(state, task, child)
@@ -33,9 +49,7 @@ export function saveStep(state: State, { key, token, step, child }: SaveStep): O
   // The old cluster may have begun the same sleep earlier, and have gone past it (RESTORED-4).
   markIfMayHaveRunBeforeRestore(state, task)
   const steps = putSteps(task.extra?.steps ?? noSteps, [{ ...mergeReport(before, step), token }])
-  // A step that keeps failing must not get more attempts because its neighbours make progress.
-  const usedCount = Math.max(1, ...listFailingSteps(steps, token).map((one) => one.attemptCount))
-  const renewed = Math.max(0, task.attemptCount - usedCount)
+  const renewed = countForgivenAttempts(task, steps, token)
   if (step.state === 'RETRYING') {
     const attemptsBefore = Math.min(renewed, task.extra?.attemptsBefore ?? 0)
     amendSteps(state, task, { steps, attemptsBefore })
@@ -44,6 +58,33 @@ export function saveStep(state: State, { key, token, step, child }: SaveStep): O
     renewTimeout(state, task, task.lease)
   }
   return ok(version)
+}
+
+/** Stores the result of an attempt that was given up (STEP-9), and returns whether it did. */
+function saveLateResult(state: State, task: TaskRecord, token: number, step: StepReport): boolean {
+  if (step.kind !== 'RUN' || step.state !== 'COMPLETED') return false
+  if (!isRuleActive(state, 'lateStepsAreStored')) return false
+  const attempt = task.attempts.find((one) => one.token === token)
+  if (attempt?.worker === undefined || !maySucceedLate(attempt)) return false
+  // A failed or cancelled job does keep the result, for its redrive or the undo of its cancel.
+  if (hasEarlierContent(attempt) || hasSucceeded(task)) return false
+  const before = findStep(task, step.name)
+  if (before !== undefined && before.state !== 'RETRYING') return false
+  if (findStepFault(task, step) !== undefined) return false
+  const late = { ...mergeReport(before, step), token, isUnseen: true }
+  const steps = putSteps(task.extra?.steps ?? noSteps, [late])
+  const lastToken = (task.lease ?? task.attempts.at(-1) ?? attempt).token
+  const renewed = countForgivenAttempts(task, steps, lastToken)
+  const attemptsBefore = Math.max(renewed, task.extra?.attemptsBefore ?? 0)
+  amendSteps(state, task, { steps, attemptsBefore })
+  return true
+}
+
+/** Counts the attempts that no longer count for the retry policy after a step (STEP-2). */
+function countForgivenAttempts(task: TaskRecord, steps: Steps, token: number): number {
+  // A step that keeps failing must not get more attempts because its neighbours make progress.
+  const usedCount = Math.max(1, ...listFailingSteps(steps, token).map((one) => one.attemptCount))
+  return Math.max(0, task.attemptCount - usedCount)
 }
 
 export function blameStep(state: State, { key, token, name }: BlameStep): Outcome {
@@ -72,7 +113,9 @@ export function findStepFault(task: TaskRecord, step: StepReport): StepFault | u
   if (step.state === 'WAITING' && extra?.orderingKey !== undefined) return 'ORDERED'
   if (before !== undefined && before.kind !== step.kind) return 'OTHER_KIND'
   if (before === undefined && steps.list.length >= limits.stepsMax) return 'TOO_MANY_STEPS'
-  return hasRoomForResult(steps, step.result) ? undefined : 'RESULTS_TOO_LARGE'
+  // The result may take the place of a late one.
+  const resultBytes = steps.resultBytes - (before?.result.length ?? 0)
+  return hasRoomForResult({ ...steps, resultBytes }, step.result) ? undefined : 'RESULTS_TOO_LARGE'
 }
 
 /** Combines a report with what the step's earlier attempts have left. */

@@ -31,14 +31,16 @@ export function failExhaustedSteps(steps: Steps, attempt: AttemptRecord): Steps 
 
 /**
  * Lists the steps that a redrive tries again: the failure that ended the job, those that failed
- * beside it, and those after which no step began. The handler has caught any other failure and
- * taken further steps because of it. If that one succeeded now, the job would have taken both ways.
+ * beside it, those that no handler has seen, and those after which no step began. The handler has
+ * caught any other failure and taken further steps because of it. If that one succeeded now, the
+ * job would have taken both ways.
  */
 export function listStepsToRedrive({ list, uncaught }: Steps): StepRecord[] {
   const fatal = list.find(({ name }) => name === uncaught)
   const counts = [list.length, fatal?.stepCountAtChange]
   return list.filter(
-    ({ state, stepCountAtChange }) =>
-      state === 'RETRYING' || (state === 'FAILED' && counts.includes(stepCountAtChange)),
+    ({ state, stepCountAtChange, isUnseen }) =>
+      state === 'RETRYING' ||
+      (state === 'FAILED' && (isUnseen === true || counts.includes(stepCountAtChange))),
   )
 }

@@ -14,6 +14,7 @@ import { invalidStepType, noSteps, type StepRecord, type Steps } from '../record
 import { addExtra, amendSteps, changeTask, nowMs, type State } from '../state.ts'
 import { dueAtMs, hasEnded, isSuspended } from '../tasks/task-rules.ts'
 import { copyResult, hasRoomForResult, listWaitingSteps, putSteps } from './step-list.ts'
+import { markUnseen, placeUnseenSteps } from './step-order.ts'
 
 /** Computes when the handler of a suspended job has to run next. */
 export function computeWakeMs(state: State, task: TaskRecord): number {
@@ -35,7 +36,7 @@ export function computeWakeMs(state: State, task: TaskRecord): number {
 
 /** Prepares the steps for the attempt that is being granted. Call it inside `changeTask`. */
 export function resumeSteps(state: State, task: TaskRecord, before: Steps): void {
-  const steps = endSleeps(before, state.clockMs, state.clockMs)
+  const steps = placeUnseenSteps(endSleeps(state, before, state.clockMs, state.clockMs))
   addExtra(task, { steps: { ...steps, hasUnseenEnd: false, uncaught: '' } })
 }
 
@@ -44,18 +45,19 @@ export function skipNextSleep(state: State, task: TaskRecord): void {
   const sleeps = listWaitingSteps(task).filter(({ kind }) => kind === 'SLEEP')
   if (sleeps.length === 0) return
   const untilMs = Math.min(...sleeps.map(({ endedAtMs }) => endedAtMs))
-  addExtra(task, { steps: endSleeps(task.extra?.steps ?? noSteps, untilMs, nowMs(state)) })
+  addExtra(task, { steps: endSleeps(state, task.extra?.steps ?? noSteps, untilMs, nowMs(state)) })
 }
 
 /** Ends the sleeps that last until `untilMs` at most, and records no end later than `atMs`. */
-function endSleeps(steps: Steps, untilMs: number, atMs: number): Steps {
+function endSleeps(state: State, steps: Steps, untilMs: number, atMs: number): Steps {
   const ended = steps.list
     .filter(
       (step) => step.kind === 'SLEEP' && step.state === 'WAITING' && step.endedAtMs <= untilMs,
     )
     .sort((a, b) => a.endedAtMs - b.endedAtMs)
     .map((step): StepRecord => {
-      return { ...step, state: 'COMPLETED', endedAtMs: Math.min(step.endedAtMs, atMs) }
+      const endedAtMs = Math.min(step.endedAtMs, atMs)
+      return markUnseen(state, { ...step, state: 'COMPLETED', endedAtMs })
     })
   return ended.length === 0 ? steps : putSteps(steps, ended)
 }
@@ -69,7 +71,8 @@ export function reportEndToCaller(state: State, child: TaskRecord): void {
   if (caller === undefined || step === undefined) return
   const before = caller.extra?.steps ?? noSteps
   const ended = { ...step, ...describeCallEnd(before, child), endedAtMs: child.endedAtMs }
-  amendSteps(state, caller, { steps: { ...putSteps(before, [ended]), hasUnseenEnd: true } })
+  const steps = putSteps(before, [markUnseen(state, ended)])
+  amendSteps(state, caller, { steps: { ...steps, hasUnseenEnd: true } })
   wakeIfSooner(state, caller)
 }
 

@@ -19,11 +19,13 @@ import type {
   Reservation,
   ReservationRecord,
   TaskDefinition,
+  TaskExtra,
   TaskRecord,
 } from '../records/records.ts'
 import { addExtra, changeTask, insertTask, ok, removeTask, type State } from '../state.ts'
+import { computeSparedFromMs, isSpared } from '../steps/debounced-jobs.ts'
 import { buildReplacingRevision, isKeyUnsafe, isRefusal } from './revisions.ts'
-import { hasEnded, isWaiting, plainTask } from './task-rules.ts'
+import { hasEnded, isSuspended, isWaiting, plainTask } from './task-rules.ts'
 import { cancelNow } from './cancel-task.ts'
 import { createCopy, rejoinLineage } from './copies.ts'
 import { redefine } from './edit-task.ts'
@@ -75,9 +77,10 @@ export function refuseExisting(task: TaskRecord, wanted: TaskDefinition): Outcom
 function insertNew(
   state: State,
   { key, definition, requestHash, reservation, rejoins }: CreateTask,
+  inherited: Pick<TaskExtra, 'sparedFromMs'> = {},
 ): Outcome {
   const requests = withRequest([], { hash: requestHash, version: 1, attempt: 0 })
-  const extra = reservation === undefined ? undefined : { ...plainTask, reservation }
+  const extra = reservation === undefined ? undefined : { ...plainTask, reservation, ...inherited }
   const task = insertTask(state, { key, definition, requests, origin: undefined, extra })
   if (reservation !== undefined) reserve(state, reservation, key)
   if (rejoins !== undefined) rejoinLineage(state, task, rejoins)
@@ -176,15 +179,7 @@ function resolveConflict(
       // A task with children or steps cannot be edited, because they belong to its old content.
       const isEditable = isWaiting(task) && !task.extra?.family?.started && !task.extra?.steps
       if (createsTaskForLateEdit(reservation) && (!isEditable || isKeyUnsafe(state, task))) {
-        // A retry of the old content must not arrive after the new task, which takes the key.
-        if (isEditable || task.state === 'RETRYING') {
-          cancelNow(state, task, { hash: 0, reason: '', end: 'REPLACED' })
-        } else if (!hasEnded(task)) {
-          changeTask(state, task, task.state, (t) =>
-            addExtra(t, { isReplaced: true, reservation: undefined }),
-          )
-        }
-        return insertNew(state, command)
+        return insertSuccessor(state, command, task, isEditable)
       }
       if (!isEditable || (task.attemptCount > 0 && !createsTaskForLateEdit(reservation)))
         return refused
@@ -197,6 +192,31 @@ function resolveConflict(
       return { ...ok(task.version), existingTask: task.key }
     }
   }
+}
+
+/** Makes a new task of an edit that is too late to change the holder. It takes over the key. */
+function insertSuccessor(
+  state: State,
+  command: CreateTask,
+  holder: TaskRecord,
+  isEditable: boolean,
+): Outcome {
+  if (hasEnded(holder)) return insertNew(state, command)
+  const sparedFromMs =
+    command.reservation && computeSparedFromMs(state, holder, command.reservation)
+  const isOverdue = isSpared(state, sparedFromMs)
+  const spared = sparedFromMs === undefined ? {} : { sparedFromMs }
+  const goesOn = isOverdue && isSuspended(holder)
+  // A retry of the old content must not arrive after the new task.
+  if (isEditable || (holder.state === 'RETRYING' && !goesOn)) {
+    cancelNow(state, holder, { hash: 0, reason: '', end: 'REPLACED' })
+  } else {
+    changeTask(state, holder, holder.state, (t) =>
+      addExtra(t, { isReplaced: true, reservation: undefined, ...spared }),
+    )
+  }
+  // The new task stands for the holder's edits too, so their maximum wait goes on (STEP-10).
+  return insertNew(state, command, isOverdue ? {} : spared)
 }
 
 /**

@@ -29,11 +29,12 @@ const reportFields = {
 
 export const stepReport = layout<StepReport>(reportFields)
 
-const stepRecord = recordLayout<StepRecord>(13, {
+const stepRecord = recordLayout<StepRecord>(14, {
   ...reportFields,
   token: number,
   attemptCount: number,
   stepCountAtChange: number,
+  isUnseen: optional(flag, { since: 15, none: 0 }),
 })
 
 export const steps = recordLayout<Steps>(6, {

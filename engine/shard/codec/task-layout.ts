@@ -132,7 +132,7 @@ const lineage = recordLayout<Lineage>(4, {
   partlyDoneBy: optional(text, { since: 14 }),
 })
 
-const extra = recordLayout<TaskExtra>(21, {
+const extra = recordLayout<TaskExtra>(22, {
   endNote: text,
   snoozeCount: number,
   redriveCount: number,
@@ -159,6 +159,7 @@ const extra = recordLayout<TaskExtra>(21, {
   starter: optional(recordLayout(2, { key: text, number }), { since: 14 }),
   snoozeKind: optional(oneOf(snoozeKinds, 'snooze kind'), { since: 14 }),
   steps: optional(steps, { since: 14 }),
+  sparedFromMs: optional(number, { since: 15 }),
 })
 
 /**

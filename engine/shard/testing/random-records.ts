@@ -432,6 +432,7 @@ const taskExtra = complete<TaskExtra>({
           token: natural,
           attemptCount: natural,
           stepCountAtChange: natural,
+          isUnseen: maybe(yes),
         }),
       ),
       resultBytes: natural,
@@ -441,6 +442,7 @@ const taskExtra = complete<TaskExtra>({
       sleptThroughMs: maybe(natural),
     }),
   ),
+  sparedFromMs: maybe(natural),
   starter: maybe(complete({ key: text, number: natural })),
   lineage: maybe(
     complete({ id: text, keys: list(text), settledBy: maybe(text), partlyDoneBy: maybe(text) }),

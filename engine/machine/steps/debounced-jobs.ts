@@ -1,0 +1,23 @@
+// Decides whether an edit may cancel a debounced job that waits for a sleep or a call. Such a job
+// has begun its work, and if each edit replaced it, none would finish while edits keep coming.
+//   STEP-10. Edits replace waiting jobs only until the maximum wait since the first of them is
+//       over. After that the job goes on beside its successor, as a running attempt does.
+
+import { isRuleActive } from '../level.ts'
+import type { Reservation, TaskRecord } from '../records/records.ts'
+import { nowMs, type State } from '../state.ts'
+
+/** Computes from when edits spare the holder of a debounce key. It is undefined if they never do. */
+export function computeSparedFromMs(
+  state: State,
+  holder: TaskRecord,
+  { maxWaitMs = 0 }: Reservation,
+): number | undefined {
+  const isJob = holder.definition.extra?.handler !== undefined
+  if (maxWaitMs === 0 || !isJob || !isRuleActive(state, 'debouncedJobsFinish')) return undefined
+  return holder.extra?.sparedFromMs ?? holder.createdAtMs + maxWaitMs
+}
+
+export function isSpared(state: State, sparedFromMs: number | undefined): boolean {
+  return sparedFromMs !== undefined && nowMs(state) >= sparedFromMs
+}

@@ -1,0 +1,38 @@
+// Keeps a job's outcomes in the order in which its handler sees them, which decides its races.
+//   STEP-8. An outcome that arises outside of the running attempt gets its place in the order at
+//       the next grant: after all that a handler has seen, and otherwise by its time.
+//
+// Sleeps, calls and late results end in this way. A call of five seconds thus loses to a sleep of
+// two, however long its caller is held up. And a call that ends while a step's function runs cannot
+// beat that step in a replay, after it has lost to it in the first pass.
+
+import { isRuleActive } from '../level.ts'
+import type { StepRecord, Steps } from '../records/step-records.ts'
+import type { State } from '../state.ts'
+import { putSteps } from './step-list.ts'
+
+export function markUnseen(state: State, step: StepRecord): StepRecord {
+  return isRuleActive(state, 'stepsEndInOrder') ? { ...step, isUnseen: true } : step
+}
+
+export function unmarkUnseen({ isUnseen: _, ...step }: StepRecord): StepRecord {
+  return step
+}
+
+/** Gives the unseen outcomes their final places, because an attempt is about to get them. */
+export function placeUnseenSteps(steps: Steps): Steps {
+  const unseen = steps.list.filter(({ isUnseen }) => isUnseen === true)
+  if (unseen.length === 0) return steps
+  return putSteps(steps, unseen.sort((a, b) => a.endedAtMs - b.endedAtMs).map(unmarkUnseen))
+}
+
+/**
+ * Lists the steps for the attempt in flight. Its assignment is built a moment after its grant, and
+ * must not have an outcome of that moment, whose place is not final yet.
+ */
+export function listGrantedSteps({ list }: Steps): StepRecord[] {
+  return list.flatMap((step): StepRecord[] => {
+    if (step.isUnseen !== true) return [step]
+    return step.kind === 'RUN' ? [] : [{ ...step, state: 'WAITING' }]
+  })
+}
