@@ -136,6 +136,8 @@ export const rulesSince = {
   lateStepsAreStored: 15,
   /** Once its maximum wait is over, no edit cancels a debounced job that waits (STEP-10). */
   debouncedJobsFinish: 15,
+  /** A redrive records that the job had taken steps after its failure (STEP-12). */
+  compensationIsRemembered: 15,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
@@ -220,6 +222,10 @@ export const shardsSince = {
   derivedIds: 15,
   /** Filters and counts tell snoozed tasks from those that have failed. */
   retryingKinds: 15,
+  /** Bulk redrives and reruns can leave out the jobs that may have compensated (STEP-12). */
+  skipCompensated: 15,
+  /** Workers report the steps whose functions are running. */
+  runningSteps: 15,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

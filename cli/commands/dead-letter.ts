@@ -9,7 +9,12 @@ import type { Session } from '../session/session.ts'
 import { parsePolicyChange, policyOptions } from '../options/policy-options.ts'
 import { parseDestination } from '../options/table-options.ts'
 import { failureFilterOptions, parseTaskFilter } from '../options/task-filter.ts'
-import { findLeftOut, warnIfSucceeded } from './redrive-notes.ts'
+import {
+  compensationOptions,
+  findLeftOut,
+  refuseSkipWithIds,
+  warnIfSucceeded,
+} from './redrive-notes.ts'
 
 const { '--queue <queues>': _, ...otherFilters } = failureFilterOptions
 const filters = { '--queue <queue>': 'filter by queue', ...otherFilters }
@@ -26,6 +31,7 @@ const redriveOptions = {
   '--overwrite': 'allow one --url or --host for dead letters of different endpoints',
   '--to-queue <queue>': 'override the queue',
   ...flags.newKey,
+  ...compensationOptions,
   ...policyOptions,
   ...flags.due,
   ...flags.etag,
@@ -68,9 +74,11 @@ export const deadLetterCommands = [
         const onDifference =
           `ON_DIFFERENCE_${options.overwrite ? 'OVERWRITE' : 'UNSPECIFIED'}` as const
         const selected = await prepareBulk(session, options, 'redrives')
-        const request = { ...selected, overrides, onDifference }
+        const skipCompensated = options.skipCompensated === true
+        const request = { ...selected, overrides, onDifference, skipCompensated }
         return await followOperation(session, await call('RedriveDeadLetters', request), options)
       }
+      refuseSkipWithIds(options)
       const change = {
         etag: options.etag ?? '',
         overrides,
@@ -84,7 +92,7 @@ export const deadLetterCommands = [
         )
       }
       for (const taskId of ids) {
-        await warnIfSucceeded(session, taskId)
+        await warnIfSucceeded(session, taskId, options.newKey)
         if (options.dryRun) {
           const { deadLetter } = await call('GetDeadLetter', { namespace, taskId })
           const summary = `task/${taskId} would be requeued (dry run)`
@@ -132,10 +140,15 @@ async function parseRedriveOverrides(options: Options<typeof redriveOptions>) {
 }
 
 /** Prints the number of matches and returns the request. */
-async function prepareBulk(session: Session, options: Options<typeof selectOptions>, verb: string) {
+async function prepareBulk(
+  session: Session,
+  options: Options<typeof selectOptions & typeof flags.newKey & typeof compensationOptions>,
+  verb: string,
+) {
   const { queueId, filter } = await parseDeadLetterFilter(options)
   const counted = { ...filter, queues: queueId === '' ? [] : [queueId] }
-  const leftOut = verb === 'redrives' ? await findLeftOut(session, { queueId, filter }) : undefined
+  const leftOut =
+    verb === 'redrives' ? await findLeftOut(session, { queueId, filter }, options) : undefined
   await announce(session, { verb, noun: selection.noun }, async () => {
     const { count, lowerBound } = await countTasks(session, counted, ['FAILED'])
     return { count: Math.max(0, count - (leftOut?.count ?? 0)), lowerBound }

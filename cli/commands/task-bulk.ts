@@ -24,6 +24,7 @@ import {
   taskFilterOptions,
   taskStates,
 } from '../options/task-filter.ts'
+import { compensationOptions, refuseSkipWithIds } from './redrive-notes.ts'
 import { noteInFlight } from './task.ts'
 
 const selection = { noun: 'task', filters: taskFilterOptions }
@@ -156,7 +157,7 @@ export const taskBulkCommands = [
   command({
     usage: 'rerun [ids...]',
     summary: 'run finished tasks again, as copies with new ids',
-    options: { ...selectOptions, ...policyOptions },
+    options: { ...selectOptions, ...policyOptions, ...compensationOptions },
     examples: [
       'task rerun --payload-field customer=acme --attempt-timeout 2m --dry-run',
       'task rerun order-1',
@@ -166,9 +167,13 @@ export const taskBulkCommands = [
       'of groups and failed runs are redriven. A filter skips tasks that already have a copy.',
     async run(session, options, ids) {
       const { call, out, namespace } = session
-      if (!isByFilter(ids, options, selection)) return await rerunByIds(session, options, ids)
+      if (!isByFilter(ids, options, selection)) {
+        refuseSkipWithIds(options)
+        return await rerunByIds(session, options, ids)
+      }
       const filter = await parseTaskFilter(options)
-      const bulk = { namespace, filter, options: parseBulkOptions(options) }
+      const skipCompensated = options.skipCompensated === true
+      const bulk = { namespace, filter, skipCompensated, options: parseBulkOptions(options) }
       const started = await call('BulkRerunTasks', { ...bulk, ...parsePolicyChange(options) })
       await followOperation(session, started, options)
       const label = `schedd/rerun=${started.operation?.operationId}`

@@ -113,7 +113,7 @@ export const taskReadCommands = [
   }),
   command({
     usage: 'steps <id>',
-    summary: 'list the steps that a job has stored',
+    summary: 'list the stored and running steps of a job',
     options: { '--step <name>': 'show this step, with its whole result and its log' },
     examples: ['task steps order-1'],
     async run({ call, out, show, namespace }, options, taskId) {

@@ -196,6 +196,7 @@ function taskDetails(task: Task, show: CellFormatter): Details {
     ...familyDetails(task, show),
     [findActiveWait(task) ? 'not before' : 'due', show.time(task.scheduleTime)],
     ['steps', task.steps ? `${task.steps.totalCount}, up to ${text(task.steps.lastName)}` : ''],
+    ['sleeps until', task.snoozed ? show.time(task.steps?.sleepEndTime) : ''],
     [
       'next attempt',
       task.snoozed && task.steps?.callingCount ? '' : show.time(task.nextAttemptTime),
@@ -372,10 +373,12 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
     {
       header: 'ERROR',
       // Add the job, and the name of a group's child, because the id is often only a hash.
-      cell: ({ task, lateSuccessTime, supersededBy, settled }) =>
+      cell: ({ task, lateSuccessTime, supersededBy, settled, callerMovedOn, mayHaveCompensated }) =>
         [
           lateSuccessTime && 'SUCCEEDED LATE',
           supersededBy && (settled ? 'SETTLED' : 'SUPERSEDED'),
+          callerMovedOn && 'CALLER MOVED ON',
+          mayHaveCompensated && 'MAY HAVE COMPENSATED',
           text(task?.target?.worker?.handler),
           text(task?.parent?.name),
           formatAttemptError(task?.lastError ?? {}),
@@ -400,6 +403,8 @@ export const deadLetterKind: MessageKind = defineKind('DeadLetter', {
         : '',
     ],
     [letter.settled ? 'settled by' : 'superseded by', text(letter.supersededBy)],
+    ['caller', letter.callerMovedOn ? 'has moved on, and will not get the result' : ''],
+    ['compensation', letter.mayHaveCompensated ? 'possible; --new-key starts the job afresh' : ''],
     ...(letter.copies ?? []).map(({ taskId, state }): [string, string] => [
       'copy',
       `${text(taskId)} ${enumName('TASK_STATE_', state)}`,

@@ -6,6 +6,8 @@ export {
   findRemovalBlocker,
   hasCancelledAncestor,
   mayStillRun,
+  parentOf,
+  readChild,
 } from './groups/ancestors.ts'
 export {
   compareAge,
@@ -55,6 +57,8 @@ export * from './records/records.ts'
 export * from './records/log-lines.ts'
 export * from './records/step-records.ts'
 export { findStepFault, mayStoreSteps } from './steps/save-step.ts'
+export { isSafeToRepeat } from './steps/redrive-steps.ts'
+export { listStepsToRedrive, wasCaught } from './steps/step-failures.ts'
 export { listGrantedSteps } from './steps/step-order.ts'
 export { findStep, listWaitingSteps } from './steps/step-list.ts'
 export * from './records/schedule-records.ts'

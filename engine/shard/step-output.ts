@@ -9,11 +9,13 @@ export function summarizeSteps(task: TaskRecord): Output<'StepSummary'> | null {
   if (list === undefined) return null
   const waiting = listWaitingSteps(task)
   const callCount = waiting.filter(({ kind }) => kind === 'CALL').length
+  const newest = waiting.at(-1)
   return {
     totalCount: list.length,
     sleepingCount: waiting.length - callCount,
     callingCount: callCount,
-    lastName: (waiting.at(-1) ?? list.at(-1))?.name ?? '',
+    lastName: (newest ?? list.at(-1))?.name ?? '',
+    sleepEndTime: newest?.kind === 'SLEEP' ? toTimestamp(newest.endedAtMs) : null,
   }
 }
 

@@ -245,3 +245,12 @@ export interface SchedulerEvent {
   /** The task's current state. It is set only if the watch has `includeTask`. */
   readonly task: Task | undefined
 }
+
+/** The options of a bulk redrive or rerun that concern jobs with steps. */
+export interface RepairOptions {
+  /**
+   * Leaves out the jobs that took steps after a failure. Those steps may have undone earlier ones,
+   * which a redrive does not repeat. Defaults to false.
+   */
+  readonly skipCompensated?: boolean
+}

@@ -16,6 +16,7 @@ const versionOfField: Readonly<Record<string, keyof typeof levelOfVersion>> = {
   only_settled: '0.10.0',
   [previousDay]: '0.10.0',
   [retryingKinds]: '0.11.0',
+  skip_compensated: '0.11.0',
 }
 
 /** A request, or a part of one, that can contain a schedule's times. */
@@ -39,12 +40,14 @@ interface Request extends SpecHolder {
   readonly overrides?: TaskOverrides | null
   readonly newIdempotencyKey?: boolean
   readonly onlySettled?: boolean
+  readonly skipCompensated?: boolean
 }
 
 /** Returns the name of a field in the request that an older node must not get, if there is one. */
 export function findNewField(request: Request): string | undefined {
   const { filter, overrides, newIdempotencyKey, onlySettled } = request
   if (filter?.retryingKinds?.length) return retryingKinds
+  if (request.skipCompensated) return 'skip_compensated'
   if (hasPreviousDay(request)) return previousDay
   if (onlySettled) return 'only_settled'
   if (filter?.payload) return 'filter.payload'

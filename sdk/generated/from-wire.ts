@@ -331,6 +331,7 @@ export function stepSummaryOf(wire: MessageOutputs['StepSummary']): StepSummary 
     sleepingCount: wire.sleepingCount,
     callingCount: wire.callingCount,
     lastName: wire.lastName,
+    sleepEndTime: dateOf(wire.sleepEndTime),
   }
 }
 
@@ -469,6 +470,8 @@ export function deadLetterOf(wire: MessageOutputs['DeadLetter']): DeadLetter {
     copies: wire.copies.map(taskCopyOf),
     supersededBy: wire.supersededBy,
     settled: wire.settled,
+    callerMovedOn: wire.callerMovedOn,
+    mayHaveCompensated: wire.mayHaveCompensated,
   }
 }
 

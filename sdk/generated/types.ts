@@ -1889,6 +1889,11 @@ export interface StepSummary {
    * The name of the newest step that waits or, if none does, of the last one that has changed.
    */
   readonly lastName: string
+  /**
+   * When that step ends, if it is a sleep. The handler may run before then, for example when a
+   * sleep that has lost a race ends, and that is the task's `nextAttemptTime`.
+   */
+  readonly sleepEndTime: Date | undefined
 }
 
 /** A task. Lists and writes leave its payload, metadata, headers and result data empty. */
@@ -2181,7 +2186,7 @@ export interface LogLine {
   readonly attemptNumber: number
 }
 
-/** A stored step of a job. */
+/** A step of a job. */
 export interface JobStep {
   /** The step's name, which is unique within its task. */
   readonly name: string
@@ -2251,6 +2256,17 @@ export interface DeadLetter {
   readonly supersededBy: string
   /** True if the task in `supersededBy` has succeeded, so that the work is done. */
   readonly settled: boolean
+  /**
+   * True if a step has called this job, and its caller will not get the result any more, for
+   * example because it has caught the failure. Bulk reruns and redrives leave the dead letter out.
+   */
+  readonly callerMovedOn: boolean
+  /**
+   * True if the job, or a failed job that it has called, took steps after a failure. A redrive
+   * keeps the finished steps, although those may have undone them. A new idempotency key starts the
+   * job afresh.
+   */
+  readonly mayHaveCompensated: boolean
 }
 
 /** A child or a predecessor, as the task that waited for it sees it. */
@@ -4332,6 +4348,18 @@ export type StepState =
   | 'COMPLETED'
   /** The step has failed for good. The handler gets its error, and may catch it. */
   | 'FAILED'
+  /**
+   * The function is running, as its worker reports within a few seconds. Only GetTaskSteps has this
+   * state and the next two.
+   */
+  | 'RUNNING'
+  /** The function was running when the last attempt timed out. */
+  | 'TIMED_OUT'
+  /**
+   * The function was running when the last attempt lost its worker, or was stopped for another
+   * reason.
+   */
+  | 'INTERRUPTED'
 
 /** The state of a queue. */
 export type QueueState =

@@ -8,6 +8,8 @@ import type { SchedulerClient } from '../client.ts'
 import { answered, invalidArgument, SchedulerError } from '../base/errors.ts'
 import { taskFilterToWire } from '../generated/to-wire.ts'
 import type { Task, TaskFilterOptions, TaskState } from '../generated/types.ts'
+import type { RepairOptions } from '../calls/client-types.ts'
+import { repairFields } from '../resources/bulk-checks.ts'
 import { toWireBulkOptions } from '../resources/operation-client.ts'
 import type { BulkOptions } from '../resources/queue-client.ts'
 import { type Check, elsewhere, listOf, oneOf, shape, text } from '../base/shape.ts'
@@ -72,7 +74,7 @@ export interface JobTasks<Result = unknown, Input = unknown> {
   /** Makes the tasks due now that are delayed or are waiting for a retry. */
   readonly runNow: BulkChange
   /** Restarts the failed tasks with a fresh set of retries, by default ten per second. */
-  readonly retry: BulkChange
+  readonly retry: (filter?: JobFilter, options?: JobBulkOptions & RepairOptions) => Promise<number>
   /** Cancels the unfinished tasks, including those that are running. */
   readonly cancel: BulkChange
   /** Deletes the finished tasks, which frees their ids. */
@@ -200,7 +202,7 @@ async function changeTasks(
   scope: TaskScope<unknown>,
   name: keyof typeof changes,
   filter: JobFilter = {},
-  options: JobBulkOptions = {},
+  options: JobBulkOptions & RepairOptions = {},
 ): Promise<number> {
   const { method, states: affected } = changes[name]
   const possible = affected.map(toTaskState)
@@ -217,7 +219,8 @@ async function changeTasks(
     namespace: client['namespace'],
     // A redrive refuses a filter with states.
     filter: taskFilterToWire(name === 'retry' ? plain : { ...plain, states }),
-    options: toWireBulkOptions(options),
+    options: toWireBulkOptions(options, name === 'retry' ? repairFields : {}),
+    ...(options.skipCompensated && { skipCompensated: true }),
   }
   const call = withoutUnset<{ signal?: AbortSignal }>({ signal: options.signal })
   const { operationId } = answered((await client.call(method, request, call)).operation, method)

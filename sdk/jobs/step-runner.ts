@@ -11,6 +11,7 @@ import { retryThroughOutages } from '../calls/call-retry-state.ts'
 import type { SchedulerClient } from '../client.ts'
 import { taskToWire } from '../generated/to-wire.ts'
 import { tracedCreate, withTrace } from '../tasks/task-tracing.ts'
+import { reportWhileRunning } from '../worker/running-steps.ts'
 import { type Assigned, isCausedBy } from '../worker/worker-attempt.ts'
 import { asError, NonRetryableError, Snooze } from '../worker/worker-outcomes.ts'
 import { runningStepLog, type StepLog } from '../worker/worker-output.ts'
@@ -182,7 +183,9 @@ export class StepRunner implements Steps {
     const step = { idempotencyKey: hash.digest('hex').slice(0, 32), attemptNumber, lastAttempt }
     const log: StepLog = { owner: this.#context.task, lines: [] }
     const fromMs = monotonicMs()
-    const [ran] = await Promise.allSettled([runningStepLog.run(log, async () => await work(step))])
+    const [ran] = await Promise.allSettled([
+      runningStepLog.run(log, () => reportWhileRunning(this.#context, name, () => work(step))),
+    ])
     log.owner = undefined
     const runTime = wireDuration(Math.round(monotonicMs() - fromMs), 'runTime')
     const facts = { name, runTime, log: log.lines }

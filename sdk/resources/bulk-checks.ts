@@ -131,3 +131,5 @@ export type OwnOptions = Readonly<Record<string, Check>>
 export function checkBulkOptions(options: BulkScheduleOptions, own: OwnOptions): void {
   shape<BulkScheduleOptions>({ ...optionFields, ...own })(options, 'options')
 }
+
+export const repairFields: OwnOptions = { skipCompensated: flag }

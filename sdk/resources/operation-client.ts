@@ -1,9 +1,9 @@
 // `client.operations`: long-running operations, which continue after the call that started them.
 
 import { randomUUID } from 'node:crypto'
-import { checkBulkOptions, checkTaskFilter, type OwnOptions } from './bulk-checks.ts'
+import { checkBulkOptions, checkTaskFilter, type OwnOptions, repairFields } from './bulk-checks.ts'
 import { type Calls, longPoll } from '../calls/calls.ts'
-import type { NamespaceOptions, PolicyChange } from '../calls/client-types.ts'
+import type { NamespaceOptions, PolicyChange, RepairOptions } from '../calls/client-types.ts'
 import { answered } from '../base/errors.ts'
 import { operationOf } from '../generated/from-wire.ts'
 import { taskFilterToWire } from '../generated/to-wire.ts'
@@ -29,9 +29,10 @@ export class OperationClient {
    */
   async rerunTasks(
     filter: TaskFilterOptions,
-    options: BulkScheduleOptions & PolicyChange = {},
+    options: BulkScheduleOptions & PolicyChange & RepairOptions = {},
   ): Promise<BegunOperation> {
-    const request = buildPolicyRequest(this.calls, filter, options)
+    const selected = buildPolicyRequest(this.calls, filter, options, repairFields)
+    const request = { ...selected, skipCompensated: options.skipCompensated ?? false }
     return operationOf(await this.calls.fetch('BulkRerunTasks', 'operation', request, options))
   }
 
@@ -88,13 +89,14 @@ function buildPolicyRequest(
   calls: Calls,
   filter: TaskFilterOptions,
   options: BulkScheduleOptions & PolicyChange,
-): RequestOf<'BulkRerunTasks'> {
+  own: OwnOptions = {},
+): RequestOf<'BulkUpdateTaskPolicy'> {
   checkTaskFilter(filter)
   return {
     ...calls.scope(options),
     ...toWirePolicy(options),
     filter: taskFilterToWire(filter),
-    options: toWireBulkOptions(options, policyFields),
+    options: toWireBulkOptions(options, { ...policyFields, ...own }),
   }
 }
 

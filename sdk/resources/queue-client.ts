@@ -1,9 +1,14 @@
 // `client.queues`: queues, their concurrency keys and their dead letters.
 
 import type { MessageInputs } from '../../proto/index.ts'
-import { checkDeadLetterFilter, type OwnOptions } from './bulk-checks.ts'
+import { checkDeadLetterFilter, type OwnOptions, repairFields } from './bulk-checks.ts'
 import type { Calls } from '../calls/calls.ts'
-import type { NamespaceOptions, PolicyChange, ReadOptions } from '../calls/client-types.ts'
+import type {
+  NamespaceOptions,
+  PolicyChange,
+  ReadOptions,
+  RepairOptions,
+} from '../calls/client-types.ts'
 import { answered } from '../base/errors.ts'
 import { checkQueueSettings } from '../generated/checks.ts'
 import { keyOf, operationOf, queueOf, queueStatsOf } from '../generated/from-wire.ts'
@@ -173,10 +178,14 @@ export class QueueClient {
   /** Starts an operation that redrives all matching dead letters. */
   async redriveAll(
     filter: DeadLetterFilter,
-    options: BulkOptions & PolicyChange = {},
+    options: BulkOptions & PolicyChange & RepairOptions = {},
   ): Promise<BegunOperation> {
-    const selected = this.buildDeadLetterRequest(filter, options, policyFields)
-    const request = { ...selected, overrides: toWirePolicy(options) }
+    const selected = this.buildDeadLetterRequest(filter, options, {
+      ...policyFields,
+      ...repairFields,
+    })
+    const { skipCompensated = false } = options
+    const request = { ...selected, overrides: toWirePolicy(options), skipCompensated }
     return operationOf(await this.calls.fetch('RedriveDeadLetters', 'operation', request, options))
   }
 

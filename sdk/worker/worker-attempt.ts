@@ -250,6 +250,7 @@ export class WorkerAttempt {
       if (this.outcome !== undefined) this.output.close()
       return this.output
     }
+    this.watch.openOutput = output
     const context: Omit<WorkerContext, 'signal'> = {
       stopping: this.stopping,
       attemptNumber: attempt?.attemptNumber ?? 1,

@@ -6,10 +6,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { inspect } from 'node:util'
 import type { MessageInputs } from '../../proto/index.ts'
-import { wallMs } from '../base/clock.ts'
+import { monotonicMs, wallMs } from '../base/clock.ts'
 import { cutText } from '../base/handler-result.ts'
 import type { LogLevel } from '../generated/types.ts'
-import { wireTime } from '../base/wire-values.ts'
+import { wireDuration, wireTime } from '../base/wire-values.ts'
 import type { Log, LogFields, Progress } from './worker-types.ts'
 
 type Report = MessageInputs['AttemptProgress']
@@ -45,6 +45,8 @@ export class AttemptOutput {
   private lineCount = 0
   private chars = 0
   private progress = { progress: '', done: 0, total: 0 }
+  /** When each running step began, on the monotonic clock (running-steps.ts). */
+  private readonly stepStartsMs = new Map<string, number>()
   private hasUnsentChanges = false
   /**
    * The number of the last line in the report in flight, or undefined if no report is in flight.
@@ -86,6 +88,16 @@ export class AttemptOutput {
     this.scheduleReport()
   }
 
+  addRunningStep(name: string, startedMs: number): void {
+    if (this.isClosed) return
+    this.stepStartsMs.set(name, startedMs)
+    this.scheduleReport()
+  }
+
+  removeRunningStep(name: string): void {
+    this.stepStartsMs.delete(name)
+  }
+
   /**
    * Called when the report in flight has been answered, or has been lost because the stream ended.
    */
@@ -104,7 +116,12 @@ export class AttemptOutput {
   }
 
   get unconfirmed(): Report {
-    return { ...this.progress, log: [...this.lines] }
+    const report = { ...this.progress, log: [...this.lines] }
+    if (this.stepStartsMs.size === 0) return report
+    const runningSteps = [...this.stepStartsMs].map(([name, startedMs]) => {
+      return { name, runTime: wireDuration(Math.round(monotonicMs() - startedMs), 'runTime') }
+    })
+    return { ...report, runningSteps }
   }
 
   private dropOldest(): void {

@@ -5,6 +5,7 @@
 // Reading `context.signal` counts as an access, and so does spreading the context. The SDK's own
 // handler wrappers therefore use the functions in this file.
 
+import type { AttemptOutput } from './worker-output.ts'
 import type { WorkerContext } from './worker-types.ts'
 
 export interface SignalWatch {
@@ -14,6 +15,8 @@ export interface SignalWatch {
    * Settles when the user's handler has ended. It is set by wrappers that may return before that.
    */
   handlerEnd?: Promise<unknown>
+  /** Returns the attempt's log and progress, to which a job adds its running steps. */
+  openOutput?: () => AttemptOutput
 }
 
 /** Watches a controller's signal, which Node creates only when it is first read. */

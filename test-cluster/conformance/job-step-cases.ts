@@ -144,6 +144,16 @@ export const stepCases: Readonly<Record<string, (scene: StepCaseContext) => Prom
     assert.match(await play(scene, actions, { attemptTimeoutMs: 4_000 }), /a@1$/)
   },
 
+  async 'the list of steps names the one that has timed out'(scene) {
+    const limits = { attemptTimeoutMs: 3_000, retry: { maxAttempts: 1 } }
+    await start(scene, [run('a'), run('b', { millis: 7_000 })], limits)
+    await eventually('the step is listed', async () => {
+      const steps = await scene.admin.getTaskSteps(scene.unique)
+      const states = steps.map(({ name, state }) => `${name} ${state}`).join(', ')
+      return states === 'a COMPLETED, b TIMED_OUT' || states
+    })
+  },
+
   async 'a mistake with steps cannot be caught, and is not retried'(scene) {
     for (const [name, [actions, message, more]] of Object.entries(mistakes)) {
       const own = { ...scene, unique: `${scene.unique}-${name}` }

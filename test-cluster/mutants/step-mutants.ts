@@ -91,4 +91,28 @@ export const stepMutants: readonly Mutant[] = [
     replace: '',
     effect: 'no debounced job with a sleep or a call finishes while edits keep coming',
   },
+  {
+    id: 'redrive-runs-abandoned-call',
+    rule: 'STEP-11',
+    file: 'engine/api/tasks/reads/step-repairs.ts',
+    find: 'if (!calls.every((call) => isAwaited(related, call))) return',
+    replace: 'if (false) return',
+    effect: 'a redrive charges the card of an order that was paid by invoice',
+  },
+  {
+    id: 'new-key-runs-call-twice',
+    rule: 'STEP-11',
+    file: 'engine/api/tasks/reads/step-repairs.ts',
+    find: 'repair.renewsKeys || ',
+    replace: '',
+    effect: 'a redrive with new keys runs a call, and its caller makes another',
+  },
+  {
+    id: 'redrive-forgets-compensation',
+    rule: 'STEP-12',
+    file: 'engine/machine/steps/redrive-steps.ts',
+    find: 'isMarked && ',
+    replace: 'false && ',
+    effect: 'the second redrive of a refunded order ships it without a warning',
+  },
 ]

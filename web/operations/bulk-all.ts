@@ -7,12 +7,13 @@ import { useState } from 'preact/hooks'
 import { type ButtonLook, buildButtonAttributes } from '../action.ts'
 import { failureText, get, path, post } from '../api.ts'
 import { type Field, FieldError, Form, type FormProps, type Values } from '../form.ts'
+import type { Message } from '../messages.ts'
 import { notify } from '../notices.ts'
 import type { Route } from '../route.ts'
 import { type Filter, toTaskFilterOptions, toTaskQuery } from '../tasks/filter.ts'
 import { parseNumberField } from '../form-input.ts'
 import { plural } from '../wording.ts'
-import { cancel, type FilterKind, fixFields, retry } from './bulk-kinds.ts'
+import { cancel, type FilterKind, fixFields, retry, skipCompensatedField } from './bulk-kinds.ts'
 import { countSnoozed } from '../tasks/state-chips.ts'
 import { formatNotes } from './operation-words.ts'
 import { rerun } from './policy-kinds.ts'
@@ -32,6 +33,7 @@ interface BulkProps extends ButtonLook {
 interface Counted {
   /** The sentences in which a dry run says what it would leave out. */
   readonly notes?: readonly string[]
+  readonly mayHaveCompensated?: boolean
   readonly amount: number
   readonly isLowerBound: boolean
   /** The filter that was used for the count. The page's filter may have changed since. */
@@ -78,26 +80,50 @@ async function countMatchingTasks({ route, kind, ...props }: BulkProps): Promise
   const snoozed = kind.states.test('TASK_STATE_RETRYING') ? countSnoozed(answer) : 0
   const notes =
     snoozed > 0 ? [`The filter matches ${plural(snoozed, 'snoozed or sleeping task')}.`] : []
-  return { amount, isLowerBound: answer.lowerBound === true, filter, notes }
+  const counted = { amount, isLowerBound: answer.lowerBound === true, filter, notes }
+  return kind === retry && amount > 0
+    ? { ...counted, ...(await checkSteps(route, filter)) }
+    : counted
+}
+
+const stepNoteCodes = /^(?:CALLER_|MAY_HAVE_COMPENSATED|FAILURE_STAYS)/
+
+/**
+ * Asks a dry run what a retry means for jobs with steps. Its count is no bound, because the form
+ * can change which called jobs are left out.
+ */
+async function checkSteps(route: Route, filter: Filter): Promise<Partial<Counted>> {
+  const operation = await runDry(route, retry, filter)
+  const notes = operation.notes?.filter(({ code = '' }) => stepNoteCodes.test(code)) ?? []
+  return { notes: formatNotes({ notes }), mayHaveCompensated: warnsOfCompensation(operation) }
+}
+
+async function runDry(
+  { namespace }: Route,
+  kind: FilterKind,
+  filter: Filter,
+): Promise<Message<'Operation'>> {
+  const at = path`/v1/namespaces/${namespace}/` + kind.all.path
+  const request = { filter, options: { dryRun: true } }
+  return (await post<'BulkCancelTasksResponse'>(at, request)).operation ?? {}
+}
+
+function warnsOfCompensation({ notes = [] }: Message<'Operation'>): boolean {
+  return notes.some(({ code }) => code === 'MAY_HAVE_COMPENSATED')
 }
 
 /**
  * Counts the affected tasks where the ordinary count would be wrong. A cancel also affects a
  * schedule's buffered runs, and a rerun leaves out some of the tasks that match.
  */
-async function countByDryRun(
-  { namespace }: Route,
-  kind: FilterKind,
-  filter: Filter,
-): Promise<Counted> {
-  const at = path`/v1/namespaces/${namespace}/` + kind.all.path
-  const request = { filter, options: { dryRun: true } }
-  const { operation = {} } = await post<'BulkCancelTasksResponse'>(at, request)
+async function countByDryRun(route: Route, kind: FilterKind, filter: Filter): Promise<Counted> {
+  const operation = await runDry(route, kind, filter)
   const isLowerBound = operation.state !== 'OPERATION_STATE_SUCCEEDED'
   // The bound of a rerun also counts the children that the copies will start.
   const started = operation.notes?.find(({ code }) => code === 'STARTED_AGAIN')
   const amount = Number(operation.totalCount ?? 0) + Number(started?.count ?? 0)
-  return { amount, isLowerBound, filter, notes: formatNotes(operation) }
+  const mayHaveCompensated = warnsOfCompensation(operation)
+  return { amount, isLowerBound, filter, notes: formatNotes(operation), mayHaveCompensated }
 }
 
 /**
@@ -169,6 +195,7 @@ function buildConfirmationForm(
     ],
     isDangerous,
     fields: [
+      ...(found.mayHaveCompensated ? [skipCompensatedField] : []),
       ...(kind.fields ?? []),
       { ...rateField, hint: perSecond || 'no limit' },
       maxField,

@@ -77,7 +77,8 @@ function BatchForm(props: {
     meter(doneCount, tasks.length, 'Progress'),
   ]
   const hasGroups = tasks.some(({ awaited, started }) => awaited ?? started)
-  const notes = [hasGroups && kind.groupNote, kind.each.note]
+  const warnings = new Set(tasks.map((task) => kind.each.warnOf?.(task)))
+  const notes = [hasGroups && kind.groupNote, kind.each.note, ...warnings]
   const note = notes.map((one) => (one ? ` ${one}` : '')).join('')
   const warning = isDangerous ? ' This cannot be undone.' : ''
   return h(Form, {

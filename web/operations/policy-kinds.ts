@@ -17,9 +17,16 @@ export const rerun: FilterKind = {
     path: 'tasks:bulkRerun',
     note: 'Cancelled and expired tasks are copied only if you have chosen those states.',
     perSecond: 10,
-    request: (values) => buildPolicyChange(values) ?? {},
+    request: (values) => ({
+      ...buildPolicyChange(values),
+      ...(values['skipCompensated'] && { skipCompensated: true }),
+    }),
     command: (options, values) =>
-      schedctl('task rerun', [], { ...options, ...readPolicyOptions(values) }),
+      schedctl('task rerun', [], {
+        ...options,
+        ...readPolicyOptions(values),
+        skipCompensated: Boolean(values['skipCompensated']),
+      }),
   },
 }
 

@@ -180,14 +180,18 @@ type Row = Task & {
   readonly hasSucceededLate: boolean
   readonly isSuperseded: boolean
   readonly isSettled: boolean
+  readonly hasCallerMovedOn: boolean
+  readonly mayHaveCompensated: boolean
 }
 
 const tasksOf = ({ deadLetters }: Message<'ListDeadLettersResponse'>): Row[] | undefined =>
-  deadLetters?.map(({ task = {}, lateSuccessTime, supersededBy, settled }) => ({
+  deadLetters?.map(({ task = {}, lateSuccessTime, supersededBy, settled, ...letter }) => ({
     ...task,
     hasSucceededLate: lateSuccessTime !== undefined,
     isSuperseded: supersededBy !== undefined,
     isSettled: settled === true,
+    hasCallerMovedOn: letter.callerMovedOn === true,
+    mayHaveCompensated: letter.mayHaveCompensated === true,
   }))
 
 function DeadLetters(props: ViewProps): ComponentChildren {
@@ -236,10 +240,12 @@ function buildColumns(route: Route): Column<Row>[] {
     {
       title: 'Last error',
       isLong: true,
-      cell: ({ lastError, hasSucceededLate, isSuperseded, isSettled }) => [
+      cell: ({ lastError, hasSucceededLate, isSuperseded, isSettled, ...row }) => [
         longText(lastError?.message),
         hasSucceededLate && noteLine('succeeded too late'),
         isSuperseded && noteLine(isSettled ? 'settled by a rerun' : 'taken over by a rerun'),
+        row.hasCallerMovedOn && noteLine('its caller has moved on'),
+        row.mayHaveCompensated && noteLine('may have compensated'),
       ],
     },
   ]

@@ -50,8 +50,11 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
       mayReadLog ? get<'GetTaskLogResponse'>(`${at}/log`, {}, signal) : undefined,
     ])
     const steps = await loadChain(namespace, task ?? {}, signal)
+    // A job's first step may be running or have timed out, and none is stored then.
+    const mayHaveSteps =
+      task?.target?.worker && task.state !== 'TASK_STATE_COMPLETED' ? true : undefined
     const stored =
-      task?.steps &&
+      (task?.steps ?? mayHaveSteps) &&
       (await get<'GetTaskStepsResponse'>(`${at}/steps`, { view: 'VIEW_FULL' }, signal))
     return {
       task: task ?? {},
@@ -72,6 +75,8 @@ export function TaskPage({ route, session }: PageProps): ComponentChildren {
   const repeatWarning = describeRepeat({
     hasSucceededLate: explanations.some(({ code }) => code === 'LATE_SUCCESS'),
     isSuperseded: explanations.some(({ code }) => code === 'SUPERSEDED'),
+    hasCallerMovedOn: explanations.some(({ code }) => code === 'CALLER_MOVED_ON'),
+    mayHaveCompensated: explanations.some(({ code }) => code === 'MAY_HAVE_COMPENSATED'),
   })
   const hasStarted = attempts.length > 0 || task.inFlightAttempt !== undefined
   const endsChain = steps?.at(-1)?.taskId === id

@@ -16,6 +16,9 @@ const tones: Readonly<Record<string, string>> = {
   completed: 'good',
   retrying: 'warn',
   failed: 'bad',
+  running: 'busy',
+  'timed out': 'bad',
+  interrupted: 'warn',
 }
 
 export function stepTimeline(
@@ -33,7 +36,9 @@ export function stepTimeline(
   const totalMs = Math.max(1, ...spans.map((span) => span.untilMs - fromMs))
   const items = spans.map((span) => {
     const line = renderSpan(span, describeState(task, span.step), { fromMs, totalMs })
-    const open = span === spans.at(-1) && span.step.state !== 'STEP_STATE_COMPLETED'
+    // A job that has completed has got over whatever failure it had.
+    const isOver = [span.step.state, task.state].some((state) => state?.endsWith('_COMPLETED'))
+    const open = span === spans.at(-1) && !isOver
     const summary = h('summary', { class: 'step' }, line)
     return h(
       'li',
@@ -70,7 +75,10 @@ function renderStep(route: Route, step: JobStep): ComponentChildren {
         ['Until', kind === 'STEP_KIND_SLEEP' ? absoluteTime(step.endTime) : undefined],
         ['Task', taskId && resourceLink(route, 'tasks', taskId)],
         ['Attempts', step.attemptCount],
-        [state === 'STEP_STATE_COMPLETED' ? 'Earlier error' : 'Error', sentence(step.error)],
+        [
+          /_(?:FAILED|RETRYING)$/.test(state ?? '') ? 'Error' : 'Earlier error',
+          sentence(step.error),
+        ],
         ['Type', step.errorType],
       ]),
     ),

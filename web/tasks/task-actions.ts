@@ -30,13 +30,24 @@ interface ActionsProps extends PageProps {
   readonly duplicate: () => void
 }
 
-/** Says why a retry of a dead letter would repeat work, if it would. */
+/** Says why a retry of a dead letter would repeat work or do unwanted work, if it would. */
 export function describeRepeat(facts: {
   readonly hasSucceededLate: boolean
   readonly isSuperseded: boolean
+  readonly hasCallerMovedOn: boolean
+  readonly mayHaveCompensated: boolean
 }): string | undefined {
   if (facts.hasSucceededLate) {
     return 'This task did succeed, but reported it too late. A retry repeats its work.'
+  }
+  if (facts.hasCallerMovedOn) {
+    return 'The job that called this one has moved on. A retry does work that it has given up.'
+  }
+  if (facts.mayHaveCompensated) {
+    return (
+      'This job took steps after a failure, and may have compensated. A retry keeps its finished ' +
+      'steps. To start it afresh, use "Edit and retry" with a new idempotency key.'
+    )
   }
   if (!facts.isSuperseded) return undefined
   return 'A rerun has taken over the work of this task. A retry may repeat that work.'

@@ -41,7 +41,8 @@ export function timeline(
   const steps = buildSteps(task, attempts.toReversed(), Date.now())
   const fromMs = Math.min(...steps.map((step) => step.fromMs))
   const totalMs = Math.max(1, ...steps.map((step) => step.untilMs - fromMs))
-  const last = steps.findLast((step) => step.attempt !== undefined)
+  // A snooze leaves no attempt on record, so the last one is a failure that the job has got over.
+  const last = task.snoozed ? undefined : steps.findLast((step) => step.attempt !== undefined)
   const items = steps.map((step, at) => {
     const { attempt } = step
     const outcome = attempt ? describeOutcome(attempt) : (['', step.isOpen ? 'open' : ''] as const)
@@ -107,6 +108,9 @@ function buildSteps(task: Task, ended: readonly Attempt[], nowMs: number): Step[
   if (findActiveWait(task) || hasRun(task) || hasEndedWaiting) {
     const untilMs = parseTimeMs(endTime) || nowMs
     steps.push({ title: 'Waiting for other tasks', fromMs: atMs, untilMs, isOpen: !endTime })
+  } else if (task.snoozed && task.steps?.sleepEndTime) {
+    const untilMs = Math.max(nowMs, parseTimeMs(task.steps.sleepEndTime))
+    wait(untilMs, parseTimeMs(task.steps.sleepEndTime))
   } else if (task.snoozed && task.steps?.callingCount) {
     wait(nowMs, nowMs)
   } else if (nextAttemptTime !== undefined) {

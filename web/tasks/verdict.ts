@@ -19,15 +19,18 @@ interface Verdict {
   readonly reasons: readonly string[]
 }
 
+/** Matches the codes of explanations that say what a retry would do. */
+const repairCodes = /^(?:SUPERSEDED|CALLER_MOVED_ON|MAY_HAVE_COMPENSATED|FAILURE_STAYS)$/
+
 export function verdict(
   route: Route,
   task: Task,
   explanations: readonly Explanation[],
 ): ComponentChildren {
-  const others = explanations.filter(({ code }) => code !== 'SUPERSEDED')
+  const others = explanations.filter(({ code = '' }) => !repairCodes.test(code))
   const { tone, headline, reasons } = explainTaskState(task, others)
   const repeats = explanations.filter(
-    ({ code }) => code === 'LATE_SUCCESS' || code === 'SUPERSEDED',
+    ({ code = '' }) => code === 'LATE_SUCCESS' || repairCodes.test(code),
   )
   const lines = [...reasons, ...repeats.map(({ message = '' }) => message)]
     .filter(Boolean)
@@ -54,6 +57,8 @@ function explainTaskState(task: Task, explanations: readonly Explanation[]): Ver
   const waits = explanations.filter(({ code = '' }) => !redundantCodes.test(code))
   const reasons = waits.map(({ message = '' }) => message)
   const isPaused = waits.some(({ code = '' }) => code.endsWith('_PAUSED'))
+  const lastSleep = describeLastSleep(task)
+  if (lastSleep) return { tone: isPaused ? 'warn' : 'busy', headline: lastSleep, reasons }
   switch (nameTaskState(task)) {
     case 'pending': {
       const headline = [
@@ -109,6 +114,17 @@ function explainTaskState(task: Task, explanations: readonly Explanation[]): Ver
     default:
       return explainUnsuccessfulEnd(task, reasons.at(-1) ?? '')
   }
+}
+
+/**
+ * Describes a job that has begun a sleep while older steps still wait. Those have usually lost a
+ * race, so the handler will run when they end, but only to sleep on.
+ */
+function describeLastSleep(task: Task): ComponentChildren {
+  const { sleepingCount = 0, callingCount = 0, lastName, sleepEndTime } = task.steps ?? {}
+  const isWaiting = /^(?:sleeping|waiting)$/.test(nameTaskState(task))
+  if (!isWaiting || !sleepEndTime || sleepingCount + callingCount < 2) return undefined
+  return [`Is sleeping in its step "${lastName}", which ends `, relativeTime(sleepEndTime), '.']
 }
 
 /** Explains a task that is waiting for other tasks, or that has failed because of them. */

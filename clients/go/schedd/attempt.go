@@ -35,15 +35,16 @@ type assignment struct {
 		AttemptNumber int
 		LeaseToken    int64
 	}
-	IdempotencyKey  string
-	LastAttempt     bool
-	InputForm       string
-	MayIgnoreFields bool
-	OverrunLimit    time.Duration
-	LostWorkerCount int
-	MayLeaseNext    bool
-	Steps           []JobStep
-	StepScope       string
+	IdempotencyKey      string
+	LastAttempt         bool
+	InputForm           string
+	MayIgnoreFields     bool
+	OverrunLimit        time.Duration
+	LostWorkerCount     int
+	MayLeaseNext        bool
+	Steps               []JobStep
+	StepScope           string
+	AcceptsRunningSteps bool
 }
 
 // attempt runs one handler, keeps its lease alive and reports its outcome.
@@ -90,7 +91,7 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 			IdempotencyKey:  leased.IdempotencyKey,
 			FencingToken:    leased.Attempt.LeaseToken,
 			worker:          w,
-			output:          newOutput(),
+			output:          newAttemptOutput(leased.AcceptsRunningSteps),
 			starts:          &starts{},
 			inputForm:       leased.InputForm,
 			mayIgnoreFields: leased.MayIgnoreFields,
@@ -292,6 +293,7 @@ func (a *attempt) keepLease(ctx context.Context, abort context.CancelCauseFunc) 
 	for sentAt := a.askedAt; a.awaitHeartbeat(ctx, sentAt.Add(interval), stopping); {
 		fields := object{}
 		unsent, version := a.job.output.unsent()
+		unsent = a.job.output.steps.addTo(unsent)
 		if unsent != nil && isOlderNode {
 			unsent = &attemptProgress{Progress: unsent.Progress}
 		}
@@ -375,6 +377,7 @@ func (a *attempt) deliver(handling context.Context, outcome report) {
 	w := a.worker
 	name := maps.Clone(a.name)
 	unsent, _ := a.job.output.unsent()
+	unsent = a.job.output.steps.addTo(unsent)
 	completed, _ := outcome.fields["completed"].(object)
 	countsLate := completed["acceptLate"] != nil
 	for fallbacksLeft := fallbacksMax; countsLate || !a.isRevoked.Load(); {

@@ -863,6 +863,9 @@ type StepSummary struct {
 	CallingCount int
 	// The name of the newest step that waits or, if none does, of the last one that has changed.
 	LastName string
+	// When that step ends, if it is a sleep. The handler may run before then, for example when a
+	// sleep that has lost a race ends, and that is the task's `next_attempt_time`.
+	SleepEndTime time.Time
 }
 
 // Attempt is the record of one try to run a task.
@@ -1537,6 +1540,14 @@ type DeadLetter struct {
 	SupersededBy string
 	// True if the task in SupersededBy has succeeded, so that the work is done.
 	Settled bool
+	// True if a step has called this job, and its caller will not get the result any more, for
+	// example because it has caught the failure. Bulk reruns and redrives leave the dead letter
+	// out.
+	CallerMovedOn bool
+	// True if the job, or a failed job that it has called, took steps after a failure. A redrive
+	// keeps the finished steps, although those may have undone them. A new idempotency key starts
+	// the job afresh.
+	MayHaveCompensated bool
 }
 
 // TaskCopy is a copy that runs a finished task again.
@@ -1891,7 +1902,7 @@ type OperationNote struct {
 	ExampleID string `api:"exampleId"`
 }
 
-// JobStep is a stored step of a job.
+// JobStep is a step of a job.
 type JobStep struct {
 	// The step's name, which is unique within its task.
 	Name string
@@ -1945,6 +1956,14 @@ const (
 	StepStateCompleted StepState = "STEP_STATE_COMPLETED"
 	// The step has failed for good. The handler gets its error, and may catch it.
 	StepStateFailed StepState = "STEP_STATE_FAILED"
+	// The function is running, as its worker reports within a few seconds. Only GetTaskSteps has
+	// this state and the next two.
+	StepStateRunning StepState = "STEP_STATE_RUNNING"
+	// The function was running when the last attempt timed out.
+	StepStateTimedOut StepState = "STEP_STATE_TIMED_OUT"
+	// The function was running when the last attempt lost its worker, or was stopped for another
+	// reason.
+	StepStateInterrupted StepState = "STEP_STATE_INTERRUPTED"
 )
 
 // scheduleFields are all that an update can change.

@@ -34,6 +34,9 @@ type BulkOptions struct {
 	MaxPerSecond float64
 	// RequestID makes it safe to start the operation again, as [WithRequestID] does.
 	RequestID string `api:"requestId"`
+	// SkipCompensated makes a redrive or a rerun leave out the jobs that took steps after a failure.
+	// Other operations refuse it.
+	SkipCompensated bool `api:"-"`
 }
 
 // RerunTasks runs the matching finished tasks again, as copies with new ids and idempotency keys.
@@ -86,6 +89,9 @@ func (o Operations) start(ctx context.Context, path string, filter TaskFilter, f
 	delete(r.fields, "requestId")
 	options.RequestID = r.requestID
 	r.fields["filter"], r.fields["options"] = &filter, options
+	if options.SkipCompensated {
+		r.fields["skipCompensated"] = true
+	}
 	return fetch[Operation](ctx, o.client, r, "operation")
 }
 

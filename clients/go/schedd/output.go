@@ -65,9 +65,10 @@ func (j *Job) processLogger() *slog.Logger {
 
 // attemptProgress is the API's message AttemptProgress.
 type attemptProgress struct {
-	Progress    string
-	Done, Total float64
-	Log         []LogLine
+	Progress     string
+	Done, Total  float64
+	Log          []LogLine
+	RunningSteps []stepProgress
 }
 
 // output holds the latest progress, and the newest lines that no node has confirmed.
@@ -78,12 +79,19 @@ type output struct {
 	current, confirmed outputVersion
 	// changed holds a token when there is something new to send.
 	changed chan struct{}
+	steps   runningSteps
 }
 
 // outputVersion identifies a state of the output by its number of changes and of log lines.
 type outputVersion struct{ changes, lines int }
 
 func newOutput() *output { return &output{changed: make(chan struct{}, 1)} }
+
+func newAttemptOutput(acceptsRunningSteps bool) *output {
+	n := newOutput()
+	n.steps.isAccepted = acceptsRunningSteps
+	return n
+}
 
 func (n *output) change(edit func(*output)) {
 	if n == nil {
@@ -127,7 +135,7 @@ func (n *output) unsent() (*attemptProgress, outputVersion) {
 	if n.current == n.confirmed {
 		return nil, n.current
 	}
-	return &attemptProgress{n.Progress, n.Done, n.Total, slices.Clone(n.Log)}, n.current
+	return &attemptProgress{n.Progress, n.Done, n.Total, slices.Clone(n.Log), nil}, n.current
 }
 
 func (n *output) confirm(sent outputVersion) {

@@ -17,6 +17,13 @@ const texts = {
   STARTER_COPIED: 'left out, because the copy of a parent starts its own children',
   PARTLY_DONE:
     'left out, because a copy would repeat a handler, steps or children that have succeeded',
+  CALLER_MOVED_ON: 'left out, because the calling job has moved on and will not get the result',
+  CALLER_RUNS_AGAIN: 'left out, because the calling job runs again and makes its own calls',
+  COMPENSATED: 'left out, because a job that took steps after a failure may have compensated',
+  MAY_HAVE_COMPENSATED:
+    'took steps after a failure and may have compensated, which a redrive does not undo; ' +
+    '"dlq redrive --new-key" starts a job afresh, and --skip-compensated leaves these out',
+  FAILURE_STAYS: 'threw another error after catching a failed step, which is therefore not retried',
   REDRIVEN:
     'redriven in a group, chain or schedule, or at a step, instead of copied, under the same key',
   RUN_COPIED: "copied from a schedule's runs; copies ignore its overlap policy and its pause",

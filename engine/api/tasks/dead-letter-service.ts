@@ -33,6 +33,7 @@ import {
   writeTask,
 } from './calls/task-calls.ts'
 import { RelatedTasks } from './reads/related-tasks.ts'
+import { hasCallerMovedOn, mayHaveCompensated } from './reads/step-repairs.ts'
 import { parseDueTime, readRequestTime } from './input/task-input.ts'
 import { listContentWarnings } from './input/content-warnings.ts'
 import { admitOverrides, assertOverridesFit, withOverrides } from './input/task-overrides.ts'
@@ -141,5 +142,7 @@ function toWire(found: FoundTask, related: RelatedTasks, full: boolean): Output<
     })),
     supersededBy: superseder === undefined ? '' : idOf(superseder.key),
     settled: superseder?.outcome === 'SUCCEEDED',
+    callerMovedOn: hasCallerMovedOn(related, task),
+    mayHaveCompensated: mayHaveCompensated(related, task),
   }
 }

@@ -6,7 +6,7 @@ import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
-import { stepToWire } from '#engine/shard/step-output'
+import { listStepsToWire } from '#engine/shard/step-listing'
 import {
   type BlameStep,
   cutText,
@@ -111,8 +111,7 @@ export const stepMethods: Methods<'TaskService', TaskContext> = {
   async GetTaskSteps(context, request, call) {
     const isFull = request.view === 'VIEW_FULL'
     const { task } = await readTask(context, request, call)
-    const steps = task.extra?.steps?.list.toSorted((a, b) => a.startedAtMs - b.startedAtMs) ?? []
-    return { steps: steps.map((step) => stepToWire(step, isFull)) }
+    return { steps: listStepsToWire(task, isFull) }
   },
 }
 

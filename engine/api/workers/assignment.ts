@@ -52,6 +52,7 @@ export function buildAssignment(
     lostWorkerCount: countLostWorkers(task),
     steps: steps.map((step) => stepToWire({ ...step, log: [] }, true)),
     stepScope: '',
+    acceptsRunningSteps: false,
     inputForm: '',
     mayIgnoreFields: false,
     mayLeaseNext: !mayHoldBackOthers(task, view),
@@ -86,7 +87,10 @@ export function adaptInput(
   if (wire !== null && !readsUnsetMarker(worker))
     Object.assign(wire, { payload: removeUnsetMarker(wire.payload, wire.contentType) })
   if (wire !== null && replaysSteps(worker) && router.allows('steps'))
-    Object.assign(assignment, { stepScope: formatStepScope(task, wire.metadata) })
+    Object.assign(assignment, {
+      stepScope: formatStepScope(task, wire.metadata),
+      acceptsRunningSteps: router.allows('runningSteps'),
+    })
   const inputForm = readFormOfTask(task)
   // An older leader would make a dead letter of a task that is given back for such a field.
   if (inputForm === '' || !router.allows('safeDeploys')) return assignment

@@ -2,8 +2,9 @@
 // Oversized or malformed parts are truncated or dropped, because rejecting the report would cost
 // the worker its lease.
 
+import { durationMs } from '#engine/kernel/wire-time'
 import type { HeldTask, TouchedTask } from '#engine/scheduler/work-calls'
-import { limits, type LogLine, keepNewestLines } from '#machine'
+import { type AttemptOutput, cutText, limits, type LogLine, keepNewestLines } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { WorkerGateway } from './gateway.ts'
 import { parseLogLine } from '../request/log-input.ts'
@@ -11,6 +12,8 @@ import { parseLogLine } from '../request/log-input.ts'
 type WireProgress = Partial<MessageOutputs['AttemptProgress']>
 
 const progressBytesMax = 1_024
+const runningStepsMax = 10
+const stepNameCharsMax = 256
 /** If more unnumbered lines of one report are dropped, the gap in the log shows only this many. */
 const countedLinesMax = 10_000
 
@@ -29,9 +32,23 @@ export function buildProgressTouch(
   const kept = keepNewestLines(lines, limits.logCharsMax + limits.logLineCharsMax)
   const log = withDroppedLines(kept, sent.length - kept.length)
   const progress = truncateProgress(report.progress ?? '')
-  if (done === 0 && total === 0 && log.length === 0) return { ...touch, progress }
-  const isOnlyLog = progress === '' && done === 0 && total === 0
-  return { ...touch, ...(!isOnlyLog && { progress }), output: { done, total, log } }
+  const steps = parseRunningSteps(report, nowMs)
+  if (done === 0 && total === 0 && log.length === 0 && !steps) return { ...touch, progress }
+  const hasProgress = progress !== '' || done !== 0 || total !== 0
+  const output = { done, total, log, ...(steps && { steps }) }
+  return { ...touch, ...(hasProgress && { progress }), output }
+}
+
+function parseRunningSteps(
+  { runningSteps = [] }: WireProgress,
+  nowMs: number,
+): AttemptOutput['steps'] {
+  if (runningSteps.length === 0) return undefined
+  return runningSteps.slice(0, runningStepsMax).map(({ name, runTime }) => {
+    const runMs = durationMs(runTime) ?? 0
+    const startedAtMs = runMs > 0 && runMs < nowMs ? nowMs - runMs : nowMs
+    return { name: cutText(name, stepNameCharsMax).toWellFormed(), startedAtMs }
+  })
 }
 
 /**

@@ -28,13 +28,22 @@ export function mergeOutput(
     last = line.number || last + 1
     added.push({ ...line, number: last, message: cutText(line.message, limits.logLineCharsMax) })
   }
-  if (added.length === 0 && done === old.done && total === old.total) return before
-  return { done, total, log: keepNewestLines([...old.log, ...added], limits.logCharsMax) }
+  const steps = hasOtherSteps(old, sent) ? sent.steps : old.steps
+  const isSame = done === old.done && total === old.total && steps === old.steps
+  if (added.length === 0 && isSame) return before
+  const log = keepNewestLines([...old.log, ...added], limits.logCharsMax)
+  return { done, total, log, ...(steps && { steps }) }
+}
+
+/** Compares only names, because each report arrives at a slightly different start time. */
+function hasOtherSteps({ steps: old = [] }: AttemptOutput, { steps }: AttemptOutput): boolean {
+  if (steps === undefined) return false
+  return steps.length !== old.length || steps.some(({ name }, at) => name !== old[at]?.name)
 }
 
 /** Trims the log to the smaller limit that applies once a later attempt has ended. */
-export function trimOlderLog(output: AttemptOutput): AttemptOutput {
-  return { ...output, log: keepNewestLines(output.log, limits.olderLogCharsMax) }
+export function trimOlderLog({ done, total, log }: AttemptOutput): AttemptOutput {
+  return { done, total, log: keepNewestLines(log, limits.olderLogCharsMax) }
 }
 
 export function keepNewestLines(log: readonly LogLine[], charsMax: number): readonly LogLine[] {

@@ -185,6 +185,8 @@ export interface AttemptOutput {
   readonly total: number
   /** The log lines, oldest first. */
   readonly log: readonly LogLine[]
+  /** The job's steps whose functions were running at the last report. Some may have ended since. */
+  readonly steps?: readonly { readonly name: string; readonly startedAtMs: number }[] | undefined
 }
 
 /** Details that the executor reports along with the outcome. */

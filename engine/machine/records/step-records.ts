@@ -50,6 +50,8 @@ export interface Steps {
   readonly uncaught: string
   /** The end of a restore's lost period, if the job has slept through all of it (RESTORED-4). */
   readonly sleptThroughMs?: number | undefined
+  /** True if a redrive has retried a failure after which the handler had taken steps (STEP-12). */
+  readonly mayHaveCompensated?: boolean | undefined
 }
 
 export const noSteps: Steps = {

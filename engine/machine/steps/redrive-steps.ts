@@ -2,10 +2,11 @@
 
 import { isKnownDone } from '../attempts/late-success.ts'
 import { readChild } from '../groups/ancestors.ts'
+import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { noSteps, type StepRecord } from '../records/step-records.ts'
 import { amendSteps, type State } from '../state.ts'
-import { listStepsToRedrive } from './step-failures.ts'
+import { listStepsToRedrive, wasCaught } from './step-failures.ts'
 import { replaceStepList } from './step-list.ts'
 import { unmarkUnseen } from './step-order.ts'
 import { collectEndedCalls } from './step-waits.ts'
@@ -28,7 +29,12 @@ export function redriveSteps(
     children.push(child)
     return [{ ...unmarkUnseen(step), state: 'WAITING', endedAtMs: 0 }]
   })
-  amendSteps(state, task, { steps: replaceStepList({ ...before, uncaught: '' }, list) })
+  // If the step fails again, it does so after the compensating steps, and the list looks harmless.
+  const isMarked =
+    isRuleActive(state, 'compensationIsRemembered') &&
+    [...redriven].some((step) => wasCaught(before, step))
+  const kept = { ...before, uncaught: '', ...(isMarked && { mayHaveCompensated: true }) }
+  amendSteps(state, task, { steps: replaceStepList(kept, list) })
   for (const child of children)
     if (child.state === 'FAILED' && isSafeToRepeat(child)) redrive(child)
   // A child may have been redriven by itself, and have completed since.

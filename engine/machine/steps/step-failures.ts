@@ -44,3 +44,8 @@ export function listStepsToRedrive({ list, uncaught }: Steps): StepRecord[] {
       (state === 'FAILED' && (isUnseen === true || counts.includes(stepCountAtChange))),
   )
 }
+
+/** Returns whether the step has failed, and the handler has begun others since it learned that. */
+export function wasCaught({ list }: Steps, step: StepRecord): boolean {
+  return step.state === 'FAILED' && step.isUnseen !== true && step.stepCountAtChange < list.length
+}

@@ -15,8 +15,9 @@ export function markUnseen(state: State, step: StepRecord): StepRecord {
   return isRuleActive(state, 'stepsEndInOrder') ? { ...step, isUnseen: true } : step
 }
 
-export function unmarkUnseen({ isUnseen: _, ...step }: StepRecord): StepRecord {
-  return step
+export function unmarkUnseen(step: StepRecord): StepRecord {
+  const { isUnseen: _, ...seen } = step
+  return seen
 }
 
 /** Gives the unseen outcomes their final places, because an attempt is about to get them. */

@@ -145,10 +145,14 @@ export const logLine = recordLayout<LogLine>(4, {
   message: text,
 })
 
-export const attemptOutput = recordLayout<AttemptOutput>(3, {
+export const attemptOutput = recordLayout<AttemptOutput>(4, {
   done: number,
   total: number,
   log: listOf(logLine),
+  steps: optional(listOf(recordLayout(2, { name: text, startedAtMs: number })), {
+    since: 15,
+    isDroppable: true,
+  }),
 })
 
 export const resultDetailFields: Fields<ResultDetails> = {

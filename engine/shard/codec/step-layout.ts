@@ -37,11 +37,12 @@ const stepRecord = recordLayout<StepRecord>(14, {
   isUnseen: optional(flag, { since: 15, none: 0 }),
 })
 
-export const steps = recordLayout<Steps>(6, {
+export const steps = recordLayout<Steps>(7, {
   list: listOf(stepRecord),
   resultBytes: number,
   bytes: number,
   hasUnseenEnd: flag,
   uncaught: text,
   sleptThroughMs: optional(number, { since: 14 }),
+  mayHaveCompensated: optional(flag, { since: 15, none: 0 }),
 })

@@ -143,6 +143,7 @@ const result = complete<AttemptResult>({
 })
 
 const output = complete<AttemptOutput>({
+  steps: maybe(list(complete({ name: text, startedAtMs: natural }))),
   done: fc.oneof(natural, fc.constant(0.25)),
   total: natural,
   log: list(
@@ -440,6 +441,7 @@ const taskExtra = complete<TaskExtra>({
       hasUnseenEnd: fc.boolean(),
       uncaught: text,
       sleptThroughMs: maybe(natural),
+      mayHaveCompensated: maybe(yes),
     }),
   ),
   sparedFromMs: maybe(natural),

@@ -612,6 +612,9 @@ class StepSummary:
     """How many of them are calls that have not ended."""
     last_name: str = ""
     """The name of the newest step that waits or, if none does, of the last one that has changed."""
+    sleep_end_time: Optional[datetime] = None
+    """When that step ends, if it is a sleep. The handler may run before then, for example when a
+    sleep that has lost a race ends, and that is the task's `next_attempt_time`."""
 
 
 @dataclass(frozen=True)
@@ -1448,6 +1451,14 @@ class DeadLetter:
     the dead letter out."""
     settled: bool = False
     """True if the task in `superseded_by` has succeeded, so that the work is done."""
+    caller_moved_on: bool = False
+    """True if a step has called this job, and its caller will not get the result any more, for
+    example because it has caught the failure. Bulk reruns and redrives leave the dead letter
+    out."""
+    may_have_compensated: bool = False
+    """True if the job, or a failed job that it has called, took steps after a failure. A redrive
+    keeps the finished steps, although those may have undone them. A new idempotency key starts the
+    job afresh."""
 
 
 OperationKind = Annotated[Literal[
@@ -1695,12 +1706,15 @@ StepState = Annotated[Literal[
     "RETRYING",
     "COMPLETED",
     "FAILED",
+    "RUNNING",
+    "TIMED_OUT",
+    "INTERRUPTED",
 ], "STEP_STATE_"]
 
 
 @dataclass(frozen=True)
 class JobStep:
-    """A stored step of a job."""
+    """A step of a job."""
 
     name: str = ""
     """The step's name, which is unique within its task."""

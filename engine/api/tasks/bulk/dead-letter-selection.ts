@@ -1,12 +1,15 @@
 // Decides which of the dead letters that match a filter a bulk redrive or a purge leaves alone,
 // because of the tasks that are related to them.
 
-import type { TaskRecord } from '#machine'
+import { createTaskMatcher, type TaskFilter } from '#engine/shard/query/task-filter'
+import { isKnownDone, type TaskRecord } from '#machine'
 import type { BulkPage, Listed } from '#engine/api/operations/bulk-step'
 import { addNote, type NoteCode } from '#engine/api/operations/operation-notes'
 import type { ShardContext } from '#engine/api/request/context'
 import { isFirstPass } from '../groups/family-order.ts'
 import { RelatedTasks, supersededNotes } from '../reads/related-tasks.ts'
+import { type BulkRepair, findStepReasonToSkip, listRedriveNotes } from '../reads/step-repairs.ts'
+import { readStoredOverrides } from '../input/task-overrides.ts'
 import { isCancelledFamily } from './rerun-command.ts'
 
 /** Says what is special about a task. A task without a verdict is changed as usual. */
@@ -14,23 +17,42 @@ export type Screen = (
   task: TaskRecord,
   related: RelatedTasks,
   page: BulkPage,
-) => { readonly note: NoteCode; readonly isLeftOut: boolean } | undefined
+) => { readonly notes: readonly NoteCode[]; readonly isLeftOut: boolean } | undefined
 
-export const screenRedrive: Screen = (task, related, { onlyCounts }) => {
+export const screenRedrive: Screen = (task, related, page) => {
   const superseder = related.findSuperseder(task)
-  if (superseder) return { note: supersededNotes[superseder.outcome], isLeftOut: true }
+  if (superseder) return { notes: [supersededNotes[superseder.outcome]], isLeftOut: true }
+  if (task.extra?.steps === undefined && task.extra?.family === undefined) return undefined
+  const repair = describeRedrive(related, page)
+  const reason = findStepReasonToSkip(related, task, repair)
+  if (reason !== undefined) return { notes: [reason], isLeftOut: true }
   // The real redrive lets the shard refuse such a task, and reports that as a failure.
-  const isRefused = onlyCounts && isCancelledFamily(related, task)
-  return isRefused ? { note: 'REFUSED', isLeftOut: true } : undefined
+  const isRefused = page.onlyCounts && isCancelledFamily(related, task)
+  if (isRefused) return { notes: ['REFUSED'], isLeftOut: true }
+  const keepsSteps = !repair.renewsKeys && !isKnownDone(task)
+  return keepsSteps ? { notes: listRedriveNotes(related, task), isLeftOut: false } : undefined
+}
+
+function describeRedrive(related: RelatedTasks, { request }: BulkPage): BulkRepair {
+  const overrides = readStoredOverrides(request)
+  const filter = request.details['filter'] as TaskFilter
+  const matches = createTaskMatcher(filter, { readTask: (key) => related.read(key) })
+  return {
+    // Only failed tasks are matched, for which the present time makes no difference.
+    matches: (task) => matches(task, { state: task.state, nowMs: task.endedAtMs }),
+    renewsKeys: overrides?.newIdempotencyKey === true,
+    hasOverrides: overrides !== undefined,
+    skipsCompensated: request.details['skipCompensated'] === true,
+  }
 }
 
 export const screenPurge: Screen = (task, related, { request }) => {
   const outcome = related.findSuperseder(task)?.outcome
   if (request.details['onlySettled'] === true) {
-    return outcome === 'SUCCEEDED' ? undefined : { note: 'NOT_SETTLED', isLeftOut: true }
+    return outcome === 'SUCCEEDED' ? undefined : { notes: ['NOT_SETTLED'], isLeftOut: true }
   }
   const isLastTry = outcome === undefined && task.extra?.lineage !== undefined
-  return isLastTry ? { note: 'FAILED_COPY', isLeftOut: false } : undefined
+  return isLastTry ? { notes: ['FAILED_COPY'], isLeftOut: false } : undefined
 }
 
 export async function applyScreen(
@@ -43,7 +65,7 @@ export async function applyScreen(
   const isCounted = isFirstPass(page.afterId)
   const records = listed.records.filter((task) => {
     const verdict = screen(task, related, page)
-    if (verdict !== undefined && isCounted) addNote(page.tally, verdict.note, task.key)
+    if (isCounted) for (const note of verdict?.notes ?? []) addNote(page.tally, note, task.key)
     return verdict?.isLeftOut !== true
   })
   return { ...listed, records, skipped: listed.records.length - records.length }

@@ -11,6 +11,8 @@ import type { BulkPage } from '#engine/api/operations/bulk-step'
 import type { NoteCode } from '#engine/api/operations/operation-notes'
 import { operationLimits } from '#engine/api/operations/operation-runner'
 import { supersededNotes } from '../reads/related-tasks.ts'
+import { findStepReasonToSkip } from '../reads/step-repairs.ts'
+import { changesPolicy } from '../input/policy-change.ts'
 import { buildRerunCommand, chooseCopyKey, type Rerun, type RerunCommand } from './rerun-command.ts'
 import { operationLabel } from '../input/rerun-copy.ts'
 import { countChildren, walkDescendants } from '../groups/started-tasks.ts'
@@ -101,6 +103,13 @@ export class RerunSelection {
     const superseder = this.#rerun.related.findSuperseder(task, this.#states)
     if (superseder !== undefined) return supersededNotes[superseder.outcome]
     if (task.endReason === 'DEPENDENCY_FAILED') return 'DEPENDENCY_FAILED'
+    const ofSteps = findStepReasonToSkip(this.#rerun.related, task, {
+      matches: (caller) => this.matches(caller),
+      renewsKeys: false,
+      hasOverrides: changesPolicy(this.#rerun.policy),
+      skipsCompensated: this.#page.request.details['skipCompensated'] === true,
+    })
+    if (ofSteps !== undefined) return ofSteps
     return isKnownDone(task) && !this.#states.includes('COMPLETED') ? 'SUCCEEDED_LATE' : undefined
   }
 

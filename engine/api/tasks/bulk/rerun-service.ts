@@ -19,6 +19,7 @@ import {
 } from '#engine/api/request/shard-calls'
 import { checkPolicyChange, encodePolicyChange } from '../input/policy-change.ts'
 import { describeSuperseder, RelatedTasks } from '../reads/related-tasks.ts'
+import { listStepWarnings } from '../reads/step-repairs.ts'
 import {
   admitCopies,
   buildRerunCommand,
@@ -49,6 +50,8 @@ const allowedStates = /_(?:COMPLETED|FAILED|CANCELLED|EXPIRED)$/
 export const bulkRerunMethods: Methods<'OperationService'> = {
   async BulkRerunTasks(context, request, call) {
     assertFeatureEnabled(context, 'reruns', 'BulkRerunTasks')
+    const { skipCompensated } = request
+    if (skipCompensated) assertFeatureEnabled(context, 'skipCompensated', 'skip_compensated')
     const v = new Violations()
     checkPolicyChange(v, '', request)
     if (request.filter?.states.some((state) => !allowedStates.test(state))) {
@@ -62,6 +65,7 @@ export const bulkRerunMethods: Methods<'OperationService'> = {
     const details = {
       filter,
       ...encodePolicyChange(request),
+      skipCompensated,
       linksCopies: context.router.allows('lineages'),
       unlinkedReruns: listUnlinkedReruns(context.store.table, selected.namespace),
     }
@@ -170,7 +174,9 @@ function listRepeatWarnings(
     hasChildren && 'its copy starts all its children again',
     command.type === 'CreateTask' && task.extra?.steps && 'its copy takes all its steps again',
   ]
-  return facts.flatMap((fact) =>
-    fact ? { code: 'REPEATS_WORK', field: 'task_id', message: `repeats work: ${fact}` } : [],
+  const repeats = facts.flatMap((fact) =>
+    fact ? { code: 'REPEATS_WORK', message: `repeats work: ${fact}` } : [],
   )
+  const ofSteps = command.type === 'RetryTask' ? listStepWarnings(related, task) : []
+  return [...repeats, ...ofSteps].map((warning) => ({ ...warning, field: 'task_id' }))
 }

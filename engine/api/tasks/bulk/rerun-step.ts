@@ -23,6 +23,7 @@ import { buildWriteRequest } from '#engine/api/request/shard-calls'
 import { isFirstPass, listInOrder, waitersLast } from '../groups/family-order.ts'
 import { readPolicyChange } from '../input/policy-change.ts'
 import { RelatedTasks } from '../reads/related-tasks.ts'
+import { listRedriveNotes } from '../reads/step-repairs.ts'
 import {
   admitCopies,
   buildRerunCommand,
@@ -189,12 +190,15 @@ class RerunPage {
     return { records: [...this.#commands.keys()], skipped, nextAfterId }
   }
 
-  #report({ key, origin }: TaskRecord, decision: Decision): void {
+  #report(task: TaskRecord, decision: Decision): void {
+    const { key, origin } = task
     const { tally } = this.#page
     if (decision.type === 'refuse') tally.failures.push(buildFailure(key, decision.problem))
     else if (decision.type === 'skip') addNote(tally, decision.note, key)
-    else if (decision.command.type === 'RetryTask') addNote(tally, 'REDRIVEN', key)
-    else if (origin !== undefined) addNote(tally, 'RUN_COPIED', key)
+    else if (decision.command.type === 'RetryTask') {
+      addNote(tally, 'REDRIVEN', key)
+      for (const note of listRedriveNotes(this.#rerun.related, task)) addNote(tally, note, key)
+    } else if (origin !== undefined) addNote(tally, 'RUN_COPIED', key)
   }
 
   #listCommands(tasks: readonly TaskRecord[]): RerunCommand[] {

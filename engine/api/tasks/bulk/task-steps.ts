@@ -139,6 +139,8 @@ function createDeadLetterMethod(kind: OperationKind, what: string) {
     const namespace = checkBulk(v, request)
     const { queueId, options, overrides = null, onDifference, onlySettled = false } = request
     if (onlySettled) assertFeatureEnabled(context, 'lineages', 'only_settled')
+    const { skipCompensated = false } = request
+    if (skipCompensated) assertFeatureEnabled(context, 'skipCompensated', 'skip_compensated')
     if (request.filter === null && queueId === '') {
       v.add('filter', 'is required without a queue_id; an empty one means every dead letter')
     }
@@ -157,7 +159,8 @@ function createDeadLetterMethod(kind: OperationKind, what: string) {
     const redrive = overrides && isNew && { namespace, filter, overrides, onDifference }
     const warnings = redrive ? await checkDifferences(context, redrive, call) : []
     const unlinkedReruns = listUnlinkedReruns(context.store.table, namespace)
-    const details = { filter, ...encodeOverrides(overrides), onlySettled, unlinkedReruns }
+    const screening = { onlySettled, skipCompensated, unlinkedReruns }
+    const details = { filter, ...encodeOverrides(overrides), ...screening }
     const selection = describeSelection('TaskFilter', { ...request.filter, ...inQueue })
     const description = onlySettled ? `${what} whose work a rerun has done` : what
     const started = { kind, what: description, selection, namespace, details }

@@ -1,5 +1,6 @@
 // Reads from a shard the records that decide whether some tasks should run again: their ancestors,
-// and the lineages (the originals and copies) of both. Plain tasks have none, and cost no read.
+// their failed calls, and the lineages (the originals and copies) of all these. Plain tasks have
+// none, and cost no read.
 
 import type { RaftGroupId } from '#base/brand'
 import { memoized } from '#engine/kernel/caches'
@@ -10,6 +11,7 @@ import {
   idOf,
   listLineage,
   listStarters,
+  listStepsToRedrive,
   type Superseder,
   type TaskRecord,
 } from '#machine'
@@ -37,6 +39,12 @@ const outcomeTexts: Readonly<Record<Superseder['outcome'], string>> = {
 
 export function describeSuperseder({ key, outcome }: Superseder): string {
   return `it was run again, and task ${idOf(key)} ${outcomeTexts[outcome]}`
+}
+
+/** Lists the keys of the called jobs that the redrive of a failed job would try again. */
+export function listCallsToRedrive({ state, extra }: TaskRecord): string[] {
+  const steps = state === 'FAILED' && extra?.steps ? listStepsToRedrive(extra.steps) : []
+  return steps.filter(({ kind }) => kind === 'CALL').map(({ task }) => task)
 }
 
 interface Scope {
@@ -188,7 +196,8 @@ export class RelatedTasks {
     const { lineage, family, starter } = task.extra ?? {}
     const { source, siblings, copies } = this.#deriveUnlinkedKeys(task)
     const parent = [family?.link?.parentKey ?? starter?.key ?? []].flat()
-    return [...parent, ...(lineage?.keys ?? []), ...source, ...siblings, ...copies]
+    const calls = listCallsToRedrive(task)
+    return [...parent, ...calls, ...(lineage?.keys ?? []), ...source, ...siblings, ...copies]
   }
 
   #listUnlinked(task: TaskRecord): TaskRecord[] {

@@ -17,6 +17,7 @@ import { responseMarginMs } from '#engine/api/request/status'
 import { checkNamespace, checkSpan } from '#engine/api/request/validate'
 import { parseTaskFilter } from './filter-input.ts'
 import { describeSuperseder, RelatedTasks } from './related-tasks.ts'
+import { listStepWarnings } from './step-repairs.ts'
 import { resolveFilter } from './filter-resolution.ts'
 import { explainWait, readCircumstances } from './group-explain.ts'
 import {
@@ -164,7 +165,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
   },
 }
 
-/** Says which task has taken over the work of a finished one, if any has. */
+/** Says what the copies, the callers and the steps of a finished task mean for its repair. */
 async function explainRerun(
   context: ServiceContext,
   read: ReadTask,
@@ -173,9 +174,10 @@ async function explainRerun(
   if (read.task.endedAtMs === 0) return []
   const related = await RelatedTasks.forCall(context, read, call).load([read.task])
   const superseder = related.findSuperseder(read.task)
-  if (superseder === undefined) return []
+  const ofSteps = listStepWarnings(related, read.task).map((one) => ({ ...one, time: null }))
+  if (superseder === undefined) return ofSteps
   const message = `${describeSuperseder(superseder)}; bulk reruns and redrives leave this task out`
-  return [{ code: 'SUPERSEDED', message, time: null }]
+  return [{ code: 'SUPERSEDED', message, time: null }, ...ofSteps]
 }
 
 function withBlockReason(context: ServiceContext, read: ReadTask, full: boolean): Output<'Task'> {

@@ -114,7 +114,8 @@ class StepPlans:
             return Request("saveStep", {**facts, **outcome})
 
         try:
-            value = yield Work(work, step)
+            with self._task._output.steps.track(name, lambda: self._task._stop.cause is not None):
+                value = yield Work(work, step)
         except Exception as error:
             raise (yield from self._save_failure(name, error, report)) from error
         # A function that has read the stop signal may have returned early (CLIENT-25).

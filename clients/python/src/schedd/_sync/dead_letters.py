@@ -58,15 +58,20 @@ class DeadLetters:
         *,
         attempt_timeout: Optional[timedelta] = None,
         retry: Optional[RetryPolicy] = None,
+        skip_compensated: bool = False,
         dry_run: bool = False,
         max_affected: Optional[int] = None,
         per_second: Optional[float] = None,
         request_id: Optional[str] = None,
         **where: Unpack[TaskFilter],
     ) -> Operation:
-        """Runs all matching dead letters again, optionally with a new timeout or retry policy."""
+        """Runs all matching dead letters again, optionally with a new timeout or retry policy.
+
+        `skip_compensated` leaves out the jobs that took steps after a failure.
+        """
         options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
-        body = {"overrides": _encode_policy(attempt_timeout, retry) or None, "options": options}
+        body: Json = {"overrides": _encode_policy(attempt_timeout, retry) or None}
+        body.update(options=options, skipCompensated=skip_compensated or None)
         return _start_operation(self._calls, "deadLetters:redrive", where, body, request_id)
 
     def purge(
@@ -100,15 +105,20 @@ class Operations:
         *,
         attempt_timeout: Optional[timedelta] = None,
         retry: Optional[RetryPolicy] = None,
+        skip_compensated: bool = False,
         dry_run: bool = False,
         max_affected: Optional[int] = None,
         per_second: Optional[float] = None,
         request_id: Optional[str] = None,
         **where: Unpack[TaskFilter],
     ) -> Operation:
-        """Runs the matching completed and failed tasks again, as copies with new ids."""
+        """Runs the matching completed and failed tasks again, as copies with new ids.
+
+        `skip_compensated` leaves out the jobs that took steps after a failure.
+        """
         options = {"dryRun": dry_run, "maxAffected": max_affected, "maxPerSecond": per_second}
         body = {**_encode_policy(attempt_timeout, retry), "options": options}
+        body["skipCompensated"] = skip_compensated or None
         return _start_operation(self._calls, "tasks:bulkRerun", where, body, request_id)
 
     def update_task_policy(

@@ -318,7 +318,8 @@ class WorkerAttempt:
         """Sends a report, and retries through outages. Returns the error if it is invalid."""
         request_id = new_request_id()
         output = self._task._output
-        last = output.build_update().json if output.has_update else None
+        has_news = output.has_update or output.steps.build_report()
+        last = output.build_update().json if has_news else None
         while True:
             try:
                 await self._send(outcome.verb, outcome.fields, request_id, last)

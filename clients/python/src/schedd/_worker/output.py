@@ -14,6 +14,7 @@ from typing import Any, NamedTuple, Optional
 
 from schedd._results import Progress
 from schedd._wire import Json, encode
+from schedd._worker.running_steps import RunningSteps
 
 # These are the server's limits for an attempt's log.
 LINES_MAX = 200
@@ -89,6 +90,7 @@ class AttemptOutput:
         self._progress: Optional[Progress] = None
         self._sent_progress: Optional[Progress] = None
         self._is_text_only = False
+        self.steps = RunningSteps()
 
     def add_line(self, level: int, message: str) -> None:
         """Appends a line. `level` is a level of the `logging` module."""
@@ -116,7 +118,9 @@ class AttemptOutput:
         fields: Json = {"progress": message}
         if not self._is_text_only:
             fields.update(done=done or None, total=total or None, log=lines or None)
-        is_empty = progress is None and not fields.get("log")
+        if steps := self.steps.build_report():
+            fields["runningSteps"] = steps
+        is_empty = progress is None and not fields.get("log") and not steps
         return OutputUpdate(None if is_empty else fields, line_count, progress)
 
     def confirm(self, update: OutputUpdate) -> None:

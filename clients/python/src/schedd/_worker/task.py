@@ -34,6 +34,7 @@ class Assignment:
     """The number of attempts in a row, just before this one, that have lost their worker."""
     steps: Sequence[JobStep] = ()
     step_scope: str = ""
+    accepts_running_steps: bool = False
 
     @property
     def comparable_form(self) -> str:
@@ -107,6 +108,7 @@ class WorkerTask:
         self.progress: Optional[str] = None
         """The latest text of `report_progress`."""
         self._output = output or AttemptOutput()
+        self._output.steps.is_accepted = assignment.accepts_running_steps
         # This is the job's payload. For a step of a chain, it is replaced by the previous result.
         self._input = assignment.task.payload
         self._has_input = True

@@ -1,0 +1,156 @@
+// Reads from a failed job's steps what its handler has done about a failure, so that a repair
+// neither does work that the job has given up, nor does it twice.
+//   STEP-11. A bulk redrive or rerun leaves out a called job whose caller has moved on, or whose
+//       caller runs again and makes the call itself.
+//   STEP-12. A job that took steps after its failure may have compensated for its earlier ones.
+//       A bulk repair says so, or leaves it out if it is asked to.
+
+import {
+  hasEnded,
+  hasSucceeded,
+  isKnownDone,
+  isSafeToRepeat,
+  listStepsToRedrive,
+  listWaitingSteps,
+  noSteps,
+  parentOf,
+  readChild,
+  type TaskRecord,
+  wasCaught,
+} from '#machine'
+import type { NoteCode } from '#engine/api/operations/operation-notes'
+import { listCallsToRedrive, type RelatedTasks } from './related-tasks.ts'
+
+/** What a bulk redrive or rerun has been asked to do. */
+export interface BulkRepair {
+  readonly matches: (task: TaskRecord) => boolean
+  /** True if its tasks get new idempotency keys, so that jobs drop their steps. */
+  readonly renewsKeys: boolean
+  /** True if it changes its tasks. A call that its caller redrives would miss the change. */
+  readonly hasOverrides: boolean
+  readonly skipsCompensated: boolean
+}
+
+/** A call on the way from a task up to the root of its family. The caller may be gone. */
+interface Call {
+  readonly child: TaskRecord
+  readonly caller: TaskRecord | undefined
+  /** True if the redrive of this caller reaches the task, through the calls below. */
+  readonly reachesTask: boolean
+}
+
+/** Returns why a bulk repair leaves the task out because of its steps or its callers, if it does. */
+export function findStepReasonToSkip(
+  related: RelatedTasks,
+  task: TaskRecord,
+  repair: BulkRepair,
+): NoteCode | undefined {
+  const isExcluded = (job: TaskRecord): boolean =>
+    repair.skipsCompensated && mayHaveCompensated(related, job)
+  const calls = listCallsAbove(related, task)
+  const at = calls.findLastIndex(
+    ({ caller }) => caller?.state === 'FAILED' && repair.matches(caller) && !isExcluded(caller),
+  )
+  const redriven = calls[at]
+  // Whoever reruns a completed task asks to repeat its work, although its caller has the result.
+  if (task.state === 'COMPLETED') return redriven && 'CALLER_RUNS_AGAIN'
+  if (!calls.every((call) => isAwaited(related, call))) return 'CALLER_MOVED_ON'
+  // A caller that has refunded an order and stays failed must not have it shipped behind its back.
+  if (calls.slice(at + 1).some(hasCompensatedCall)) return 'CALLER_MOVED_ON'
+  // In the remaining cases the task is redriven first, and its caller then waits for it.
+  if (redriven && (repair.renewsKeys || (redriven.reachesTask && !repair.hasOverrides)))
+    return 'CALLER_RUNS_AGAIN'
+  return isExcluded(task) ? 'COMPENSATED' : undefined
+}
+
+/** Lists what an operator has to know about a job that is redriven with its steps. */
+export function listRedriveNotes(related: RelatedTasks, task: TaskRecord): NoteCode[] {
+  if (!mayHaveCompensated(related, task)) return []
+  return hasReplacedFailure(task)
+    ? ['MAY_HAVE_COMPENSATED', 'FAILURE_STAYS']
+    : ['MAY_HAVE_COMPENSATED']
+}
+
+/** Returns whether the failed task is part of a call whose result no handler will read. */
+export function hasCallerMovedOn(related: RelatedTasks, task: TaskRecord): boolean {
+  const isFailed = task.state === 'FAILED'
+  return isFailed && !listCallsAbove(related, task).every((call) => isAwaited(related, call))
+}
+
+/** This also holds for a job whose redrive would redrive such a job, which it has called. */
+export function mayHaveCompensated(related: RelatedTasks, task: TaskRecord): boolean {
+  if (task.state !== 'FAILED' || task.extra?.steps === undefined || hasSucceeded(task)) return false
+  const { steps } = task.extra
+  if (steps.mayHaveCompensated === true || hasReplacedFailure(task)) return true
+  if (listStepsToRedrive(steps).some((step) => wasCaught(steps, step))) return true
+  return listCallsToRedrive(task).some((key) => {
+    const child = readChild(related, key, task.number)
+    return child !== undefined && mayHaveCompensated(related, child)
+  })
+}
+
+/** Says what the redrive of a dead letter would do that its error does not show. */
+export function listStepWarnings(
+  related: RelatedTasks,
+  task: TaskRecord,
+): { readonly code: NoteCode; readonly message: string }[] {
+  const messages: Partial<Record<NoteCode, string>> = {
+    CALLER_MOVED_ON:
+      'the job that called it has moved on, and will not get its result; bulk reruns and ' +
+      'redrives leave this task out',
+    MAY_HAVE_COMPENSATED:
+      'it, or a job that it called, took steps after a failure and may have compensated; a ' +
+      'redrive keeps the finished steps, unless a new idempotency key (--new-key) drops them',
+    FAILURE_STAYS:
+      'its handler caught a failed step and then threw an error of its own, so a redrive does ' +
+      'not retry that step',
+  }
+  const codes = listRedriveNotes(related, task)
+  if (hasCallerMovedOn(related, task)) codes.unshift('CALLER_MOVED_ON')
+  return codes.map((code) => ({ code, message: messages[code] ?? '' }))
+}
+
+/** Lists the calls of which the task is a part, the innermost first. */
+function listCallsAbove(related: RelatedTasks, task: TaskRecord): Call[] {
+  const calls: Call[] = []
+  let reachesTask = true
+  for (let child: TaskRecord | undefined = task; child !== undefined; ) {
+    const parent = parentOf(related, child)
+    const isCalled = child.extra?.family?.link?.stage === 'called'
+    reachesTask &&= isCalled && isSafeToRepeat(child)
+    if (isCalled) calls.push({ child, caller: parent, reachesTask })
+    // A completed group has tolerated its failed members, so they fail no call above it.
+    child = parent?.state === 'COMPLETED' ? undefined : parent
+  }
+  return calls
+}
+
+/** Returns whether the caller would get the child's result, now or after its own redrive. */
+function isAwaited(related: RelatedTasks, { child, caller }: Call): boolean {
+  if (caller === undefined || hasSucceeded(caller) || isKnownDone(caller)) return false
+  // A cancelled or expired child can run again only as a copy, which reports to nobody.
+  if (hasEnded(child) && child.state !== 'FAILED') return false
+  const isWaitedFor = listWaitingSteps(caller).some((step) => step.task === child.key)
+  if (!hasEnded(caller)) return isWaitedFor
+  if (caller.state !== 'FAILED' || related.findSuperseder(caller) !== undefined) return false
+  return isWaitedFor || listCallsToRedrive(caller).includes(child.key)
+}
+
+function hasCompensatedCall({ child, caller }: Call): boolean {
+  const steps = caller?.extra?.steps ?? noSteps
+  const step = steps.list.find(({ task }) => task === child.key)
+  return step !== undefined && (wasCaught(steps, step) || steps.mayHaveCompensated === true)
+}
+
+/**
+ * Returns whether the handler has caught a failure, taken further steps, and thrown an error that
+ * no step caused. Those steps may have been a refund, but just as well another way to pay, and the
+ * record cannot tell which. A redrive therefore leaves the failure as it is.
+ */
+function hasReplacedFailure(task: TaskRecord): boolean {
+  const steps = task.extra?.steps ?? noSteps
+  const outcome = task.attempts.at(-1)?.outcome
+  const hasThrown = outcome === 'FAILED_PERMANENT' || outcome === 'FAILED_RETRYABLE'
+  if (!hasThrown || listStepsToRedrive(steps).length > 0) return false
+  return steps.list.some((step) => wasCaught(steps, step))
+}
