@@ -1,6 +1,7 @@
 // Tests what operators see of jobs with steps, and how bulk repairs treat them. A failure means
-// that a repair charges a customer twice or ships an order unpaid, or that nobody learns which step
-// hangs.
+// that a repair charges a customer twice or ships an order unpaid, or that a job shows the wrong
+// time of its wake-up.
+// Run: slow
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
@@ -25,7 +26,7 @@ async function startShop(t: TestContext, ...ways: Way[]) {
     },
   })
   const cards = job('cards', { run: (way: Way, { start }) => start(all([card.with(way)])) })
-  const order: Job<Way, void> = job('order', {
+  const order: Job<'order', Way, void, unknown, Way> = job('order', {
     async run(way: Way, { step }): Promise<void> {
       if (way === 'nested') return await step.call('order', order.with('refund'))
       try {

@@ -32,6 +32,7 @@ async function runStopped(
     mayIgnoreFields: false,
     steps: [],
     stepScope: '',
+    acceptsRunningSteps: false,
   }
   const attempt = new WorkerAttempt(assignment, new AbortController().signal)
   const reporting = { started() {}, progress: () => true, overdue() {}, failed() {} }

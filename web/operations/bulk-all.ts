@@ -94,6 +94,10 @@ const stepNoteCodes = /^(?:CALLER_|MAY_HAVE_COMPENSATED|FAILURE_STAYS)/
  */
 async function checkSteps(route: Route, filter: Filter): Promise<Partial<Counted>> {
   const operation = await runDry(route, retry, filter)
+  if (operation.state !== 'OPERATION_STATE_SUCCEEDED') {
+    const note = 'Not all could be checked in time for jobs that have compensated for a failure.'
+    return { notes: [note], mayHaveCompensated: true }
+  }
   const notes = operation.notes?.filter(({ code = '' }) => stepNoteCodes.test(code)) ?? []
   return { notes: formatNotes({ notes }), mayHaveCompensated: warnsOfCompensation(operation) }
 }

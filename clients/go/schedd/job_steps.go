@@ -165,7 +165,7 @@ func runAndSave[Out any](ctx context.Context, job *Job, name string, attempt int
 	key := sha256.Sum256([]byte(s.scope + "\n" + name))
 	step.IdempotencyKey, step.Attempt, step.stepLog = fmt.Sprintf("%x", key[:16]), attempt, newOutput()
 	result, err := callThrough(context.WithValue(ctx, s, &branch{isInStep: true}), nil, nil, func(ctx context.Context) (Out, error) {
-		defer job.output.steps.track(s.watch.inner, name)()
+		defer job.output.trackStep(s.watch.inner, name)()
 		return work(ctx, &step)
 	})
 	save := func(field string, outcome any) error {

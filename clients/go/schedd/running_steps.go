@@ -9,6 +9,9 @@ import (
 	"time"
 )
 
+// A step that has run this long is worth a heartbeat before the next one is due.
+const stepReportAfter = time.Second
+
 // stepProgress is the API's message StepProgress.
 type stepProgress struct {
 	Name    string
@@ -27,13 +30,20 @@ type runningSteps struct {
 	starts     []stepStart
 }
 
-// track lists a step until the returned function is called. If the attempt has been stopped by
+// trackStep lists a step until the returned function is called. If the attempt has been stopped by
 // then, the step stays, so that the attempt's outcome names it.
-func (r *runningSteps) track(attempt context.Context, name string) (end func()) {
+func (n *output) trackStep(attempt context.Context, name string) (end func()) {
+	r := &n.steps
+	report := time.AfterFunc(stepReportAfter, func() {
+		if r.isAccepted {
+			n.change(func(*output) {})
+		}
+	})
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.starts = append(r.starts, stepStart{name, time.Now()})
 	return func() {
+		report.Stop()
 		r.mutex.Lock()
 		defer r.mutex.Unlock()
 		if attempt.Err() == nil {

@@ -69,6 +69,8 @@ async def run_shielded(work: Awaitable[T]) -> T:
     task = asyncio.ensure_future(work)
     _unfinished.add(task)
     task.add_done_callback(_unfinished.discard)
+    # Nobody reads an error that follows the cancellation, and asyncio would log it.
+    task.add_done_callback(lambda done: done.cancelled() or done.exception())
     return await asyncio.shield(task)
 
 

@@ -14,7 +14,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any, Optional, Union
 
-from schedd._async.runtime import await_fully
+from schedd._async.runtime import await_fully, run_shielded
 from schedd._errors import SchedulerError
 from schedd._jobs.producer import Producer
 from schedd._outcomes import Suspension
@@ -262,7 +262,8 @@ class StepRunner:
         calls = self.app.async_client._calls
         while True:
             with self._sending(request, calls.path("tasks")) as (path, fields):
-                return await calls.write(path, fields, None)
+                # The loss of the lease cancels the job, but a late result still counts (STEP-9).
+                return await run_shielded(calls.write(path, fields, None))
             await asyncio.sleep(OUTAGE_PAUSE_SECONDS)
 
     @contextlib.contextmanager

@@ -225,6 +225,7 @@ class WorkerAttempt:
         while not self._is_revoked:
             await asyncio.sleep(min(HEARTBEAT_SECONDS_MIN, self._seconds_to_renewal(interval)))
             has_news = is_first or self._task._output.has_update or self._must_announce_stop()
+            has_news |= self._task._output.steps.take_news()
             if has_news or self._seconds_to_renewal(interval) <= 0:
                 is_first = False
                 await self._heartbeat()

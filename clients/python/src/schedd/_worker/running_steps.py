@@ -7,6 +7,9 @@ from datetime import timedelta
 from schedd._clock import monotonic
 from schedd._wire import Json, encode
 
+# A step that has run this long is worth a heartbeat before the next one is due.
+REPORT_AFTER_SECONDS = 1.0
+
 
 class RunningSteps:
     """Steps write from any thread, and the event loop reads. Each access is one dict operation."""
@@ -15,6 +18,7 @@ class RunningSteps:
         self.is_accepted = False
         """Nodes before 0.11.0 refuse a report with running steps."""
         self._starts: dict[str, float] = {}
+        self._announced: set[str] = set()
 
     @contextlib.contextmanager
     def track(self, name: str, is_stopped: Callable[[], bool]) -> Iterator[None]:
@@ -25,6 +29,13 @@ class RunningSteps:
         finally:
             if not is_stopped():
                 del self._starts[name]
+
+    def take_news(self) -> bool:
+        """Returns whether a step has become long enough to report since the last call."""
+        latest = monotonic() - REPORT_AFTER_SECONDS
+        long = {name for name, start in self._starts.copy().items() if start <= latest}
+        has_news, self._announced = not long <= self._announced, long
+        return has_news and self.is_accepted
 
     def build_report(self) -> list[Json]:
         starts = self._starts.copy() if self.is_accepted else {}
