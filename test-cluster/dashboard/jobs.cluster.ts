@@ -65,6 +65,7 @@ async function sleepingJob({ page, client }: DashboardFixture): Promise<void> {
         if (attemptNumber === 1) throw new Error('the service is busy')
         return { plan: 'gold' }
       })
+      await Promise.race([step.sleep('brief', 0), step.sleep('patience', '1h')])
       await step.sleep('fortnight', '14d')
     },
   })
@@ -72,7 +73,8 @@ async function sleepingJob({ page, client }: DashboardFixture): Promise<void> {
   const worker = await app.start({ log() {}, onHandlerError() {} })
   try {
     await page.goto(`/#/default/tasks/${(await trial.enqueue()).id}`)
-    await page.locator('.verdict', { hasText: /sleeps/i }).waitFor()
+    await page.locator('.verdict', { hasText: /"fortnight", which ends in 1[34] d/ }).waitFor()
+    assert.equal(await page.locator('.task-timeline details[open] .stack-trace').count(), 0)
     await page.locator('summary', { hasText: /<b>open<\/b>.*2 attempts/ }).click()
     await page
       .locator('details[open]', { hasText: /is busy.*gold.*opening the account/s })

@@ -81,8 +81,8 @@ export const machineCommandMutants: readonly Mutant[] = [
     id: 'debounced-state-retried',
     rule: 'DEDUPE-1',
     file: 'engine/machine/tasks/create-task.ts',
-    find: 'addExtra(t, { isReplaced: true, reservation: undefined })',
-    replace: 'addExtra(t, { reservation: undefined })',
+    find: 'addExtra(t, { isReplaced: true, reservation: undefined,',
+    replace: 'addExtra(t, { reservation: undefined,',
     effect: 'a retry brings the receiver the state before the last one, after the last one',
   },
   {

@@ -115,4 +115,12 @@ export const stepMutants: readonly Mutant[] = [
     replace: 'false && ',
     effect: 'the second redrive of a refunded order ships it without a warning',
   },
+  {
+    id: 'finished-step-seems-to-hang',
+    rule: 'STEP-1',
+    file: 'engine/shard/step-listing.ts',
+    find: 'if (!isOver) open.set',
+    replace: 'open.set',
+    effect: 'a step that has completed is listed as running or timed out',
+  },
 ]
