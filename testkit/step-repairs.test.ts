@@ -43,7 +43,7 @@ async function startShop(t: TestContext, ...ways: Way[]) {
   const { client, clock } = await working(t, card, cards, order)
   for (const way of ways) await order.enqueue(way, { id: way })
   await clock.advance('1m')
-  /** Returns the number of changed tasks with the operation's notes, and the effects that followed. */
+  /** Returns the operation's count with its notes, and the effects that followed. */
   const repair = async (method: 'RedriveDeadLetters' | 'BulkRerunTasks', request: object = {}) => {
     const states = method === 'BulkRerunTasks' ? (['TASK_STATE_FAILED'] as const) : []
     const { operation } = await client.call(method, { filter: { states: [...states] }, ...request })

@@ -1,5 +1,5 @@
 // Tells the cluster which steps of a job are running, so that an operator learns which one hangs.
-// A short step is never reported, and no report says that a step has ended: its stored outcome does.
+// A short step is never reported. The end of a step needs no report, since its outcome is stored.
 
 import { monotonicMs } from '../base/clock.ts'
 import { findWatch } from './worker-signal.ts'

@@ -7,7 +7,7 @@ import { isRuleActive } from '../level.ts'
 import type { Reservation, TaskRecord } from '../records/records.ts'
 import { nowMs, type State } from '../state.ts'
 
-/** Computes from when edits spare the holder of a debounce key. It is undefined if they never do. */
+/** Computes from when edits spare the holder of a debounce key, or undefined for never. */
 export function computeSparedFromMs(
   state: State,
   holder: TaskRecord,

@@ -39,7 +39,7 @@ interface Call {
   readonly reachesTask: boolean
 }
 
-/** Returns why a bulk repair leaves the task out because of its steps or its callers, if it does. */
+/** Returns why a bulk repair leaves the task out for its steps or its callers, if it does. */
 export function findStepReasonToSkip(
   related: RelatedTasks,
   task: TaskRecord,
