@@ -151,7 +151,7 @@ export class SchedulerClient {
     this.autoBatch = options.autoBatch !== false
     this.namespace = settings.namespace
     this.cluster = new Cluster(options.endpoints, {
-      security: createClientSecurity(applySchemes(options)),
+      security: createClientSecurity(applySchemes(options), settings.onWarning),
       batchesInFlightMax: settings.limits.inFlightMax,
     })
     this.calls = new Calls(this.cluster, settings)

@@ -23,7 +23,8 @@ export {
   type SchedulerClientOptions,
 } from './calls/options.ts'
 export type { Warning } from './base/warnings.ts'
-export type { SecurityOptions, TlsOptions } from './calls/security.ts'
+export type { SecurityOptions } from './calls/security.ts'
+export type { TlsOptions } from './calls/tls-context.ts'
 export { defaultRetryPolicy, type RetryPolicy } from './calls/call-retry-policy.ts'
 export { ConnectionClient, type ConnectionTest } from './resources/connection-client.ts'
 export {

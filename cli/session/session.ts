@@ -3,14 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
-import type {
-  MethodName,
-  RequestOf,
-  ResponseOf,
-  SchedulerClient,
-  SecurityOptions,
-  Warning,
-} from '#sdk'
+import type { MethodName, RequestOf, ResponseOf, SchedulerClient, Warning } from '#sdk'
 import { exitCodes } from '../process/exit-codes.ts'
 import { type Failure, explainFailure, UsageError } from '../process/failure.ts'
 import {
@@ -20,10 +13,11 @@ import {
   type MessageKind,
   Output,
 } from '../output/output.ts'
+import { readClientSecurity } from '../settings/client-security.ts'
 import { connectToAnyMember, learnMembers } from '../settings/known-members.ts'
-import { type Settings, resolveSettings, type Sourced } from '../settings/settings.ts'
+import { type Settings, resolveSettings } from '../settings/settings.ts'
 import { createStopListener } from '../process/stop-requests.ts'
-import { parseOptionalInteger, readFileBytes, withoutUndefined } from '../input/values.ts'
+import { parseOptionalInteger, withoutUndefined } from '../input/values.ts'
 
 /** The largest page size that the API allows. */
 const pageSizeMax = 1_000
@@ -232,27 +226,4 @@ function createWarningPrinter(): (warning: Warning) => void {
     if (!printed.has(text)) process.stderr.write(text)
     if (printed.size < warningsRememberedMax) printed.add(text)
   }
-}
-
-/** Reads the API key and the TLS files. `--authority system` selects the system's CAs. */
-export function readClientSecurity({ origins }: Settings): SecurityOptions {
-  const read = ({ value, origin }: Sourced): string | undefined =>
-    value === '' || value === 'system' ? undefined : readFileBytes(value, origin).toString().trim()
-  const apiKey = process.env['SCHEDCTL_API_KEY'] || read(origins.apiKeyFile)
-  // gRPC would refuse such a key too, but its error message would reveal the key.
-  if (apiKey !== undefined && /[^ -~]/.test(apiKey)) {
-    const source = process.env['SCHEDCTL_API_KEY'] ? 'SCHEDCTL_API_KEY' : origins.apiKeyFile.value
-    throw new UsageError(
-      'the API key has a line break or another character that no key has',
-      `it comes from ${source}`,
-      'leave only the key there, on one line',
-    )
-  }
-  const tls = {
-    authority: read(origins.authority),
-    certificate: read(origins.certificate),
-    key: read(origins.certificateKey),
-  }
-  const hasTls = origins.authority.value !== '' || tls.certificate !== undefined
-  return hasTls ? { apiKey, tls } : { apiKey }
 }

@@ -189,8 +189,10 @@ function convertTransportError(
 const proxyAdvice = 'from https_proxy, http_proxy or grpc_proxy; hosts in no_proxy bypass it'
 
 /** gRPC's messages for a call that never got a connection. A test checks them against gRPC. */
-const neverSent =
-  /No connection established|Name resolution failed|Waiting for LB pick|closed before call started/
+const neverSent = new RegExp(
+  'No connection established|Name resolution failed|closed before call started|' +
+    '[Ww]aiting for (LB pick|name resolution|metadata filters)',
+)
 
 const whereToPutCa = "(SCHEDD_AUTHORITY, the option tls, or schedctl's --authority)"
 

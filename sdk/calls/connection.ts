@@ -2,6 +2,7 @@
 // tracks whether the node seems to be down.
 //   CLIENT-5. Every call has a deadline.
 
+import type { SecureContext } from 'node:tls'
 import {
   type ChannelOptions,
   type ClientDuplexStream,
@@ -77,8 +78,12 @@ interface Contact {
 
 export class Connection {
   readonly address: string
-  private readonly newChannel: () => Channel
+  private readonly security: ClientSecurity
+  /** The IP addresses of the endpoint's admin port that have not answered. */
+  private readonly silentAddresses = new Set<string>()
   private channel: Channel
+  /** The TLS context that the channel was created with. */
+  private tlsContext: SecureContext | undefined
   /** The open server streams. They have no deadline, so `close` cancels them. */
   private readonly streams = new Set<{ cancel(): void }>()
   private readonly streamer = new CallStreamer((metadata) =>
@@ -97,16 +102,21 @@ export class Connection {
   readonly health = new NodeHealth(() => this.probe())
 
   constructor(address: string, options: ConnectionOptions) {
-    const { target, credentials, options: own } = describeChannel(address, options.security)
     this.address = address
+    this.security = options.security
     this.metadata = () => options.security.metadata()
     this.usesTls = options.security.usesTls
     this.contact = options.contact ?? { hasAnswered: false }
     this.batchSlots = new Slots(options.batchesInFlightMax)
-    const direct = loopback.test(address) ? { 'grpc.enable_http_proxy': 0 } : {}
-    const all = { ...channelOptions, ...own, ...direct }
-    this.newChannel = () => new Channel(target, credentials, all)
     this.channel = this.newChannel()
+  }
+
+  private newChannel(): Channel {
+    const { address, security, silentAddresses } = this
+    this.tlsContext = security.refreshTlsContext()
+    const { target, credentials, options } = describeChannel(address, security, silentAddresses)
+    const direct = loopback.test(address) ? { 'grpc.enable_http_proxy': 0 } : {}
+    return new Channel(target, credentials, { ...channelOptions, ...options, ...direct })
   }
 
   private get isConnected(): boolean {
@@ -114,6 +124,9 @@ export class Connection {
   }
 
   private channelForCall(): Channel {
+    // A node checks a client certificate only in the handshake. If it had expired then, the old
+    // socket would stay without an identity after the renewal (CLIENT-50).
+    if (this.security.refreshTlsContext() !== this.tlsContext) this.replaceChannel()
     if (this.isConnected) {
       this.connectingSinceMs = undefined
       return this.channel

@@ -2,14 +2,16 @@
 // clients of all languages accept, or the `host:port` of a node's gRPC port. This client speaks
 // only gRPC, so it asks an admin port for the gRPC addresses that the nodes advertise.
 
-import { readFileSync } from 'node:fs'
+import dns from 'node:dns'
 import { get as getHttp } from 'node:http'
 import { get as getHttps } from 'node:https'
+import type { LookupFunction } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { type ChannelOptions, experimental, Metadata, status } from '@grpc/grpc-js'
 import { invalidArgument } from '../base/errors.ts'
 import type { SchedulerClientOptions } from './options.ts'
 import type { ClientSecurity, SecurityOptions } from './security.ts'
+import { isRegularFile, readPemFile } from './tls-context.ts'
 
 export const isUrl = (endpoint: string): boolean => /^https?:\/\//.test(endpoint)
 
@@ -50,20 +52,10 @@ export function addEnvironment(given: Partial<SchedulerClientOptions>): Schedule
   if (options.endpoints.some((one) => one.startsWith('http://'))) {
     throw invalidArgument('SCHEDD_AUTHORITY', 'is for TLS: begin the endpoints with https://')
   }
-  return { ...options, tls: { authority: readAuthority(SCHEDD_AUTHORITY) } }
-}
-
-function readAuthority(path: string): string {
-  const advice = "give the path of the cluster's CA certificate, in PEM"
-  let text: string
-  try {
-    text = readFileSync(path, 'utf8')
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    throw invalidArgument('SCHEDD_AUTHORITY', `${path} cannot be read (${code}): ${advice}`)
-  }
-  if (text.includes('-----BEGIN CERTIFICATE-----')) return text
-  throw invalidArgument('SCHEDD_AUTHORITY', `${path} holds no certificate: ${advice}`)
+  // The file is read here too, so that an error names the variable.
+  const authority = readPemFile(SCHEDD_AUTHORITY, 'authority', 'SCHEDD_AUTHORITY')
+  const tls = isRegularFile(SCHEDD_AUTHORITY) ? { authorityFile: SCHEDD_AUTHORITY } : { authority }
+  return { ...options, tls }
 }
 
 // ---- finding the gRPC addresses behind a URL
@@ -80,15 +72,15 @@ interface Address {
 /**
  * Returns what gRPC needs to open a channel to an endpoint. A URL becomes a target with our own
  * name resolver. Calls then wait for the lookup, and gRPC repeats it when the connection is lost,
- * just as for a DNS name.
+ * just as for a DNS name. The caller keeps `silent` from one channel to the next.
  */
-export function describeChannel(endpoint: string, security: ClientSecurity) {
+export function describeChannel(endpoint: string, security: ClientSecurity, silent: Set<string>) {
   if (!isUrl(endpoint)) return { target: endpoint, ...security.channelTo(endpoint) }
   experimental.registerResolver(resolverScheme, AdminPortResolver)
   const { hostname } = new URL(endpoint)
   let addresses: Address[] = []
   const lookUp = async (): Promise<Address[]> => {
-    addresses = await fetchAddresses(endpoint, security)
+    addresses = await fetchAddresses(endpoint, security, silent)
     return addresses
   }
   const listHosts = (): string[] => addresses.map(({ host }) => host)
@@ -148,16 +140,33 @@ interface ShardMapAnswer {
 }
 
 /** Returns the nodes' gRPC addresses. They start at a random node, which spreads the clients. */
-async function fetchAddresses(endpoint: string, security: ClientSecurity): Promise<Address[]> {
+async function fetchAddresses(
+  endpoint: string,
+  security: ClientSecurity,
+  silent: Set<string>,
+): Promise<Address[]> {
   const { shardMap, error } = await new Promise<ShardMapAnswer>((resolve, reject) => {
     const headers = security.metadata().getMap() as Record<string, string>
     const signal = AbortSignal.timeout(lookUpMsMax)
-    const options = { ...security.httpsOptions, headers, signal, agent: false }
+    const secureContext = security.refreshTlsContext()
+    const connecting = { autoSelectFamily: true, lookup: createLookup(silent), secureContext }
+    const options = { ...connecting, headers, signal, agent: false }
     const get = endpoint.startsWith('https:') ? getHttps : getHttp
-    get(`${endpoint}/v1/cluster/shardMap`, options, (response) => {
+    const request = get(`${endpoint}/v1/cluster/shardMap`, options, (response) => {
       const notJson = (): void => reject(new Error(`HTTP status ${response.statusCode}`))
       json(response).then((body) => resolve(body ?? {}), notJson)
-    }).on('error', (error) => reject(signal.aborted ? new Error('it took too long') : error))
+    })
+    let address: string | undefined
+    request.on('socket', (socket) => {
+      socket.on('connectionAttemptTimeout', (slow: string) => silent.add(slow))
+      socket.once('connect', () => (address = socket.remoteAddress))
+    })
+    request.on('error', (error) => {
+      if (signal.aborted && address !== undefined) silent.add(address)
+      // If several addresses have failed, the error that holds theirs has no message of its own.
+      const cause = error instanceof AggregateError ? (error.errors[0] as Error) : error
+      reject(signal.aborted ? new Error('it took too long') : cause)
+    })
   })
   const addresses = (shardMap?.nodes ?? []).flatMap(({ clientAddress = '' }) => {
     const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(clientAddress) ?? []
@@ -166,4 +175,21 @@ async function fetchAddresses(endpoint: string, security: ClientSecurity): Promi
   if (addresses.length === 0) throw new Error(error?.message ?? 'it named no nodes')
   const first = Math.floor(Math.random() * addresses.length)
   return [...addresses.slice(first), ...addresses.slice(0, first)]
+}
+
+/**
+ * Resolves a name, and puts its `silent` addresses last. A frozen node still accepts connections,
+ * so without that memory every lookup would wait for it.
+ */
+function createLookup(silent: Set<string>): LookupFunction {
+  return (hostname, options, done) =>
+    dns.lookup(hostname, { ...options, all: true }, (error, all) => {
+      if (error !== null) return done(error, [])
+      if (all.every(({ address }) => silent.has(address))) silent.clear()
+      const rank = ({ address }: dns.LookupAddress): number => Number(silent.has(address))
+      done(
+        null,
+        all.toSorted((a, b) => rank(a) - rank(b)),
+      )
+    })
 }

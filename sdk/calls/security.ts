@@ -1,14 +1,11 @@
 // Client authentication and transport security: TLS, API keys and JWTs for gRPC.
 
 import { isIP } from 'node:net'
-import {
-  checkServerIdentity,
-  createSecureContext,
-  type PeerCertificate,
-  type SecureContext,
-} from 'node:tls'
+import { checkServerIdentity, type PeerCertificate, type SecureContext } from 'node:tls'
 import { ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js'
 import { invalidArgument } from '../base/errors.ts'
+import { createWarningEmitter, type Warning } from '../base/warnings.ts'
+import { TlsContext, type TlsOptions } from './tls-context.ts'
 
 export interface SecurityOptions {
   /** Enables TLS. `true` trusts Node's default CAs. By default the connection is not encrypted. */
@@ -28,23 +25,15 @@ export interface SecurityOptions {
  */
 type AnyChannelCredentials = Pick<ChannelCredentials, '_isSecure'>
 
-/** All values are PEM contents, not file names. */
-export interface TlsOptions {
-  /**
-   * The certificate of the CA that signed the nodes' certificates. Defaults to Node's built-in CAs.
-   */
-  readonly authority?: string | Uint8Array | undefined
-  /** The client certificate for mutual TLS; needs `key`. */
-  readonly certificate?: string | Uint8Array | undefined
-  readonly key?: string | Uint8Array | undefined
-}
-
 export interface ClientSecurity {
   readonly usesTls: boolean
   /** Returns the gRPC metadata that authenticates a call. */
   metadata(): Metadata
-  /** The TLS settings for a request to a node's admin port. */
-  readonly httpsOptions: { readonly secureContext?: SecureContext }
+  /**
+   * Returns the TLS context for new connections, unless `credentials` are used. When it returns
+   * another one than before, the TLS files have changed, and channels have to be replaced.
+   */
+  refreshTlsContext(): SecureContext | undefined
   /** A certificate must name the address's host, or one of `listOtherHosts`. */
   channelTo(
     address: string,
@@ -60,11 +49,10 @@ export interface ClientSecurity {
  */
 const placeholderServerName = 'schedd'
 
-export function createClientSecurity({
-  tls,
-  apiKey,
-  credentials: given,
-}: SecurityOptions): ClientSecurity {
+export function createClientSecurity(
+  { tls, apiKey, credentials: given }: SecurityOptions,
+  onWarning: (warning: Warning) => void = createWarningEmitter(),
+): ClientSecurity {
   const buildMetadata = (key: string | undefined): Metadata => {
     const shown = new Metadata()
     if (key !== undefined) shown.set('authorization', `Bearer ${sanitizeApiKey(key)}`)
@@ -79,19 +67,13 @@ export function createClientSecurity({
     }
     // oxlint-disable-next-line no-underscore-dangle -- grpc-js names the method so.
     const usesTls = given?._isSecure() ?? false
-    return { usesTls, metadata, httpsOptions: {}, channelTo: () => channel }
+    return { usesTls, metadata, refreshTlsContext: () => undefined, channelTo: () => channel }
   }
-  const { authority, certificate, key } = tls === true ? ({} as TlsOptions) : tls
-  const context = createSecureContext({
-    minVersion: 'TLSv1.2',
-    ca: toBuffer(authority),
-    cert: toBuffer(certificate),
-    key: toBuffer(key),
-  })
+  const context = new TlsContext(tls === true ? {} : tls, onWarning)
   return {
     usesTls: true,
     metadata,
-    httpsOptions: { secureContext: context },
+    refreshTlsContext: () => context.refresh(),
     channelTo: (address, listOtherHosts = () => []) => {
       const host = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '')
       const check = (_: string, shown: PeerCertificate) =>
@@ -99,7 +81,9 @@ export function createClientSecurity({
           ? undefined
           : checkServerIdentity(host, shown)
       return {
-        credentials: credentials.createFromSecureContext(context, { checkServerIdentity: check }),
+        credentials: credentials.createFromSecureContext(context.refresh(), {
+          checkServerIdentity: check,
+        }),
         options: isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': placeholderServerName },
       }
     },
@@ -153,8 +137,4 @@ function sanitizeApiKey(key: string): string {
   const trimmed = `${key}`.trim()
   if (/^[ -~]*$/.test(trimmed)) return trimmed
   throw invalidArgument('apiKey', 'must be one line of ASCII characters: give the key alone')
-}
-
-function toBuffer(pem: string | Uint8Array | undefined): Buffer | undefined {
-  return pem === undefined ? undefined : Buffer.from(pem)
 }

@@ -4,7 +4,7 @@
 import type { AddressInfo } from 'node:net'
 import { SchedulerClient } from '../client.ts'
 import { addEnvironment } from '../calls/endpoints.ts'
-import { invalidArgument } from '../base/errors.ts'
+import { invalidArgument, type SchedulerError } from '../base/errors.ts'
 import { checkQueueSettings } from '../generated/checks.ts'
 import type { LogLevel, QueueSettings } from '../generated/types.ts'
 import type { SchedulerClientOptions } from '../calls/options.ts'
@@ -268,11 +268,15 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
       health?.close().closeAllConnections()
     }
     const onFailure = (error: Error): void => log('ERROR', `could not declare: ${error.message}`)
+    const onFirstFailure = (error: SchedulerError): void => {
+      for (const worker of workers) worker['lastFailure'] = error
+      onFailure(error)
+    }
     const call = { signal: AbortSignal.any([signal, stopped.signal]) }
     const { client } = this
     const declareOnce = (): Promise<unknown> => declarer.declare(client, log, call)
     try {
-      if (declare) await retryThroughOutages(declareOnce, { signal, onFailure })
+      if (declare) await retryThroughOutages(declareOnce, { signal, onFailure: onFirstFailure })
       signal.throwIfAborted()
       signal.addEventListener('abort', () => void stop())
       await Promise.all(workers.map((worker) => worker.start()))

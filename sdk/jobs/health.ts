@@ -1,5 +1,6 @@
 // The HTTP endpoint from which an orchestrator or a load balancer learns how a worker process is
-// doing. `/healthz` asks whether to restart the process, and `/readyz` whether it is taking jobs.
+// doing. `/healthz` asks whether to restart the process, and `/readyz` whether it is taking jobs,
+// and if not, why.
 
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
@@ -35,10 +36,12 @@ export async function serveHealth(
     requestTimeout: idleMsMax,
   }
   const server = createServer(timeouts, (request, response) => {
-    const health = sumUp(listPools())
-    const code = chooseStatusCode(request.url?.split('?')[0], health)
+    const { reason, ...health } = sumUp(listPools())
+    const path = request.url?.split('?')[0]
+    const code = chooseStatusCode(path, health)
+    const body = path === '/readyz' ? { ...health, reason } : health
     response.writeHead(code, { 'content-type': 'application/json', 'cache-control': 'no-store' })
-    response.end(JSON.stringify(code === 404 ? { error: 'ask for /healthz or /readyz' } : health))
+    response.end(JSON.stringify(code === 404 ? { error: 'ask for /healthz or /readyz' } : body))
   })
   server.maxConnections = connectionsMax
   try {
@@ -60,8 +63,9 @@ function chooseStatusCode(path: string | undefined, { status }: WorkerHealth): n
 }
 
 function sumUp(pools: readonly WorkerHealth[]): WorkerHealth {
+  const [worst] = statusOrder.flatMap((one) => pools.filter(({ status }) => status === one))
   return {
-    status: statusOrder.find((one) => pools.some(({ status }) => status === one)) ?? 'starting',
+    ...(worst ?? { status: 'starting' }),
     running: pools.reduce((sum, { running }) => sum + running, 0),
     concurrency: pools.reduce((sum, { concurrency }) => sum + concurrency, 0),
   }

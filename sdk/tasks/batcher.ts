@@ -24,10 +24,17 @@ import { estimateTaskBytes } from './task-codec.ts'
  */
 const halvedCountMin = 32
 
+/**
+ * Only a batch knows whether it ever got a connection. If it ends within this time of a call's
+ * deadline, the call waits for its verdict instead of reporting an unknown outcome.
+ */
+const verdictMsMax = 50
+
 interface Waiting extends Entry {
   readonly endsMs: number
   readonly returnTask: boolean
-  wasSent: boolean
+  /** The deadline of its batch. It is undefined while the entry is queued, and so not sent. */
+  batchEndsMs: number | undefined
 }
 
 /** The tasks queued for one node. */
@@ -88,7 +95,7 @@ export class Batcher {
         endsMs: monotonicMs() + deadlineMs,
         returnTask,
         requestId,
-        wasSent: false,
+        batchEndsMs: undefined,
         succeed: (created) => {
           finish()
           resolve(created)
@@ -98,11 +105,16 @@ export class Batcher {
           reject(error)
         },
       }
-      const timer = setTimeout(() => settleWith(entry, createDeadlineError(entry)), deadlineMs)
+      const expire = (): void => settleWith(entry, createDeadlineError(entry))
+      let timer = setTimeout(() => {
+        const isBatchEnding = (entry.batchEndsMs ?? Infinity) < entry.endsMs + verdictMsMax
+        if (isBatchEnding) timer = setTimeout(expire, 2 * verdictMsMax)
+        else expire()
+      }, deadlineMs)
       const abort = (): void =>
         settleWith(
           entry,
-          createCancelledError(signal as AbortSignal, entry.wasSent ? { requestId } : {}),
+          createCancelledError(signal as AbortSignal, wasSent(entry) ? { requestId } : {}),
         )
       signal?.addEventListener('abort', abort, { once: true })
       this.openCount += 1
@@ -185,10 +197,10 @@ export class Batcher {
     let endsMs = 0
     let returnTasks = false
     for (const entry of entries) {
-      entry.wasSent = true
       endsMs = Math.max(endsMs, entry.endsMs)
       returnTasks ||= entry.returnTask
     }
+    for (const entry of entries) entry.batchEndsMs = endsMs
     lane.inFlight += 1
     const budget = { endsMs, signal: undefined, requestId }
     const onFirstTried = (): void => {
@@ -220,8 +232,10 @@ export class Batcher {
   }
 }
 
+const wasSent = ({ batchEndsMs }: Waiting): boolean => batchEndsMs !== undefined
+
 function createDeadlineError(entry: Waiting): SchedulerError {
-  if (!entry.wasSent) return createNotSentError()
+  if (!wasSent(entry)) return createNotSentError()
   const { requestId } = entry
   const message = 'the task was sent, but nobody confirmed it in time'
   return new SchedulerError('OUTCOME_UNKNOWN', message, { tryAgain: 'sameRequestId', requestId })

@@ -169,6 +169,8 @@ export interface WorkerHealth {
   /** The number of handlers that are running. */
   readonly running: number
   readonly concurrency: number
+  /** Says in a sentence why the worker takes no tasks. It is absent while the worker is `ready`. */
+  readonly reason?: string
 }
 
 export interface StopOptions {

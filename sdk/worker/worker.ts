@@ -36,6 +36,7 @@ import {
 } from './worker-suspects.ts'
 import type { StopOptions, WorkerHealth, WorkerOptions } from './worker-types.ts'
 import { WorkerLeases } from './worker-leases.ts'
+import { addReason } from './worker-readiness.ts'
 import { WorkerReporter } from './worker-reporter.ts'
 
 export const concurrencyDefault = 10
@@ -123,6 +124,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   /** When the current node accepted the stream; infinite until then. */
   private welcomedMs = Number.POSITIVE_INFINITY
   private wasWelcomed = false
+  /** Why the last stream ended. An application also puts a failed first declaration here. */
+  private lastFailure: SchedulerError | undefined
   private timer: NodeJS.Timeout | undefined
   private stopping: Promise<void> | undefined
   private starting: Promise<void> | undefined
@@ -187,7 +190,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
 
   /** Describes the worker's state, for a health check. */
   get health(): WorkerHealth {
-    return { status: this.findStatus(), running: this.running, concurrency: this.concurrency }
+    const { running, concurrency } = this
+    return addReason({ status: this.findStatus(), running, concurrency }, this.lastFailure)
   }
 
   private findStatus(): WorkerHealth['status'] {
@@ -273,6 +277,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     this.reporter.handleStreamEnd()
     for (const attempt of this.attempts.values()) attempt.output?.settle(false)
     if (this.state === 'stopped') return
+    this.lastFailure = error
     // The node is shutting down or unresponsive.
     connection.markUnresponsive()
     if (error.tryAgain === 'no' && !this.wasWelcomed) {

@@ -179,7 +179,7 @@ func (a *Application) Run(ctx context.Context) error {
 		defer server.Close()
 	}
 	if !a.SkipDeclare {
-		if err := declarer.start(ctx); err != nil || ctx.Err() != nil {
+		if err := declarer.start(ctx, workers); err != nil || ctx.Err() != nil {
 			return err
 		}
 	}

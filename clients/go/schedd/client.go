@@ -9,9 +9,6 @@ package schedd
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
-	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -29,7 +26,7 @@ const (
 type Config struct {
 	// Endpoints are the admin ports of some nodes, such as "http://10.0.0.1:7402". Any node accepts
 	// any call, so list one more node than may fail at the same time. An endpoint such as
-	// "10.0.0.1:7402" uses https if TLS or AuthorityFile is set, and otherwise http.
+	// "10.0.0.1:7402" uses https if TLS or one of the files below is set, and otherwise http.
 	Endpoints []string
 	// Namespace is "default" if empty.
 	Namespace string
@@ -52,7 +49,11 @@ type Config struct {
 	OnWarning func(Warning)
 	// AuthorityFile is the path of a PEM file with the cluster's CA, which is then the only one that
 	// the client trusts. It needs https endpoints. The file is not read if TLS or Transport is set.
+	// The client follows changes to the file, so the CA can be replaced without a restart.
 	AuthorityFile string
+	// CertificateFile and KeyFile are the paths of a client certificate and its private key, in PEM.
+	// The client follows changes to them too. They cannot be combined with TLS or Transport.
+	CertificateFile, KeyFile string
 }
 
 // ConfigFromEnv reads SCHEDD_ENDPOINTS, SCHEDD_API_KEY, SCHEDD_NAMESPACE and SCHEDD_AUTHORITY. The
@@ -65,19 +66,6 @@ func ConfigFromEnv() Config {
 		Namespace:     os.Getenv("SCHEDD_NAMESPACE"),
 		AuthorityFile: os.Getenv("SCHEDD_AUTHORITY"),
 	}
-}
-
-func readAuthority(path string) (*tls.Config, error) {
-	const field = "AuthorityFile (SCHEDD_AUTHORITY)"
-	pem, err := os.ReadFile(path)
-	if err != nil {
-		return nil, invalid(field, "cannot be read: "+err.Error())
-	}
-	authorities := x509.NewCertPool()
-	if !authorities.AppendCertsFromPEM(pem) {
-		return nil, invalid(field, fmt.Sprintf("%s has no certificate in PEM format: give the cluster's CA file", path))
-	}
-	return &tls.Config{RootCAs: authorities}, nil
 }
 
 // Client talks to a cluster. It is safe for concurrent use, and one is enough for a process.
@@ -110,11 +98,10 @@ func NewClient(config Config) (*Client, error) {
 		return nil, invalid("Token", "cannot be combined with APIKey: leave one out")
 	case config.TLS != nil && config.Transport != nil:
 		return nil, invalid("TLS", "has no effect on a Transport of your own: set it there")
-	}
-	if config.AuthorityFile != "" && config.TLS == nil && config.Transport == nil {
-		if config.TLS, err = readAuthority(config.AuthorityFile); err != nil {
-			return nil, err
-		}
+	case (config.CertificateFile == "") != (config.KeyFile == ""):
+		return nil, invalid("KeyFile", "and CertificateFile need each other: give both")
+	case config.CertificateFile != "" && (config.TLS != nil || config.Transport != nil):
+		return nil, invalid("CertificateFile", "has no effect with TLS or Transport: set the certificate there")
 	}
 	config.Timeout = cmp.Or(config.Timeout, defaultTimeout)
 	config.AttemptTimeout = cmp.Or(config.AttemptTimeout, defaultAttemptTimeout)
@@ -122,13 +109,8 @@ func NewClient(config Config) (*Client, error) {
 		config.OnWarning = newWarningLog()
 	}
 	if config.Transport == nil {
-		config.Transport = &http.Transport{
-			Proxy:               http.ProxyFromEnvironment,
-			DialContext:         (&net.Dialer{Timeout: defaultTimeout}).DialContext,
-			TLSClientConfig:     config.TLS.Clone(),
-			TLSHandshakeTimeout: defaultTimeout,
-			MaxIdleConnsPerHost: idleConnsPerNodeMax,
-			IdleConnTimeout:     time.Minute,
+		if config.Transport, err = newTransport(config); err != nil {
+			return nil, err
 		}
 	}
 	shared := Client{config: config, nodes: nodes, http: &http.Client{

@@ -36,6 +36,10 @@ func TestInvalidConfigurationsNameTheirField(t *testing.T) {
 		{"Endpoints[0]", Config{Endpoints: []string{"http://127.0.0.1:7402"}, AuthorityFile: "ca.pem"}},
 		{"AuthorityFile (SCHEDD_AUTHORITY)", Config{Endpoints: good, AuthorityFile: "missing.pem"}},
 		{"AuthorityFile (SCHEDD_AUTHORITY)", Config{Endpoints: good, AuthorityFile: "client_test.go"}},
+		{"KeyFile", Config{Endpoints: good, CertificateFile: "app.pem"}},
+		{"CertificateFile", Config{Endpoints: good, CertificateFile: "app.pem", KeyFile: "app.key", TLS: &tls.Config{}}},
+		{"CertificateFile", Config{Endpoints: good, CertificateFile: "client_test.go", KeyFile: "client_test.go"}},
+		{"Endpoints[0]", Config{Endpoints: []string{"http://127.0.0.1:7402"}, CertificateFile: "app.pem", KeyFile: "app.key"}},
 		{"Timeout", Config{Endpoints: good, Timeout: -1}},
 	} {
 		var refusal *Error

@@ -149,8 +149,8 @@ func (a *Application) resources() ([]object, error) {
 }
 
 // start makes the first declaration, retrying until the cluster answers. It then repeats the
-// declaration in the background until ctx ends.
-func (d *declarer) start(ctx context.Context) error {
+// declaration in the background until ctx ends. The waiting workers give a failure as their reason.
+func (d *declarer) start(ctx context.Context, waiting []*Worker) error {
 	declare := func() error {
 		_, err := d.declare(ctx)
 		if ctx.Err() != nil {
@@ -161,6 +161,9 @@ func (d *declarer) start(ctx context.Context) error {
 	err := retryThroughOutages(ctx, func() error {
 		err := declare()
 		if failure := (*Error)(nil); errors.As(err, &failure) && failure.TryAgain != TryAgainNo {
+			for _, worker := range waiting {
+				worker.lastFailure.Store(failure)
+			}
 			d.log.Warn("schedd: could not declare yet", "error", err)
 		}
 		return err

@@ -3,10 +3,12 @@
 package schedd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 )
 
@@ -22,6 +24,9 @@ type health struct {
 	Status      string `json:"status"`
 	Running     int    `json:"running"`
 	Concurrency int    `json:"concurrency"`
+	// Reason says why the workers take no tasks, in the words of the Node and Python clients. Only
+	// /readyz shows it.
+	Reason string `json:"reason,omitempty"`
 }
 
 // serveHealth listens until the returned server is closed. running is the context of the workers.
@@ -33,8 +38,11 @@ func serveHealth(running context.Context, address string, workers []*Worker) (*h
 		return nil, refusal
 	}
 	answer := func(isHealthy func(status string) bool) http.HandlerFunc {
-		return func(w http.ResponseWriter, _ *http.Request) {
+		return func(w http.ResponseWriter, r *http.Request) {
 			now := readHealth(running, workers)
+			if r.URL.Path != "/readyz" {
+				now.Reason = ""
+			}
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Cache-Control", "no-store")
 			if !isHealthy(now.Status) {
@@ -54,24 +62,39 @@ func serveHealth(running context.Context, address string, workers []*Worker) (*h
 
 func readHealth(running context.Context, workers []*Worker) (now health) {
 	var isStuck, isStarting, isDisconnected bool
+	var failure *Error
 	for _, w := range workers {
 		now.Running += int(w.runningCount.Load())
 		now.Concurrency += w.config.Concurrency
 		isStuck = isStuck || int(w.overdueCount.Load()) >= w.config.Concurrency
 		isStarting = isStarting || !w.hasConnected.Load()
-		isDisconnected = isDisconnected || !w.isConnected.Load()
+		if !w.isConnected.Load() {
+			isDisconnected, failure = true, cmp.Or(failure, w.lastFailure.Load())
+		}
 	}
 	switch {
 	case running.Err() != nil:
-		now.Status = "stopping"
+		now.Status, now.Reason = "stopping", "the worker is stopping, and takes no new tasks"
 	case isStuck:
-		now.Status = "stuck"
+		now.Status, now.Reason = "stuck", "handlers that ignore their abort hold all slots of a pool"
 	case isStarting:
-		now.Status = "starting"
+		now.Status, now.Reason = "starting", explainNoContact(failure)
 	case isDisconnected:
-		now.Status = "disconnected"
+		now.Status, now.Reason = "disconnected", explainNoContact(failure)
 	default:
 		now.Status = "ready"
 	}
 	return now
+}
+
+func explainNoContact(failure *Error) string {
+	if failure == nil {
+		return "the worker is waiting for its first answer from a node"
+	}
+	message := failure.Message
+	// The endpoint needs no key, and the user's own error may quote a secret.
+	if strings.HasPrefix(message, "no token to send") {
+		message = "no token to send: Token has failed"
+	}
+	return "no node accepts the worker: " + string(failure.Code) + ": " + message
 }

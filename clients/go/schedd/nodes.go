@@ -42,7 +42,7 @@ func newNodes(config Config) (*nodes, error) {
 	}
 	n := &nodes{avoided: map[int]time.Time{}}
 	scheme := "http://"
-	if config.TLS != nil || config.AuthorityFile != "" {
+	if config.TLS != nil || config.AuthorityFile != "" || config.CertificateFile != "" {
 		scheme = "https://"
 	}
 	for i, endpoint := range config.Endpoints {
@@ -59,7 +59,7 @@ func newNodes(config Config) (*nodes, error) {
 			return nil, invalid(field, "must have no user, query or fragment: put the key in APIKey")
 		case strings.HasSuffix(strings.TrimRight(parsed.Path, "/"), "/v1"):
 			return nil, invalid(field, "ends with /v1, which the client adds itself: leave it out")
-		case config.TLS != nil && parsed.Scheme == "http":
+		case (config.TLS != nil || config.CertificateFile != "") && parsed.Scheme == "http":
 			return nil, invalid(field, "would not use TLS: begin it with https://")
 		case config.AuthorityFile != "" && parsed.Scheme == "http":
 			return nil, invalid(field, "would not use the CA that SCHEDD_AUTHORITY names: begin it with https://")

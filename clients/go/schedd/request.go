@@ -91,8 +91,11 @@ func (c *Client) exchange(ctx context.Context, r *request, endpoint string, answ
 	// A request that never got a connection has certainly not been applied. Only the standard
 	// transport is known to report connections.
 	var maybeSent atomic.Bool
-	_, isTraced := c.config.Transport.(*http.Transport)
-	maybeSent.Store(!isTraced)
+	switch c.config.Transport.(type) {
+	case *transport, *http.Transport:
+	default:
+		maybeSent.Store(true)
+	}
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) }}
 	outgoing, refusal := c.buildHTTPRequest(httptrace.WithClientTrace(ctx, trace), r, endpoint)
 	if refusal != nil {

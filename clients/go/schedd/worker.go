@@ -93,6 +93,8 @@ type Worker struct {
 	stalled chan struct{}
 	// hasConnected means that a node has answered a poll, and isConnected that it was the latest.
 	hasConnected, isConnected atomic.Bool
+	// lastFailure is the error of the last poll that failed, or of the application's first declaration.
+	lastFailure atomic.Pointer[Error]
 	// outage and suspects are shared by all pools of an application.
 	outage   *outage
 	suspects *suspects
@@ -332,6 +334,9 @@ func (w *Worker) lease(ctx context.Context, p poll) (_ []assignment, sentAt time
 	for {
 		var answer struct{ Assignments []assignment }
 		err := tries.next(ctx, r, &answer)
+		if err != nil {
+			w.lastFailure.Store(err)
+		}
 		w.isConnected.Store(err == nil)
 		switch {
 		case err == nil:

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
-from schedd import App, Client, SchedulerError, Worker
+from schedd import App, Client, SchedulerError, TlsFiles, Worker
 from schedd._content import RESULT_BYTES_MAX, encode_result
 from schedd._wire import decode, encode
 from schedd.models import RetryPolicy, RetryRule, Task
@@ -54,6 +54,10 @@ class RefusalTest(unittest.TestCase):
             "path: give a percent-encoded": lambda: client.request("GET", "/a b"),
             "endpoints: give the admin port": lambda: Client("127.0.0.1"),
             "endpoints: give at least one": lambda: Client([]),
+            "tls.key: has no effect": lambda: Client("127.0.0.1:1", tls=TlsFiles(key="app.key")),
+            "tls: .*none.pem.*: No such": lambda: Client(
+                "a:1", tls=TlsFiles(certificate="none.pem")
+            ),
             "endpoints: http:// contradicts tls": lambda: Client("http://127.0.0.1:1", tls=True),
             "handlers: give functions": lambda: Worker(client, {}),
             "concurrency: must be 1 to": lambda: Worker(client, {"a": print}, concurrency=0),

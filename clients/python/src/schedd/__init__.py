@@ -43,6 +43,7 @@ from schedd._steps.errors import StepFailed
 from schedd._sync.awaited import AwaitedJobs
 from schedd._sync.client import Client
 from schedd._sync.handles import Handle
+from schedd._tls import TlsFiles
 from schedd._version import __version__
 from schedd._warnings import SchedulerWarning
 from schedd._worker.batches import Batch
@@ -107,6 +108,7 @@ __all__ = [
     "TaskFields",
     "TaskUpdate",
     "TemplateFields",
+    "TlsFiles",
     "TryAgain",
     "When",
     "Worker",

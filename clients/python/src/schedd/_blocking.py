@@ -1,16 +1,18 @@
 """I/O and waiting for blocking code. `_async/runtime.py` has the same names for asyncio."""
 
+import contextlib
 import inspect
 import os
 import select
 import socket
-import ssl
 import threading
 import time
 from collections.abc import AsyncIterable, Callable, Iterable, Iterator
 from typing import Optional, TypeVar, Union
 
+from schedd._addresses import SilentAddresses
 from schedd._clock import monotonic
+from schedd._connect import connect
 from schedd._http import (
     IDLE_SECONDS_MAX,
     READ_BYTES_MAX,
@@ -19,6 +21,7 @@ from schedd._http import (
     NoAnswer,
     ResponseParser,
 )
+from schedd._tls import TlsContext
 
 T = TypeVar("T")
 
@@ -55,8 +58,9 @@ def run_shielded(work: T) -> T:
 class Transport:
     """Sends HTTP requests over a pool of keep-alive connections. It is thread-safe."""
 
-    def __init__(self, tls: Optional[ssl.SSLContext]) -> None:
+    def __init__(self, tls: Optional[TlsContext]) -> None:
         self._tls = tls
+        self._silent = SilentAddresses()
         self._lock = threading.Lock()
         self._pid = os.getpid()
         self._idle: list[tuple[Endpoint, float, socket.socket]] = []
@@ -65,9 +69,11 @@ class Transport:
     def exchange(self, endpoint: Endpoint, request: bytes, deadline: float) -> HttpResponse:
         """Sends a request. Raises NoAnswer on failure or at `deadline` on the monotonic clock."""
         connection = response = None
+        was_sent = False
         try:
             connection = self._take_idle(endpoint) or self._connect(endpoint, deadline)
             connection.settimeout(_seconds_until(deadline))
+            was_sent = True
             connection.sendall(request)
             parser = ResponseParser()
             while response is None:
@@ -80,7 +86,9 @@ class Transport:
             if connection is not None and isinstance(cause, TimeoutError):
                 # A firewall that has forgotten this connection has forgotten the idle ones too.
                 self._drop_idle()
-            raise NoAnswer(cause, was_sent=connection is not None) from error
+                with contextlib.suppress(OSError):
+                    self._silent.add(connection.getpeername())
+            raise NoAnswer(cause, was_sent=was_sent) from error
         finally:
             if connection is not None:
                 self._release(endpoint, connection, response is not None and response.is_reusable)
@@ -95,16 +103,18 @@ class Transport:
                 self._idle.pop()[2].close()
 
     def _connect(self, endpoint: Endpoint, deadline: float) -> socket.socket:
-        connection = socket.create_connection(
-            (endpoint.host, endpoint.port), _seconds_until(deadline)
-        )
+        connection = connect(endpoint, deadline, self._silent)
+        address = None
         try:
+            address = connection.getpeername()
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             if self._tls is None or not endpoint.is_tls:
                 return connection
             connection.settimeout(_seconds_until(deadline))
-            return self._tls.wrap_socket(connection, server_hostname=endpoint.host)
-        except BaseException:
+            return self._tls.current.wrap_socket(connection, server_hostname=endpoint.host)
+        except BaseException as error:
+            if isinstance(error, (socket.timeout, TimeoutError)):
+                self._silent.add(address)
             connection.close()
             raise
 
@@ -123,10 +133,15 @@ class Transport:
                 if is_fresh and peer != endpoint:
                     continue
                 del self._idle[at]
-                if is_fresh and not _is_readable(connection):
+                if is_fresh and self._has_current_tls(connection) and not _is_readable(connection):
                     return connection
                 connection.close()
         return None
+
+    def _has_current_tls(self, connection: socket.socket) -> bool:
+        """A node checks a client certificate only once, so a renewed one needs a new connection."""
+        context = getattr(connection, "context", None)
+        return context is None or self._tls is None or context is self._tls.current
 
     def _release(self, endpoint: Endpoint, connection: socket.socket, is_reusable: bool) -> None:
         with self._lock:

@@ -12,6 +12,7 @@ from schedd._blocking import Transport
 from schedd._clock import monotonic
 from schedd._errors import invalid_argument
 from schedd._http import IDLE_SECONDS_MAX, Endpoint, NoAnswer, format_request
+from schedd._tls import TlsContext, TlsFiles
 
 PROBE_SECONDS_MAX = 2.0
 PROBE_GAP_SECONDS = 1.0
@@ -22,10 +23,10 @@ class Nodes:
     """The cluster's endpoints. Any node can forward a call, so no shard map is needed."""
 
     def __init__(
-        self, endpoints: Union[str, Sequence[str]], tls: Union[bool, ssl.SSLContext]
+        self, endpoints: Union[str, Sequence[str]], tls: Union[bool, ssl.SSLContext, TlsFiles]
     ) -> None:
-        if not isinstance(tls, (bool, ssl.SSLContext)):
-            raise invalid_argument("tls", "give True, or ssl.create_default_context(cafile=...)")
+        if not isinstance(tls, (bool, ssl.SSLContext, TlsFiles)):
+            raise invalid_argument("tls", "give True, TlsFiles(authority=...) or an ssl.SSLContext")
         texts = re.findall(r"[^,\s]+", endpoints) if isinstance(endpoints, str) else endpoints
         self._all = list(dict.fromkeys(_parse_endpoint(text, tls is not False) for text in texts))
         if not self._all:
@@ -36,9 +37,7 @@ class Nodes:
         # This maps each avoided node to the time of its next probe. Threads share it without a
         # lock, which a fork could leave locked. At worst, a race causes one more probe.
         self._avoided: dict[Endpoint, float] = {}
-        self.tls: Optional[ssl.SSLContext] = None
-        if any(endpoint.is_tls for endpoint in self._all):
-            self.tls = tls if isinstance(tls, ssl.SSLContext) else ssl.create_default_context()
+        self.tls = TlsContext(tls) if any(one.is_tls for one in self._all) else None
 
     def pick_first(self) -> Endpoint:
         """Returns the node for a new call.

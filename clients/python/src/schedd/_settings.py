@@ -10,11 +10,12 @@ from typing import Any, Optional, Union
 
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._nodes import Nodes
+from schedd._tls import EnvironmentAuthority, TlsFiles
 from schedd._warnings import OnWarning
 from schedd._wire import encode
 
 ApiKey = Union[str, Callable[[], str], None]
-Tls = Union[bool, ssl.SSLContext]
+Tls = Union[bool, ssl.SSLContext, TlsFiles]
 
 TIMEOUT_MAX = timedelta(days=1)
 
@@ -84,13 +85,7 @@ def add_environment(options: Mapping[str, Any]) -> dict[str, Any]:
         if "http://" in str(filled["endpoints"]).lower():
             why = "turns on TLS, but an endpoint begins with http://: write https://"
             raise invalid_argument("SCHEDD_AUTHORITY", why)
-        try:
-            filled["tls"] = ssl.create_default_context(cafile=path)
-        except OSError as error:
-            is_malformed = isinstance(error, ssl.SSLError)
-            cause = "is not a PEM certificate" if is_malformed else error.strerror
-            fix = "give the path of the cluster's CA file"
-            raise invalid_argument("SCHEDD_AUTHORITY", f"{path}: {cause}; {fix}") from None
+        filled["tls"] = EnvironmentAuthority(path)
     return filled
 
 

@@ -3,7 +3,7 @@
 import logging
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 
 from schedd._wire import Json, decode
 
@@ -36,6 +36,11 @@ def report_warnings(answer: Json, on_warning: OnWarning) -> None:
                 on_warning(decode(SchedulerWarning, warning))
         except Exception:
             logger.exception("on_warning has failed")
+
+
+def report_warning(warning: SchedulerWarning, on_warning: OnWarning) -> None:
+    """Passes on a warning of the client's own. It never raises either."""
+    report_warnings({"warnings": [asdict(warning)]}, on_warning)
 
 
 def new_warning_log() -> OnWarning:

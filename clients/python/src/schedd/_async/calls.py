@@ -98,6 +98,8 @@ class AsyncCalls:
         request = call.to_bytes(endpoint, self.settings)
         if self.transport.is_closed:
             raise SchedulerError("CLOSED", "the client is closed", "yes")
+        if self.settings.nodes.tls is not None:
+            self.settings.nodes.tls.refresh(self.settings.on_warning)
         deadline = retries.begin_try(call)
         try:
             response = await self.transport.exchange(endpoint, request, deadline)

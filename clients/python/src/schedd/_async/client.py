@@ -29,8 +29,9 @@ class AsyncClient:
         endpoints: `host:port` of the nodes' admin ports, as a list or separated by commas.
         namespace: The namespace of all calls.
         api_key: An API key or a JWT, or a function that returns the current one.
-        tls: True trusts the system's CAs. Pass an `ssl.SSLContext` to use other CAs or
-            a client certificate. Without TLS the key is sent in the clear.
+        tls: True trusts the system's CAs. `TlsFiles` names another CA or a client certificate,
+            and follows changes to the files. An `ssl.SSLContext` is used as it is. Without TLS
+            the key is sent in the clear.
         timeout: The time limit of a whole call, retries included.
         try_timeout: The time limit of one try. It doubles after each try that timed out.
         backoff: The waits between tries.

@@ -2,11 +2,14 @@
 
 import asyncio
 import inspect
+import socket
 import ssl
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable
 from typing import Any, NamedTuple, Optional, TypeVar, Union
 
+from schedd._addresses import SilentAddresses
 from schedd._clock import monotonic
+from schedd._connect import connect_async
 from schedd._http import (
     IDLE_SECONDS_MAX,
     READ_BYTES_MAX,
@@ -15,6 +18,7 @@ from schedd._http import (
     NoAnswer,
     ResponseParser,
 )
+from schedd._tls import TlsContext
 
 T = TypeVar("T")
 
@@ -91,6 +95,7 @@ class _Connection(NamedTuple):
     endpoint: Endpoint
     reader: asyncio.StreamReader
     writer: asyncio.StreamWriter
+    tls: Optional[ssl.SSLContext]
 
 
 class _Pool:
@@ -98,7 +103,7 @@ class _Pool:
         self.slots = asyncio.Semaphore(CONNECTIONS_MAX)
         self.idle: list[tuple[float, _Connection]] = []
 
-    def take_idle(self, endpoint: Endpoint) -> Optional[_Connection]:
+    def take_idle(self, endpoint: Endpoint, tls: Optional[ssl.SSLContext]) -> Optional[_Connection]:
         for at in reversed(range(len(self.idle))):
             since, connection = self.idle[at]
             is_fresh = monotonic() - since < IDLE_SECONDS_MAX
@@ -106,7 +111,8 @@ class _Pool:
                 continue
             del self.idle[at]
             is_open = not connection.reader.at_eof() and not connection.writer.is_closing()
-            if is_fresh and is_open:
+            # A node checks a client certificate only once, so a renewed one needs a new connection.
+            if is_fresh and is_open and connection.tls is tls:
                 return connection
             connection.writer.transport.abort()
         return None
@@ -119,8 +125,9 @@ class _Pool:
 class AsyncTransport:
     """Sends HTTP requests over a pool of keep-alive connections."""
 
-    def __init__(self, tls: Optional[ssl.SSLContext]) -> None:
+    def __init__(self, tls: Optional[TlsContext]) -> None:
         self._tls = tls
+        self._silent = SilentAddresses()
         # A connection belongs to one event loop. A client may be used in several loops, because
         # some frameworks start a loop for each request.
         self._pools: dict[asyncio.AbstractEventLoop, _Pool] = {}
@@ -129,18 +136,25 @@ class AsyncTransport:
     async def exchange(self, endpoint: Endpoint, request: bytes, deadline: float) -> HttpResponse:
         """Sends a request. Raises NoAnswer on failure or at `deadline` on the monotonic clock."""
         pool = self._pool()
+        tls = self._tls.current if self._tls is not None and endpoint.is_tls else None
         was_sent = False
+        address = None
 
         async def send_and_receive() -> HttpResponse:
-            nonlocal was_sent
+            nonlocal was_sent, address
             async with pool.slots:
-                connection = pool.take_idle(endpoint) or await self._connect(endpoint)
-                was_sent = True
+                connection = pool.take_idle(endpoint, tls)
+                if connection is None:
+                    opened, address = await connect_async(endpoint, self._silent)
+                    connection = await self._start_streams(endpoint, opened, tls)
+                was_sent, address = True, connection.writer.get_extra_info("peername")
                 return await self._exchange_on(connection, request, pool)
 
         try:
             return await await_with_deadline(deadline, send_and_receive())
         except OSError as error:
+            if address is not None and isinstance(error, TimeoutError):
+                self._silent.add(address)
             if was_sent and isinstance(error, TimeoutError):
                 # A firewall that has forgotten this connection has forgotten the idle ones too.
                 # Trying them one by one would take longer than a lease lasts.
@@ -162,10 +176,12 @@ class AsyncTransport:
             self._pools[loop] = _Pool()
         return self._pools[loop]
 
-    async def _connect(self, endpoint: Endpoint) -> _Connection:
-        tls = self._tls if endpoint.is_tls else None
-        reader, writer = await asyncio.open_connection(endpoint.host, endpoint.port, ssl=tls)
-        return _Connection(endpoint, reader, writer)
+    async def _start_streams(
+        self, endpoint: Endpoint, opened: socket.socket, tls: Optional[ssl.SSLContext]
+    ) -> _Connection:
+        name = None if tls is None else endpoint.host
+        reader, writer = await asyncio.open_connection(sock=opened, ssl=tls, server_hostname=name)
+        return _Connection(endpoint, reader, writer, tls)
 
     async def _exchange_on(
         self, connection: _Connection, request: bytes, pool: _Pool

@@ -18,7 +18,7 @@ from schedd._retries import Retries
 from schedd._sync.client import Client
 from schedd._worker.attempt import compute_retry_pause
 from schedd._worker.handlers import Handler
-from schedd._worker.health import Health
+from schedd._worker.health import Health, explain_no_contact
 from schedd._worker.loop import AsyncWorker, JobSettings
 from schedd._worker.options import WorkerOptions
 
@@ -38,12 +38,14 @@ class AppWorker(AsyncWorker):
         self._set_up(client, handlers, options, jobs)
         self._declaration = declaration
         self._retries: Optional[Retries] = None
-        self._cannot_declare = False
+        self._declare_failure: Optional[SchedulerError] = None
 
     def _check_health(self) -> Health:
         health = super()._check_health()
-        is_cut_off = health.status == "starting" and self._cannot_declare
-        return health._replace(status="disconnected") if is_cut_off else health
+        if health.status != "starting" or self._declare_failure is None:
+            return health
+        reason = explain_no_contact(self._declare_failure)
+        return health._replace(status="disconnected", reason=reason)
 
     async def _stop_within(self, seconds: float) -> None:
         if self._retries is not None:
@@ -64,10 +66,10 @@ class AppWorker(AsyncWorker):
             self._retries = Retries(self._context.calls.settings)
             try:
                 await self._declare(self._retries)
-                self._cannot_declare = False
+                self._declare_failure = None
                 return
             except SchedulerError as error:
-                self._cannot_declare = True
+                self._declare_failure = error
                 # After `start` has returned, no caller may be left to catch the exception, so a
                 # permanent error is then reported as well.
                 if error.try_again != "no" or accepted.done():

@@ -99,6 +99,8 @@ class Calls:
         request = call.to_bytes(endpoint, self.settings)
         if self.transport.is_closed:
             raise SchedulerError("CLOSED", "the client is closed", "yes")
+        if self.settings.nodes.tls is not None:
+            self.settings.nodes.tls.refresh(self.settings.on_warning)
         deadline = retries.begin_try(call)
         try:
             response = self.transport.exchange(endpoint, request, deadline)

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from http import HTTPStatus
 from typing import Literal, NamedTuple, Optional
 
-from schedd._errors import invalid_argument
+from schedd._errors import SchedulerError, invalid_argument
 from schedd._wire import encode
 
 HEAD_BYTES_MAX = 16 * 1024
@@ -26,6 +26,19 @@ class Health(NamedTuple):
     status: Status
     running: int
     concurrency: int
+    reason: Optional[str] = None
+    """Why the worker takes no tasks. Only `/readyz` shows it."""
+
+
+# The Node and Go clients use the same sentences.
+STOPPING_REASON = "the worker is stopping, and takes no new tasks"
+STUCK_REASON = "handlers that ignore their abort hold all slots of a pool"
+
+
+def explain_no_contact(failure: Optional[SchedulerError]) -> str:
+    if failure is None:
+        return "the worker is waiting for its first answer from a node"
+    return f"no node accepts the worker: {failure}"
 
 
 class HealthServer:
@@ -70,12 +83,16 @@ class HealthServer:
         method, target, version, *_ = [*head.partition("\r\n")[0].split(" "), "", ""]
         health = self._check()
         verdicts = {"/healthz": health.status != "stuck", "/readyz": health.status == "ready"}
-        is_well, is_read = verdicts.get(target.partition("?")[0]), method in ("GET", "HEAD")
+        path = target.partition("?")[0]
+        is_well, is_read = verdicts.get(path), method in ("GET", "HEAD")
         if is_well is None or not is_read:
             status, body = HTTPStatus.NOT_FOUND, '{"error":"GET /healthz or /readyz"}'
         else:
             status = HTTPStatus.OK if is_well else HTTPStatus.SERVICE_UNAVAILABLE
-            body = json.dumps(health._asdict(), separators=(",", ":"))
+            fields = health._asdict()
+            if path != "/readyz" or health.reason is None:
+                del fields["reason"]
+            body = json.dumps(fields, separators=(",", ":"))
         stays_open = is_read and version == "HTTP/1.1" and "connection: close" not in head.lower()
         lines = [
             f"HTTP/1.1 {status.value} {status.phrase}",

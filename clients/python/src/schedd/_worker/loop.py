@@ -26,7 +26,7 @@ from schedd._wire import Json, check_names, encode
 from schedd._worker.attempt import AttemptContext, WorkerAttempt
 from schedd._worker.batches import Batch
 from schedd._worker.handlers import Handler, Prepare, build_handlers, run_attempt
-from schedd._worker.health import Health, HealthServer, Status
+from schedd._worker.health import STOPPING_REASON, Health, HealthServer, explain_no_contact
 from schedd._worker.log_capture import LogCapture
 from schedd._worker.options import PoolPlan, WorkerOptions, plan_pools
 from schedd._worker.pool import POLL_SECONDS, Pool
@@ -205,16 +205,18 @@ class AsyncWorker:
         return [attempt for pool in self._pools for attempt in pool.attempts.values()]
 
     def _check_health(self) -> Health:
-        connections = {pool.is_connected for pool in self._pools}
-        status: Status = "ready"
+        counts = len(self._list_attempts()), sum(pool.plan.concurrency for pool in self._pools)
         if self._stopping is not None:
-            status = "stopping"
-        elif any(pool.is_stuck for pool in self._pools):
-            status = "stuck"
-        elif connections != {True}:
-            status = "disconnected" if False in connections else "starting"
-        slots = sum(pool.plan.concurrency for pool in self._pools)
-        return Health(status, len(self._list_attempts()), slots)
+            return Health("stopping", *counts, STOPPING_REASON)
+        for pool in self._pools:
+            if reason := pool.explain_if_stuck():
+                return Health("stuck", *counts, reason)
+        for pool in self._pools:
+            if pool.is_connected is False:
+                return Health("disconnected", *counts, explain_no_contact(pool.last_failure))
+        if not all(pool.is_connected for pool in self._pools):
+            return Health("starting", *counts, explain_no_contact(None))
+        return Health("ready", *counts)
 
     def _watch_for_stalls(self, due: float) -> None:
         """Warns if the event loop was blocked. Nothing else would explain why leases are lost."""

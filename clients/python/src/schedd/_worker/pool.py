@@ -17,6 +17,7 @@ from schedd._errors import SchedulerError
 from schedd._retries import Call, Retries
 from schedd._wire import Json, decode
 from schedd._worker.attempt import AttemptContext, WorkerAttempt, compute_retry_pause
+from schedd._worker.health import STUCK_REASON
 from schedd._worker.options import PoolPlan
 from schedd._worker.process_pool import ProcessPool
 from schedd._worker.task import Assignment
@@ -69,6 +70,7 @@ class Pool:
         self.polling: Optional[asyncio.Task[None]] = None
         self.is_connected: Optional[bool] = None
         """Whether the last poll succeeded. It is None until the first poll has ended."""
+        self.last_failure: Optional[SchedulerError] = None
         self._context = context
         self._poll_fields = poll_fields
         self._runs_batches = runs_batches
@@ -99,12 +101,11 @@ class Pool:
         if self._retries is not None:
             self._retries.is_wanted = False
 
-    @property
-    def is_stuck(self) -> bool:
-        """Whether the pool can run nothing, and may never recover unless the worker restarts."""
+    def explain_if_stuck(self) -> Optional[str]:
+        """Says why the pool can run nothing, and may never recover unless the worker restarts."""
         if self.processes is not None:
-            return self.processes.is_broken
-        return self._count_overdue() >= self.plan.concurrency
+            return self.processes.start_failure if self.processes.is_broken else None
+        return STUCK_REASON if self._count_overdue() >= self.plan.concurrency else None
 
     async def _poll_until_stopped(
         self, accepted: "asyncio.Future[None]", pools: "list[Pool]"
@@ -138,7 +139,7 @@ class Pool:
                     self._reports_overdue, poll = False, None
                     continue
                 poll.may_hold_tasks |= error.try_again == "sameRequestId"
-                self.is_connected = False
+                self.is_connected, self.last_failure = False, error
                 self._context.on_error(error)
                 pause = compute_retry_pause(error)
             if not accepted.done() and all(one.is_connected is not None for one in pools):

@@ -80,7 +80,7 @@ class ProcessPool:
         self.collector = Collector(Batch(self._run, size=size, wait=wait), HandlerThreads())
         self._processes: set[_Process] = set()
         self._keepers: list[asyncio.Task[None]] = []
-        self._start_failure: Optional[str] = None
+        self.start_failure: Optional[str] = None
         self._has_started = False
 
     def start(self, on_change: Callable[[], None]) -> None:
@@ -111,11 +111,11 @@ class ProcessPool:
 
     @property
     def is_broken(self) -> bool:
-        return self._start_failure is not None and not any(one.is_ready for one in self._processes)
+        return self.start_failure is not None and not any(one.is_ready for one in self._processes)
 
     def raise_if_never_started(self) -> None:
-        if self._start_failure is not None and not self._has_started:
-            raise SchedulerError("FAILED_PRECONDITION", self._start_failure)
+        if self.start_failure is not None and not self._has_started:
+            raise SchedulerError("FAILED_PRECONDITION", self.start_failure)
 
     async def run_attempt(self, task: WorkerTask) -> Outcome:
         try:
@@ -149,13 +149,13 @@ class ProcessPool:
             finally:
                 self._processes.remove(process)
             if not process.is_ready:
-                self._start_failure = f"a job process {ending} before it was ready"
-                logger.error("%s", self._start_failure)
+                self.start_failure = f"a job process {ending} before it was ready"
+                logger.error("%s", self.start_failure)
                 self._on_change()
                 await asyncio.sleep(RESTART_PAUSE_SECONDS)
 
     def _on_idle(self) -> None:
-        self._has_started, self._start_failure = True, None
+        self._has_started, self.start_failure = True, None
         self._has_changed.set()
         self._on_change()
 
