@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
+import { checkRotation } from '../conformance/bad-day-rotation-case.ts'
 import { type DriverOptions, DriverProcess } from '../conformance/driver-process.ts'
 import { RealNode } from '../conformance/real-node.ts'
 import { checkRestart } from '../conformance/restart-cases.ts'
@@ -34,6 +35,10 @@ test('the conformance suite', async (t) => {
     })
   }
   await t.test('writes and results of an outage arrive after it', () => checkRestart(real, drivers))
+  const rotation = 'running clients follow the rotation of a CA and of their certificates'
+  if (rotation.includes(process.env['CASES'] ?? '')) {
+    await t.test(rotation, (sub) => checkRotation(sub, drivers))
+  }
   await t.test('each driver exits with 0 when its input ends', async () => {
     for (const driver of drivers) assert.equal(await driver.close(), 0)
   })

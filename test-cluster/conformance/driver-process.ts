@@ -21,6 +21,14 @@ export interface DriverOptions {
 
 const exitMsMax = 20_000
 
+/** Only a driver can resolve the suite's names, so a proxy of the machine must not get them. */
+const withoutProxies = Object.fromEntries(
+  ['grpc_proxy', 'http_proxy', 'https_proxy', 'HTTP_PROXY', 'HTTPS_PROXY'].map((name) => [
+    name,
+    undefined,
+  ]),
+)
+
 export const workCommand = '{"op":"work"}\n'
 
 export class DriverProcess {
@@ -29,10 +37,13 @@ export class DriverProcess {
   private readonly waiting = new Map<number, (reply: Reply) => void>()
   /** Resolves with the exit code, the signal, or the error that kept the driver from starting. */
   readonly ended: Promise<unknown>
+  readonly options: DriverOptions
   private lastId = 0
 
-  constructor({ command, args = [], env, cwd }: DriverOptions) {
-    const options = { cwd, env: { ...process.env, ...env } }
+  constructor(given: DriverOptions) {
+    this.options = given
+    const { command, args = [], env, cwd } = given
+    const options = { cwd, env: { ...process.env, ...withoutProxies, ...env } }
     this.child = spawn(command, args, { ...options, stdio: ['pipe', 'pipe', 'inherit'] })
     this.ended = new Promise((resolve) => {
       this.child.on('error', resolve)

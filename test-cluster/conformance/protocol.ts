@@ -24,7 +24,12 @@ export interface Commands {
     readonly apiKey: string
     readonly deadlineMs: number
     readonly attemptTimeoutMs: number
+    readonly apiKeyFile?: string
+    readonly tlsFiles?: Readonly<Record<'authority' | 'certificate' | 'key', string>>
   }
+  startApplication: Commands['connect'] & { readonly healthPort: number }
+  stopApplication: object
+  releaseJobs: object
   close: object
   createTask: CallFields & {
     readonly taskId?: string

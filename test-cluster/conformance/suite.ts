@@ -1,6 +1,7 @@
 // The conformance suite: runs every case against one driver, as subtests.
 
 import type { TestContext } from 'node:test'
+import { connectionCases } from './bad-day-connection-cases.ts'
 import { callCases } from './call-cases.ts'
 import type { DriverOptions, DriverProcess } from './driver-process.ts'
 import type { RealNode } from './real-node.ts'
@@ -14,6 +15,7 @@ import { workerCases } from './worker-cases.ts'
  */
 export const cases: readonly Case[] = [
   ...workerCases,
+  ...connectionCases,
   ...retryCases,
   ...callCases,
   ...receiverCases,

@@ -19,6 +19,7 @@ import {
 } from '#sdk'
 import { createReceiver, createVerifier, memoryStore, SignatureError } from '#sdk/receiver'
 import type { Commands, Failure, HandlerEvent, Op, Outcome, Reply, TaskResult } from './protocol.ts'
+import { connectionOperations, toSecurityOptions } from './typescript-connections.ts'
 import { app, type JobCommand, runJobCommand } from './typescript-jobs.ts'
 
 interface Session {
@@ -48,10 +49,13 @@ type Operation<O extends Op> = (
 ) => unknown
 
 const operations: { [O in Op]: Operation<O> } = {
-  connect({ session: name, grpc: endpoints, namespace, apiKey, deadlineMs, attemptTimeoutMs }) {
+  ...connectionOperations,
+  connect(command) {
+    const { session: name, grpc: endpoints, namespace, deadlineMs, attemptTimeoutMs } = command
     // The default of 50 tries lasts about 22 seconds, which is less than the cases' deadlines.
     const retry = { attemptsMax: Infinity }
-    const settings = { endpoints, namespace, apiKey, deadlineMs, attemptTimeoutMs, retry }
+    const security = toSecurityOptions(command)
+    const settings = { endpoints, namespace, ...security, deadlineMs, attemptTimeoutMs, retry }
     const client = new SchedulerClient({ ...settings, onWarning: createReporter(name) })
     sessions.set(name, { name, namespace, client })
   },

@@ -18,6 +18,7 @@ import (
 
 // command has the fields of all operations.
 type command struct {
+	connectionFields
 	ID, Call, Run                           int
 	Op, Session, Queue                      string
 	Rest, Secrets                           []string

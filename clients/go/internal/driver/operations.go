@@ -40,6 +40,8 @@ func execute(ctx context.Context, c command) (message, error) {
 	switch c.Op {
 	case "connect":
 		return nil, s.connect(c)
+	case "startApplication", "stopApplication", "releaseJobs":
+		return nil, runApplicationCommand(c)
 	case "close":
 		if server != nil {
 			server.CloseClientConnections()
@@ -95,14 +97,14 @@ func execute(ctx context.Context, c command) (message, error) {
 func (s *session) connect(c command) (err error) {
 	s.Lock()
 	defer s.Unlock()
-	s.client, err = schedd.NewClient(schedd.Config{
+	s.client, err = schedd.NewClient(c.addSecurity(schedd.Config{
 		Endpoints:      c.Rest,
 		Namespace:      c.Namespace,
 		APIKey:         c.APIKey,
 		Timeout:        c.DeadlineMs.duration(),
 		AttemptTimeout: c.AttemptTimeoutMs.duration(),
 		OnWarning:      func(w schedd.Warning) { s.reportText(w.Message) },
-	})
+	}))
 	return err
 }
 

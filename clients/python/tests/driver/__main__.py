@@ -8,7 +8,7 @@ import logging
 import sys
 from typing import Literal, Optional
 
-from driver import fields, jobs
+from driver import connections, fields, jobs
 from driver.protocol import Json, describe_error, write
 from driver.sessions import Session, runs, verify
 
@@ -22,6 +22,8 @@ async def execute(command: Json) -> Optional[Json]:
         return await asyncio.to_thread(jobs.run, command)
     if op == "connect":
         sessions[session] = Session(command)
+    elif op in connections.OPERATIONS:
+        await connections.run(command)
     elif op == "abort":
         commands[command["call"]].cancel()
     elif op == "finish":

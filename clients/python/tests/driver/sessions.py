@@ -13,6 +13,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Optional
 
 import schedd
+from driver.connections import to_security_options
 from driver.protocol import MS, Json, write
 from schedd import receiver
 from schedd.models import Task
@@ -57,7 +58,7 @@ class Session:
         self.client: Any = (schedd.AsyncClient if IS_ASYNCIO else schedd.Client)(
             command["rest"],
             namespace=command["namespace"],
-            api_key=command["apiKey"],
+            **to_security_options(command),
             timeout=command["deadlineMs"] * MS,
             try_timeout=command["attemptTimeoutMs"] * MS,
             on_warning=self.report,
