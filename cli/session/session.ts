@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
 import type { MethodName, RequestOf, ResponseOf, SchedulerClient, Warning } from '#sdk'
 import { exitCodes } from '../process/exit-codes.ts'
-import { type Failure, explainFailure, UsageError } from '../process/failure.ts'
+import { type Failure, explainFailure } from '../process/failure.ts'
 import {
   type Json,
   toProtoJsonList,

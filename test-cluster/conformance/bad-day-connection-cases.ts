@@ -124,8 +124,8 @@ class KeyFile implements Disposable {
 }
 
 function listRealPorts({ real }: Session): [grpc: number, rest: number] {
-  const [{ client = '', admin = '' } = {}] = real.cluster.nodes
-  return [portOf(client), portOf(admin)]
+  const [node] = real.cluster.nodes
+  return [portOf(node?.client ?? ''), portOf(node?.admin ?? '')]
 }
 
 /** Passes connections on to the real node. The scripted nodes cannot take a declaration. */

@@ -1,6 +1,6 @@
 // The case in which an operator replaces a cluster's CA and all certificates, as the manual says.
 // It has a real node of its own with TLS, and runs for all clients at once. A failure means that a
-// rotation strands running programs, or that a file which is being replaced breaks them (CLIENT-50).
+// rotation strands running programs, or that a half-written file breaks them (CLIENT-50).
 
 import assert from 'node:assert/strict'
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -46,14 +46,16 @@ class TlsContext:
             return
         if tls.key and not tls.certificate:
             raise invalid_argument("tls.key", "has no effect without a certificate")
+        given = [
+            os.fspath(one) if one else None for one in (tls.authority, tls.certificate, tls.key)
+        ]
         # The program may change its directory later.
-        given = (tls.authority, tls.certificate, tls.key)
         self._paths = [os.path.abspath(path) if path else None for path in given]
         try:
             # A pipe can be read only once, so it is not followed.
             if all(os.path.isfile(path) for path in self._paths if path):
                 self._contents = self._read()
-            self.current = _build_context(*self._paths)
+            self.current = _build_context(*given)
         except OSError as error:
             name = "SCHEDD_AUTHORITY" if isinstance(tls, EnvironmentAuthority) else "tls"
             raise invalid_argument(name, str(error)) from None
