@@ -56,7 +56,7 @@ import {
 import { historyQueryToWire, taskFilterToWire } from './generated/to-wire.ts'
 import type {
   Attempt,
-  DeadLetter,
+  ReturnedDeadLetter,
   Explanation,
   History,
   HistoryQuery,
@@ -386,7 +386,9 @@ export class SchedulerClient {
    * Iterates over the FAILED tasks of one queue or of all queues, newest first, fetching pages on
    * demand.
    */
-  async *deadLetters(options: DeadLetterOptions = {}): AsyncGenerator<DeadLetter, void, undefined> {
+  async *deadLetters(
+    options: DeadLetterOptions = {},
+  ): AsyncGenerator<ReturnedDeadLetter, void, undefined> {
     const [queueId, filter] = [options.queue ?? '', taskFilterToWire(options)]
     const request = { ...this.calls.readScope(options), ...pageOf(options), queueId, filter }
     yield* this.calls.list('ListDeadLetters', request, options, (page) =>
@@ -395,7 +397,7 @@ export class SchedulerClient {
   }
 
   /** Returns a FAILED task together with its last attempts. */
-  async getDeadLetter(taskId: string, options: ReadOptions = {}): Promise<DeadLetter> {
+  async getDeadLetter(taskId: string, options: ReadOptions = {}): Promise<ReturnedDeadLetter> {
     const request = { ...this.calls.readScope(options), taskId }
     return deadLetterOf(await this.calls.fetch('GetDeadLetter', 'deadLetter', request, options))
   }

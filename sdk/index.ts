@@ -147,4 +147,9 @@ export {
   StepFailed,
   type Steps,
 } from './jobs/step-types.ts'
-export type { JobStep } from './generated/types.ts'
+export type {
+  JobStep,
+  ReturnedBegunOperation,
+  ReturnedDeadLetter,
+  ReturnedNotificationRule,
+} from './generated/types.ts'

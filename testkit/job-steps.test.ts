@@ -44,6 +44,19 @@ test('a waiting job holds no slot and no limit, and outlasts its maximum age', a
   assert.equal(Math.round(await held.result()), 16)
 })
 
+test('a batch that takes a step fails at once, and is told why', async (t) => {
+  const mail = job('mail', {
+    batch: { size: 1, wait: '1s' },
+    runBatch: (items) => Promise.all(items.map(({ context }) => context.step.sleep('rest', '1s'))),
+  })
+  const { clock, client } = await working(t, mail)
+  const { id } = await mail.enqueue()
+  await clock.advance('1m')
+  const { state, lastError } = await client.getTask(id)
+  assert.equal(state, 'FAILED')
+  assert.match(lastError?.message ?? '', /step rest .* runBatch and onFailure have no steps/)
+})
+
 test('a step that fails until the maximum age can be caught', async (t) => {
   const pay = job('pay', {
     retry: { maxAge: '1h', minBackoff: '20m', maxBackoff: '20m' },

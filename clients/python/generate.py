@@ -159,6 +159,19 @@ WITHOUT_ASYNC = [
 ]
 
 
+def keep_field_order(message: str, json_names: list[str]) -> list[str]:
+    """Sorts the fields as the present `models.py` does, and puts new ones last.
+
+    A program may pass the fields of a dataclass by position. A field that is added in the middle of
+    a message must therefore not move the others.
+    """
+    source = (PACKAGE / "models.py").read_text()
+    body = re.search(rf"^class {message}:\n(.*?)\n\n\n", f"{source}\n\n", re.M | re.S)
+    known = re.findall(r"^    (\w+): .* = ", body[1] if body else "", re.M)
+    places = {attribute: place for place, attribute in enumerate(known)}
+    return sorted(json_names, key=lambda one: places.get(to_attribute_name(one), len(known)))
+
+
 class Models:
     """Renders `models.py`. Each definition comes after the definitions that it refers to."""
 
@@ -192,9 +205,10 @@ class Models:
         if not is_filter:
             text = f"@dataclass(frozen=True)\nclass {name}:\n"
         text += self.docstring(name) + "\n"
-        for json_name, spec in self.types[name]["fields"].items():
+        fields = self.types[name]["fields"]
+        for json_name in keep_field_order(name, list(fields)):
             attribute = to_attribute_name(json_name)
-            hint, default = self.hint_and_default(spec)
+            hint, default = self.hint_and_default(fields[json_name])
             if not is_filter:
                 hint = f"Optional[{hint}] = None" if default == "None" else f"{hint} = {default}"
             text += f"    {attribute}: {hint}\n{self.docstring(f'{name}.{json_name}')}"

@@ -9,6 +9,7 @@ import type { Rule, View } from './view.ts'
 const required: Rule = { required: true }
 const always: Rule = { always: true }
 const optional: Rule = { optional: true }
+const returned: Rule = { returned: true }
 const flat: Rule = { flat: true, required: true }
 const sendsDefault: Rule = { sendsDefault: true }
 const text: Rule = { type: 'string' }
@@ -78,8 +79,6 @@ const tasks: Readonly<Record<string, View>> = {
       deadLetterReason: text,
       renewedIdempotencyKey: optional,
       contentInDoubt: optional,
-      snoozed: optional,
-      steps: optional,
     },
   },
   Target: { isArgument: true, prelude: 'requireOneTarget(input)', fields: { queue: 'message' } },
@@ -155,7 +154,14 @@ const tasks: Readonly<Record<string, View>> = {
   LogLine: { output: 'LogLine', fields: { level: always } },
   DeadLetter: {
     output: 'DeadLetter',
-    fields: { task: always, reason: { ...text, always: true }, deadLetterTime: 'since' },
+    fields: {
+      task: always,
+      reason: { ...text, always: true },
+      deadLetterTime: 'since',
+      copies: returned,
+      supersededBy: returned,
+      settled: returned,
+    },
   },
   AwaitedTask: { output: 'AwaitedTask', fields: { state: always, endReason: text } },
   Explanation: { output: 'Explanation' },
@@ -283,7 +289,6 @@ const schedules: Readonly<Record<string, View>> = {
       lastSuccess: optional,
       lastFailure: optional,
       recoveredCount: optional,
-      expiredCount: optional,
     },
   },
   ScheduleExplanation: {
@@ -339,7 +344,6 @@ const queues: Readonly<Record<string, View>> = {
     fields: {
       latencyP50: 'latencyMsP50',
       latencyP99: 'latencyMsP99',
-      snoozedCount: optional,
       blockedBy: { type: 'readonly string[]' },
     },
   },
@@ -454,7 +458,7 @@ const configuration: Readonly<Record<string, View>> = {
       missedRuns: condition('missedRuns'),
       lowDisks: condition('lowDisks'),
       failingBackups: condition('failingBackups'),
-      problems: condition('problems'),
+      problems: { ...condition('problems'), ...returned },
       fireAfter: ruleMs,
       resolveAfter: ruleMs,
       groupInterval: ruleMs,
@@ -469,7 +473,14 @@ const configuration: Readonly<Record<string, View>> = {
 const reports: Readonly<Record<string, View>> = {
   Operation: {
     output: 'BegunOperation',
-    fields: { kind: always, state: always, error, scannedCount: optional, transfer: optional },
+    fields: {
+      kind: always,
+      state: always,
+      error,
+      scannedCount: optional,
+      transfer: optional,
+      notes: returned,
+    },
   },
   OperationFailure: { fields: { error } },
   Receiver: { output: 'ReceiverHealth', fields: { state: always } },

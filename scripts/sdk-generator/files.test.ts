@@ -28,7 +28,9 @@ test('a new field reaches the types, the check, the mask and both conversions', 
   const all = [...generatedFiles(root).values()].join('')
   for (const expected of [
     'readonly newPart?: NoveltyInput',
-    'readonly newPart: Novelty | undefined',
+    // A released type gains only optional fields, while a new type has required ones.
+    'readonly newPart?: Novelty | undefined',
+    'readonly size: number',
     'newPart: checkNoveltyInput',
     "newPart: 'new_part'",
     'noveltyToWire(input.newPart)',

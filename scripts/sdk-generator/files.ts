@@ -14,6 +14,7 @@ import {
   buildFieldComment,
   type Direction,
   type Member,
+  nameReturnedType,
   nestedShape,
   ownMembers,
   projectRoot,
@@ -129,8 +130,17 @@ function inputTypes(shape: Shape): string {
   return `${base}\n\n${generateInterface(shape, 'input', shape.input, rest)}`
 }
 
-const outputType = (shape: Shape): string =>
-  generateInterface(shape, 'output', shape.output, ownMembers(shape, 'output'))
+function outputType(shape: Shape): string {
+  const members = ownMembers(shape, 'output')
+  const base = generateInterface(shape, 'output', shape.output, members)
+  const properties = members
+    .filter((member) => member.returned)
+    .map((member) => `readonly ${member.name}: ${values.generateType(member, 'output')}\n`)
+  if (properties.length === 0) return base
+  const comment = doc(`A {@link ${shape.output}} as the client returns it, with these fields set.`)
+  const head = `export interface ${nameReturnedType(shape)} extends ${shape.output}`
+  return `${base}\n\n${comment}${head} {\n${properties.join('')}}`
+}
 
 function choiceType({ name, comment, values }: Choice): string {
   const members = [...values].map(([value, text]) => `${doc(text)}| '${value}'`)
@@ -240,7 +250,7 @@ function generateReader(shape: Shape): string {
   const wire = `MessageOutputs['${shape.type.name}']`
   const head = `export function ${values.nameReader(shape)}(wire: ${wire})`
   const result = isSparse ? `withoutUnset<${shape.output}>(${object})` : object
-  return `${head}: ${shape.output} {\n${flat.join('')}return ${result}\n}`
+  return `${head}: ${nameReturnedType(shape)} {\n${flat.join('')}return ${result}\n}`
 }
 
 /**

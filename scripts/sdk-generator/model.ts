@@ -6,6 +6,7 @@ import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 import protobuf from 'protobufjs'
 import { enumParts, views } from './exceptions.ts'
+import { isLateField } from './late-fields.ts'
 import type { Rule, View } from './view.ts'
 
 export const projectRoot: string = join(import.meta.dirname, '../..')
@@ -80,11 +81,18 @@ export function ownMembers(shape: Shape, direction: Direction): Member[] {
       path: snakeCase(field.name),
       required: behaviors.includes('REQUIRED'),
       fixed: behaviors.includes('IMMUTABLE'),
+      ...(direction === 'output' && isLateField(field) && { optional: true }),
       ...rule,
       ...rule[direction],
       field,
     }
   })
+}
+
+/** Returns the name of the type in which the SDK returns the message. */
+export function nameReturnedType(shape: Shape): string {
+  const hasSubtype = ownMembers(shape, 'output').some((member) => member.returned)
+  return hasSubtype ? `Returned${shape.output}` : shape.output
 }
 
 /** Returns all properties of the SDK type, including the fields of flattened nested messages. */

@@ -52,8 +52,16 @@ export interface Rule {
   readonly sendsDefault?: true
   /** The field is never undefined in a result. */
   readonly always?: true
-  /** The member is optional in a result, because programs build that released type without it. */
+  /**
+   * The member is optional in a result, because programs build that released type without it. A
+   * field that is newer than its message gets this by itself (late-fields.ts).
+   */
   readonly optional?: true
+  /**
+   * One release lacked this optional member, and another declared it as required. So the SDK
+   * returns a subtype, such as `ReturnedDeadLetter`, in which programs read it without a check.
+   */
+  readonly returned?: true
   /** An expression that replaces an empty string or 0 in a result. */
   readonly or?: string
   readonly mask?: string

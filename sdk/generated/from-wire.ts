@@ -21,7 +21,6 @@ import type {
   Attempt,
   AttemptError,
   AwaitedTask,
-  BegunOperation,
   BrokerConnection,
   Calendar,
   CalendarOfSchedule,
@@ -34,7 +33,6 @@ import type {
   ConnectionLimit,
   CredentialFields,
   DayOfCalendar,
-  DeadLetter,
   DeadLettersCondition,
   DeadLetterSettings,
   Dedupe,
@@ -71,7 +69,6 @@ import type {
   NamespaceQuotas,
   NamespaceUsage,
   NatsDestination,
-  NotificationRule,
   OperationFailure,
   OperationNote,
   PagerDutyChannel,
@@ -90,6 +87,9 @@ import type {
   Retention,
   RetryPolicyOfTask,
   RetryRule,
+  ReturnedBegunOperation,
+  ReturnedDeadLetter,
+  ReturnedNotificationRule,
   RunOutcome,
   ScheduleCallbackEvent,
   ScheduleExplanation,
@@ -458,7 +458,7 @@ export function taskCopyOf(wire: MessageOutputs['TaskCopy']): TaskCopy {
   }
 }
 
-export function deadLetterOf(wire: MessageOutputs['DeadLetter']): DeadLetter {
+export function deadLetterOf(wire: MessageOutputs['DeadLetter']): ReturnedDeadLetter {
   return {
     task: taskOf(wire.task ?? unset('Task')),
     reason: shortName('DEAD_LETTER_REASON_', wire.reason),
@@ -1039,7 +1039,9 @@ export function alertOf(wire: MessageOutputs['Alert']): Alert {
   }
 }
 
-export function notificationRuleOf(wire: MessageOutputs['NotificationRule']): NotificationRule {
+export function notificationRuleOf(
+  wire: MessageOutputs['NotificationRule'],
+): ReturnedNotificationRule {
   return {
     namespace: wire.namespace,
     ruleId: wire.ruleId,
@@ -1120,7 +1122,7 @@ export function operationNoteOf(wire: MessageOutputs['OperationNote']): Operatio
   }
 }
 
-export function operationOf(wire: MessageOutputs['Operation']): BegunOperation {
+export function operationOf(wire: MessageOutputs['Operation']): ReturnedBegunOperation {
   return {
     namespace: wire.namespace,
     operationId: wire.operationId,

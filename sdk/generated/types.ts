@@ -2242,14 +2242,21 @@ export interface DeadLetter {
    * The copies that reruns have made since this task was created, oldest first, as far as they are
    * still kept.
    */
-  readonly copies: readonly TaskCopy[]
+  readonly copies?: readonly TaskCopy[]
   /**
    * The id of the task that has taken over the work since a rerun: it is unfinished, has succeeded,
    * or is a newer copy that has failed. If this is set, bulk reruns and redrives leave the dead
    * letter out.
    */
-  readonly supersededBy: string
+  readonly supersededBy?: string
   /** True if the task in `supersededBy` has succeeded, so that the work is done. */
+  readonly settled?: boolean
+}
+
+/** A {@link DeadLetter} as the client returns it, with these fields set. */
+export interface ReturnedDeadLetter extends DeadLetter {
+  readonly copies: readonly TaskCopy[]
+  readonly supersededBy: string
   readonly settled: boolean
 }
 
@@ -3268,7 +3275,7 @@ export interface NotificationRule {
    */
   readonly failingBackups: FailingBackupsCondition | null
   /** If set, the rule alerts on every listed problem of a given severity, such as a dead node. */
-  readonly problems: ProblemsCondition | null
+  readonly problems?: ProblemsCondition | null
   /** A token for optimistic locking that changes with every change of the definition. */
   readonly etag: string
   /** When it was created. */
@@ -3282,6 +3289,11 @@ export interface NotificationRule {
    * not exist.
    */
   readonly warnings: readonly string[]
+}
+
+/** A {@link NotificationRule} as the client returns it, with these fields set. */
+export interface ReturnedNotificationRule extends NotificationRule {
+  readonly problems: ProblemsCondition | null
 }
 
 /** The metadata of a secret, without the secret itself. */
@@ -3429,6 +3441,11 @@ export interface BegunOperation {
    * Which of the matching resources were left out or treated specially, and why. A dry run has them
    * too.
    */
+  readonly notes?: readonly OperationNote[]
+}
+
+/** A {@link BegunOperation} as the client returns it, with these fields set. */
+export interface ReturnedBegunOperation extends BegunOperation {
   readonly notes: readonly OperationNote[]
 }
 

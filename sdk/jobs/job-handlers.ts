@@ -22,6 +22,7 @@ import { applyRetryOn, runMiddleware } from './middleware.ts'
 import { decodeDigestEvents, decodeInput, InvalidPayload, toStoredResult } from './payloads.ts'
 import { Starter } from './starter.ts'
 import { StepRunner } from './step-runner.ts'
+import { refusedSteps } from './step-types.ts'
 
 export interface ServedJob {
   readonly name: string
@@ -217,7 +218,8 @@ function createAttempt({ client }: ServedJob, task: WorkerTask, plain: WorkerCon
   const starter = new Starter(client, task, plain)
   const { start } = starter
   const awaited = new AwaitedJobs(client, task, plain)
-  const context: JobContext = extendContext(plain, { task, transaction: undefined, start, awaited })
+  const own = { task, transaction: undefined, start, awaited, step: refusedSteps }
+  const context: JobContext = extendContext(plain, own)
   return { context, starter }
 }
 

@@ -145,12 +145,12 @@ export interface JobContext<Transaction = undefined> extends WorkerContext {
    * The jobs that this job waited for: the members of its group, or the siblings named in `after`.
    */
   readonly awaited: AwaitedJobs
-}
-
-/** The context of a job's `run` and `runDigest`. */
-export interface RunContext<Transaction = undefined> extends JobContext<Transaction> {
+  /** Takes the steps of `run` and `runDigest`. In `runBatch` and `onFailure`, a step fails. */
   readonly step: Steps
 }
+
+/** The context of a job's `run` and `runDigest`. It is another name for {@link JobContext}. */
+export type RunContext<Transaction = undefined> = JobContext<Transaction>
 
 export interface JobItem<Input> {
   readonly input: Input
@@ -183,8 +183,8 @@ export type Middleware = (call: JobCall, next: () => Promise<unknown>) => unknow
 
 /** A job's handlers as they are seen at run time, without their generic types. */
 export interface Handlers {
-  readonly run?: (input: unknown, context: RunContext<unknown>) => unknown
+  readonly run?: (input: unknown, context: JobContext<unknown>) => unknown
   readonly runBatch?: (items: readonly JobItem<unknown>[]) => unknown
-  readonly runDigest?: (events: unknown, context: RunContext<unknown>) => unknown
+  readonly runDigest?: (events: unknown, context: JobContext<unknown>) => unknown
   readonly onFailure?: FailureHandler<unknown>
 }

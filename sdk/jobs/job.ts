@@ -37,10 +37,10 @@ import type {
   EnqueueOptions,
   FailureHandler,
   JobBatch,
+  JobContext,
   JobDefaults,
   JobDigest,
   StepOptions,
-  RunContext,
 } from './job-types.ts'
 import type { JobItem, JobScheduleOptions, JobSettings, MemberOptions } from './job-types.ts'
 import { serializeInput, violationsText } from './json-values.ts'
@@ -442,7 +442,7 @@ type ScheduleInputFor<In> = In extends StandardSchema ? InputOf<In> : unknown
 
 type Run<Input, Out, Returned, Transaction> = (
   input: Input,
-  context: RunContext<Transaction>,
+  context: JobContext<Transaction>,
 ) => Out extends StandardSchema ? Awaitable<InputOf<Out>> : Returned
 
 type RunBatch<Input, Out, Returned> = (

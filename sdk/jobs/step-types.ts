@@ -35,6 +35,19 @@ export interface Steps {
   ): Promise<JobHandle<Result>>
 }
 
+function refuseStep(name: string): Promise<never> {
+  const why = 'runBatch and onFailure have no steps: enqueue a job whose run takes them'
+  return Promise.reject(new NonRetryableError(`the step ${name} cannot be taken, because ${why}`))
+}
+
+/** Stands in for the steps in the context of a handler that cannot take any. */
+export const refusedSteps: Steps = {
+  run: refuseStep,
+  sleep: refuseStep,
+  call: refuseStep,
+  enqueue: refuseStep,
+}
+
 /** The options of `enqueue` that `job.with` does not take. */
 export type StepEnqueueOptions = Pick<CallOnlyOptions, 'id' | 'ifExists' | 'dedupe' | 'orderingKey'>
 

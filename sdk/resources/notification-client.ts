@@ -13,7 +13,7 @@ import type {
   ChannelFields,
   ChannelInput,
   ChannelSettings,
-  NotificationRule,
+  ReturnedNotificationRule,
   RuleInput,
   RuleSettings,
 } from '../generated/types.ts'
@@ -83,22 +83,22 @@ export class ChannelClient {
 }
 
 export class RuleClient {
-  private readonly resource: ResourceCalls<'NotificationRule', NotificationRule>
+  private readonly resource: ResourceCalls<'NotificationRule', ReturnedNotificationRule>
 
   constructor(calls: Calls) {
     this.resource = new ResourceCalls(calls, 'NotificationRule', notificationRuleOf)
   }
 
-  async create(input: RuleInput, options: CallOptions = {}): Promise<NotificationRule> {
+  async create(input: RuleInput, options: CallOptions = {}): Promise<ReturnedNotificationRule> {
     return await this.resource.create(toWireRule(input), inOwnNamespace(options))
   }
 
-  async get(ruleId: string, options: CallOptions = {}): Promise<NotificationRule> {
+  async get(ruleId: string, options: CallOptions = {}): Promise<ReturnedNotificationRule> {
     return await this.resource.get(ruleId, inOwnNamespace(options))
   }
 
   /** Iterates over all rules, fetching pages on demand. */
-  async *all(options: CallOptions = {}): AsyncGenerator<NotificationRule, void, undefined> {
+  async *all(options: CallOptions = {}): AsyncGenerator<ReturnedNotificationRule, void, undefined> {
     yield* this.resource.all(inOwnNamespace(options))
   }
 
@@ -107,7 +107,7 @@ export class RuleClient {
     ruleId: string,
     changes: RuleSettings,
     options: UpdateOptions = {},
-  ): Promise<NotificationRule> {
+  ): Promise<ReturnedNotificationRule> {
     const paths = maskOf(changes, notificationRulePaths)
     const rule = notificationRuleToWire(changes)
     return await this.resource.update(ruleId, paths, rule, inOwnNamespace(options))

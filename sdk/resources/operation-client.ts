@@ -7,7 +7,7 @@ import type { NamespaceOptions, PolicyChange } from '../calls/client-types.ts'
 import { answered } from '../base/errors.ts'
 import { operationOf } from '../generated/from-wire.ts'
 import { taskFilterToWire } from '../generated/to-wire.ts'
-import type { BegunOperation, TaskFilterOptions } from '../generated/types.ts'
+import type { ReturnedBegunOperation, TaskFilterOptions } from '../generated/types.ts'
 import { policyFields, toWirePolicy } from '../tasks/policy-change.ts'
 import type { RequestOf } from '../calls/methods.ts'
 import type { CallOptions } from '../calls/options.ts'
@@ -30,7 +30,7 @@ export class OperationClient {
   async rerunTasks(
     filter: TaskFilterOptions,
     options: BulkScheduleOptions & PolicyChange = {},
-  ): Promise<BegunOperation> {
+  ): Promise<ReturnedBegunOperation> {
     const request = buildPolicyRequest(this.calls, filter, options)
     return operationOf(await this.calls.fetch('BulkRerunTasks', 'operation', request, options))
   }
@@ -39,7 +39,7 @@ export class OperationClient {
   async updateTaskPolicy(
     filter: TaskFilterOptions,
     options: BulkScheduleOptions & PolicyChange,
-  ): Promise<BegunOperation> {
+  ): Promise<ReturnedBegunOperation> {
     const request = buildPolicyRequest(this.calls, filter, options)
     return operationOf(
       await this.calls.fetch('BulkUpdateTaskPolicy', 'operation', request, options),
@@ -47,13 +47,15 @@ export class OperationClient {
   }
 
   /** The operation's state and progress. */
-  async get(operationId: string, options: CallOptions = {}): Promise<BegunOperation> {
+  async get(operationId: string, options: CallOptions = {}): Promise<ReturnedBegunOperation> {
     const { operation } = await this.calls.call('GetOperation', { operationId }, options)
     return operationOf(answered(operation, 'GetOperation'))
   }
 
   /** Iterates over the operations of a namespace, fetching pages on demand. */
-  async *all(options: NamespaceOptions = {}): AsyncGenerator<BegunOperation, void, undefined> {
+  async *all(
+    options: NamespaceOptions = {},
+  ): AsyncGenerator<ReturnedBegunOperation, void, undefined> {
     yield* this.calls.list('ListOperations', this.calls.scope(options), options, (page) =>
       page.operations.map(operationOf),
     )
@@ -66,7 +68,7 @@ export class OperationClient {
   async wait(
     operationId: string,
     options: CallOptions & { readonly timeoutMs?: number } = {},
-  ): Promise<BegunOperation> {
+  ): Promise<ReturnedBegunOperation> {
     const timeoutMs = options.timeoutMs ?? waitMsDefault
     return await longPoll(`operation ${operationId}`, timeoutMs, async (timeout) => {
       const request = { operationId, timeout }
@@ -78,7 +80,7 @@ export class OperationClient {
   }
 
   /** Stops the operation without undoing its changes. */
-  async cancel(operationId: string, options: CallOptions = {}): Promise<BegunOperation> {
+  async cancel(operationId: string, options: CallOptions = {}): Promise<ReturnedBegunOperation> {
     const request = { operationId }
     return operationOf(await this.calls.fetch('CancelOperation', 'operation', request, options))
   }

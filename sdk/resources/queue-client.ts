@@ -9,7 +9,7 @@ import { checkQueueSettings } from '../generated/checks.ts'
 import { keyOf, operationOf, queueOf, queueStatsOf } from '../generated/from-wire.ts'
 import { queuePaths, queueToWire, rateLimitToWire, taskFilterToWire } from '../generated/to-wire.ts'
 import type {
-  BegunOperation,
+  ReturnedBegunOperation,
   Limit,
   Queue,
   QueueInput,
@@ -83,7 +83,7 @@ export class QueueClient {
       readonly force?: boolean
       readonly allowMissing?: boolean
     } = {},
-  ): Promise<BegunOperation | undefined> {
+  ): Promise<ReturnedBegunOperation | undefined> {
     const { force = false, allowMissing = false, etag = '' } = options
     const request = { ...this.identifyQueue(queueId, options), force, allowMissing, etag }
     const { operation } = await this.calls.call('DeleteQueue', request, options)
@@ -118,7 +118,7 @@ export class QueueClient {
   }
 
   /** Starts an operation (see `client.operations`) that cancels all waiting tasks. */
-  async purge(queueId: string, options: BulkOptions = {}): Promise<BegunOperation> {
+  async purge(queueId: string, options: BulkOptions = {}): Promise<ReturnedBegunOperation> {
     const request = { ...this.identifyQueue(queueId, options), options: toWireBulkOptions(options) }
     return operationOf(await this.calls.fetch('PurgeQueue', 'operation', request, options))
   }
@@ -174,7 +174,7 @@ export class QueueClient {
   async redriveAll(
     filter: DeadLetterFilter,
     options: BulkOptions & PolicyChange = {},
-  ): Promise<BegunOperation> {
+  ): Promise<ReturnedBegunOperation> {
     const selected = this.buildDeadLetterRequest(filter, options, policyFields)
     const request = { ...selected, overrides: toWirePolicy(options) }
     return operationOf(await this.calls.fetch('RedriveDeadLetters', 'operation', request, options))
@@ -187,7 +187,7 @@ export class QueueClient {
   async purgeDeadLetters(
     filter: DeadLetterFilter,
     options: BulkOptions & { readonly onlySettled?: boolean } = {},
-  ): Promise<BegunOperation> {
+  ): Promise<ReturnedBegunOperation> {
     const selected = this.buildDeadLetterRequest(filter, options, { onlySettled: flag })
     const request = { ...selected, onlySettled: options.onlySettled ?? false }
     return operationOf(await this.calls.fetch('PurgeDeadLetters', 'operation', request, options))

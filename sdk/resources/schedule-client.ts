@@ -19,7 +19,7 @@ import {
 } from '../generated/from-wire.ts'
 import { forecastQueryToWire, scheduleFilterToWire } from '../generated/to-wire.ts'
 import type {
-  BegunOperation,
+  ReturnedBegunOperation,
   MatchingTime,
   ScheduleExplanation,
   ScheduleFilterOptions,
@@ -174,7 +174,7 @@ export class ScheduleClient {
   async pauseAll(
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly until?: TimeInput } = {},
-  ): Promise<BegunOperation> {
+  ): Promise<ReturnedBegunOperation> {
     const bulk = this.buildBulkRequest(filter, options, { until: elsewhere })
     const request = { ...bulk, until: wireTime(options.until, 'until') }
     return operationOf(await this.calls.fetch('BulkPauseSchedules', 'operation', request, options))
@@ -184,7 +184,7 @@ export class ScheduleClient {
   async resumeAll(
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly catchUp?: boolean } = {},
-  ): Promise<BegunOperation> {
+  ): Promise<ReturnedBegunOperation> {
     const bulk = this.buildBulkRequest(filter, options, { catchUp: flag })
     const request = { ...bulk, catchUp: options.catchUp === true }
     return operationOf(await this.calls.fetch('BulkResumeSchedules', 'operation', request, options))
@@ -197,7 +197,7 @@ export class ScheduleClient {
   async deleteAll(
     filter: ScheduleFilterOptions,
     options: BulkScheduleOptions & { readonly cancelTasks?: boolean } = {},
-  ): Promise<BegunOperation> {
+  ): Promise<ReturnedBegunOperation> {
     const bulk = this.buildBulkRequest(filter, options, { cancelTasks: flag })
     const request = { ...bulk, cancelTasks: options.cancelTasks === true }
     return operationOf(await this.calls.fetch('BulkDeleteSchedules', 'operation', request, options))
@@ -292,7 +292,7 @@ export class ScheduleClient {
    * Starts an operation that runs the occurrences of a past period, except those that have already
    * run.
    */
-  async backfill(scheduleId: string, options: BackfillOptions): Promise<BegunOperation> {
+  async backfill(scheduleId: string, options: BackfillOptions): Promise<ReturnedBegunOperation> {
     const request = {
       ...this.identifySchedule(scheduleId, options),
       startTime: wireTime(options.from, 'from'),
