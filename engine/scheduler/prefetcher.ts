@@ -82,7 +82,9 @@ export class Prefetcher implements BackgroundJob {
       machine.ahead.unpinBefore(this.round - pinnedRoundsMax)
       const before = this.progress.get(machine)
       if (!isLeader || before?.timers !== undefined) continue
-      const fromMs = Math.max(before?.untilMs ?? 0, nowMs)
+      // If the last round has got further than this one will, a fast clock has been put right.
+      const isContinued = before !== undefined && before.untilMs <= nowMs + aheadMs
+      const fromMs = isContinued ? Math.max(before.untilMs, nowMs) : nowMs
       const untilMs = Math.min(nowMs + aheadMs, machine.loadedUntilMs)
       this.progress.set(machine, {
         untilMs,

@@ -41,11 +41,10 @@ export class CounterRing {
     const step = Math.floor(atMs / stepMs)
     const slot = step % stepsMax
     const held = this.steps[slot] ?? -1
-    // The wall clocks of two leaders may differ by more than the window. Keep the later step.
-    if (held > step) return
     this.counts ??= new Uint32Array(stepsMax * columns)
     const from = slot * columns
-    if (held < step) this.counts.fill(0, from, from + columns)
+    // A later step is replaced too. It stems from a clock that was fast, and would stay for ever.
+    if (held !== step) this.counts.fill(0, from, from + columns)
     this.steps[slot] = step
     this.counts[from + column] = (this.counts[from + column] ?? 0) + count
   }
@@ -53,9 +52,11 @@ export class CounterRing {
   /** The sum of a column over the window that ends at `nowMs`. */
   total(column: number, nowMs: number): number {
     const { stepMs, stepsMax, columns } = this.shape
-    const expired = Math.floor(nowMs / stepMs) - stepsMax
+    const current = Math.floor(nowMs / stepMs)
     return this.steps.reduce((sum, step, slot) => {
-      return step > expired ? sum + (this.counts?.[slot * columns + column] ?? 0) : sum
+      return Math.abs(step - current) < stepsMax
+        ? sum + (this.counts?.[slot * columns + column] ?? 0)
+        : sum
     }, 0)
   }
 

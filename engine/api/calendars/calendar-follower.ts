@@ -96,7 +96,9 @@ export class CalendarRefresher {
     const known = this.findDownloadState(key, calendar)
     if (known !== undefined && known.failures > 0) return clock.monotonicMs() >= known.retryMs
     if (lastError !== '' || readPending) return true
-    return clock.wallMs() - (timestampMs(lastReadTime) ?? 0) >= calendarRefreshLimits.intervalMs
+    // A time far in the future was recorded by a wrong clock, and must not suspend the downloads.
+    const ageMs = Math.abs(clock.wallMs() - (timestampMs(lastReadTime) ?? 0))
+    return ageMs >= calendarRefreshLimits.intervalMs
   }
 
   private async refreshCalendar(key: string, calendar: Resource<Calendar>): Promise<void> {

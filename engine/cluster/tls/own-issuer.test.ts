@@ -89,6 +89,15 @@ test('under an old CA, a certificate stays short enough for browsers', async (t)
   assert.ok(from.getTime() < clock.wall - 100 * dayMs, 'it allows for a clock that is ahead')
 })
 
+test('a certificate from a clock that was a year fast is replaced once the clock is right', async (t) => {
+  const { issuer, clock } = await open(t)
+  clock.wall += 740 * dayMs
+  const tooNew = await issuer.renewed(issuer.first)
+  clock.wall -= 740 * dayMs
+  assert.ok(parse(tooNew).validFromDate.getTime() > clock.wall)
+  assert.ok(parse(await issuer.renewed(tooNew)).validFromDate.getTime() <= clock.wall)
+})
+
 test('a new CA signs as soon as its key is there; a key of none is refused', async (t) => {
   const { issuer, tls, addAuthority } = await open(t)
   const next = await addAuthority(generateKeyPairSync('ed25519').privateKey)

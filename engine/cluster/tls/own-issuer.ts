@@ -37,7 +37,7 @@ export async function openIssuer(
     const authority = readAuthority(tls)
     const nowMs = clock.wallMs()
     const isFresh = current !== undefined && current.endsMs - nowMs > lifeMs - renewAfterMs
-    if (isFresh && signedBy === authority.certificate) {
+    if (isFresh && hasBegun(current, nowMs) && signedBy === authority.certificate) {
       return { ...current, authority: authority.trusted }
     }
     const material = await issue(authority, subject, nowMs + lifeMs)
@@ -45,6 +45,11 @@ export async function openIssuer(
     return { ...material, authority: authority.trusted }
   }
   return { first: await renewed(), renewed }
+}
+
+/** A certificate that was issued while the clock was a year fast is not valid yet. */
+function hasBegun({ certificate }: TlsMaterial, nowMs: number): boolean {
+  return Date.parse(new X509Certificate(certificate).validFrom) <= nowMs
 }
 
 async function issue(

@@ -155,6 +155,8 @@ export class ShardHistory {
   trim(nowMs: number): void {
     const bytesMax = this.#tierBytesMax()
     for (const { tier, stepMs, keptMs } of this.#tiers) {
+      // A clock that was fast has dropped steps whose time is yet to come.
+      if (tier.droppedUntilMs > nowMs + stepMs) tier.droppedUntilMs = nowMs
       for (const fromMs of [...tier.steps.keys()].sort((a, b) => a - b)) {
         if (fromMs + stepMs > nowMs - keptMs && tier.bytes <= bytesMax) break
         tier.set(fromMs, undefined)
