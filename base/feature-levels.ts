@@ -130,6 +130,8 @@ export const rulesSince = {
   snoozesAreMarked: 14,
   /** A caller's task never takes the place of a run, or of another task that we named (ID-1). */
   serverIdsAreProtected: 15,
+  /** Retries, sleeps and deadlines ignore a shard clock that has run ahead (PRESENT-1). */
+  waitsCountFromPresent: 15,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
@@ -214,6 +216,8 @@ export const shardsSince = {
   derivedIds: 15,
   /** Filters and counts tell snoozed tasks from those that have failed. */
   retryingKinds: 15,
+  /** An operator sets back the shard clocks that have run ahead (REWIND-1). */
+  rewinds: 15,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

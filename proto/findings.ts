@@ -29,6 +29,7 @@ const kinds = {
   UPGRADE_PENDING: ['versions', 'warns'],
   CLOCK_OFFSET: ['clocks', 'blocks'],
   SHARD_LATE: ['clocks', 'blocks'],
+  SHARD_AHEAD: ['clocks', 'warns'],
   DISK_LOW: ['disks', 'blocks'],
   FILES_DAMAGED: ['disks', 'warns'],
   MEMORY_SHORT: ['memory', 'warns'],

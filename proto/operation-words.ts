@@ -35,6 +35,7 @@ const wordsByKind = {
   OPERATION_KIND_DRAIN_NODE: { done: 'changed', queued: null, undoes: null },
   OPERATION_KIND_MOVE_REPLICAS: { done: 'changed', queued: null, undoes: null },
   OPERATION_KIND_SCRUB: { done: 'changed', queued: null, undoes: null },
+  OPERATION_KIND_REWIND_CLOCKS: { done: 'corrected', queued: null, undoes: null },
   OPERATION_KIND_REMOVE_NODE: { done: 'changed', queued: null, undoes: null },
   OPERATION_KIND_DELETE_NAMESPACE: { done: 'changed', queued: null, undoes: null },
   OPERATION_KIND_RESTORE: { done: 'changed', queued: null, undoes: null },

@@ -1,4 +1,5 @@
-// `schedctl cluster …`: status, health, pause, resume, replicas, rebalance, finalize, recover.
+// `schedctl cluster …`: status, health, pause, resume, replicas, rebalance, finalize, recover,
+// rewind.
 
 import { listNodeVersions, raftGroupName } from '#proto/findings'
 import type { MessageOutputs } from '#proto'
@@ -11,6 +12,7 @@ import { toProtoJson } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
 import { healthCommand } from './cluster-health.ts'
 import { pauseCommand } from './cluster-pause.ts'
+import { rewindCommand } from './cluster-rewind.ts'
 import { parseNodeId } from './node.ts'
 
 const moveOptions = {
@@ -67,6 +69,7 @@ export const clusterCommands = [
     notes: 'Only for nodes whose data is gone. If a node can be restarted, that loses nothing.',
     run: recover,
   }),
+  rewindCommand,
   command({
     usage: 'replicas <count>',
     summary: 'change the replication factor: 1, 3 or 5',

@@ -5,6 +5,7 @@ import { createCalendarLookup } from '#engine/scheduler/schedules/schedule-times
 import { createBackupStep, type BackupStepContext } from './backup/backup-steps.ts'
 import { type DrainContext, drainNodeStep } from './cluster/drain-step.ts'
 import { moveReplicasStep, removeNodeStep } from './cluster/move-steps.ts'
+import { rewindStep } from './cluster/rewind-step.ts'
 import { scrubStep } from './cluster/scrub-step.ts'
 import type { OperationSteps } from './operations/operation-runner.ts'
 import { deleteQueueStep } from './queues/queue-steps.ts'
@@ -27,6 +28,7 @@ export function operationSteps(
     OPERATION_KIND_RERUN_TASKS: rerunStep(context),
     OPERATION_KIND_BACKUP: createBackupStep(context),
     OPERATION_KIND_SCRUB: scrubStep(context),
+    OPERATION_KIND_REWIND_CLOCKS: rewindStep(context),
     OPERATION_KIND_DRAIN_NODE: drainNodeStep(context),
     OPERATION_KIND_MOVE_REPLICAS: moveReplicasStep(context),
     OPERATION_KIND_REMOVE_NODE: removeNodeStep(context),

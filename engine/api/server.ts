@@ -35,6 +35,7 @@ import { backupMethods } from './backup/backup-service.ts'
 import type { ApiNode } from './cluster/api-node.ts'
 import { clusterMethods, shardMap } from './cluster/cluster-service.ts'
 import { readFindings } from './cluster/cluster-findings.ts'
+import { rewindMethods } from './cluster/rewind-service.ts'
 import { maintenanceMethods } from './cluster/maintenance-service.ts'
 import { nodeMethods } from './cluster/node-service.ts'
 import { pauseMethods } from './cluster/pause-service.ts'
@@ -191,6 +192,7 @@ export function buildApiHandlers(node: ApiNode): Api {
     ...serve('WorkerService', node, workerListMethods),
     ...serve('ClusterService', context, clusterMethods, nodeMethods, replicaMethods, pauseMethods),
     ...serve('ClusterService', context, maintenanceMethods, backupMethods, recoveryMethods),
+    ...serve('ClusterService', context, rewindMethods),
     ...serve('ClusterService', context, historyMethods),
     ...serve('ClusterService', { ...context, ...createVersionReader(node) }, upgradeMethods),
     'ClusterService/GetShardMap': async (request) => ({

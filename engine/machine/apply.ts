@@ -31,6 +31,9 @@ import { retryTask } from './tasks/redrive-task.ts'
 import { finishUncancel, uncancelTask } from './undo/uncancel.ts'
 import { undeleteTask } from './undo/undelete.ts'
 import { blameStep, saveStep } from './steps/save-step.ts'
+import { correctScheduleTimes } from './rewind/correct-schedule-times.ts'
+import { correctTaskTimes } from './rewind/correct-task-times.ts'
+import { rewindClock } from './rewind/rewind-clock.ts'
 
 export function applyEntry(state: State, entry: EntryPosition, batch: CommandBatch): Outcome[] {
   const expected = state.appliedIndex + 1
@@ -94,6 +97,12 @@ function applyCommand(state: State, command: Command): Outcome {
   switch (command.type) {
     case 'AdvanceClock':
       return advanceClock(state, command)
+    case 'RewindClock':
+      return rewindClock(state)
+    case 'CorrectTaskTimes':
+      return correctTaskTimes(state, command)
+    case 'CorrectScheduleTimes':
+      return correctScheduleTimes(state, command)
     case 'CreateTask':
       return createTask(state, command)
     case 'CollectEvent':

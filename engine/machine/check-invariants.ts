@@ -89,6 +89,7 @@ function checkTimers(state: State): void {
     state.timers.expiry.rows().concat(state.timers.removal.rows()).map(formatTimerId),
   )
   const fire = new Set(state.timers.fire.rows().map(formatTimerId))
+  const putAside = new Set(state.timers.aheadOfPresent.rows().map(({ number }) => number))
   const rows = [
     ...state.tasks.inMemory().map(timerOfTask),
     ...state.reservations.inMemory().map(timerOfReservation),
@@ -104,7 +105,7 @@ function checkTimers(state: State): void {
     const collected = row.kind === 'FIRE' ? state.ready : state.dueSchedules
     const isSet =
       row.kind === 'FIRE' || row.kind === 'SCHEDULE'
-        ? fire.has(formatTimerId(row)) || collected.has(row.key)
+        ? fire.has(formatTimerId(row)) || collected.has(row.key) || putAside.has(row.number)
         : expiry.has(formatTimerId(row))
     assert(isSet, 'WHEEL-6: a timer in the window is in its wheel', () => row)
   }

@@ -27,7 +27,7 @@ import type { StepReport } from './records/step-records.ts'
 
 /** One log entry's content. */
 export interface CommandBatch {
-  /** The proposer's wall clock. It stamps the times that users see, and never makes a task due. */
+  /** The proposer's wall clock. It stamps the times that users see, and advances no clock. */
   readonly atMs: number
   readonly commands: readonly Command[]
 }
@@ -545,8 +545,32 @@ export interface StoreBuckets {
   readonly buckets: readonly { readonly scope: string; readonly fullAtMs: number }[]
 }
 
+/** An operator sets a shard clock that has run ahead back to the entry's time. */
+export interface RewindClock {
+  readonly type: 'RewindClock'
+}
+
+/** Repairs the times that a wrong clock has written into a task. It follows `RewindClock`. */
+export interface CorrectTaskTimes {
+  readonly type: 'CorrectTaskTimes'
+  readonly key: string
+  /** The shard clock before it was rewound. */
+  readonly rewoundFromMs: number
+  /** If true, delays and sleeps that began under the wrong clock count from the present. */
+  readonly movesDelays: boolean
+}
+
+/** Makes a schedule that a wrong clock has taken ahead continue from the present. */
+export interface CorrectScheduleTimes {
+  readonly type: 'CorrectScheduleTimes'
+  readonly key: string
+}
+
 export type Command =
   | AdvanceClock
+  | RewindClock
+  | CorrectTaskTimes
+  | CorrectScheduleTimes
   | CreateTask
   | CollectEvent
   | CreateGroup

@@ -249,6 +249,10 @@ class ShardMachine implements Machine {
     return leader.collectDue(this.#state, limit, asOfMs)
   }
 
+  collectPutAside(limit: number, asOfMs: number): number | undefined {
+    return leader.collectPutAside(this.#state, limit, asOfMs)
+  }
+
   get readyCount(): number {
     return this.#state.ready.size
   }

@@ -92,6 +92,12 @@ export * from './dispatch/wait-list.ts'
 export { keepsPause, type PauseTerms } from './pause-rule.ts'
 export { listDependents } from './undo/cancel-marks.ts'
 export { type Head, Rotation, Turns, type TurnTaker } from './dispatch/turns.ts'
+export { isInFuture } from './timers/present.ts'
+export {
+  computeEarliestStartMs,
+  hasDoubtfulDelay,
+  listDoubtfulSleeps,
+} from './tasks/wrong-times.ts'
 export { computeLatestStartMs, isTooLateToStart } from './attempts/start-limits.ts'
 export {
   chooseSkipReasonAtResume,

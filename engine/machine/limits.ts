@@ -4,6 +4,12 @@
 import { assert } from '#base/assert'
 
 export const limits = {
+  /**
+   * A clock reading that lies this far in the future was wrong (PRESENT-1). A lower value would
+   * miss a task whose creation took seconds to commit. A higher one leaves retries waiting longer
+   * after a clock was set back a little.
+   */
+  clockDifferenceMsMax: 5_000,
   /** A task lists at most this many of its original and its copies, including itself. */
   lineageTasksMax: 16,
   /** A task's record keeps this many of its newest attempts, and its first. All are counted. */

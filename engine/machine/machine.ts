@@ -212,6 +212,11 @@ export interface Machine {
   nextRemovalMs(): number
   /** Moves up to `limit` due timers from the wheel into the ready lanes; returns how many. */
   collectDue(limit: number, asOfMs?: number): number
+  /**
+   * Moves up to `limit` tasks and schedules that have waited for the present (PRESENT-2) into the
+   * ready lanes. Returns when the next is due, or undefined if none waits.
+   */
+  collectPutAside(limit: number, asOfMs: number): number | undefined
   readonly readyCount: number
   /** Counts the timers that are due but have not been collected yet, including stale ones. */
   uncollectedCount(): number

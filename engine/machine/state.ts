@@ -80,7 +80,7 @@ export interface State extends QueueState {
   readonly schedules: Overlay<ScheduleRecord, undefined, DueRow | undefined, 'schedule'>
   readonly reservations: Overlay<ReservationRecord, undefined, DueRow | undefined, 'reservation'>
   readonly counts: TaskCounts
-  readonly dueCounts: DueCounts
+  dueCounts: DueCounts
   readonly sessions: SessionTable
   /** The keys of the schedules that are due. They have no priorities, so there is a single lane. */
   readonly dueSchedules: ReadyLanes
@@ -324,6 +324,14 @@ export function amendFamily(state: State, task: TaskRecord, change: Partial<Fami
   // A sweep (the gradual cancellation of children) may continue with an unchanged due time. Its
   // timer has already been popped, so it must be set again.
   if (timer !== was || change.sweep !== undefined) setTimer(state, task, timer)
+}
+
+/** Moves the time at which a task has ended. It emits no event and keeps the etag. */
+export function amendEnd(state: State, task: TaskRecord, endedAtMs: number): void {
+  state.tasks.beforeChange(task)
+  task.endedAtMs = endedAtMs
+  setTimer(state, task, state.tasks.afterChange(task))
+  mixTask(state, task)
 }
 
 /** Changes only what an undo knows about the task, so it emits no event and keeps the etag. */
@@ -574,7 +582,7 @@ export function ok(version: number, repeated = false): Done {
 
 /**
  * Returns the current time, from which retentions and windows count. It includes the proposer's
- * clock, because the shard clock lags while nothing is due.
+ * clock, because the shard clock lags while nothing is due. A due time counts from `presentMs`.
  */
 export function nowMs({ clockMs, atMs }: State): number {
   return Math.max(clockMs, atMs)

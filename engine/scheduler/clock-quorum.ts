@@ -131,6 +131,11 @@ export class ClockQuorum {
     return Math.ceil(walls[position] ?? ownMs)
   }
 
+  /** Returns whether a majority of `voters` has certainly not reached a time. */
+  isUnreached(voters: readonly NodeId[], timeMs: number): boolean {
+    return this.approvedMs(voters) !== undefined && this.latestMs(voters, voters.length) < timeMs
+  }
+
   /** Returns the tightest upper bound that a peer's samples give for its clock now. */
   private highestWallMs(peer: NodeId, nowMs: number): number | undefined {
     let lowest: number | undefined

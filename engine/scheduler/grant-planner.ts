@@ -1,7 +1,7 @@
 // Sorts a leader's ready tasks in each step of leader-scheduler.ts. Those that may start are
 // granted to this node's executor or handed to a node that steals work. The others are held in
-// wait lists until there is room for them. `asOfMs` is the shard clock at the moment when the
-// planned entry is applied, and `startedMs` is the monotonic time at which the step began.
+// wait lists until there is room for them. `asOfMs` is the time that a majority of clocks has
+// reached, and `startedMs` is the monotonic time at which the step began.
 //   LEADER-2. An executor sees a task only after its grant is committed and applied here.
 
 import { commandToFields } from '#engine/shard/codec/command-codec'

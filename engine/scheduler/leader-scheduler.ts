@@ -5,7 +5,8 @@
 //
 // The "machine" is the shard's replicated state machine. The "approved time" is the time that a
 // majority of the voters' clocks has reached. An executor holds its leases under one session with a
-// TTL. In this folder, `asOfMs` is the shard clock at the moment when the planned entry is applied.
+// TTL. In this folder, `asOfMs` is the approved time of a step. The planned entry advances the
+// shard clock to it, unless that clock has run ahead because most clocks were wrong (PRESENT-2).
 //   LEADER-1. The scheduler holds no durable state: it only proposes, and the machine decides.
 
 import { type NodeId, nodeOf } from '#base/brand'
@@ -26,6 +27,9 @@ const afterRefusalMs = 20
 /** The node's other shards leave no room for a shard whose entry takes longer than this. */
 const stuckAfterMs = 500
 
+/** One step queues at most this many of the tasks that have waited for the present. */
+const putAsidePerStepMax = 500
+
 /** The approximate size of an entry without its commands. */
 const entryBytes = 64
 
@@ -42,6 +46,8 @@ export class LeaderScheduler {
   private reconcile = false
   /** The monotonic time from which this shard counts as unable to grant leases. */
   private stuckFromMs = Infinity
+  /** The shard clock after the last entry that this node has applied as the leader. */
+  private appliedClockMs = 0
 
   private readonly stalls: StallWatch
   private readonly advancer: ClockAdvancer
@@ -69,6 +75,7 @@ export class LeaderScheduler {
         if (!this.leading) return
         hosts.receivers.note(summary)
         this.advancer.noteApplied(summary)
+        this.watchForRewind()
       },
     })
   }
@@ -125,7 +132,7 @@ export class LeaderScheduler {
     if (!this.active || !work.hasStepped) return
     const nowMs = clocks.approvedMs(handle.voters.map(nodeOf))
     if (nowMs === undefined) return
-    this.grants.offerToWorkers(Math.max(nowMs, replica.machine.clockMs))
+    this.grants.offerToWorkers(nowMs)
     if (work.hasCalls && replica.machine.readyCount === 0) this.pump()
   }
 
@@ -169,6 +176,17 @@ export class LeaderScheduler {
     })
   }
 
+  /** After a rewind, the times that this leader has noted on the shard clock are too late. */
+  private watchForRewind(): void {
+    const { clockMs } = this.options.replica.machine
+    if (clockMs < this.appliedClockMs) {
+      this.reconcile = true
+      this.advancer.lead()
+      this.stalls.lead()
+    }
+    this.appliedClockMs = clockMs
+  }
+
   /**
    * Detects a stall of this leader, and then postpones the workers' timeouts. The monotonic clock
    * must be read after `nowMs` was, since the process may also stall within a step.
@@ -180,9 +198,10 @@ export class LeaderScheduler {
     if (hasStalled) work.postponeTimeouts()
   }
 
-  private planDue(nowMs: number, startedMs: number): WorkPlan | undefined {
-    const { replica, work, clusterLevel, holds } = this.options
-    const asOfMs = Math.max(nowMs, replica.machine.clockMs)
+  private planDue(asOfMs: number, startedMs: number): WorkPlan | undefined {
+    const { replica, work, clusterLevel, holds, clock, wakeAt } = this.options
+    const putAsideMs = replica.machine.collectPutAside(putAsidePerStepMax, asOfMs)
+    if (putAsideMs !== undefined) wakeAt(clock.wallMs() + putAsideMs - asOfMs)
     const grants = this.grants.planLocal(asOfMs, startedMs)
     const occurrences = holds.stopsSchedules ? undefined : this.planOccurrences(asOfMs, startedMs)
     const elsewhere = this.grants.planRemote(asOfMs, startedMs)

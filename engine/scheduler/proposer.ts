@@ -23,6 +23,7 @@ export const commandsQueuedMax = 50_000
 /** The approximate maximum size of the queued commands. Beyond it, clients are refused. */
 export const bytesQueuedMax: number = 64 << 20
 
+type EntryClock = Pick<Clock, 'wallMs' | 'monotonicMs'>
 type ProposeSettled = (error: SchedulerError | undefined, outcomes: readonly Outcome[]) => void
 
 interface ProposeOptions {
@@ -41,7 +42,7 @@ interface Waiting extends ProposeOptions {
 
 export class Proposer {
   private readonly handle: RaftGroupHandle
-  private readonly clock: Clock
+  private readonly clock: EntryClock
   private readonly level: () => number
   private readonly encode: typeof encodeBatch
   private queue: Waiting[] = []
@@ -58,7 +59,7 @@ export class Proposer {
    */
   constructor(
     handle: RaftGroupHandle,
-    clock: Clock,
+    clock: EntryClock,
     level: () => number = () => Number.POSITIVE_INFINITY,
     encode: typeof encodeBatch = encodeBatch,
   ) {

@@ -127,7 +127,12 @@ test('a worker may put a task off for longer than it is retried, and the task sh
   const { machine } = shard.replica
   const task = machine.readTask('default/a')
   assert.ok(task !== undefined && task.state === 'RETRYING', task?.endReason)
-  const moment = { clockMs: machine.clockMs, pause: undefined, hold: undefined }
+  const moment = {
+    clockMs: machine.clockMs,
+    presentMs: Infinity,
+    pause: undefined,
+    hold: undefined,
+  }
   assert.ok(explain(task, moment).some(({ code }) => code === 'PUT_OFF'))
 })
 

@@ -4427,6 +4427,8 @@ export type OperationKind =
   | 'RERUN_TASKS'
   /** BulkUpdateTaskPolicy. */
   | 'UPDATE_TASK_POLICY'
+  /** RewindClocks. */
+  | 'REWIND_CLOCKS'
 
 /** The state of an operation. */
 export type OperationState =

@@ -25,6 +25,7 @@ import { peakMutants } from './peak-mutants.ts'
 import { raftCoreMutants } from './raft-core-mutants.ts'
 import { raftHostMutants } from './raft-host-mutants.ts'
 import { repairMutants } from './repair-mutants.ts'
+import { rewindMutants } from './rewind-mutants.ts'
 import { scheduleMutants } from './schedule-mutants.ts'
 import { scheduleRunMutants } from './schedule-run-mutants.ts'
 import { schedulerMutants } from './scheduler-mutants.ts'
@@ -45,6 +46,7 @@ export const mutants: readonly Mutant[] = [
   ...connectionLimitMutants,
   ...contentMutants,
   ...repairMutants,
+  ...rewindMutants,
   ...stepMutants,
   ...countingMutants,
   ...creationIndexMutants,

@@ -33,8 +33,8 @@ export const groupMutants: readonly Mutant[] = [
     id: 'waiter-loses-its-time',
     rule: 'ATTEMPT-1',
     file: 'engine/machine/groups/barriers.ts',
-    find: 'Math.max(t.definition.fireAtMs, nowMs(state))',
-    replace: 'nowMs(state)',
+    find: 'Math.max(t.definition.fireAtMs, presentMs(state))',
+    replace: 'presentMs(state)',
     effect: 'a parent runs early if its children are quick',
   },
   {

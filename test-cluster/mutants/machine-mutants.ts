@@ -23,7 +23,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'young-ended',
     rule: 'LIMIT-11',
     file: 'engine/machine/attempts/grants.ts',
-    find: 'if (!isMissed && !isTooOld(task, state.clockMs)) return false',
+    find: 'if (!isMissed && !isTooOld(task, presentClockMs(state))) return false',
     replace: 'if (!isReady(task, state.clockMs)) return false',
     effect: 'a task that a client has put off meanwhile ends by its old time',
   },
@@ -205,7 +205,7 @@ export const machineMutants: readonly Mutant[] = [
     rule: 'ATTEMPT-1',
     file: 'engine/machine/attempts/grants.ts',
     find:
-      'if (isTooLateToStart(task, state.clockMs, state.level)) {\n' +
+      'if (isTooLateToStart(task, presentClockMs(state), state.level)) {\n' +
       '    expireTask(state, task)\n' +
       '    return false\n' +
       '  }',
@@ -298,7 +298,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'expired-in-time',
     rule: 'ATTEMPT-1',
     file: 'engine/machine/attempts/grants.ts',
-    find: 'if (task !== undefined && isTooLateToStart(task, state.clockMs, state.level)) {',
+    find: 'if (task !== undefined && isTooLateToStart(task, presentClockMs(state), state.level)) {',
     replace: "if (task?.state === 'PENDING') {",
     effect: 'a task that was moved to a later time ends by its old start deadline',
   },

@@ -15,7 +15,7 @@ export const machineTimeMutants: readonly Mutant[] = [
     id: 'lying-proposer-delays',
     rule: 'S-10',
     file: 'engine/machine/schedules/schedule-runs.ts',
-    find: ': Math.max(run.fireAtMs, state.clockMs)',
+    find: ': Math.max(run.fireAtMs, presentClockMs(state))',
     replace: ': Math.max(run.fireAtMs, state.clockMs, state.atMs)',
     effect: 'a leader whose clock is ahead puts off what is due now',
   },

@@ -31,7 +31,7 @@ export const scheduleRunMutants: readonly Mutant[] = [
     id: 'redriven-run-expires-waiting',
     rule: 'SCHEDULE-13',
     file: 'engine/machine/schedules/run-slots.ts',
-    find: 'Math.max(t.definition.fireAtMs, nowMs(state))',
+    find: 'Math.max(t.definition.fireAtMs, presentMs(state))',
     replace: 't.definition.fireAtMs',
     effect: 'a redriven run expires because it had to wait',
   },

@@ -15,7 +15,7 @@ export const stepMutants: readonly Mutant[] = [
     id: 'sleep-ends-at-any-attempt',
     rule: 'STEP-4',
     file: 'engine/machine/steps/step-waits.ts',
-    find: 'endSleeps(before, state.clockMs,',
+    find: 'endSleeps(before, presentClockMs(state),',
     replace: 'endSleeps(before, Infinity,',
     effect: 'a sleep ends early when its job wakes for another reason',
   },

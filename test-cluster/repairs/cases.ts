@@ -66,6 +66,7 @@ type SingleMethod = Exclude<
 
 export const excuses = {
   OPERATION_KIND_BACKUP: 'It changes no record.',
+  OPERATION_KIND_REWIND_CLOCKS: 'It needs wrong clocks, which sim/clocks/ has.',
   OPERATION_KIND_SCRUB: 'It changes no record.',
   OPERATION_KIND_DRAIN_NODE: 'It moves only leaders.',
   OPERATION_KIND_MOVE_REPLICAS: 'It moves only replicas.',

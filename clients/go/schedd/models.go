@@ -1839,6 +1839,8 @@ const (
 	OperationKindRerunTasks OperationKind = "OPERATION_KIND_RERUN_TASKS"
 	// BulkUpdateTaskPolicy.
 	OperationKindUpdateTaskPolicy OperationKind = "OPERATION_KIND_UPDATE_TASK_POLICY"
+	// RewindClocks.
+	OperationKindRewindClocks OperationKind = "OPERATION_KIND_REWIND_CLOCKS"
 )
 
 // OperationState is the state of an operation. Empty: not set.

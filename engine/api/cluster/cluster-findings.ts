@@ -27,13 +27,15 @@ import { type ClusterView, type NodeView, viewCluster } from './cluster-view.ts'
 import { listLimitFindings } from './limit-findings.ts'
 import { placementWarnings } from './machine-rule.ts'
 import { listMemoryFindings } from './memory-findings.ts'
+import { findShardsAhead } from './rewind-service.ts'
 
 const noProblem = { severity: 'INFO', warnings: [] } as const
 
 export const readFindings = async (node: ApiNode): Promise<Finding[]> =>
   listFindings(node, await viewCluster(node))
 
-export function listFindings(node: ApiNode, { nodes, groups, reports }: ClusterView): Finding[] {
+export function listFindings(node: ApiNode, view: ClusterView): Finding[] {
+  const { nodes, groups, reports } = view
   const { topology, self: answeringNodeId } = node
   const { table } = node.resources
   const [directory = null, ...shards] = groups
@@ -52,6 +54,7 @@ export function listFindings(node: ApiNode, { nodes, groups, reports }: ClusterV
     ...judgeStatus(status, unreported).map((finding) => announceReplacement(node, finding)),
     ...nodes.flatMap((one) => (one.alive ? readReport(one, reports.get(one.nodeId)) : [])),
     ...nodes.flatMap((one) => findUnheardStart(one, reports)),
+    ...findShardsAhead(view, node.quorumBoundedClock.wallMs()),
     ...toFindings('PLACEMENT', placementWarnings(topology)),
     ...toFindings('ACCESS', accessWarnings(access)),
     ...listBackupFindings(reports, readBackupSchedule(table), node.quorumBoundedClock.wallMs()),

@@ -27,6 +27,8 @@ const texts = {
   REFUSED: 'cannot run again',
   NOT_SETTLED: 'kept, because no rerun has done the work',
   FAILED_COPY: 'deleted although a rerun has failed too; --settled (only_settled) keeps such work',
+  DELAY_KEPT:
+    'keep a delay or sleep that began under the wrong clocks, and may be late; see --move-delays',
 } as const
 
 export type NoteCode = keyof typeof texts

@@ -113,6 +113,7 @@ const methodTable = {
   'ClusterService/CompactShard': ['control', operator],
   'ClusterService/CompareShardDigests': ['read', operator],
   'ClusterService/ScrubShard': ['control', operator],
+  'ClusterService/RewindClocks': ['control', operator],
   'ClusterService/CreateBackup': ['control', operator],
   'ClusterService/ListBackups': ['list', clusterViewer],
   'ClusterService/VerifyBackup': ['probe', operator],

@@ -141,6 +141,12 @@ export const operationTable = {
     load: 'neutral',
     atRestore: 'resume',
   },
+  OPERATION_KIND_REWIND_CLOCKS: {
+    startedBy: 'ClusterService/RewindClocks',
+    perSecondDefault: unlimited,
+    load: 'neutral',
+    atRestore: 'cancel',
+  },
   OPERATION_KIND_REMOVE_NODE: {
     startedBy: 'ClusterService/RemoveNode',
     perSecondDefault: unlimited,

@@ -48,7 +48,12 @@ test('a task for a handler that no worker has names it, and those that they have
   const record = shard.replica.machine.readTask('default/a') ?? assert.fail()
   const waitOf = (...workers: Omit<WorkerInterests, 'namespace'>[]): string | undefined => {
     const listed = workers.map((one) => ({ ...one, namespace: 'default' }))
-    const moment = { clockMs: record.nextAttemptAtMs, pause: undefined, workers: listed }
+    const moment = {
+      clockMs: record.nextAttemptAtMs,
+      presentMs: Infinity,
+      pause: undefined,
+      workers: listed,
+    }
     return explain(record, { ...moment, hold: { reason: 'NO_WORKER' } })[1]?.message
   }
   const waits = 'it waits until a worker of queue default with the handler mail.send asks for it'

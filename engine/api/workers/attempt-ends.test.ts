@@ -144,7 +144,12 @@ test('a wait of weeks is obeyed, and one beyond a year is cut and says so', asyn
     assert.equal(Math.round((task(id).nextAttemptAtMs - clock.wallMs()) / dayMs), expected)
   }
   assert.equal(task('weeks').attempts[0]?.error, 'declined')
-  const why = explain(task('weeks'), { clockMs: 0, pause: undefined, hold: undefined })
+  const why = explain(task('weeks'), {
+    clockMs: 0,
+    presentMs: Infinity,
+    pause: undefined,
+    hold: undefined,
+  })
   assert.match(JSON.stringify(why), /the wait of 14 days that its target asked for/)
   assert.match(task('years').attempts[0]?.error ?? '', /cut to 366 days/)
 })

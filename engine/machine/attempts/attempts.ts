@@ -42,6 +42,8 @@ import type { AttemptOutcome } from '../records/states.ts'
 import { countedAttempts, dueAtMs, hasEnded } from '../tasks/task-rules.ts'
 import { failExhaustedSteps } from '../steps/step-failures.ts'
 import { computeWakeMs } from '../steps/step-waits.ts'
+import { presentClockMs, presentMs } from '../timers/present.ts'
+import { correctDueTimeIfAhead } from '../tasks/correct-due-time.ts'
 
 export function completeAttempts(state: State, command: CompleteAttempts): Outcome {
   const outcome = applyReports(state, command.sessionId, command.results, complete)
@@ -119,6 +121,7 @@ function applyProgress(state: State, task: LeasedRecord, touched: TouchedLease):
 }
 
 function complete(state: State, task: LeasedRecord, result: AttemptResult): void {
+  correctDueTimeIfAhead(state, task)
   const { lease } = task
   const { outcome } = result
   if (outcome === 'ACCEPTED') {
@@ -170,11 +173,12 @@ function complete(state: State, task: LeasedRecord, result: AttemptResult): void
         )
       return
     case 'NOT_SENT':
-      release(state, task, attempt, { notBeforeMs: state.clockMs })
+      release(state, task, attempt, { notBeforeMs: presentClockMs(state) })
       return
     case 'SNOOZED': {
       const { backoffMs: waitMs = 0, awaitsSteps } = result
-      const notBeforeMs = awaitsSteps === true ? computeWakeMs(state, task) : state.clockMs + waitMs
+      const notBeforeMs =
+        awaitsSteps === true ? computeWakeMs(state, task) : presentClockMs(state) + waitMs
       release(state, task, attempt, { ...result, notBeforeMs })
     }
   }
@@ -400,7 +404,7 @@ function decideAfterFailure(
   const { jitter, retryAfterMs } = result
   const attempt = countedAttempts(task)
   const waitMs = result.backoffMs ?? backoffMs(retry, { attempt, jitter, retryAfterMs })
-  return decideRetry(task, state.clockMs + waitMs)
+  return decideRetry(task, presentClockMs(state) + waitMs)
 }
 
 /**
@@ -420,6 +424,7 @@ export function expireLease(state: State, key: string, spared?: SparedLeases): v
  */
 export function loseLease(state: State, key: string): void {
   const task = readLeasedTask(state, key)
+  correctDueTimeIfAhead(state, task)
   const { lease } = task
   const success = isRuleActive(state, 'successesPrecedeExpiry')
     ? state.successes.find(task.number, lease)
@@ -430,7 +435,10 @@ export function loseLease(state: State, key: string): void {
     complete(state, task, buildUnreportedResult(state, task, lease))
   else if (lease.isStopping === true) complete(state, task, buildKilledResult(state, task, lease))
   else {
-    const decision = decideAfterUnknownOutcome(task, state.clockMs + waitAfterLossMs(state, task))
+    const decision = decideAfterUnknownOutcome(
+      task,
+      presentClockMs(state) + waitAfterLossMs(state, task),
+    )
     const error = isRuleActive(state, 'lossesAreExplained') ? describeLostLease(lease) : ''
     const lost = { ...buildUnreportedAttempt(state, lease, 'LEASE_EXPIRED'), error }
     if (succeedByEarlierAttempt(state, task, lost)) return
@@ -473,7 +481,7 @@ function retryInterrupted(
   const uncounted = { attemptsBefore: (task.extra?.attemptsBefore ?? 0) + 1 }
   const excused = { ...task }
   addExtra(excused, uncounted)
-  const decision = decideAfterUnknownOutcome(excused, state.clockMs + waitMs)
+  const decision = decideAfterUnknownOutcome(excused, presentClockMs(state) + waitMs)
   if (!decision.again || task.extra?.isReplaced === true) {
     retryOrFail(state, task, attempt, decision)
     return
@@ -536,7 +544,7 @@ function endAttempt(state: State, task: TaskRecord, attempt: AttemptRecord, end:
 function failStepsInstead(state: State, task: TaskRecord, attempt: AttemptRecord): boolean {
   const steps = task.extra?.steps && failExhaustedSteps(task.extra.steps, attempt)
   if (steps === undefined || task.extra?.isReplaced === true) return false
-  const atMs = Math.max(nowMs(state), dueAtMs(task.definition))
+  const atMs = Math.max(presentMs(state), dueAtMs(task.definition))
   changeTask(state, task, 'RETRYING', (t) => {
     scheduleRetry(state, t, attempt, atMs)
     addExtra(t, { steps, attemptsBefore: t.attemptCount, agesFromMs: atMs, snoozeKind: 'STEPS' })

@@ -26,6 +26,8 @@ import {
   isSuspended,
 } from '../tasks/task-rules.ts'
 import { resumeSteps, recheckSilentCalls } from '../steps/step-waits.ts'
+import { presentClockMs } from '../timers/present.ts'
+import { correctDueTimeIfAhead } from '../tasks/correct-due-time.ts'
 
 export function grantLeases(state: State, command: GrantLeases): Outcome {
   const session = findLiveSession(state, command.sessionId)
@@ -53,7 +55,7 @@ function tryGrant(
   if (failIfInDoubt(state, task)) return false
   if (task.state === 'RETRYING' && failIfSentOnce(state, task)) return false
   if (task.state === 'RETRYING' && failIfOutOfAttempts(state, task)) return false
-  if (isTooLateToStart(task, state.clockMs, state.level)) {
+  if (isTooLateToStart(task, presentClockMs(state), state.level)) {
     expireTask(state, task)
     return false
   }
@@ -64,6 +66,7 @@ function tryGrant(
   // reuse its fencing token (LEASE-2).
   if (lastToken === token) return false
   assert(lastToken < token, 'LEASE-2: tokens grow', () => ({ key, lastToken, token }))
+  correctDueTimeIfAhead(state, task)
   if (isSuspended(task)) {
     recheckSilentCalls(state, task)
     noteIfSleptThroughLostPeriod(state, task)
@@ -101,7 +104,8 @@ function startsLate(state: State, task: TaskRecord): boolean {
   const { maxAgeMs } = task.definition.retry
   if (task.state !== 'PENDING' || maxAgeMs === 0) return false
   return (
-    (state.clockMs - ageBeginsMs(task)) * 10 > maxAgeMs && isRuleActive(state, 'ageBeginsAtStart')
+    (presentClockMs(state) - ageBeginsMs(task)) * 10 > maxAgeMs &&
+    isRuleActive(state, 'ageBeginsAtStart')
   )
 }
 
@@ -109,7 +113,7 @@ export function expireTasks(state: State, command: ExpireTasks): Outcome {
   const expired: number[] = []
   for (const [position, key] of command.keys.entries()) {
     const task = state.tasks.read(key)
-    if (task !== undefined && isTooLateToStart(task, state.clockMs, state.level)) {
+    if (task !== undefined && isTooLateToStart(task, presentClockMs(state), state.level)) {
       expireTask(state, task)
       expired.push(position)
     }
@@ -131,8 +135,8 @@ export function endWaits(state: State, command: EndWaits): Outcome {
 }
 
 function endWait(state: State, task: TaskRecord, endNote: string): boolean {
-  const isMissed = hasMissedStartDeadline(task, state.clockMs)
-  if (!isMissed && !isTooOld(task, state.clockMs)) return false
+  const isMissed = hasMissedStartDeadline(task, presentClockMs(state))
+  if (!isMissed && !isTooOld(task, presentClockMs(state))) return false
   if (failIfInDoubt(state, task)) return true
   changeTask(state, task, isMissed ? 'EXPIRED' : 'FAILED', (t) => {
     markEnded(state, t, isMissed ? 'START_DEADLINE' : 'MAX_AGE')
@@ -143,7 +147,7 @@ function endWait(state: State, task: TaskRecord, endNote: string): boolean {
 
 function expireTask(state: State, task: TaskRecord): void {
   if (failIfInDoubt(state, task)) return
-  if (!hasMissedStartDeadline(task, state.clockMs))
+  if (!hasMissedStartDeadline(task, presentClockMs(state)))
     changeTask(state, task, 'FAILED', (t) => markEnded(state, t, 'MAX_AGE'))
   else changeTask(state, task, 'EXPIRED', (t) => markEnded(state, t, 'START_DEADLINE'))
 }

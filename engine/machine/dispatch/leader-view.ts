@@ -5,11 +5,14 @@
 // Timers and queued keys are only hints. They are checked against the records when they are taken,
 // and again when the grant is applied. Nothing here changes replicated state, so the queues may
 // differ between replicas.
+//
+// `asOfMs` is the time that a majority of clocks has reached. It is earlier than the shard clock if
+// that has run ahead, and whatever is due only by the shard clock is then put aside (PRESENT-2).
 
 import { isKnownStale } from '../timers/clock.ts'
 import type { DueRow } from '../machine.ts'
 import { enqueueInOrder, holdForTurn, isOutOfTurn } from './ordering-waits.ts'
-import { enqueueTask, computeHeldPosition, requeue } from './queue-assignment.ts'
+import { enqueue, enqueueTask, computeHeldPosition, requeue } from './queue-assignment.ts'
 import type { TaskRecord } from '../records/records.ts'
 import type { ScheduleRecord } from '../records/schedule-records.ts'
 import type { State } from '../state.ts'
@@ -27,6 +30,8 @@ import type { TimingWheel } from '../timers/timing-wheel.ts'
 import type { ReadyLanes } from './ready.ts'
 import { agedShareOneIn } from './turns.ts'
 import { buildApartGroupName } from './wait-list.ts'
+import { qualifyQueue } from '../qualified-name.ts'
+import { computeEarliestStartMs } from '../tasks/wrong-times.ts'
 
 /** Timers due within this time are checked first, so that stale ones do not wake the leader. */
 const checkAheadMs = 1_000
@@ -59,12 +64,31 @@ function findNextTimerMs(state: State, wheel: TimingWheel): number {
 }
 
 export function collectDue(state: State, limit: number, asOfMs = state.clockMs): number {
-  return state.timers.fire.popByQueue(asOfMs, limit, (row, queue) => {
+  return state.timers.fire.popByQueue(Math.max(asOfMs, state.clockMs), limit, (row, queue) => {
     if (isKnownStale(state, row)) return
     if (row.kind === 'SCHEDULE') return state.dueSchedules.add(row.key, 0)
     enqueueInOrder(state, withExtra(state, row), queue, asOfMs)
     state.ready.onCollect?.(row.key, row.dueMs)
   })
+}
+
+/**
+ * Queues up to `limit` of the tasks and schedules that were put aside and whose time has come.
+ * Returns when to call this again, or undefined if nothing is left.
+ */
+export function collectPutAside(state: State, limit: number, asOfMs: number): number | undefined {
+  const wheel = state.timers.aheadOfPresent
+  if (wheel.size === 0) return undefined
+  const count = wheel.popByQueue(asOfMs, limit, (row, queue) => {
+    if (row.kind === 'SCHEDULE') state.dueSchedules.add(row.key, 0)
+    else enqueue(state.ready, row, queue)
+  })
+  return count === limit ? asOfMs : wheel.nextDueMs()
+}
+
+function mayStart({ clockMs }: State, task: TaskRecord, presentMs: number): boolean {
+  if (isReady(task, presentMs)) return true
+  return isReady(task, clockMs) && computeEarliestStartMs(task, { clockMs, presentMs }) <= presentMs
 }
 
 /** Fills in `extra` from the record, if that is in memory. Rows written by older builds lack it. */
@@ -129,10 +153,8 @@ function takeFromLane(
     const key = state.ready.take(lane)
     if (key === undefined) return
     const task = state.tasks.read(key)
-    if (task === undefined || !isReady(task, asOfMs)) {
-      // The hint was stale: the task is gone, no longer waiting, or due at a later time.
-      state.ready.forget(key)
-      if (task !== undefined) restoreTaskTimer(state, task)
+    if (task === undefined || !mayStart(state, task, asOfMs)) {
+      dropHint(state, key, task, asOfMs)
     } else if (isMisplaced(task, lane)) {
       // A stale timer with the task's old priority or target put it into the wrong lane.
       state.ready.forget(key)
@@ -179,7 +201,7 @@ export function countUnreadJobs({ ready }: State): number {
 
 export function putBackReady(state: State, key: string, asOfMs = state.clockMs): void {
   const task = state.tasks.read(key)
-  if (task !== undefined && isReady(task, asOfMs)) {
+  if (task !== undefined && isReady(task, Math.max(asOfMs, state.clockMs))) {
     requeue(state.ready, task)
   } else {
     state.ready.clearTaken(key)
@@ -217,16 +239,26 @@ export function holdReady(
 export function takeTask(state: State, key: string, asOfMs: number): TaskRecord | undefined {
   if (!state.ready.takeKey(key)) return undefined
   const task = state.tasks.read(key)
-  if (task === undefined || !isReady(task, asOfMs)) dropHeld(state, key, task)
+  if (task === undefined || !mayStart(state, task, asOfMs)) dropHint(state, key, task, asOfMs)
   else if (isOutOfTurn(state, task, asOfMs)) holdForTurn(state, task)
   else return task
   return undefined
 }
 
-/** Drops a key that a stale timer brought onto a wait list, although its task is not ready. */
-function dropHeld(state: State, key: string, task: TaskRecord | undefined): void {
-  state.ready.forget(key)
-  if (task !== undefined) restoreTaskTimer(state, task)
+/** Drops a queued key whose task is gone, is no longer waiting, or is due at a later time. */
+function dropHint(
+  state: State,
+  key: string,
+  task: TaskRecord | undefined,
+  presentMs: number,
+): void {
+  const { clockMs, ready, timers } = state
+  ready.forget(key)
+  if (task === undefined) return
+  if (!isReady(task, clockMs)) return restoreTaskTimer(state, task)
+  // The shard clock has passed this timer, so its own wheel would hand it out again at once.
+  const row = { ...timerOfTask(task), dueMs: computeEarliestStartMs(task, { clockMs, presentMs }) }
+  timers.aheadOfPresent.insert(row, qualifyQueue(key, task.definition.queue))
 }
 
 export function releaseHeld(
@@ -281,7 +313,9 @@ export function putBackSchedule(state: State, key: string): void {
 
 function restoreScheduleTimer(state: State, schedule: ScheduleRecord): void {
   const row = timerOfSchedule(schedule)
-  if (row !== undefined) state.timers.set(row)
+  if (row === undefined) return
+  if (row.dueMs <= state.clockMs) state.timers.aheadOfPresent.insert(row)
+  else state.timers.set(row)
 }
 
 function isDue(schedule: ScheduleRecord, asOfMs: number): boolean {

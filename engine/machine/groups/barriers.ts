@@ -43,6 +43,7 @@ import {
   removeExtra,
 } from '../state.ts'
 import { buildCancelMark, findOperationAbove } from '../undo/cancel-marks.ts'
+import { presentMs } from '../timers/present.ts'
 
 export function countEnd(state: State, task: TaskRecord): void {
   const to = toTallyColumn(task.state)
@@ -191,7 +192,7 @@ export function passBarrier(state: State, task: TaskRecord, how: 'PASSED' | 'FOR
     editBarrier(t, 'before', { state: how })
     // Move the due time up to now, so that the wait does not use up the task's start deadline or
     // maximum age, and is not measured as dispatch delay.
-    t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
+    t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, presentMs(state)) }
     t.nextAttemptAtMs = Math.max(t.nextAttemptAtMs, computeDueMsAfterEdit(state, t.definition))
   })
 }

@@ -21,6 +21,7 @@ import { hasSameContent } from '../tasks/spec-content.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import { buildRunDefinition } from './run-age.ts'
 import { scheduleOf, updateScheduleLife } from './run-slots.ts'
+import { presentClockMs } from '../timers/present.ts'
 
 export function hasJitter({ source, nominalMs, fireAtMs }: BufferedRun): boolean {
   return isOwn(source) && fireAtMs > nominalMs
@@ -33,11 +34,11 @@ export function listIfJittered(
   run: BufferedRun,
 ): Partial<ScheduleLife> {
   const { nominalMs, fireAtMs, definition } = run
-  if (fireAtMs <= state.clockMs) return {}
+  if (fireAtMs <= presentClockMs(state)) return {}
   if (!isRuleActive(state, 'jitteredRunsFollowSchedule')) return {}
   const version = run.withdrawn?.version ?? 1
   const entry = { nominalMs, fireAtMs, version: definition === undefined ? version : 0 }
-  const others = life.jittered?.filter((one) => one.fireAtMs > state.clockMs) ?? []
+  const others = life.jittered?.filter((one) => one.fireAtMs > presentClockMs(state)) ?? []
   return { jittered: [...others, entry].slice(-limits.runsListedMax) }
 }
 
@@ -81,7 +82,7 @@ function readIfWaiting(
   { key }: ScheduleRecord,
   run: JitteredRun,
 ): TaskRecord | undefined {
-  if (run.fireAtMs <= state.clockMs) return undefined
+  if (run.fireAtMs <= presentClockMs(state)) return undefined
   const task = state.tasks.read(occurrenceKey(key, run.nominalMs))
   // A manual run may have taken the id of a run that was cancelled and removed.
   if (!isOwn(task?.origin?.run?.source ?? 'MANUAL')) return undefined
@@ -158,7 +159,7 @@ export function withdrawJitteredRuns(state: State, schedule: ScheduleRecord): vo
       }
       // This was the last run that `runsMax` allows. If it is skipped, another must take its place.
       if (hasReachedRunsMax(life) && !hasReachedRunsMax(s.life)) {
-        s.life = { ...s.life, isExhausted: false, lookAtMs: Math.max(state.clockMs, 1) }
+        s.life = { ...s.life, isExhausted: false, lookAtMs: Math.max(presentClockMs(state), 1) }
       }
     })
   }

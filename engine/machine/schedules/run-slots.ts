@@ -16,7 +16,8 @@ import {
   type ScheduleLife,
   type ScheduleRecord,
 } from '../records/schedule-records.ts'
-import { addExtra, changeSchedule, changeTask, nowMs, type State } from '../state.ts'
+import { addExtra, changeSchedule, changeTask, type State } from '../state.ts'
+import { presentMs } from '../timers/present.ts'
 
 export function updateScheduleLife(
   state: State,
@@ -70,7 +71,7 @@ export function rejoinSchedule(state: State, task: TaskRecord): void {
     return
   }
   // A restore from a backup uses this time to decide whether the run may already have started.
-  const fireAtMs = Math.max(task.definition.fireAtMs, nowMs(state))
+  const fireAtMs = Math.max(task.definition.fireAtMs, presentMs(state))
   task.definition = { ...task.definition, fireAtMs }
   addExtra(task, { slot: 'AWAITED' })
   // Like a manual run, it starts even if the schedule is paused or has used up its runs.
@@ -104,7 +105,7 @@ export function startRedrivenRun(state: State, task: TaskRecord): void {
   changeTask(state, task, 'PENDING', (t) => {
     addExtra(t, { slot: 'TAKEN' })
     // The wait must not use up its start deadline or its maximum age.
-    t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
+    t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, presentMs(state)) }
     t.nextAttemptAtMs = computeDueMsAfterEdit(state, t.definition)
   })
 }

@@ -69,7 +69,6 @@ import {
   changeSchedule,
   changeTask,
   insertSchedule,
-  nowMs,
   ok,
   removeSchedule,
   type State,
@@ -82,6 +81,7 @@ import {
   refuseIfStepsConflict,
 } from '../tasks/write-preconditions.ts'
 import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
+import { presentClockMs, presentMs } from '../timers/present.ts'
 
 const notFound: Outcome = { ok: false, code: 'SCHEDULE_NOT_FOUND', version: 0 }
 
@@ -196,7 +196,7 @@ function computeLifeAfterStep(
   // The next time may depend on the end of a run. If no run is left whose end could wake the
   // schedule, the leader must evaluate it now.
   const isIdle = awaitsEnd && life.runningCount === 0 && life.buffer.length === 0
-  const lookAtMs = isIdle ? Math.max(state.clockMs, 1) : step.lookAtMs
+  const lookAtMs = isIdle ? Math.max(presentClockMs(state), 1) : step.lookAtMs
   const isExhausted = nextNominalMs === 0 && !awaitsEnd && lookAtMs === 0
   return { settledMs, awaitsEnd, lookAtMs, backlog, pauses, isExhausted }
 }
@@ -217,7 +217,7 @@ export function defineSchedule(state: State, command: DefineSchedule): Outcome {
 function create(state: State, command: DefineSchedule): Outcome {
   const { key, spec, template, skippedSpec, policy, pause, nextNominalMs, awaitsEnd } = command
   if (wasCreated(state, key, command.requestHash)) return ok(0, true)
-  const atMs = nowMs(state)
+  const atMs = presentMs(state)
   const schedule: ScheduleRecord = {
     key,
     number: takeNumber(state),
@@ -268,7 +268,7 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
       skippedSpec,
       settledMs: Math.max(life.settledMs, settledMs),
       awaitsEnd,
-      lookAtMs: awaitsEnd && life.runningCount === 0 ? Math.max(state.clockMs, 1) : 0,
+      lookAtMs: awaitsEnd && life.runningCount === 0 ? Math.max(presentClockMs(state), 1) : 0,
       isExhausted: nextNominalMs === 0 && !awaitsEnd,
       backlog: undefined,
       pauses: [],
@@ -354,7 +354,7 @@ export function pauseSchedule(state: State, command: PauseSchedule): Outcome {
   reviseSchedule(state, schedule, hash, (s) => {
     const life = lifeOf(s)
     // Pausing again replaces the reason and the end, but keeps the start.
-    const atMs = life.pause?.atMs ?? nowMs(state)
+    const atMs = life.pause?.atMs ?? presentMs(state)
     s.paused = true
     s.life = { ...life, pause: { reason, by, atMs, untilMs } }
   })

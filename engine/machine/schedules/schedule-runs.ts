@@ -64,6 +64,7 @@ import { keepSlotWhileStopping, noteStopped } from './stopping-runs.ts'
 import { cancelNow } from '../tasks/cancel-task.ts'
 import { isRunIdTaken } from '../tasks/reserved-ids.ts'
 import { hasEnded, isWaiting } from '../tasks/task-rules.ts'
+import { presentClockMs, presentMs } from '../timers/present.ts'
 
 interface Offer extends Omit<BufferedRun, 'missedCount' | 'firstMissedMs'> {
   readonly overlap: OverlapPolicy
@@ -249,7 +250,9 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
  * "Now" is the shard clock, which a quorum agreed on; the proposer's own clock may be wrong.
  */
 function chooseStartTime(state: State, definition: TaskDefinition, run: BufferedRun): number {
-  return definition.startDeadlineMs > 0 ? run.fireAtMs : Math.max(run.fireAtMs, state.clockMs)
+  return definition.startDeadlineMs > 0
+    ? run.fireAtMs
+    : Math.max(run.fireAtMs, presentClockMs(state))
 }
 
 function buildOrigin(
@@ -403,7 +406,7 @@ export function leaveBuffer(state: State, schedule: ScheduleRecord, nominalMs: n
   removeFromBuffer(state, schedule, nominalMs)
   // If the schedule's interval counts from the end of a run, this may have been the only run that
   // it was waiting for. Make the leader evaluate the schedule again.
-  const lookAtMs = Math.max(state.clockMs, 1)
+  const lookAtMs = Math.max(presentClockMs(state), 1)
   if (lifeOf(schedule).awaitsEnd) updateScheduleLife(state, schedule, { lookAtMs })
 }
 
@@ -427,8 +430,8 @@ function computeLifeAfterRun(
   return {
     runs: life.runs.filter((run) => run !== nominalMs),
     runningCount: life.runningCount - 1,
-    lastEndMs: Math.max(state.clockMs, life.lastEndMs + 1),
-    ...(life.awaitsEnd ? { lookAtMs: Math.max(state.clockMs, 1) } : {}),
+    lastEndMs: Math.max(presentClockMs(state), life.lastEndMs + 1),
+    ...(life.awaitsEnd ? { lookAtMs: Math.max(presentClockMs(state), 1) } : {}),
     counts: {
       ...counts,
       completed: counts.completed + (done ? 1 : 0),
@@ -451,7 +454,7 @@ function pauseAfterFailures(state: State, schedule: ScheduleRecord, task: TaskRe
   // Do not pause a schedule that has nothing left to start. While paused, it would never be deleted
   // after its end.
   if (isExhausted && waiting.length === 0 && isRuleActive(state, 'lastRunsDoNotPause')) return
-  const atMs = state.clockMs
+  const atMs = presentClockMs(state)
   const reason = `${failuresInRow} runs failed in a row`
   const untilMs = resumeAfterMs === 0 ? 0 : atMs + resumeAfterMs
   reviseSchedule(state, schedule, 0, (s) => {
@@ -509,6 +512,6 @@ export function updateScheduleEnd(state: State, schedule: ScheduleRecord): void 
   const isOver = isExhausted && runningCount === 0 && waiting.length === 0
   if (isOver === endedAtMs > 0) return
   updateScheduleLife(state, schedule, {
-    endedAtMs: isOver ? Math.max(state.clockMs, state.atMs, 1) : 0,
+    endedAtMs: isOver ? Math.max(presentMs(state), 1) : 0,
   })
 }

@@ -11,31 +11,32 @@ import { hasCancelledAncestor, parentOf, readChild } from '../groups/ancestors.t
 import { limits } from '../limits.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { invalidStepType, noSteps, type StepRecord, type Steps } from '../records/step-records.ts'
-import { addExtra, amendSteps, changeTask, nowMs, type State } from '../state.ts'
+import { addExtra, amendSteps, changeTask, type State } from '../state.ts'
 import { dueAtMs, hasEnded, isSuspended } from '../tasks/task-rules.ts'
 import { copyResult, hasRoomForResult, listWaitingSteps, putSteps } from './step-list.ts'
+import { presentClockMs, presentMs } from '../timers/present.ts'
 
 /** Computes when the handler of a suspended job has to run next. */
 export function computeWakeMs(state: State, task: TaskRecord): number {
   const waiting = listWaitingSteps(task)
-  if (waiting.length === 0) return nowMs(state)
+  if (waiting.length === 0) return presentMs(state)
   const times = waiting.filter(({ kind }) => kind === 'SLEEP').map(({ endedAtMs }) => endedAtMs)
   const callCount = waiting.length - times.length
   // Every task needs a timer (TASK-2), although the end of a call does not depend on this one.
-  if (callCount > 0) times.push(nowMs(state) + limits.waitTimeoutMsDefault)
+  if (callCount > 0) times.push(presentMs(state) + limits.waitTimeoutMsDefault)
   if (task.extra?.steps?.hasUnseenEnd === true) {
     // The handler may be able to continue, but more often it needs the other calls too. Waiting a
     // little for them saves replaying the job once for each of a thousand calls.
     times.push(
-      nowMs(state) + Math.min(callCount * limits.wakeDelayMsPerCall, limits.wakeDelayMsMax),
+      presentMs(state) + Math.min(callCount * limits.wakeDelayMsPerCall, limits.wakeDelayMsMax),
     )
   }
-  return Math.max(nowMs(state), Math.min(...times))
+  return Math.max(presentMs(state), Math.min(...times))
 }
 
 /** Prepares the steps for the attempt that is being granted. Call it inside `changeTask`. */
 export function resumeSteps(state: State, task: TaskRecord, before: Steps): void {
-  const steps = endSleeps(before, state.clockMs, state.clockMs)
+  const steps = endSleeps(before, presentClockMs(state), presentClockMs(state))
   addExtra(task, { steps: { ...steps, hasUnseenEnd: false, uncaught: '' } })
 }
 
@@ -44,7 +45,7 @@ export function skipNextSleep(state: State, task: TaskRecord): void {
   const sleeps = listWaitingSteps(task).filter(({ kind }) => kind === 'SLEEP')
   if (sleeps.length === 0) return
   const untilMs = Math.min(...sleeps.map(({ endedAtMs }) => endedAtMs))
-  addExtra(task, { steps: endSleeps(task.extra?.steps ?? noSteps, untilMs, nowMs(state)) })
+  addExtra(task, { steps: endSleeps(task.extra?.steps ?? noSteps, untilMs, presentMs(state)) })
 }
 
 /** Ends the sleeps that last until `untilMs` at most, and records no end later than `atMs`. */
@@ -86,7 +87,7 @@ export function collectEndedCalls(state: State, caller: TaskRecord): void {
  * cancel was stopped halfway, they may still be cancelled, and will never report.
  */
 export function recheckSilentCalls(state: State, caller: TaskRecord): void {
-  if (nowMs(state) - caller.updatedAtMs >= limits.waitTimeoutMsDefault)
+  if (presentMs(state) - caller.updatedAtMs >= limits.waitTimeoutMsDefault)
     collectEndedCalls(state, caller)
 }
 

@@ -70,6 +70,7 @@ function visitCommand(state: State, command: Command, records: RecordReader): vo
       visitRequest(records, command.key, command.requestHash)
       return visitTask(records, command.key)
     case 'BlameStep':
+    case 'CorrectTaskTimes':
     case 'UpdateTask':
     case 'CancelTask':
     case 'RunTask':
@@ -105,9 +106,13 @@ function visitCommand(state: State, command: Command, records: RecordReader): vo
     case 'RemoveSchedule':
       visitRequest(records, command.key, command.requestHash)
       return visitSchedule(records, command.key)
+    case 'CorrectScheduleTimes':
     case 'PauseSchedule':
     case 'ResumeSchedule':
       return visitSchedule(records, command.key)
+    case 'RewindClock':
+      for (const { key } of state.leases.unordered()) records.readTask(key)
+      return
     case 'AdvanceClock':
     case 'OpenSession':
     case 'RenewSession':

@@ -16,9 +16,10 @@ import {
   callbackEvents,
   type TaskRecord,
 } from '../records/records.ts'
-import { insertTask, nowMs, type State } from '../state.ts'
+import { insertTask, type State } from '../state.ts'
 import type { TaskState } from '../records/states.ts'
 import { plainTask } from './task-rules.ts'
+import { presentMs } from '../timers/present.ts'
 
 export const endEvents: Readonly<Partial<Record<TaskState, CallbackEvent>>> = {
   COMPLETED: 'SUCCESS',
@@ -51,7 +52,7 @@ export function insertCallback(
   event: CallbackEvent,
 ): void {
   const { includesPayload } = callback
-  const atMs = nowMs(state)
+  const atMs = presentMs(state)
   const cause = { event, includesPayload, atMs, task: snapshotTask(task, includesPayload) }
   insertTask(state, {
     key: chooseCallbackKey(state, task, event),

@@ -19,10 +19,10 @@ import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { isRestored } from './lost-period.ts'
 import type { Collected, TaskRecord } from '../records/records.ts'
-import { addExtra, changeTask, insertTask, nowMs, ok, type State } from '../state.ts'
-import { withoutJitter } from './edit-task.ts'
+import { addExtra, changeTask, insertTask, ok, type State } from '../state.ts'
 import { findPreviousOutcome } from './write-preconditions.ts'
-import { collectedBytes, dueAtMs, plainTask } from './task-rules.ts'
+import { collectedBytes, dueAtMs, plainTask, withoutJitter } from './task-rules.ts'
+import { presentMs } from '../timers/present.ts'
 
 export function collectEvent(state: State, command: CollectEvent): Outcome {
   const { key, requestHash: hash, memoryMs } = command
@@ -111,7 +111,7 @@ function appendToHolder(state: State, command: CollectEvent): TaskRecord | undef
  */
 function mayBeOvertaken(state: State, task: TaskRecord): boolean {
   if (task.definition.extra?.orderingKey === undefined || hasReachedCount(task)) return false
-  return task.state === 'PENDING' && task.nextAttemptAtMs > nowMs(state)
+  return task.state === 'PENDING' && task.nextAttemptAtMs > presentMs(state)
 }
 
 function hasReachedCount({ extra }: TaskRecord): boolean {
@@ -128,7 +128,7 @@ function makeDue(state: State, task: TaskRecord): void {
     if (isRuleActive(state, 'fullDigestsAreDue')) {
       t.definition = withoutJitter({ ...t.definition, fireAtMs: dueAtMs(t.definition) })
     }
-    t.definition = { ...t.definition, fireAtMs: Math.min(t.definition.fireAtMs, nowMs(state)) }
+    t.definition = { ...t.definition, fireAtMs: Math.min(t.definition.fireAtMs, presentMs(state)) }
     t.nextAttemptAtMs = dueAtMs(t.definition)
   })
 }

@@ -14,7 +14,7 @@ import type { TaskDefinition, TaskRecord } from '../records/records.ts'
 import { startRedrivenRun } from '../schedules/run-slots.ts'
 import { addExtra, assertDefinition, changeTask, nowMs, ok, type State } from '../state.ts'
 import { reviseTask } from './revisions.ts'
-import { dueAtMs, isWaiting, isSuspended } from './task-rules.ts'
+import { dueAtMs, isWaiting, isSuspended, withoutJitter } from './task-rules.ts'
 import {
   checkWritePreconditions,
   findPreviousOutcome,
@@ -103,11 +103,6 @@ export function runTask(state: State, command: RunTask): Outcome {
   if (awaitsSlot(task)) startRedrivenRun(state, task)
   if (isBlocked(task)) passBarrier(state, task, 'FORCED')
   return ok(task.version)
-}
-
-export function withoutJitter(definition: TaskDefinition): TaskDefinition {
-  const { extra } = definition
-  return extra === undefined ? definition : { ...definition, extra: { ...extra, jitterMs: 0 } }
 }
 
 /** Gives the task a new definition, including its due time. */

@@ -113,6 +113,11 @@ export function dueAtMs(definition: TaskDefinition): number {
   return definition.fireAtMs + (definition.extra?.jitterMs ?? 0)
 }
 
+export function withoutJitter(definition: TaskDefinition): TaskDefinition {
+  const { extra } = definition
+  return extra === undefined ? definition : { ...definition, extra: { ...extra, jitterMs: 0 } }
+}
+
 /** The time from which `maxAgeMs` counts: the due time, a late start or a snooze's end. */
 export function ageBeginsMs({ definition, extra }: TaskRecord): number {
   return Math.max(dueAtMs(definition), extra?.agesFromMs ?? 0)

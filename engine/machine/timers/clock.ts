@@ -2,7 +2,7 @@
 // and then acts on the maintenance timers that the clock has passed: deadlines of leases and waits,
 // ends of retention and of reservations, and sweeps, which cancel a task's children in slices. It
 // does not fire tasks. A task is due as soon as the clock has reached its time, with no write.
-//   WHEEL-1. The clock never goes back.
+//   WHEEL-1. The clock never goes back, unless an operator rewinds it (rewind/rewind-clock.ts).
 //   WHEEL-4. One entry acts on at most `expiriesPerEntryMax` timers, oldest first. The rest stay
 //       due.
 // A replica that was restored from a snapshot has only the current timer of each record, while one

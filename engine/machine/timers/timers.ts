@@ -16,6 +16,11 @@ import { UnreadRemovals } from './unread-removals.ts'
 
 export class Timers {
   fire: TimingWheel = new TimingWheel()
+  /**
+   * The tasks and schedules that are due by the shard clock, but that its leader has put aside
+   * until the present clocks reach their time (PRESENT-2).
+   */
+  readonly aheadOfPresent: TimingWheel = new TimingWheel()
   readonly expiry: TimingWheel = new TimingWheel({ isBounded: true })
   readonly removal: TimingWheel = new TimingWheel({ isBounded: true })
   readonly unreadRemovals: UnreadRemovals = new UnreadRemovals()

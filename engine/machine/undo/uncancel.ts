@@ -34,6 +34,7 @@ import { refuseIfAncestorCancelled, refuseIfDedupeKeyTaken } from '../tasks/writ
 import { dueAtMs, hasEnded } from '../tasks/task-rules.ts'
 import { buildCancelMark, clearCancelMark } from './cancel-marks.ts'
 import { collectEndedCalls } from '../steps/step-waits.ts'
+import { presentMs } from '../timers/present.ts'
 
 export function uncancelTask(state: State, { key, operation }: UncancelTask): Outcome {
   const task = state.tasks.read(key)
@@ -86,12 +87,16 @@ function resumeWaiting(state: State, task: TaskRecord, mark: CancelMark): void {
     t.endReason = 'NONE'
     if (t.extra?.slot === 'AWAITED' && !hasExpiredInBuffer(state, t)) {
       // The wait for a slot must not use up its start deadline or its maximum age.
-      t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
+      t.definition = {
+        ...t.definition,
+        fireAtMs: Math.max(t.definition.fireAtMs, presentMs(state)),
+      }
     }
     // A task that was running or blocked had no time for its next attempt.
     // A suspended job runs at once, to find out what has ended in the meantime.
     const plannedMs = t.extra?.snoozeKind === 'STEPS' ? 0 : mark.nextAttemptAtMs
-    const dueMs = plannedMs || Math.max(nowMs(state), computeDueMsAfterEdit(state, t.definition))
+    const dueMs =
+      plannedMs || Math.max(presentMs(state), computeDueMsAfterEdit(state, t.definition))
     t.nextAttemptAtMs = dueMs
     // The operation itself may have ended the wait, by cancelling the awaited tasks first (UNDO-2).
     const before = t.extra?.family?.before
@@ -112,7 +117,7 @@ function resumeWaiting(state: State, task: TaskRecord, mark: CancelMark): void {
 /** Unlike a redriven run, a buffered occurrence expires if it waits past its start deadline. */
 function hasExpiredInBuffer(state: State, { definition, extra }: TaskRecord): boolean {
   if (extra?.redriveCount !== 0 || definition.startDeadlineMs === 0) return false
-  return nowMs(state) > dueAtMs(definition) + definition.startDeadlineMs
+  return presentMs(state) > dueAtMs(definition) + definition.startDeadlineMs
 }
 
 /** Failed tasks count too, because an undo revives those that failed for a cancelled one. */

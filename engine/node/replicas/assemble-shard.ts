@@ -2,6 +2,7 @@
 // The scheduler is driven from here: each entry that a leader applies calls `pump`, which asks the
 // node's dispatch loop for a step.
 
+import { nodeOf } from '#base/brand'
 import type { Holds } from '#engine/catalog/holds'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
@@ -16,6 +17,7 @@ import { WorkStealingSource } from '#engine/scheduler/work-stealing'
 import { WorkerMatcher, type WorkerMatcherOptions } from '#engine/scheduler/worker-matcher'
 import type { ShardReplica } from '#engine/shard/replica'
 import { createRaftNode, type RestoredState } from '#raft/core'
+import { isInFuture } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { TaskCounters } from '../counters/metrics-counters.ts'
 import type { NodeContext } from './node-context.ts'
@@ -166,7 +168,16 @@ function createProposer(
   // After a restart, the shard may know of a higher feature level than this node's metadata
   // replica has applied.
   const level = (): number => Math.max(shared.node.level(), replica.machine.level)
-  return new Proposer(handle, shared.node.quorumBoundedClock, level, replica.entries.encode)
+  const { quorumBoundedClock: clock, clocks } = shared.node
+  // An entry whose time is far behind the shard clock says that the shard has run ahead, and
+  // retries then count from that time (PRESENT-1). One slow clock must not be able to say so.
+  const wallMs = (): number => {
+    const [ownMs, { clockMs }] = [clock.wallMs(), replica.machine]
+    if (!isInFuture(clockMs, ownMs)) return ownMs
+    return clocks.isUnreached(handle.voters.map(nodeOf), clockMs) ? ownMs : clockMs
+  }
+  const entryClock = { wallMs, monotonicMs: () => clock.monotonicMs() }
+  return new Proposer(handle, entryClock, level, replica.entries.encode)
 }
 
 /**

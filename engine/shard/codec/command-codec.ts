@@ -255,6 +255,9 @@ const declared: Declarations = {
     child: orNone(newChild),
   },
   BlameStep: { code: 41, since: 14, key: text, token: number, name: text },
+  RewindClock: { code: 42, since: 15 },
+  CorrectTaskTimes: { code: 43, since: 15, key: text, rewoundFromMs: number, movesDelays: flag },
+  CorrectScheduleTimes: { code: 44, since: 15, key: text },
 }
 
 /** The codes of schedule commands from builds before 0.1.0. No release proposes them. */

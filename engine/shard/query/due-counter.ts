@@ -42,11 +42,15 @@ export class DueCounter {
   }
 
   async #cover(source: TaskSource): Promise<void> {
-    const { clockMs, dueCounts } = source.machine
+    const { machine } = source
+    const askedMs = machine.clockMs
     let isCovered = false
     // A scan that is under way may have begun at an earlier clock. The callers that have waited for
     // it then share the next one.
     while (!isCovered) {
+      // A rewind of the clock replaces the counts.
+      const { dueCounts } = machine
+      const clockMs = Math.min(askedMs, machine.clockMs)
       if (this.#scanning === undefined && dueCounts.untilMs <= clockMs) {
         this.#scanning = this.#scan(source).finally(() => (this.#scanning = undefined))
       }

@@ -298,6 +298,14 @@ const commands: { [T in Command['type']]: fc.Arbitrary<Extract<Command, { type: 
     child: orUndefined(arbitraryChild(definition)),
   }),
   BlameStep: complete({ type: typed('BlameStep'), key: text, token: natural, name: text }),
+  RewindClock: complete({ type: typed('RewindClock') }),
+  CorrectTaskTimes: complete({
+    type: typed('CorrectTaskTimes'),
+    key: text,
+    rewoundFromMs: natural,
+    movesDelays: fc.boolean(),
+  }),
+  CorrectScheduleTimes: complete({ type: typed('CorrectScheduleTimes'), key: text }),
   StoreBuckets: complete({
     type: typed('StoreBuckets'),
     buckets: list(complete({ scope: text, fullAtMs: natural })),

@@ -1474,6 +1474,7 @@ OperationKind = Annotated[Literal[
     "UNCANCEL_TASKS",
     "RERUN_TASKS",
     "UPDATE_TASK_POLICY",
+    "REWIND_CLOCKS",
 ], "OPERATION_KIND_"]
 
 

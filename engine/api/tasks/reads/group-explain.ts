@@ -80,7 +80,13 @@ export async function readCircumstances(
   { task, clockMs, hold }: Pick<ReadTask, 'task' | 'clockMs' | 'hold'>,
 ): Promise<TaskCircumstances> {
   const workers = hold?.reason === 'NO_WORKER' ? await context.workers() : []
-  return { clockMs, hold, workers, pause: findPause(context, task) }
+  return {
+    clockMs,
+    presentMs: context.clock.wallMs(),
+    hold,
+    workers,
+    pause: findPause(context, task),
+  }
 }
 
 /**

@@ -19,11 +19,13 @@ import {
   isContentInDoubt,
   ageBeginsMs,
   type AttemptRecord,
+  computeEarliestStartMs,
   countedAttempts,
   dueAtMs,
   findUncountedSuccess,
   idOf,
   awaitsSlot,
+  isInFuture,
   isKnownDone,
   isBlocked,
   isBufferedRun,
@@ -87,6 +89,8 @@ export interface WorkerInterests {
 /** The current circumstances of a task, which are not part of its record. */
 export interface TaskCircumstances {
   readonly clockMs: number
+  /** The present, which is earlier than the shard's clock if that has run ahead. */
+  readonly presentMs: number
   readonly pause: Paused | undefined
   /** The reason why the task is held back, according to the shard's leader. */
   readonly hold: TaskHold | undefined
@@ -103,7 +107,15 @@ export function blockReason(
   if (visibleState(task, clockMs) !== 'READY') return undefined
   if (pause !== undefined)
     return pause.scope === 'NAMESPACE' ? 'NAMESPACE' : `${pause.scope}_PAUSED`
-  return hold?.reason ?? 'CAPACITY'
+  return findLaterStartMs(task, moment) === undefined ? (hold?.reason ?? 'CAPACITY') : undefined
+}
+
+/** Returns when a READY task may start, if it is READY only because the shard's clock is ahead. */
+function findLaterStartMs(task: TaskRecord, moment: TaskCircumstances): number | undefined {
+  const startMs = computeEarliestStartMs(task, moment)
+  return isInFuture(moment.clockMs, moment.presentMs) && startMs > moment.presentMs
+    ? startMs
+    : undefined
 }
 
 export function explain(task: TaskRecord, moment: TaskCircumstances): Explanation[] {
@@ -243,12 +255,15 @@ function describeRequestedWait({ attempts }: TaskRecord): string | undefined {
 
 const stepsNeedClient = '; its stored steps need a client of 0.10.0 or later'
 
-function explainReady(
-  task: TaskRecord,
-  { pause, hold, workers = [] }: TaskCircumstances,
-): Explanation {
+function explainReady(task: TaskRecord, moment: TaskCircumstances): Explanation {
+  const { pause, hold, workers = [] } = moment
   const [byPause] = explainPause(pause)
   if (byPause !== undefined) return byPause
+  const laterMs = findLaterStartMs(task, moment)
+  if (laterMs !== undefined) {
+    const why = `it is READY only because its shard's clock has run ahead; see "schedctl problems"`
+    return buildExplanation('NOT_DUE', `it waits for its time; ${why}`, laterMs)
+  }
   const { queue, extra } = task.definition
   const key = extra?.concurrencyKey ?? ''
   const since = (message: string): Explanation =>

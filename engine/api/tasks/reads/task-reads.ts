@@ -180,7 +180,8 @@ async function explainRerun(
 
 function withBlockReason(context: ServiceContext, read: ReadTask, full: boolean): Output<'Task'> {
   const { task, clockMs, hold } = read
-  const reason = blockReason(task, { clockMs, hold, pause: findPause(context, task) })
+  const presentMs = context.clock.wallMs()
+  const reason = blockReason(task, { clockMs, presentMs, hold, pause: findPause(context, task) })
   const wire = foundToWire(read, full)
   return reason === undefined ? wire : { ...wire, blockedBy: [`BLOCK_REASON_${reason}`] }
 }

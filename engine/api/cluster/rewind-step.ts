@@ -1,0 +1,80 @@
+// The operation that repairs a cluster whose clocks were fast. It rewinds the clocks of all shards
+// at once, and then passes every task and schedule to the state machine, which corrects those that
+// have wrong times (engine/machine/rewind/). Every command may be repeated, so the operation can
+// be run again, also on a cluster that was never ahead.
+
+import type { RaftGroupId } from '#base/brand'
+import { hasDoubtfulDelay, joinKey, keyPrefix, listDoubtfulSleeps, splitKey } from '#machine'
+import { type BulkPage, changeRecords, stepThroughShards } from '../operations/bulk-step.ts'
+import { addNote } from '../operations/operation-notes.ts'
+import type { OperationStep } from '../operations/operation-runner.ts'
+import type { ServiceContext } from '../request/context.ts'
+import { buildWriteRequest } from '../request/shard-calls.ts'
+import type { ListAnswer, ListRequest } from '#engine/scheduler/shard-calls'
+
+export interface RewindDetails {
+  /** Each shard's id and its clock when the operation was accepted. */
+  readonly clocks: readonly (readonly [shard: number, clockMs: number])[]
+  readonly movesDelays: boolean
+}
+
+type RewindContext = Pick<ServiceContext, 'view'> & Parameters<typeof changeRecords>[0]
+
+/** Within a shard, the cursor is a task's key, or this prefix and a schedule's key. */
+const schedulesPrefix = ':'
+
+export function rewindStep(context: RewindContext): OperationStep {
+  return stepThroughShards(context, async (page) => {
+    const { shard, afterId } = page
+    if (shard === 1 && afterId === '') await rewindClocks(context, page)
+    // Schedules come last, so that they find no records in the way of their next runs.
+    if (afterId.startsWith(schedulesPrefix)) return await correctSchedules(context, page)
+    return await correctTasks(context, page)
+  })
+}
+
+async function rewindClocks(context: RewindContext, { deadlineMs }: BulkPage): Promise<void> {
+  const write = buildWriteRequest([{ type: 'RewindClock' }])
+  const shards = Array.from({ length: context.shardCount() }, (_, at) => (at + 1) as RaftGroupId)
+  await Promise.all(shards.map((shard) => context.router.call(shard, 'write', write, deadlineMs)))
+}
+
+async function correctTasks(context: RewindContext, page: BulkPage): Promise<string> {
+  const { clocks, movesDelays } = page.request.details as unknown as RewindDetails
+  const rewoundFromMs = clocks.find(([shard]) => shard === page.shard)?.[1] ?? 0
+  const namespaces = context.view
+    .namespaces()
+    .map(({ message }) => message.namespace)
+    .sort()
+  const { namespace, id: afterId } = splitKey(page.afterId || keyPrefix(namespaces[0] ?? ''))
+  const { tasks, nextAfterId } = await list(context, page, { kind: 'task', namespace, afterId })
+  await changeRecords(context, page, tasks, ({ key }) => {
+    return { type: 'CorrectTaskTimes', key, rewoundFromMs, movesDelays }
+  })
+  const nowMs = context.clock.wallMs()
+  for (const task of movesDelays ? [] : tasks) {
+    const isInDoubt = hasDoubtfulDelay(task, nowMs) || listDoubtfulSleeps(task, nowMs).length > 0
+    if (isInDoubt) addNote(page.tally, 'DELAY_KEPT', task.key)
+  }
+  if (nextAfterId !== undefined) return joinKey(namespace, nextAfterId)
+  const next = namespaces.find((name) => name > namespace)
+  return next === undefined ? schedulesPrefix : keyPrefix(next)
+}
+
+async function correctSchedules(context: RewindContext, page: BulkPage): Promise<string | null> {
+  const afterId = page.afterId.slice(schedulesPrefix.length)
+  const found = await list(context, page, { kind: 'schedule', namespace: '', afterId })
+  await changeRecords(context, page, found.schedules, ({ key }) => {
+    return { type: 'CorrectScheduleTimes', key }
+  })
+  return found.nextAfterId === undefined ? null : schedulesPrefix + found.nextAfterId
+}
+
+function list(
+  { router }: RewindContext,
+  { shard, limit, deadlineMs }: BulkPage,
+  what: Pick<ListRequest, 'kind' | 'namespace' | 'afterId'>,
+): Promise<ListAnswer> {
+  const request = { ...what, filter: {}, limit, scanMax: limit, stale: false }
+  return router.call(shard, 'list', request, deadlineMs)
+}

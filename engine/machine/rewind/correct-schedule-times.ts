@@ -1,0 +1,99 @@
+// Applies CorrectScheduleTimes. A wrong clock has made a schedule decide occurrences whose times
+// have yet to come, and it would be silent until then. This makes it continue from the present.
+//   REWIND-3. An occurrence that ran early does not run again while its record is retained. One
+//       that was only skipped, or had not begun, takes place at its time.
+
+import type { CorrectScheduleTimes, Outcome } from '../command.ts'
+import type { TaskRecord } from '../records/records.ts'
+import {
+  hasReachedRunsMax,
+  isOwn,
+  lifeOf,
+  type RunOutcome,
+  type ScheduleLife,
+} from '../records/schedule-records.ts'
+import { unlistJittered } from '../schedules/jittered-runs.ts'
+import { scheduleOf } from '../schedules/run-slots.ts'
+import { reviseSchedule, startBufferedRuns, updateScheduleEnd } from '../schedules/schedule-runs.ts'
+import { changeSchedule, ok, type State, withdrawTask } from '../state.ts'
+import { isFutureRun } from '../tasks/wrong-times.ts'
+import { isInFuture, presentMs } from '../timers/present.ts'
+
+export function correctScheduleTimes(state: State, { key }: CorrectScheduleTimes): Outcome {
+  const schedule = state.schedules.read(key)
+  if (schedule === undefined) return { ok: false, code: 'SCHEDULE_NOT_FOUND', version: 0 }
+  const nowMs = presentMs(state)
+  const life = lifeOf(schedule)
+  // A settled time in the future proves nothing, since an update sets one to skip a period.
+  const isAhead = schedule.lastNominalMs > nowMs || isInFuture(schedule.updatedAtMs, nowMs)
+  const countsFromFuture = life.policy.followsRuns && isInFuture(life.lastEndMs, nowMs)
+  if (!isAhead && !countsFromFuture) return ok(schedule.version, true)
+  reviseSchedule(state, schedule, 0, (s) => {
+    const isExhausted = hasReachedRunsMax(life)
+    // The leader evaluates the schedule at `lookAtMs`, and finds its next time.
+    const progress = { isExhausted, lookAtMs: isExhausted ? 0 : nowMs }
+    s.life = { ...forgetFuture(life, nowMs), ...progress }
+    s.nextNominalMs = 0
+    if (s.lastNominalMs > nowMs) s.lastNominalMs = 0
+  })
+  startBufferedRuns(state, schedule)
+  updateScheduleEnd(state, schedule)
+  return ok(schedule.version)
+}
+
+function forgetFuture(life: ScheduleLife, nowMs: number): ScheduleLife {
+  const { pause } = life
+  const ifPast = (outcome?: RunOutcome): RunOutcome | undefined =>
+    outcome !== undefined && outcome.nominalMs <= nowMs ? outcome : undefined
+  // A pause after failures lasts for a duration, while a client names the end of its pause.
+  const pausedForMs = pause?.by === 'auto' && pause.untilMs > 0 ? pause.untilMs - pause.atMs : 0
+  return {
+    ...life,
+    settledMs: Math.min(life.settledMs, nowMs),
+    lastEndMs: Math.min(life.lastEndMs, nowMs),
+    backlog: undefined,
+    pinnedDays: undefined,
+    missedCount: 0,
+    firstMissedMs: 0,
+    lastSuccess: ifPast(life.lastSuccess),
+    lastFailure: ifPast(life.lastFailure),
+    pause:
+      pause === undefined || pause.atMs <= nowMs
+        ? pause
+        : { ...pause, atMs: nowMs, untilMs: pausedForMs > 0 ? nowMs + pausedForMs : pause.untilMs },
+    pauses: life.pauses
+      .filter(({ fromMs }) => fromMs < nowMs)
+      .map(({ fromMs, untilMs }) => ({ fromMs, untilMs: Math.min(untilMs, nowMs) })),
+    buffer: life.buffer
+      .filter((run) => run.nominalMs <= nowMs || !isOwn(run.source))
+      .map((run) =>
+        isOwn(run.source) ? run : { ...run, fireAtMs: Math.min(run.fireAtMs, nowMs) },
+      ),
+  }
+}
+
+/**
+ * Takes back a run that a wrong clock has created ahead of its time and that has not begun, because
+ * it would occupy its schedule's slot until then. Returns whether the task was such a run.
+ */
+export function withdrawFutureRun(state: State, task: TaskRecord): boolean {
+  const isUntried = task.state === 'PENDING' && task.attempts.length === 0 && !task.extra?.family
+  if (!isUntried || task.extra?.slot !== undefined) return false
+  const schedule = isFutureRun(task, presentMs(state)) ? scheduleOf(state, task) : undefined
+  if (schedule === undefined || task.origin === undefined) return false
+  const { nominalMs } = task.origin
+  withdrawTask(state, task)
+  changeSchedule(state, schedule, (s) => {
+    const life = lifeOf(s)
+    const { counts } = life
+    s.firedCount -= 1
+    s.life = {
+      ...life,
+      ...unlistJittered(life, nominalMs),
+      runs: life.runs.filter((ms) => ms !== nominalMs),
+      runningCount: life.runningCount - 1,
+      counts: { ...counts, runs: counts.runs - 1, ownRuns: counts.ownRuns - 1 },
+    }
+  })
+  return true
+}
