@@ -6,19 +6,28 @@ const minuteMs = 60 * secondMs
 const hourMs = 60 * minuteMs
 const dayMs = 24 * hourMs
 
+/** What follows the `@` in the id of a run, a child, a copy, a callback or a task with a key. */
+const serverMarks = [
+  String.raw`\d{8}T\d{6}\.\d{3}Z`,
+  'c-[0-9a-f]{24}',
+  'rerun-[0-9a-f]{16}',
+  'callback-[0-9]',
+  '[0-9a-f]{32}',
+]
+
 /** Valid names. `/` separates the parts of a resource path, and `@` ends a route (shard-of.ts). */
 export const namePatterns = {
   namespace: /^[a-z0-9-]{1,63}$/,
   taskId: /^[A-Za-z0-9_.:~-]{1,200}$/,
   /**
-   * An id with `@` that the server has made, with any prefix and suffix. After each `@` comes a
-   * run's time, or the mark of a child, a copy, a callback or a task with a key. That rules out
-   * e-mail addresses, which would put all users with one name on one shard. The length lets every
-   * affix of a plain id fit its children and copies too, and keeps a callback's id within the 255
-   * bytes of an AMQP message id. The Python and Go outboxes have the same pattern.
+   * An id with `@` that the server has made, with any prefix and suffix. Requiring one of the
+   * server's marks rules out e-mail addresses, of which only the name would choose the shard. The
+   * length lets every affix of a plain id fit its children and copies too, and keeps a callback's
+   * id within the 255 bytes of an AMQP message id. The Python and Go outboxes have this pattern.
    */
-  derivedTaskId:
-    /^(?=.{1,230}$)[\w.:~-]{1,200}(?:@(?:\d{8}T\d{6}\.\d{3}Z|c-[0-9a-f]{24}|rerun-[0-9a-f]{16}|callback-\d|[0-9a-f]{32})[\w.:~-]*)+$/,
+  derivedTaskId: new RegExp(
+    String.raw`^(?=.{1,230}$)[\w.:~-]{1,200}(?:@(?:${serverMarks.join('|')})[\w.:~-]*)+$`,
+  ),
   /** Matches every id that a stored task can have. */
   existingTaskId: /^[A-Za-z0-9_.:~-]{1,200}(?:@[A-Za-z0-9_.:~@-]{1,300})?$/,
   scheduleId: /^[A-Za-z0-9_.:~-]{1,160}$/,

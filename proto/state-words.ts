@@ -1,6 +1,6 @@
 // The words for a task's state in schedctl and the dashboard, and the filters that they stand for.
-// The API calls a task RETRYING whenever it is between attempts, even if none has failed. Lists tell
-// those tasks apart, and every word that they show works in a filter.
+// The API calls a task RETRYING whenever it is between attempts, even if none has failed. Lists
+// tell those tasks apart, and every word that they show works in a filter.
 
 /** The words for RETRYING tasks that have not failed. They are values of the enum RetryingKind. */
 export const snoozedWords = ['SNOOZED', 'SLEEPING', 'WAITING'] as const

@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { z } from 'zod'
 import { apiLimits } from '#proto'
 import { application, chain, job } from '#sdk'
-import * as fc from '../scripts/testing/fast-check.ts'
+import * as fc from '#fast-check'
 import { app as url, startRecordingCluster } from './testing/recorded-cluster.ts'
 
 const near = (max: number): fc.Arbitrary<number> => fc.integer({ min: max - 2, max })

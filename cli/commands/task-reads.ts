@@ -32,7 +32,7 @@ const kindPollMs = 250
 
 const orders = { NEWEST: 'create_time desc', NEXT: 'next_attempt_time' } as const
 
-/** Counts snoozed tasks in a row of their own, as the dashboard does. Its name works as a filter. */
+/** Gives snoozed tasks their own row, as the dashboard does. Its name works as a filter. */
 function splitSnoozed({ state, count, snoozedCount }: MessageOutputs['TaskStateCount']) {
   return [
     { state, count: Number(count) - Number(snoozedCount) },

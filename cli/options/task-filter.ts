@@ -16,7 +16,7 @@ import {
 
 export const taskFilterOptions = {
   '--state <states>':
-    'filter by states, for example failed,sleeping; retrying is backoff, snoozed, sleeping or waiting',
+    'filter by states, such as failed,sleeping; retrying is backoff, snoozed, sleeping or waiting',
   '--queue <queues>': 'filter by queues, comma-separated',
   ...flags.selector,
   '--schedule <id>': 'only occurrences of this schedule',

@@ -12,9 +12,9 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | name | length | characters |
 |---|---|---|
 | namespace | {namespaceCharsMax} | \`a-z 0-9 -\` |
-| task id | {taskIdCharsMax} | \`A-Z a-z 0-9 _ . : ~ -\`, or [another task's id](../guides/tasks.md#name-a-task-after-another) with these around it |
-| schedule id | {scheduleIdCharsMax} | as a task id |
-| worker id, handler | {workerIdCharsMax}, {handlerCharsMax} | as a task id |
+| task id | {taskIdCharsMax} | \`A-Z a-z 0-9 _ . : ~ -\`, and \`@\` from another task's id |
+| schedule id | {scheduleIdCharsMax} | as a task id, without \`@\` |
+| worker id, handler | {workerIdCharsMax}, {handlerCharsMax} | as a task id, without \`@\` |
 | queue id | {queueIdCharsMax} | \`A-Z a-z 0-9 _ . -\` |
 | calendar, secret, credential or connection id | {resourceIdCharsMax} | as a queue id |
 | request id | {requestIdCharsMax} | visible ASCII |
@@ -29,7 +29,8 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | payload | {payloadBytesDefaultMax}; \`tasks.payloadBytesMax\` allows up to {payloadBytesMax} | |
 | due time | {horizonMs} ahead | now |
 | priority | 0 to {priorityMax} | |
-| labels | {labelCountMax}; key {labelKeyCharsMax}, value {labelValueCharsMax} | Those that an application adds to its workers, queues and schedules do not count. |
+| labels | {labelCountMax} | Those that an application adds by itself do not count. |
+| label | key {labelKeyCharsMax}, value {labelValueCharsMax} | |
 | metadata | {metadataCountMax} entries, {metadataBytesMax} in all | |
 | metadata entry | key {metadataKeyCharsMax}, value {metadataValueCharsMax} | |
 | callbacks | {callbackCountMax} | That of a job's failure handler does not count. |

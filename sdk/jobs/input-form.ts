@@ -76,7 +76,7 @@ export function findIgnoredField(
   return listIgnoredFields(form, input).find((path) => !undeclared.has(toPattern(path)))
 }
 
-/** Leaves the task as it is if the server would refuse the result. A worker can do without a hint. */
+/** Adds nothing if the server would refuse the result. A worker can do without these hints. */
 function addMetadata(task: TaskInput, more: Readonly<Record<string, string>>): TaskInput {
   const metadata = { ...task.metadata, ...more }
   const entries = Object.entries(metadata)

@@ -1,6 +1,6 @@
-// Feeds the words that schedctl shows back into its filters, and into those of the API. The dashboard
-// shares these words. A failure means that a user cannot select what a list shows, or cancels
-// healthy jobs along with failed ones.
+// Feeds the words that schedctl shows back into its filters, and into those of the API. The
+// dashboard shares these words. A failure means that a user cannot select what a list shows, or
+// cancels healthy jobs along with failed ones.
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'

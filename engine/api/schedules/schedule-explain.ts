@@ -259,7 +259,7 @@ function explainRun(task: TaskRecord): Explanation {
     // A single occurrence is named like a range only if a caller's task has its id (ID-1).
     const isIdTaken = run.skipReason === 'OVERLAP' && task.key.endsWith('~skipped-1')
     const why = isIdTaken
-      ? 'a task that is older than the schedule has its id; delete that task, and backfill this time'
+      ? 'a task that is older than the schedule has its id; delete that task, then backfill'
       : reasons[run.skipReason]
     return buildExplanation(run.skipReason, `it did not run: ${why}`, endedAtMs)
   }

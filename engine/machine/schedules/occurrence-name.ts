@@ -27,8 +27,8 @@ export function extractScheduleKey(taskKey: string): string | undefined {
 }
 
 /**
- * Returns the schedule's key if a task's key has the form of a run or of a skipped range. A caller's
- * task can have that form too, so only `origin` proves that the task is a run (ID-1).
+ * Returns the schedule's key if a task's key has the form of a run or of a skipped range. A
+ * caller's task can have that form too, so only `origin` proves that the task is a run (ID-1).
  */
 export function parseOccurrenceKey(taskKey: string): string | undefined {
   const at = taskKey.indexOf('@')

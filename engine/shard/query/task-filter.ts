@@ -84,7 +84,7 @@ export interface TaskFilter {
   readonly skipReasons?: readonly string[]
   readonly attemptCountMin?: number
   readonly overdueByMs?: number
-  /** The time of the request, for `overdueByMs`. A shard's clock stands still while nothing fires. */
+  /** The request's time, for `overdueByMs`. A shard's clock stands still while nothing fires. */
   readonly askedAtMs?: number
   /** Tasks that have the cancel mark of the operation with this id (UNDO-1). */
   readonly markedBy?: string

@@ -52,7 +52,7 @@ def encode_new_task(fields: TaskFields, prefix: str = "") -> Json:
 
 
 def _derive_item_id(request_id: str, position: int) -> str:
-    """Hashes the id only if it must, since a repeated batch has to derive what older clients did."""
+    """Hashes the id only if it must, since a repeated batch must derive what older clients did."""
     item_id = f"{request_id}.{position}"
     if len(item_id) <= REQUEST_ID_CHARACTERS_MAX:
         return item_id

@@ -35,7 +35,7 @@ export const previewCancels: Preview = async (_context, { tally }, tasks) => {
   return tasks
 }
 
-/** The state RETRYING also selects healthy tasks, which whoever cancels failures does not expect. */
+/** RETRYING also selects healthy tasks, which surprises somebody who cancels failures. */
 export function noteSnoozed({ tally }: BulkPage, tasks: Tasks, nowMs: number): void {
   for (const { key, state, nextAttemptAtMs, extra } of tasks) {
     const isSnoozed = state === 'RETRYING' && extra?.snoozeKind !== undefined
