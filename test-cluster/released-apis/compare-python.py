@@ -4,14 +4,33 @@ Griffe compares what the public modules export. A program also uses classes that
 such as that of `client.queues`, so this adds each class that a public signature leads to.
 """
 
+import ast
 import sys
 from collections.abc import Iterator
 
 import griffe
 
+# A job's `signature` is how our own modules share its schemas. No program has a use for it.
+INTERNAL_CLASSES = {"Signature"}
+
+
+class LateAttributes(griffe.Extension):
+    """Adds the attributes that are assigned outside `__init__`, which griffe does not look for."""
+
+    def on_class_members(self, *, node: ast.AST, cls: griffe.Class, **_: object) -> None:
+        for statement in ast.walk(node):
+            match statement:
+                case (
+                    ast.Assign(targets=[ast.Attribute(ast.Name("self"), name)], value=source)
+                    | ast.AnnAssign(target=ast.Attribute(ast.Name("self"), name), annotation=source)
+                ) if name not in cls.members:
+                    value = griffe.safe_get_expression(source, parent=cls)
+                    cls.set_member(name, griffe.Attribute(name, value=value))
+
 
 def load(folder: str) -> griffe.Module:
-    return griffe.load("schedd", search_paths=[folder], resolve_aliases=True, try_relative_path=False)
+    extensions = griffe.load_extensions(LateAttributes)
+    return griffe.load("schedd", search_paths=[folder], extensions=extensions, resolve_aliases=True)
 
 
 def list_mentioned_classes(owner: griffe.Object) -> Iterator[griffe.Class]:
@@ -54,7 +73,7 @@ def collect_reachable_classes(package: griffe.Module) -> dict[str, griffe.Class]
     pending = list(list_mentioned_classes(package))
     while pending:
         one = pending.pop()
-        if one.path not in found:
+        if one.path not in found and one.name not in INTERNAL_CLASSES:
             found[one.path] = one
             pending.extend(list_mentioned_classes(one))
     return found
@@ -65,7 +84,8 @@ def list_breaks(old: griffe.Module, new: griffe.Module) -> Iterator[griffe.Break
     todays = collect_reachable_classes(new)
     for path, was in collect_reachable_classes(old).items():
         # The class may have moved to another private module.
-        twin = todays.get(path) or next((one for one in todays.values() if one.name == was.name), None)
+        namesakes = (one for one in todays.values() if one.name == was.name)
+        twin = todays.get(path) or next(namesakes, None)
         for breakage in griffe.find_breaking_changes(was, twin) if twin else []:
             # Only the package itself constructs a class that it does not export.
             if breakage.obj.name != "__init__":

@@ -1,6 +1,6 @@
 // Lists the releases whose APIs are compared with today's, and the differences that stay. A
-// difference belongs here only if no declaration suits two releases. The newer release then wins,
-// unless a compromise keeps the usual programs of both compiling.
+// difference belongs here only if it is harmless, or if no declaration suits two releases. The
+// newer release then wins, unless a compromise keeps the usual programs of both compiling.
 
 import assert from 'node:assert/strict'
 import { isOlder } from '#engine/kernel/version'
@@ -40,8 +40,17 @@ const knownBreaks: Readonly<Record<Language, readonly KnownBreak[]>> = {
   python: [
     // This field follows the dozens that it inherits, so it moves whenever its base gains one.
     { change: /^schedd\._results\.Created(Task|Schedule)\.__init__\(existing\): Positional/ },
+    // Version 0.6.0 has added a field in the middle of a task.
+    { since: '0.6.0', change: /\.(Created)?Task\.__init__\(\w+\): Positional/ },
+    // These defaults are written differently, and mean the same.
+    { since: '0.7.0', change: /\.(RetryAfter\.__init__\(message|Retry\.__init__\(attempts)\)/ },
+    // Only pytest calls this fixture.
+    { since: '0.7.0', change: /\.schedd_fixture\(_schedd_server\)/ },
   ],
-  go: [],
+  go: [
+    // Version 0.6.0 has added a slice to this struct.
+    { since: '0.6.0', change: /\.QueueStats: old is comparable/ },
+  ],
 }
 
 export function assertOnlyKnownBreaks(

@@ -39,7 +39,7 @@ test('a moved field is noticed, and so is a lost method of a class that is not e
         'from dataclasses import dataclass',
         `@dataclass\nclass Task:${fields.map((name) => `\n  ${name}: int = 0`).join('')}`,
         `class Queues:\n  def ${method}(self): ...`,
-        'class Client:\n  def __init__(self):\n    self.queues = Queues()',
+        'class Client:\n  def _bind(self):\n    self.queues = Queues()',
       ].join('\n'),
     })
   const breaks = await listBreaks(t, writePackage(['a'], 'pause'), writePackage(['b', 'a'], 'halt'))

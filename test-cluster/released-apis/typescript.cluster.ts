@@ -52,7 +52,9 @@ test('the TypeScript types of releases have changed only as allowed', async (t) 
       // Up to 0.9.0, results gained required fields. Programs now rely on those, so they stay.
       const isEarly = isOlder(release.version, lastBeforeLevel14.version)
       const inherited = isEarly ? compareWith(await unpackReleased(lastBeforeLevel14)) : []
-      const breaks = compareWith(checkout).filter((one) => !inherited.includes(one))
+      const breaks = compareWith(checkout).filter(
+        (one) => !inherited.includes(one.replace(/^Returned/, '')),
+      )
       assertOnlyKnownBreaks('typescript', release, breaks)
     })
   }
