@@ -10,7 +10,7 @@ import {
   type Status,
   statusDetailsKey,
 } from '../../proto/index.ts'
-import { shareAcrossCopies } from './error-brands.ts'
+import { shareAcrossCopies } from './class-brands.ts'
 
 /**
  * Whether retrying the call may help. `sameRequestId` means that the write may already have been

@@ -1,6 +1,6 @@
 // The error for a job that has ended without a result.
 
-import { shareAcrossCopies } from '../base/error-brands.ts'
+import { shareAcrossCopies } from '../base/class-brands.ts'
 import type { Task, TaskState } from '../generated/types.ts'
 
 /** The fields of a task from which {@link JobFailed} is built. */

@@ -1,6 +1,6 @@
 // The public types and errors of a job's steps.
 
-import { shareAcrossCopies } from '../base/error-brands.ts'
+import { shareAcrossCopies } from '../base/class-brands.ts'
 import { NonRetryableError } from '../worker/worker-outcomes.ts'
 import type { Duration } from './durations.ts'
 import type { CallOnlyOptions } from './generated-options.ts'

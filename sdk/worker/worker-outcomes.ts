@@ -2,7 +2,7 @@
 
 import { type MessageInputs, readDuration } from '../../proto/index.ts'
 import { invalidArgument } from '../base/errors.ts'
-import { shareAcrossCopies } from '../base/error-brands.ts'
+import { shareAcrossCopies } from '../base/class-brands.ts'
 import { wireDuration, wireTime } from '../base/wire-values.ts'
 
 /**
