@@ -3,6 +3,7 @@
 //   CLIENT-13. A handler's return value never turns completed work into a failure.
 
 import { apiLimits } from '../../proto/limits.ts'
+import { shareAcrossCopies } from './class-brands.ts'
 import { isInTime } from './clock.ts'
 
 export interface HandlerResult {
@@ -17,6 +18,10 @@ const noResult: HandlerResult = { data: new Uint8Array(0), contentType: '', trun
 
 /** Stands in for a return value that cannot be stored. It is encoded as a note with the reason. */
 export class OmittedResult {
+  static {
+    shareAcrossCopies(OmittedResult, 'OmittedResult')
+  }
+
   readonly reason: string
 
   constructor(reason: string) {

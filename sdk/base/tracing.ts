@@ -5,6 +5,7 @@
 
 import { createRequire } from 'node:module'
 import type * as Otel from '@opentelemetry/api'
+import { describeThrown } from './thrown-values.ts'
 import { apiLimits } from '../../proto/limits.ts'
 
 /** The two headers of W3C Trace Context. */
@@ -102,16 +103,12 @@ export function inProcessSpan<T>(describe: () => Processing, work: () => T): T |
       return await work()
     } catch (thrown) {
       // Record only the error's type, because its message may quote the payload.
-      if (processing.isFailure?.(thrown) !== false) errorType = getErrorType(thrown)
+      if (processing.isFailure?.(thrown) !== false) errorType = describeThrown(thrown).name
       throw thrown
     } finally {
       finish(otel, span, errorType)
     }
   })
-}
-
-function getErrorType(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.name : 'Error'
 }
 
 function chooseParentContext(

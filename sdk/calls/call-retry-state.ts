@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { monotonicMs } from '../base/clock.ts'
 import { createCancelledError, finalError, isTimeout, SchedulerError } from '../base/errors.ts'
+import { asError } from '../base/thrown-values.ts'
 import { attemptTimeoutMs, decideRetry, type RetryPolicy } from './call-retry-policy.ts'
 
 /** The deadline, abort signal and request id that all attempts of a call share. */
@@ -96,8 +97,4 @@ export async function retryThroughOutages<T>(
       await pause(repeatAfterMs, { endsMs, signal, requestId: '' }, false)
     }
   }
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }

@@ -33,6 +33,14 @@ interface ShardMap {
   readonly aside: ReadonlySet<string>
 }
 
+/**
+ * Closes the sockets of a client that the program has dropped without closing it, as code does that
+ * creates one for each request. Workers and calls in flight keep their cluster reachable.
+ */
+const dropped = new FinalizationRegistry<ReadonlyMap<string, Connection>>((connections) => {
+  for (const connection of connections.values()) connection.close()
+})
+
 export class Cluster {
   private readonly endpoints: readonly string[]
   private readonly options: ConnectionOptions
@@ -47,6 +55,7 @@ export class Cluster {
     if (endpoints.length === 0) throw new RangeError('endpoints: give at least one host:port')
     this.endpoints = endpoints.map(checkEndpoint)
     this.options = { ...options, contact: { hasAnswered: false } }
+    dropped.register(this, this.connections)
   }
 
   /** The leader of the shard of `id`, or any node if the leader is unknown or unresponsive. */

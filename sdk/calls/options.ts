@@ -1,5 +1,6 @@
 // Options of a client and of a call, with their defaults.
 
+import { guardCallback } from '../base/callbacks.ts'
 import { invalidArgument } from '../base/errors.ts'
 import { resolveRetryPolicy, type RetryPolicy } from './call-retry-policy.ts'
 import type { SecurityOptions } from './security.ts'
@@ -118,7 +119,7 @@ export function resolveClientSettings(options: SchedulerClientOptions) {
     limits: { ...defaultBatchLimits, ...options.batch },
     scheduleGrowMsMax: options.batch?.growMsMax ?? scheduleGrowMsDefault,
     retry: resolveRetryPolicy(options.retry),
-    onWarning: options.onWarning ?? createWarningEmitter(),
+    onWarning: guardCallback('onWarning', options.onWarning ?? createWarningEmitter()),
   }
 }
 

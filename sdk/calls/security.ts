@@ -6,13 +6,14 @@ import { ChannelCredentials, type ChannelOptions, credentials, Metadata } from '
 import { invalidArgument } from '../base/errors.ts'
 import { createWarningEmitter, type Warning } from '../base/warnings.ts'
 import { TlsContext, type TlsOptions } from './tls-context.ts'
+import { fetchApiKey, sanitizeApiKey } from './api-key.ts'
 
 export interface SecurityOptions {
   /** Enables TLS. `true` trusts Node's default CAs. By default the connection is not encrypted. */
   readonly tls?: true | TlsOptions | undefined
   /**
    * An API key or a JWT. A function is called for each request, which suits expiring tokens.
-   * Without TLS the key is sent in the clear.
+   * If it throws, the request is retried as in an outage. Without TLS the key is sent in the clear.
    */
   readonly apiKey?: string | (() => string) | undefined
   /** Your own `ChannelCredentials` from `@grpc/grpc-js` 1.13 or later, to use instead of `tls`. */
@@ -59,7 +60,7 @@ export function createClientSecurity(
     return shown
   }
   const always = typeof apiKey === 'function' ? undefined : buildMetadata(apiKey)
-  const metadata = (): Metadata => always ?? buildMetadata((apiKey as () => string)())
+  const metadata = (): Metadata => always ?? buildMetadata(fetchApiKey(apiKey as () => string))
   if (given !== undefined || tls === undefined) {
     const channel = {
       credentials: adaptCredentials(given ?? credentials.createInsecure()),
@@ -128,13 +129,3 @@ class CredentialsAdapter extends ChannelCredentials {
 }
 
 type NewConnector = ChannelCredentials['_createSecureConnector']
-
-/**
- * Trims a key, which ends in a line break if it was read from a file, and validates it. gRPC's own
- * error for an invalid value would reveal the key.
- */
-function sanitizeApiKey(key: string): string {
-  const trimmed = `${key}`.trim()
-  if (/^[ -~]*$/.test(trimmed)) return trimmed
-  throw invalidArgument('apiKey', 'must be one line of ASCII characters: give the key alone')
-}

@@ -4,7 +4,9 @@
 import type { AddressInfo } from 'node:net'
 import { SchedulerClient } from '../client.ts'
 import { addEnvironment } from '../calls/endpoints.ts'
+import { guardCallback } from '../base/callbacks.ts'
 import { invalidArgument, type SchedulerError } from '../base/errors.ts'
+import { logError, surviveBrokenOutput } from '../base/process-log.ts'
 import { checkQueueSettings } from '../generated/checks.ts'
 import type { LogLevel, QueueSettings } from '../generated/types.ts'
 import type { SchedulerClientOptions } from '../calls/options.ts'
@@ -29,6 +31,7 @@ import type { Handlers, JobDefaults, Middleware } from './job-types.ts'
 import type { Implementation, Job } from './job.ts'
 import { OwnQueues } from './own-queues.ts'
 import { buildPoolId, planPools, type PoolSettings } from './pools.ts'
+import { registerRunning } from './running-applications.ts'
 import { exitBeforeRetries, listenForStop } from './work-process.ts'
 
 export interface ApplicationOptions<Jobs extends readonly Job[]> {
@@ -129,6 +132,7 @@ export interface RunningApplication extends AsyncDisposable {
 interface Launched {
   readonly running: RunningApplication
   readonly workers: readonly Worker[]
+  readonly log: ApplicationLog
 }
 
 /** Groups jobs, and connects them to a cluster. It connects when it is first used. */
@@ -216,10 +220,10 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     const stopRequested = new Promise((resolve) => signal.addEventListener('abort', resolve))
     const unlisten = listenForStop(() => controller.abort())
     try {
-      const { running, workers } = await this.launch(options ?? {}, signal)
+      const { running, workers, log } = await this.launch(options ?? {}, signal)
       await stopRequested
       await running.stop()
-      const { leaseTtl, leaseTtlMs = leaseTtlMsDefault, log = this.logToConsole } = options ?? {}
+      const { leaseTtl, leaseTtlMs = leaseTtlMsDefault } = options ?? {}
       const ttlMs = optionalMs(leaseTtl, 'leaseTtl') ?? leaseTtlMs
       const warn = (message: string): void => log('WARNING', message)
       exitBeforeRetries(() => workers.some((worker) => worker['overlapping'].size > 0), ttlMs, warn)
@@ -252,7 +256,9 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
   private async launch(options: WorkOptions, signal: AbortSignal): Promise<Launched> {
     refuseBullmqOptions(options, checkWork, '')
     checkWork(options, '')
-    const { declare = true, log = this.logToConsole } = options
+    surviveBrokenOutput()
+    const { declare = true } = options
+    const log = guardCallback('log', options.log ?? this.logToConsole)
     const deadlineMs = optionalMs(options.stopTimeout, 'stopTimeout')
     const declarer = await Declarer.of(this.declarable)
     const workers = this.createWorkers(options, declarer.revision, log)
@@ -274,6 +280,11 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     }
     const call = { signal: AbortSignal.any([signal, stopped.signal]) }
     const { client } = this
+    const place = [client['cluster']['endpoints'], client['namespace'], this.name].join(' ')
+    const jobs = workers.flatMap((worker) => Object.keys(worker['options'].handlers))
+    registerRunning({ application: this, place, jobs }, stopped.signal, (text) =>
+      log('WARNING', text),
+    )
     const declareOnce = (): Promise<unknown> => declarer.declare(client, log, call)
     try {
       if (declare) await retryThroughOutages(declareOnce, { signal, onFailure: onFirstFailure })
@@ -286,7 +297,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
     }
     if (declare) repeat(declareOnce, onFailure, call.signal)
     const healthPort = (health?.address() as AddressInfo | undefined)?.port
-    return { running: { healthPort, stop, [Symbol.asyncDispose]: () => stop() }, workers }
+    return { running: { healthPort, stop, [Symbol.asyncDispose]: () => stop() }, workers, log }
   }
 
   /** Creates one worker for each pool. */
@@ -359,7 +370,7 @@ export class Application<Jobs extends readonly Job[] = readonly Job[]> {
   }
 
   private readonly logToConsole = (level: LogLevel, message: string): void => {
-    console.error(`schedd ${this.name}: ${level.toLowerCase()}: ${message}`)
+    logError(`schedd ${this.name}: ${level.toLowerCase()}: ${message}`)
   }
 }
 

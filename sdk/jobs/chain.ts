@@ -2,6 +2,7 @@
 // one flat group: the last step is the parent, and every other step is a child that runs after its
 // predecessor. chain-input.ts describes how the results are passed on.
 
+import { shareAcrossCopies } from '../base/class-brands.ts'
 import { invalidArgument } from '../base/errors.ts'
 import { positionMark } from '../tasks/group-client.ts'
 import { buildChainedContent } from './chain-input.ts'
@@ -11,6 +12,10 @@ const stepsMax = 100
 
 /** A job with options, whose input will be the result of the step before it in a chain. */
 export class Step<Given = never, Result = unknown> {
+  static {
+    shareAcrossCopies(Step, 'Step')
+  }
+
   /** This exists only at compile time, to carry the types that link the steps. */
   declare readonly '~step': (input: Given) => Result
   private readonly planned: Planned<Result>

@@ -2,6 +2,7 @@
 // `all(members)` makes a set that runs in parallel, and `.next(member)` adds the job that runs
 // after the set. Nothing is sent to the cluster until `enqueue` or `context.start` is called.
 
+import { shareAcrossCopies } from '../base/class-brands.ts'
 import { invalidArgument } from '../base/errors.ts'
 import type { TaskInput } from '../generated/types.ts'
 import { type AnyIterable, type ChildInput, type GroupPolicy } from '../tasks/group-client.ts'
@@ -56,6 +57,10 @@ export interface Planned<Result> {
 
 /** A job with its input. */
 export class Member<Result = unknown> {
+  static {
+    shareAcrossCopies(Member, 'Member')
+  }
+
   private readonly planned: Planned<Result>
 
   constructor(planned: Planned<Result>) {
@@ -84,6 +89,10 @@ export function all(members: AnyIterable<GroupMember>, options: AllOptions = {})
 
 /** A set of jobs that run in parallel. */
 export class Members {
+  static {
+    shareAcrossCopies(Members, 'Members')
+  }
+
   private readonly members: AnyIterable<GroupMember>
   private readonly policy: GroupPolicy
 
@@ -107,6 +116,10 @@ export class Members {
  * another group, where it has the final job's `name`.
  */
 export class Group<Result = unknown> {
+  static {
+    shareAcrossCopies(Group, 'Group')
+  }
+
   private readonly before: Members
   private readonly planned: Planned<Result>
   private readonly isChain: boolean

@@ -1,6 +1,8 @@
 // Runs an application's middleware around a job's handler, and applies the job's `retryOn` to what
 // comes out.
 
+import { guardCallback } from '../base/callbacks.ts'
+import { readProperty } from '../base/thrown-values.ts'
 import { NonRetryableError, RetryAfter, Snooze, UnretriedError } from '../worker/worker-outcomes.ts'
 import { isCausedBy } from '../worker/worker-attempt.ts'
 import { findWatch } from '../worker/worker-signal.ts'
@@ -54,18 +56,21 @@ export function applyRetryOn(
   // A handler that was told to stop may throw anything, which says nothing about the job.
   if (isVerdict || findWatch(context).signal.aborted) return thrown
   if (isCausedBy(thrown, context.stopping.reason)) return thrown
-  const isRetried = typeof retryOn === 'function' ? retryOn(thrown) : isNamed(retryOn, thrown)
-  return isRetried ? thrown : new UnretriedError(thrown)
+  // An async function's promise is passed on, so that the guard sees it reject.
+  const mayRetry = (error: unknown): unknown =>
+    (typeof retryOn === 'function' ? retryOn(error) : isNamed(retryOn, error)) || false
+  // If `retryOn` itself fails, the job is retried, and its record keeps the job's own error.
+  return guardCallback('retryOn', mayRetry)(thrown) === false ? new UnretriedError(thrown) : thrown
 }
 
 function isNamed(list: Extract<RetryOn, readonly unknown[]>, thrown: unknown): boolean {
-  let error = thrown as { name?: unknown; code?: unknown; cause?: unknown } | undefined
+  let error = thrown
   for (let depth = 0; depth <= causesMax && error != null; depth += 1) {
-    const { name, code, cause } = error
+    const [name, code] = [readProperty(error, 'name'), readProperty(error, 'code')]
     const matches = (one: (typeof list)[number]): boolean =>
       typeof one === 'string' ? one === name || one === code : error instanceof one
     if (list.some(matches)) return true
-    error = cause as typeof error
+    error = readProperty(error, 'cause')
   }
   return false
 }

@@ -3,6 +3,7 @@
 // under the same names.
 
 import { OmittedResult, omissionPrefix } from '../base/handler-result.ts'
+import { describeThrown } from '../base/thrown-values.ts'
 import { NonRetryableError } from '../worker/worker-outcomes.ts'
 import { parseAndValidate, serializeResult, violationsText } from './json-values.ts'
 import type { StandardSchema } from './standard-schema.ts'
@@ -89,8 +90,7 @@ export async function toStoredResult(
     if (checked.ok) return checked.json === '' ? undefined : JSON.parse(checked.json)
     return new OmittedResult(violationsText(checked.violations))
   } catch (error) {
-    const why = error instanceof Error ? error.message : 'not an Error'
-    return new OmittedResult(`its schema has thrown: ${why}`)
+    return new OmittedResult(`its schema has thrown: ${describeThrown(error).message}`)
   }
 }
 

@@ -6,13 +6,14 @@ import { createHash } from 'node:crypto'
 import type { MessageInputs } from '../../proto/index.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { SchedulerError } from '../base/errors.ts'
+import { describeThrown, readProperty, toTestable } from '../base/thrown-values.ts'
 import { wireDuration, wireTime } from '../base/wire-values.ts'
 import { retryThroughOutages } from '../calls/call-retry-state.ts'
 import type { SchedulerClient } from '../client.ts'
 import { taskToWire } from '../generated/to-wire.ts'
 import { tracedCreate, withTrace } from '../tasks/task-tracing.ts'
 import { type Assigned, isCausedBy } from '../worker/worker-attempt.ts'
-import { asError, NonRetryableError, Snooze } from '../worker/worker-outcomes.ts'
+import { NonRetryableError, Snooze } from '../worker/worker-outcomes.ts'
 import { runningStepLog, type StepLog } from '../worker/worker-output.ts'
 import { findWatch } from '../worker/worker-signal.ts'
 import { type Duration, parseDurationOption } from './durations.ts'
@@ -186,7 +187,7 @@ export class StepRunner implements Steps {
     log.owner = undefined
     const runTime = wireDuration(Math.round(monotonicMs() - fromMs), 'runTime')
     const facts = { name, runTime, log: log.lines }
-    if (ran.status === 'rejected') throw await this.#saveFailure(facts, ran.reason)
+    if (ran.status === 'rejected') throw await this.#saveFailure(facts, toTestable(ran.reason))
     // A function that has read the signal may have returned early (CLIENT-25).
     const watch = findWatch(this.#context)
     if (watch.wasRead) watch.signal.throwIfAborted()
@@ -223,8 +224,9 @@ export class StepRunner implements Steps {
     const { retryOn } = this.#job.declaration
     const permanent = applyRetryOn(retryOn, thrown, context) instanceof NonRetryableError
     if (!permanent) this.#flow.fail(thrown)
-    const message = asError(thrown).message.slice(0, errorCharsMax).toWellFormed()
-    const errorType = asError(thrown).name.slice(0, errorTypeCharsMax)
+    const described = describeThrown(thrown)
+    const message = described.message.slice(0, errorCharsMax).toWellFormed()
+    const errorType = described.name.slice(0, errorTypeCharsMax)
     await this.#save({ ...facts, failure: { message, errorType, permanent } })
     return permanent ? new StepFailed(facts.name, message, errorType) : thrown
   }
@@ -287,7 +289,7 @@ function toStepError({ name, error, errorType }: StoredStep): Error {
 function findFailedStep(thrown: unknown, causesLeft: number = causesMax): string | undefined {
   if (thrown instanceof StepFailed || thrown instanceof InvalidStep) return thrown.step
   if (!(thrown instanceof Error) || causesLeft === 0) return undefined
-  return findFailedStep(thrown.cause, causesLeft - 1)
+  return findFailedStep(readProperty(thrown, 'cause'), causesLeft - 1)
 }
 
 /** An operator can fix these fields, for example by creating a queue, so they are retried. */

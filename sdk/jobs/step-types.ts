@@ -83,6 +83,10 @@ export class StepFailed extends NonRetryableError {
 
 /** A mistake in the use of steps. It makes the job a dead letter, and no handler can catch it. */
 export class InvalidStep extends NonRetryableError {
+  static {
+    shareAcrossCopies(InvalidStep, 'InvalidStep')
+  }
+
   override readonly name: string = 'InvalidStep'
   readonly step: string
 

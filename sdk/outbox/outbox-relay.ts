@@ -9,6 +9,8 @@
 //   OUTBOX-5. Rows whose queue is full do not delay the rows of other queues.
 
 import { setTimeout as delay } from 'node:timers/promises'
+import { guardCallback } from '../base/callbacks.ts'
+import { logError } from '../base/process-log.ts'
 import { monotonicMs } from '../base/clock.ts'
 import { isQuotaError, type SchedulerError } from '../base/errors.ts'
 import type { TaskInput } from '../generated/types.ts'
@@ -72,13 +74,15 @@ export function createOutboxRelay(options: OutboxRelayOptions): OutboxRelay {
 type Relay = OutboxRelayOptions & { readonly table: string; readonly rowsMax: number }
 
 async function run(relay: Relay, signal: AbortSignal): Promise<void> {
-  const { pollMs = pollMsDefault, onError = console.error } = relay
+  const { pollMs = pollMsDefault } = relay
+  const onError = guardCallback('onError', relay.onError ?? logError)
+  const onRefused = guardCallback('onRefused', relay.onRefused ?? reportRefused)
   let waitMs = 0
   let quietUntilMs = 0
   while (!signal.aborted) {
     try {
       const startedMs = monotonicMs()
-      const { forwarded, hasMore } = await forward(relay)
+      const { forwarded, hasMore } = await forward({ ...relay, onRefused })
       const failure = forwarded.left.find((error) => !isQuotaError(error))
       if (failure !== undefined && !hasMore) throw failure
       // Do not back off because of a full queue, since that would delay the rows of other queues.
@@ -184,5 +188,5 @@ const relayErrorCodes: ReadonlySet<string> = new Set([
 ])
 
 function reportRefused(task: TaskInput, error: SchedulerError): void {
-  console.error(`outbox: task ${task.taskId} is refused:`, error)
+  logError(`outbox: task ${task.taskId} is refused:`, error)
 }

@@ -2,6 +2,8 @@
 //   RECEIVER-5. A handler sees nothing of a request before its signature has been verified.
 //   RECEIVER-6. If the sender disconnects, the work continues; the next attempt gets its result.
 
+import { guardCallback } from '../base/callbacks.ts'
+import { logError } from '../base/process-log.ts'
 import { inProcessSpan, type Processing } from '../base/tracing.ts'
 import {
   type Answer,
@@ -116,14 +118,8 @@ async function handleOnce<Context>(
   settings: ReceiverOptions<Context> & typeof defaults,
   received: Received,
 ): Promise<WireAnswer> {
-  const { scope = '', store, workMsMax, waitMsMax, onError = logError } = settings
-  const report = (error: unknown, id: string): void => {
-    try {
-      onError(error, id)
-    } catch {
-      // A failing error callback must not undo completed work.
-    }
-  }
+  const { scope = '', store, workMsMax, waitMsMax, onError = logTaskError } = settings
+  const report = guardCallback('onError', onError)
   const work = async (context: Context, signal: AbortSignal): Promise<Done> => {
     const delivery = parseDelivery(received, signal)
     const returned: unknown = await inProcessSpan(
@@ -152,7 +148,7 @@ function describeProcessSpan({ id, attempt, headers }: Delivery): Processing {
   }
 }
 
-const logError = (error: unknown, id: string): void => console.error(`task ${id}:`, error)
+const logTaskError = (error: unknown, id: string): void => logError(`task ${id}:`, error)
 
 type Trust = Pick<ReceiverOptions<unknown>, 'secrets' | 'toleranceMs'>
 

@@ -3,6 +3,7 @@
 //       was parsed and serialized again does not match.
 
 import { createHmac, createPublicKey, createSecretKey, timingSafeEqual, verify } from 'node:crypto'
+import { shareAcrossCopies } from '../base/class-brands.ts'
 import { wallMs } from '../base/clock.ts'
 import { getHeader, type HeaderSource } from './headers.ts'
 
@@ -37,6 +38,10 @@ export type SignatureFault =
 
 /** The error for a request that fails verification, and so must not be trusted. */
 export class SignatureError extends Error {
+  static {
+    shareAcrossCopies(SignatureError, 'SignatureError')
+  }
+
   override readonly name = 'SignatureError'
   readonly code: SignatureFault
 

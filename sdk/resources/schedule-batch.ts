@@ -198,12 +198,7 @@ export class ScheduleBatches {
     const pathAt = (_: string, at: string): string => buildFieldPrefix(batch[Number(at)] ?? {})
     for (const warning of warnings) {
       const field = warning.field.replace(/^schedules\[(\d+)\]\./, pathAt)
-      try {
-        this.calls.defaults.onWarning({ ...warning, field })
-      } catch (error) {
-        // Do not throw, because the schedules have been created and may belong to other callers.
-        console.error('schedd: onWarning has failed:', error)
-      }
+      this.calls.defaults.onWarning({ ...warning, field })
     }
   }
 }

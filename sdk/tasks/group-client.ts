@@ -5,6 +5,7 @@
 //       in it. A caller that fails midway therefore leaves the group open, and a caller that finds
 //       it sealed knows that it is complete.
 
+import { getSharedValue } from '../base/class-brands.ts'
 import { apiLimits, type MessageInputs } from '../../proto/index.ts'
 import type { TraceContext } from '../base/tracing.ts'
 import type { Calls } from '../calls/calls.ts'
@@ -258,7 +259,7 @@ export class GroupClient {
   }
 }
 
-const consumedIterators = new WeakSet<object>()
+const consumedIterators = getSharedValue('consumedIterators', () => new WeakSet<object>())
 
 /**
  * Checks that `items` is an iterable that has not been consumed. A generator that has ended or

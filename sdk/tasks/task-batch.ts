@@ -253,12 +253,7 @@ export class TaskBatches {
     const pathAt = (own: string, position: string): string => entries[Number(position)]?.path ?? own
     for (const warning of extractWarnings(answer)) {
       const field = warning.field.replace(/^tasks\[(\d+)\]\./, pathAt)
-      try {
-        this.settings.onWarning({ ...warning, field })
-      } catch (error) {
-        // Do not throw, because the tasks have been created and may belong to other callers.
-        console.error('schedd: onWarning has failed:', error)
-      }
+      this.settings.onWarning({ ...warning, field })
     }
   }
 

@@ -2,6 +2,8 @@
 
 import type { MessageInputs, MessageOutputs } from '../../proto/index.ts'
 import { encodeResult } from '../base/handler-result.ts'
+import { logError } from '../base/process-log.ts'
+import { readProperty, toTestable } from '../base/thrown-values.ts'
 import { inProcessSpan, type Processing } from '../base/tracing.ts'
 import { msOf } from '../base/wire-values.ts'
 import { taskOf } from '../generated/from-wire.ts'
@@ -65,6 +67,7 @@ export interface Reporting {
   /** Sends a progress report. Returns false if the worker is not connected. */
   readonly progress: (progress: MessageInputs['AttemptProgress']) => boolean
   readonly overdue: (reason: AttemptAborted) => void
+  /** It never throws. */
   readonly failed: (error: unknown, attempt: FailedAttempt) => void
 }
 
@@ -181,7 +184,8 @@ export class WorkerAttempt {
       if (seenStop !== undefined && seenStop.cause !== 'REPLACED') throw seenStop
       const acceptLate = this.mayOverrun && seenStop === undefined
       return { completed: { ...(await encodeResult(result)), acceptLate } }
-    } catch (error) {
+    } catch (thrown) {
+      const error = toTestable(thrown)
       // The handler has made way for the shutdown before it had to.
       if (isCausedBy(error, this.stopping.reason)) this.abort('WORKER_STOPPED')
       if (this.isFailure(error)) this.notifyHandlerError(report.failed, error)
@@ -229,17 +233,13 @@ export class WorkerAttempt {
 
   private notifyHandlerError(failed: Reporting['failed'], error: unknown): void {
     const { task, attempt, lastAttempt } = this.assignment
-    try {
-      failed(error instanceof UnretriedError ? error.thrown : error, {
-        taskId: this.taskId,
-        queue: task?.queue ?? '',
-        handler: task?.target?.worker?.handler ?? '',
-        attemptNumber: attempt?.attemptNumber ?? 1,
-        lastAttempt,
-      })
-    } catch (ownError) {
-      console.error('schedd worker: onHandlerError has failed:', ownError)
-    }
+    failed(error instanceof UnretriedError ? error.thrown : error, {
+      taskId: this.taskId,
+      queue: task?.queue ?? '',
+      handler: task?.target?.worker?.handler ?? '',
+      attemptNumber: attempt?.attemptNumber ?? 1,
+      lastAttempt,
+    })
   }
 
   private createContext(send: Reporting['progress']): WorkerContext {
@@ -268,13 +268,13 @@ export class WorkerAttempt {
 /** Returns whether a handler has thrown a signal's reason, or an `AbortError` that wraps it. */
 export function isCausedBy(thrown: unknown, reason: unknown): boolean {
   if (reason === undefined) return false
-  return thrown === reason || (thrown instanceof Error && thrown.cause === reason)
+  return thrown === reason || readProperty(thrown, 'cause') === reason
 }
 
 export function logFailure(error: unknown, attempt: FailedAttempt): void {
   const { taskId, handler, attemptNumber } = attempt
   const what = `attempt ${attemptNumber} of task ${taskId} failed in handler "${handler}"`
-  console.error(`schedd worker: ${what}:`, error)
+  logError(`schedd worker: ${what}:`, error)
 }
 
 function toWorkerTask(

@@ -4,8 +4,9 @@
 import { monotonicMs } from '../base/clock.ts'
 import { invalidArgument } from '../base/errors.ts'
 import { elsewhere, shape, whole } from '../base/shape.ts'
+import { asError } from '../base/thrown-values.ts'
 import type { HandlerTraits } from './worker-attempt.ts'
-import { asError, InvalidResult } from './worker-outcomes.ts'
+import { InvalidResult } from './worker-outcomes.ts'
 import { findWatch } from './worker-signal.ts'
 import type { WorkerContext, WorkerHandler, WorkerTask } from './worker-types.ts'
 

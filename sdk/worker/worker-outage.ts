@@ -2,6 +2,7 @@
 // and its user should hear of each cause only once in an outage.
 
 import { findMistake, type SchedulerError } from '../base/errors.ts'
+import { isMissingKey } from '../calls/api-key.ts'
 
 export class Outage {
   private readonly causes = new Set<string>()
@@ -10,7 +11,8 @@ export class Outage {
   record(error: SchedulerError): boolean {
     // The nodes take turns, and one that stops is first silent, then resets connections and then
     // refuses them. All of that is one cause, unless the error points to a wrong setting.
-    const cause = error.answered ? error.code : (findMistake(error) ?? 'no answer')
+    const mistake = isMissingKey(error) ? 'no key' : findMistake(error)
+    const cause = error.answered ? error.code : (mistake ?? 'no answer')
     const isNew = !this.causes.has(cause)
     this.causes.add(cause)
     return isNew

@@ -3,6 +3,7 @@
 import { type MessageInputs, readDuration } from '../../proto/index.ts'
 import { invalidArgument } from '../base/errors.ts'
 import { shareAcrossCopies } from '../base/class-brands.ts'
+import { describeThrown, readProperty } from '../base/thrown-values.ts'
 import { wireDuration, wireTime } from '../base/wire-values.ts'
 
 /**
@@ -55,15 +56,12 @@ export class UnretriedError extends NonRetryableError {
   readonly thrown: unknown
 
   constructor(thrown: unknown) {
-    const { name, message, stack = '', cause } = asError(thrown)
-    super(message, { cause })
+    const { name, message, stack } = describeThrown(thrown)
+    super(message)
     Object.assign(this, { name, stack })
     this.thrown = thrown
   }
 }
-
-export const asError = (thrown: unknown): Error =>
-  thrown instanceof Error ? thrown : new Error(String(thrown))
 
 function parseDelay(delay: number | string): number {
   if (typeof delay !== 'string') return delay
@@ -187,7 +185,8 @@ export function buildAbandonedOutcome(leaseTtlMs: number): ReportedOutcome {
 function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
   if (thrown instanceof Suspension) return { snoozed: { awaitsSteps: true } }
   if (thrown instanceof Snooze) return snoozed(thrown)
-  const error = asError(thrown)
+  const error = describeThrown(thrown)
+  const reason = readProperty(thrown, 'cause')
   const retryAfterMs = thrown instanceof RetryAfter ? capDelay(thrown.delayMs) : undefined
   const permanent = thrown instanceof NonRetryableError
   // An abort can surface as any error. These two, however, are deliberate, so they do not count as
@@ -197,11 +196,11 @@ function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
     failed: {
       message: error.message.slice(0, messageCharsMax),
       errorType: error.name.slice(0, errorTypeCharsMax),
-      stack: formatStack(error).slice(0, stackCharsMax),
+      stack: error.stack.slice(0, stackCharsMax),
       permanent,
       unreadable: thrown instanceof UnreadablePayload,
       interrupted: cause === 'WORKER_STOPPED' && !isVerdict,
-      timedOut: error.cause instanceof AttemptAborted && error.cause.cause === 'TIMED_OUT',
+      timedOut: reason instanceof AttemptAborted && reason.cause === 'TIMED_OUT',
       retryAfter: wireDuration(retryAfterMs, 'delayMs'),
     },
   }
@@ -210,15 +209,6 @@ function thrownOutcome(thrown: unknown, cause?: AbortCause): ReportedOutcome {
 /** Caps a delay at a century. Infinity cannot be encoded, and means "as long as possible". */
 const capDelay = (ms: number): number => (ms > centuryMs ? centuryMs : ms)
 const centuryMs = 36_525 * 86_400_000
-
-/** Limits the chain of causes in a stack trace, because it may be circular. */
-const causesMax = 5
-
-function formatStack(error: Error, causesLeft: number = causesMax): string {
-  const { stack = '', cause } = error
-  if (!(cause instanceof Error) || causesLeft === 0 || stack === '') return stack
-  return `${stack}\nCaused by: ${formatStack(cause, causesLeft - 1)}`
-}
 
 function snoozed({ until, resetAttempts }: Snooze): ReportedOutcome {
   if (until instanceof Date) return { snoozed: { until: wireTime(until, 'until'), resetAttempts } }

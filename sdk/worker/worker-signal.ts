@@ -30,7 +30,8 @@ export class ControllerWatch implements SignalWatch {
   }
 }
 
-const watchKey = Symbol('signal watch')
+/** A handler may be wrapped by `dedupe` or `batched` of another copy of this package. */
+const watchKey = Symbol.for('schedd.signalWatch')
 
 /** All contexts share one getter, because V8 is slow with objects that each have their own. */
 const signalProperty: PropertyDescriptor = {

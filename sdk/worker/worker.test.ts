@@ -323,7 +323,8 @@ test('a worker asks for as many tasks as its concurrency allows (CLIENT-11)', as
 
 test('the handler of a cancelled task gets the reason, and its outcome is reported without an error', async (t) => {
   const { handler, contexts, end } = held()
-  const { stream } = await start(t, handler, { onError: (error) => assert.fail(error) })
+  const errors: Error[] = []
+  const { stream } = await start(t, handler, { onError: (error) => void errors.push(error) })
   assert.ok(stream.hello?.reportsStops)
   stream.assign('a')
   await until(() => contexts.length === 1)
@@ -337,7 +338,7 @@ test('the handler of a cancelled task gets the reason, and its outcome is report
   stream.refusal = statusObject(new Refusal(9, 'STALE_LEASE', { tryAgain: 'no' }).rich)
   end(undefined)
   await until(() => stream.credits === 3)
-  assert.equal(stream.reports('a').length, 1)
+  assert.deepEqual([stream.reports('a').length, errors], [1, []])
 })
 
 test('the handler of a replaced run is aborted, and its success is still reported', async (t) => {

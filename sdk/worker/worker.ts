@@ -6,6 +6,7 @@
 //       node has accepted, it holds at most twice as many.
 
 import { setMaxListeners } from 'node:events'
+import { guardCallback } from '../base/callbacks.ts'
 import { isInTime, monotonicMs } from '../base/clock.ts'
 import { Cluster } from '../calls/cluster.ts'
 import type { Connection } from '../calls/connection.ts'
@@ -14,6 +15,7 @@ import { invalidArgument, SchedulerError } from '../base/errors.ts'
 import { defaultBatchLimits, securityFields } from '../calls/options.ts'
 import { defaultRetryPolicy, delayMs } from '../calls/call-retry-policy.ts'
 import { createClientSecurity, type SecurityOptions } from '../calls/security.ts'
+import { logWarning, surviveBrokenOutput } from '../base/process-log.ts'
 import { elsewhere, shape } from '../base/shape.ts'
 import { createWarningEmitter, type Warning } from '../base/warnings.ts'
 import { wireDuration } from '../base/wire-values.ts'
@@ -83,6 +85,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   private readonly concurrency: number
   private readonly cluster: Cluster
   private readonly onWarning: (warning: Warning) => void
+  private readonly onError: ((error: SchedulerError) => void) | undefined
+  private readonly onHandlerError: Reporting['failed']
   /**
    * The running attempts, and the finished attempts that no node has acknowledged yet, keyed by
    * task id and lease token.
@@ -98,7 +102,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     stream: () => this.stream,
     forget: (attempt) => this.forget(attempt),
     loseLease: (attempt) => this.leases.loseLease(attempt),
-    onError: (error) => this.options.onError?.(error),
+    onError: (error) => this.onError?.(error),
     reportProblem: (code, message, cause) => this.reportProblem(code, message, cause),
   })
   /** An application replaces these two with ones that all its pools share. */
@@ -149,6 +153,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
     }
     setMaxListeners(0, this.shutdown.signal)
     this.options = options
+    this.onError = options.onError && guardCallback('onError', options.onError.bind(options))
+    this.onHandlerError = guardCallback('onHandlerError', options.onHandlerError ?? logFailure)
     this.concurrency = concurrency
     this.workerId = options.workerId ?? newWorkerId()
     this.hasUniqueId = options.workerId === undefined
@@ -173,6 +179,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       // A caller that does not await the promise gets the error through `onError`.
       this.starting.catch(() => {})
       this.state = 'running'
+      surviveBrokenOutput()
       this.connect()
     }
     return this.starting
@@ -216,7 +223,18 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       this.fail(error as SchedulerError)
       return
     }
-    this.stream = new WorkerStream(connection, this.buildHello(), {
+    const hello = this.buildHello()
+    try {
+      this.stream = this.openStream(connection, hello)
+    } catch (error) {
+      // The user's key function has failed, which is retried like a lost connection.
+      if (!(error instanceof SchedulerError)) throw error
+      this.handleStreamEnd(connection, error)
+    }
+  }
+
+  private openStream(connection: Connection, hello: Hello): WorkerStream {
+    return new WorkerStream(connection, hello, {
       onWelcome: (lost, warnings) => {
         this.handleWelcome(connection, lost)
         for (const warning of warnings) this.onWarning(warning)
@@ -284,7 +302,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       this.fail(error)
       return
     }
-    if (this.outage.record(error)) this.options.onError?.(error)
+    if (this.outage.record(error)) this.onError?.(error)
     if (monotonicMs() - this.welcomedMs >= steadyMs) this.failures = 0
     this.welcomedMs = Number.POSITIVE_INFINITY
     this.failures += 1
@@ -293,7 +311,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
   }
 
   private fail(error: SchedulerError): void {
-    this.options.onError?.(error)
+    this.onError?.(error)
     this.finish(error)
   }
 
@@ -302,8 +320,8 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
    * is no `onError`.
    */
   private reportProblem(code: string, message: string, cause?: Error): void {
-    const { onError } = this.options
-    if (onError === undefined) console.warn(`schedd worker: ${message}`)
+    const { onError } = this
+    if (onError === undefined) logWarning(`schedd worker: ${message}`)
     else onError(new SchedulerError(code, message, { tryAgain: 'no', cause }))
   }
 
@@ -357,7 +375,7 @@ export class Worker<Payloads extends object = Record<string, unknown>> {
       started: () => this.reporter.report(attempt, 'started', { started: {} }),
       progress: (progress) => this.reporter.report(attempt, 'progress', { progress }),
       overdue: (reason) => this.reportOverdueHandler(attempt, reason),
-      failed: this.options.onHandlerError ?? logFailure,
+      failed: this.onHandlerError,
     }
     const outcome = await attempt.run(handlers as Handlers, reporting, delayMs)
     this.running -= 1
