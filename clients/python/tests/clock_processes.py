@@ -9,6 +9,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
 from pathlib import Path
 
@@ -19,6 +20,21 @@ from schedd.testing import TestCluster
 WAIT = "60s"
 WAIT_SECONDS = 60
 COMMAND = [sys.executable, "-m", "schedd", "worker", "process_jobs"]
+DEPLOYED_JOBS = """
+import os, socket
+from schedd import App
+
+app = App("deployed")
+
+@app.job(labels={"loaded": "once"})
+def greet(name: str) -> str:
+    return "name"
+
+@app.job
+def wait_for_test(port: int) -> str:
+    with socket.create_connection(("127.0.0.1", port)) as connection:
+        return connection.recv(100).decode()
+"""
 MANAGE_PY = """
 import sys
 from django.conf import settings
@@ -142,6 +158,55 @@ class ProcessesTest(unittest.TestCase):
         sizes = [0, 0, 0, 0, 160_000_000, 0]
         pids = [jobs.find_pid.enqueue(size).result(WAIT) for size in sizes]
         self.assertEqual([pids.index(pid) for pid in pids], [0, 0, 0, 3, 3, 5])
+
+    def start_deployed(self, source: str, *options: str) -> Path:
+        """Starts a worker for jobs in a file that the test can change, and returns that file."""
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        path = Path(folder.name, "deployed.py")
+        path.write_text(source)
+        self.env["PYTHONPATH"] = os.pathsep.join([folder.name, self.env.get("PYTHONPATH", "")])
+        command = [*COMMAND[:-1], "deployed", "--max-jobs", "1", *options]
+        worker = self.start(*command, log=subprocess.PIPE)
+        assert worker.stderr is not None
+        self.log = worker.stderr
+        self.addCleanup(self.log.close)
+        # Reading the log would otherwise block for ever if the expected line never comes.
+        watchdog = threading.Timer(WAIT_SECONDS, worker.kill)
+        watchdog.start()
+        self.addCleanup(watchdog.cancel)
+        return path
+
+    def greet(self, **arguments: str) -> object:
+        tasks = jobs.app.client.tasks
+        result = tasks.wait(tasks.create(worker="greet", payload=arguments).task_id).result
+        return result and result.decoded()
+
+    def list_revisions(self) -> set[str]:
+        client = jobs.app.client
+        answer = client.request("GET", f"/v1/namespaces/{self.env['SCHEDD_NAMESPACE']}/workers")
+        return {worker["labels"]["schedd/revision"] for worker in answer["workers"]}
+
+    def test_a_deploy_restarts_the_worker_after_its_jobs(self) -> None:
+        path = self.start_deployed(DEPLOYED_JOBS, "--processes", "2", "--stop-timeout", "0s")
+        tasks, payload = jobs.app.client.tasks, {"port": self.port}
+        waiting = [tasks.create(worker="wait_for_test", payload=payload) for _ in range(2)]
+        to_first, to_second = self.accept_job(), self.accept_job()
+        old = self.list_revisions()
+        path.write_text(DEPLOYED_JOBS.replace("name", "full_name"))
+        # The end of this job wears its process out, whose replacement finds the new code.
+        to_first.sendall(b"finished")
+        self.assertTrue(any(b"found newly deployed code" in line for line in self.log))
+        later = tasks.create(worker="greet", payload={"full_name": "Ada"})
+        to_second.sendall(b"finished")
+        self.assertEqual(tasks.wait(later.task_id).state, "COMPLETED")
+        self.assertTrue(self.list_revisions() - old)
+        self.assertEqual([tasks.wait(one.task_id).attempt_count for one in waiting], [1, 1])
+
+    def test_a_revision_that_differs_in_every_import_restarts_nothing(self) -> None:
+        source = DEPLOYED_JOBS.replace('"once"', "str(os.getpid())")
+        self.start_deployed(source, "--processes", "1")
+        self.assertEqual([self.greet(name="Ada"), self.greet(name="Ada")], ["name", "name"])
 
     def test_batches_and_chains_work_in_processes(self) -> None:
         self.start(*COMMAND, "--processes", "1")

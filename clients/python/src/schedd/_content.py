@@ -3,6 +3,8 @@
 import json
 from typing import Any, NamedTuple
 
+from schedd._raised import format_message
+
 RESULT_BYTES_MAX = 64 * 1024
 BINARY = "application/octet-stream"
 TEXT = "text/plain; charset=utf-8"
@@ -40,7 +42,7 @@ def encode_result(value: object, bytes_max: int = RESULT_BYTES_MAX) -> Content:
     try:
         data, content_type, truncated = encode_content(value)
     except Exception as error:
-        return omitted_result(str(error))
+        return omitted_result(format_message(error))
     if len(data) <= bytes_max:
         return Content(data, content_type, truncated)
     cut = data[:bytes_max]

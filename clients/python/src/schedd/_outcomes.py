@@ -1,6 +1,5 @@
 """Defines the exceptions that a handler may raise, and builds the reports that end an attempt."""
 
-import traceback
 from collections.abc import Mapping
 from datetime import datetime, timedelta, timezone
 from typing import Literal, NamedTuple, Optional, Union
@@ -8,6 +7,7 @@ from typing import Literal, NamedTuple, Optional, Union
 from schedd._content import Content, truncate_text
 from schedd._durations import Duration, parse_duration
 from schedd._errors import invalid_argument
+from schedd._raised import format_message, format_stack
 from schedd._wire import Json, encode
 
 # These are the server's limits for the parts of a stored error.
@@ -130,13 +130,13 @@ def convert_error_to_outcome(
     # the handler raises deliberately.
     if isinstance(error, (NonRetryableError, RetryAfter)):
         cause = None
-    stack = "".join(traceback.format_exception(type(error), error, error.__traceback__))
+    stack = format_stack(error)
     delay = error.delay if isinstance(error, RetryAfter) else None
     # `raise RetryAfter(delay) from error` says only when to retry. What went wrong is its cause.
     is_bare = isinstance(error, RetryAfter) and error.args == (_RETRY_MESSAGE,)
     named = error.__cause__ if is_bare and error.__cause__ is not None else error
     failed = {
-        "message": truncate_text(_format_error(named), MESSAGE_BYTES_MAX),
+        "message": truncate_text(format_message(named), MESSAGE_BYTES_MAX),
         "errorType": truncate_text(type(named).__name__, ERROR_TYPE_BYTES_MAX),
         # The most useful lines of a traceback come last, so its beginning is cut off.
         "stack": truncate_text(stack[::-1], STACK_BYTES_MAX)[::-1],
@@ -167,10 +167,3 @@ def build_abandoned_outcome(lease_ttl: timedelta) -> Outcome:
 def build_failure(failed: Json, wait: Optional[timedelta]) -> Outcome:
     retry_after = encode(timedelta, wait, "delay")
     return Outcome("fail", {"failed": {**failed, "retryAfter": retry_after}}, wait)
-
-
-def _format_error(error: BaseException) -> str:
-    try:
-        return str(error) or type(error).__name__
-    except Exception:
-        return type(error).__name__

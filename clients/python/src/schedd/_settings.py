@@ -69,7 +69,12 @@ class Settings:
         # The key is stripped, because one that was read from a file ends with a newline. The error
         # message must not show the key.
         if not isinstance(key, str) or not re.fullmatch(r"[!-~]+", key.strip()):
-            raise invalid_argument("api_key", "must be a string of visible ASCII characters")
+            refusal = invalid_argument("api_key", "must be a string of visible ASCII characters")
+            if not callable(self.api_key):
+                raise refusal
+            # A function may have read a file that is being replaced. A worker would mistake
+            # INVALID_ARGUMENT for the refusal of its report, and drop the outcome.
+            raise SchedulerError("UNAVAILABLE", f"no key to send: {refusal.message}", "yes")
         return {"authorization": f"Bearer {key.strip()}"}
 
 

@@ -1,15 +1,15 @@
 """Passes the warnings in the server's responses to the application."""
 
-import logging
 import re
 from collections.abc import Callable
 from dataclasses import asdict, dataclass
 
+from schedd._callbacks import call_hook, get_logger
 from schedd._wire import Json, decode
 
 REMEMBERED_MAX = 1000
 
-logger = logging.getLogger("schedd.client")
+logger = get_logger("schedd.client")
 
 
 @dataclass(frozen=True)
@@ -33,9 +33,9 @@ def report_warnings(answer: Json, on_warning: OnWarning) -> None:
             # The cluster's status also has a field `warnings`. Those are strings, and are part of
             # the result instead of warnings about the call.
             if isinstance(warning, dict):
-                on_warning(decode(SchedulerWarning, warning))
+                call_hook(logger, "on_warning", on_warning, decode(SchedulerWarning, warning))
         except Exception:
-            logger.exception("on_warning has failed")
+            logger.exception("a warning cannot be read")
 
 
 def report_warning(warning: SchedulerWarning, on_warning: OnWarning) -> None:

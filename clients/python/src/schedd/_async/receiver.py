@@ -5,7 +5,6 @@ hangs up, the work continues, and the next attempt gets its answer (RECEIVER-6).
 """
 
 import contextlib
-import logging
 import threading
 import time
 from collections.abc import Awaitable, Callable, Sequence
@@ -15,6 +14,7 @@ from typing import Generic, Optional, TypeVar, Union
 
 from schedd._async.runtime import run_handler, run_shielded, sleep
 from schedd._async.stores import AsyncStore
+from schedd._callbacks import get_logger
 from schedd._receiver.answer import (
     Response,
     build_response,
@@ -32,7 +32,7 @@ Context = TypeVar("Context")
 POLL_SECONDS_MIN = 0.02
 POLL_SECONDS_MAX = 0.5
 
-logger = logging.getLogger("schedd.receiver")
+logger = get_logger("schedd.receiver")
 
 
 class AsyncReceiver(Generic[Context]):

@@ -4,6 +4,7 @@ import asyncio
 import inspect
 import socket
 import ssl
+import weakref
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable
 from typing import Any, NamedTuple, Optional, TypeVar, Union
 
@@ -99,9 +100,28 @@ class _Connection(NamedTuple):
 
 
 class _Pool:
-    def __init__(self) -> None:
+    """The connections of one event loop.
+
+    The loop keeps the pool alive, through the timer that closes idle connections. A program can
+    therefore drop either the loop or the client without closing it, and leaks nothing.
+    """
+
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._loop = loop
+        self._expiry: Optional[asyncio.TimerHandle] = None
         self.slots = asyncio.Semaphore(CONNECTIONS_MAX)
         self.idle: list[tuple[float, _Connection]] = []
+
+    def add_idle(self, connection: _Connection) -> None:
+        self.idle.append((monotonic(), connection))
+        if self._expiry is None:
+            self._expiry = self._loop.call_later(IDLE_SECONDS_MAX, self._drop_expired)
+
+    def _drop_expired(self) -> None:
+        while self.idle and monotonic() - self.idle[0][0] >= IDLE_SECONDS_MAX:
+            self.idle.pop(0)[1].writer.transport.abort()
+        later = self._loop.call_later
+        self._expiry = later(IDLE_SECONDS_MAX, self._drop_expired) if self.idle else None
 
     def take_idle(self, endpoint: Endpoint, tls: Optional[ssl.SSLContext]) -> Optional[_Connection]:
         for at in reversed(range(len(self.idle))):
@@ -129,8 +149,11 @@ class AsyncTransport:
         self._tls = tls
         self._silent = SilentAddresses()
         # A connection belongs to one event loop. A client may be used in several loops, because
-        # some frameworks start a loop for each request.
-        self._pools: dict[asyncio.AbstractEventLoop, _Pool] = {}
+        # some frameworks start a loop for each request. The key is the loop's `id`, since the loop
+        # itself as a key could never be collected.
+        self._pools: weakref.WeakValueDictionary[int, _Pool] = weakref.WeakValueDictionary()
+        # The end of `asyncio.run` would otherwise collect an open socket, which Python warns of.
+        self._latest_pool: Optional[_Pool] = None
         self.is_closed = False
 
     async def exchange(self, endpoint: Endpoint, request: bytes, deadline: float) -> HttpResponse:
@@ -169,12 +192,10 @@ class AsyncTransport:
 
     def _pool(self) -> _Pool:
         loop = asyncio.get_running_loop()
-        if loop not in self._pools:
-            for other in list(self._pools):
-                if other.is_closed():
-                    self._pools.pop(other, None)
-            self._pools[loop] = _Pool()
-        return self._pools[loop]
+        pool = self._pools.get(id(loop))
+        if pool is None:
+            pool = self._pools[id(loop)] = self._latest_pool = _Pool(loop)
+        return pool
 
     async def _start_streams(
         self, endpoint: Endpoint, opened: socket.socket, tls: Optional[ssl.SSLContext]
@@ -195,6 +216,6 @@ class AsyncTransport:
             return response
         finally:
             if response is not None and response.is_reusable and not self.is_closed:
-                pool.idle.append((monotonic(), connection))
+                pool.add_idle(connection)
             else:
                 connection.writer.transport.abort()

@@ -27,6 +27,7 @@ from schedd._jobs.job import CoroutineJob, Job, P, R
 from schedd._jobs.middleware import Middleware, build_retry_test, check_middleware
 from schedd._jobs.options import Digest, JobDefaults, JobOptions, to_queue_fields, to_task_fields
 from schedd._jobs.producer import Connection, EnqueueHook, Producer, check_enqueue_hook
+from schedd._jobs.running_apps import RunningJobs
 from schedd._jobs.starts import Start
 from schedd._jobs.worker import AppWorker
 from schedd._own_queues import encode_own_queue
@@ -302,7 +303,7 @@ class App(Producer):
 
     def _build_worker(
         self, declare: bool, options: WorkerOptions, processes: Optional[ProcessSettings]
-    ) -> AsyncWorker:
+    ) -> AppWorker:
         declaration, handlers = self._build_declaration(), self._build_handlers()
         if not handlers:
             why = f"the application {self.name} implements none: import the modules that do"
@@ -315,7 +316,16 @@ class App(Producer):
         version = {"schedd/version": self._version} if self._version else {}
         options["labels"] = {**options.get("labels", {}), **declaration.labels, **version}
         settings = JobSettings(homes, self._fetch_input, processes)
-        return AppWorker(self.client, handlers, declaration if declare else None, options, settings)
+        client = self.client._calls.settings
+        queues = options["queues"]
+        served = [name for name, home in homes.items() if name in handlers and home in queues]
+        running = RunningJobs(self, (client.nodes._all, client.namespace, self.name), served)
+        declared = declaration if declare else None
+        return AppWorker(self.client, handlers, declared, options, settings, running)
+
+    def _identify_code(self) -> str:
+        """Returns what the cluster tells the workers of different code apart by."""
+        return f"{self._build_declaration().labels['schedd/revision']} {self._version}"
 
     async def _fetch_input(self, task: WorkerTask) -> None:
         job = self._jobs.get(handler_name_of(task))

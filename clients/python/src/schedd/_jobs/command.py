@@ -1,6 +1,7 @@
 """The worker's command line, for `schedd-worker` and for Django's `schedd_worker`."""
 
 import argparse
+import contextlib
 import importlib
 import logging
 import math
@@ -8,9 +9,11 @@ import os
 import re
 import sys
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from datetime import timedelta
 from typing import Any, Optional
 
+from schedd._callbacks import get_logger
 from schedd._durations import parse_duration
 from schedd._errors import SchedulerError, invalid_argument
 from schedd._jobs.app import App
@@ -23,7 +26,7 @@ from schedd._worker.process_pool import KILL_AFTER_MAX, ProcessSettings
 
 KILL_AFTER_DEFAULT = "10s"
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
@@ -59,15 +62,28 @@ def work(app: App, given: Mapping[str, Any], command: Sequence[str]) -> None:
     if given["log_level"]:
         logging.root.setLevel(given["log_level"].upper())
     if is_job_process():
-        app._discover()
-        serve_worker(app._build_handlers(), app._fetch_input)
+        code = app._identify_code()
+        serve_worker(app._build_handlers(), app._fetch_input, code)
         return
     options, processes = _read_worker_options(given), _read_process_settings(given, command)
+    if processes is not None:
+        processes = replace(processes, code=app._identify_code())
     worker = app._build_worker(not given["no_declare"], options, processes)
     for plan in (pool.plan for pool in worker._pools):
         what = (", ".join(plan.handlers), ", ".join(plan.queues))
         logger.info("worker %s runs %s from the queues %s", worker.worker_id + plan.suffix, *what)
-    Worker._from_async(worker).run()
+    blocking = Worker._from_async(worker)
+    blocking.run()
+    if worker.is_outdated and not blocking._was_asked_to_stop:
+        _restart(command)
+
+
+def _restart(command: Sequence[str]) -> None:
+    """Replaces this program by the deployed code. Its process id stays, so no supervisor cares."""
+    for stream in (sys.stdout, sys.stderr):
+        with contextlib.suppress(Exception):
+            stream.flush()
+    os.execvp(command[0], list(command))
 
 
 def _read_worker_options(given: Mapping[str, Any]) -> WorkerOptions:

@@ -10,6 +10,7 @@ import logging
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from schedd._callbacks import get_logger
 from schedd._errors import SchedulerError, parse_status
 from schedd._fields import QueueFields, ScheduleFields
 from schedd._inputs import encode_queue, encode_schedule
@@ -21,7 +22,7 @@ OLDER_CLUSTER_TEXT = (
     "only the policy that its producer gives it, and a deferred change needs another declare"
 )
 
-logger = logging.getLogger("schedd.app")
+logger = get_logger("schedd.app")
 
 
 def is_refusal_of_jobs(error: SchedulerError) -> bool:

@@ -3,13 +3,13 @@
 import contextlib
 import functools
 import inspect
-import logging
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
 from typing import Any, NamedTuple
 
 from schedd._async.runtime import await_fully
+from schedd._callbacks import get_logger
 from schedd._dedupe import dedupe
 from schedd._errors import invalid_argument
 from schedd._jobs.failures import call_failure_handler
@@ -27,7 +27,7 @@ from schedd._worker.batches import Batch, check_outcomes
 from schedd._worker.handlers import Handler
 from schedd._worker.task import WorkerTask, current_batch, current_task
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 
 class Surroundings(NamedTuple):

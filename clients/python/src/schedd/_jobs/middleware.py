@@ -7,7 +7,6 @@ async jobs, and whatever it keeps in thread-local or context variables reaches t
 import asyncio
 import contextlib
 import inspect
-import logging
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
@@ -15,9 +14,11 @@ from typing import Any, Literal, Union
 
 from schedd._async.runtime import await_fully
 from schedd._blocking import resolve_result
+from schedd._callbacks import get_logger
 from schedd._errors import invalid_argument
 from schedd._jobs.calls import tracking_id_of
 from schedd._outcomes import AttemptAborted, RetryAfter, Snooze
+from schedd._raised import unwrap_frozen
 from schedd._worker.task import WorkerTask, current_batch
 from schedd._worker.threads import await_from_thread, is_in_handler_thread
 
@@ -25,7 +26,7 @@ from schedd._worker.threads import await_from_thread, is_in_handler_thread
 CAUSES_MAX = 16
 _ENDED = object()
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 
 @dataclass(frozen=True)
@@ -98,7 +99,7 @@ def forbids_retry(
         return False
     try:
         return not may_retry(error)
-    except Exception:
+    except (Exception, asyncio.CancelledError):
         logger.exception("retry_on has failed, so task %s is retried", task.task_id)
         return False
 
@@ -174,7 +175,7 @@ class Invoker:
         except BaseException as error:
             if run.kind != "failure":
                 for task in current_batch():
-                    self.judge(task, error)
+                    self.judge(task, unwrap_frozen(error))
             raise
 
 

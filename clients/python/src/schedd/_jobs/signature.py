@@ -7,12 +7,12 @@ arrive changed, is treated in the same way only if the job is strict (CLIENT-26)
 
 import contextlib
 import inspect
-import logging
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple, Optional, Union, get_args
 
+from schedd._callbacks import get_logger
 from schedd._content import OMITTED_PREFIX, RESULT_BYTES_MAX, Content, omitted_result
 from schedd._errors import invalid_argument
 from schedd._jobs.annotations import resolve_annotations
@@ -32,7 +32,7 @@ from schedd.models import TaskResult
 JSON = "application/json"
 DECORATOR_ADVICE = "; if the job's decorator supplies a parameter, name that in injected=[…]"
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 
 class InvalidPayload(NonRetryableError):

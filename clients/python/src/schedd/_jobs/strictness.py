@@ -1,13 +1,13 @@
 """Decides what happens to a likely mistake that an earlier release accepted (CLIENT-26)."""
 
-import logging
 import os
 from typing import Optional
 
+from schedd._callbacks import get_logger
 from schedd._errors import invalid_argument
 from schedd._wire import encode
 
-logger = logging.getLogger("schedd.app")
+logger = get_logger("schedd.app")
 
 
 class Strictness:

@@ -12,8 +12,10 @@ import random
 from collections.abc import Mapping
 from typing import Optional
 
+from schedd._callbacks import get_logger
 from schedd._errors import SchedulerError
 from schedd._jobs.declaration import Declaration, is_refusal_of_jobs
+from schedd._jobs.running_apps import RunningJobs, register_running
 from schedd._retries import Retries
 from schedd._sync.client import Client
 from schedd._worker.attempt import compute_retry_pause
@@ -25,6 +27,13 @@ from schedd._worker.options import WorkerOptions
 # The interval is random within this range, so that the instances of a deploy do not call together.
 DECLARE_SECONDS = (45, 75)
 
+OUTDATED_TEXT = (
+    "worker %s: a new job process has found newly deployed code, so the worker takes no more jobs, "
+    "and restarts when its running ones (%d) have ended"
+)
+
+logger = get_logger("schedd.worker")
+
 
 class AppWorker(AsyncWorker):
     def __init__(
@@ -34,14 +43,22 @@ class AppWorker(AsyncWorker):
         declaration: Optional[Declaration],
         options: WorkerOptions,
         jobs: JobSettings,
+        running: RunningJobs,
     ) -> None:
         self._set_up(client, handlers, options, jobs)
         self._declaration = declaration
+        self._running = running
         self._retries: Optional[Retries] = None
         self._declare_failure: Optional[SchedulerError] = None
 
+    @property
+    def is_outdated(self) -> bool:
+        return any(pool.is_outdated for pool in self._pools)
+
     def _check_health(self) -> Health:
         health = super()._check_health()
+        if self.is_outdated:
+            return health._replace(status="stopping")
         if health.status != "starting" or self._declare_failure is None:
             return health
         reason = explain_no_contact(self._declare_failure)
@@ -56,9 +73,21 @@ class AppWorker(AsyncWorker):
         await self._declare_first(accepted)
         declaring = asyncio.ensure_future(self._keep_declaring())
         try:
-            await super()._poll_until_stopped(accepted)
+            with register_running(self._running):
+                await super()._poll_until_stopped(accepted)
         finally:
             declaring.cancel()
+        if self.is_outdated:
+            await self._finish_jobs()
+
+    async def _finish_jobs(self) -> None:
+        """Waits without the stop timeout, since nobody has asked to interrupt these jobs."""
+        logger.warning(OUTDATED_TEXT, self.worker_id, len(self._list_attempts()))
+        while self._stopping is None:
+            attempts = [work for pool in self._pools for work in pool.attempts]
+            if not attempts:
+                return
+            await asyncio.wait(attempts, timeout=1)
 
     async def _declare_first(self, accepted: asyncio.Future[None]) -> None:
         """Makes the first declaration. It retries through outages, and raises a permanent error."""

@@ -3,6 +3,7 @@
 from typing import Optional
 
 from schedd._outcomes import NonRetryableError
+from schedd._raised import list_grouped
 
 # An exception's causes and members are searched to this depth, since they may be circular.
 DEPTH_MAX = 5
@@ -43,6 +44,5 @@ def find_failed_step(error: Optional[BaseException], depth: int = DEPTH_MAX) -> 
         return error.step
     if error is None or depth == 0:
         return None
-    members = getattr(error, "exceptions", ())
-    inner = (error.__cause__ or error.__context__, *(members if isinstance(members, tuple) else ()))
+    inner = (error.__cause__ or error.__context__, *list_grouped(error))
     return next(filter(None, (find_failed_step(one, depth - 1) for one in inner)), None)

@@ -18,6 +18,7 @@ from schedd._async.runtime import await_fully
 from schedd._errors import SchedulerError
 from schedd._jobs.producer import Producer
 from schedd._outcomes import Suspension
+from schedd._raised import unwrap_frozen
 from schedd._retries import escape_id
 from schedd._steps.errors import InvalidStep, StepPending
 from schedd._steps.plans import Act, Plan, Request, StepPlans, Work
@@ -58,7 +59,7 @@ class _PlanRun:
         pass
 
     def __exit__(self, kind: object, error: Optional[BaseException], trace: object) -> bool:
-        self.error = error
+        self.error = None if error is None else unwrap_frozen(error)
         return True
 
 

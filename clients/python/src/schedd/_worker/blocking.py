@@ -49,6 +49,7 @@ class Worker:
         self.worker_id: str = self._worker.worker_id
         self._loop: Optional[asyncio.AbstractEventLoop] = None
         self._is_running = threading.Event()
+        self._was_asked_to_stop = False
         self._started: concurrent.futures.Future[None] = concurrent.futures.Future()
         self._ended: concurrent.futures.Future[None] = concurrent.futures.Future()
 
@@ -117,6 +118,7 @@ class Worker:
                 self._loop.call_soon_threadsafe(self._worker._polling.cancel)
 
     def _ask_to_stop(self, seconds: Optional[float]) -> None:
+        self._was_asked_to_stop = True
         # The loop is closed if the worker has stopped already.
         with contextlib.suppress(RuntimeError):
             if self._loop is not None:

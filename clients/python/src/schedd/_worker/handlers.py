@@ -2,10 +2,10 @@
 
 import asyncio
 import functools
-import logging
 from collections.abc import Awaitable, Callable, Mapping
 from typing import NamedTuple, Optional, Union
 
+from schedd._callbacks import call_hook, get_logger
 from schedd._content import encode_result
 from schedd._outcomes import (
     AttemptAborted,
@@ -17,6 +17,7 @@ from schedd._outcomes import (
     build_success,
     convert_error_to_outcome,
 )
+from schedd._raised import unwrap_frozen
 from schedd._tracing import process_span
 from schedd._worker.batches import Batch, Collector
 from schedd._worker.signals import is_ctrl_c
@@ -31,7 +32,7 @@ ErrorHook = Callable[[BaseException, WorkerTask], None]
 # Fetches what a task's handler needs, before the handler is called or its batch is collected.
 Prepare = Callable[[WorkerTask], Awaitable[None]]
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 
 class Handlers(NamedTuple):
@@ -57,15 +58,8 @@ def build_handlers(
         name: Collector(one, threads) if isinstance(one, Batch) else one
         for name, one in handlers.items()
     }
-    hook = functools.partial(_call_error_hook, on_failure or log_failure)
+    hook = functools.partial(call_hook, logger, "on_handler_error", on_failure or log_failure)
     return Handlers(by_name, threads, hook, prepare)
-
-
-def _call_error_hook(hook: ErrorHook, error: BaseException, task: WorkerTask) -> None:
-    try:
-        hook(error, task)
-    except Exception:
-        logger.exception("on_handler_error has failed")
 
 
 def log_failure(error: BaseException, task: WorkerTask) -> None:
@@ -102,7 +96,7 @@ async def run_attempt(handlers: Handlers, task: WorkerTask) -> Outcome:
     except BaseException as error:
         if isinstance(error, GeneratorExit) or is_ctrl_c(error):
             raise
-        return _convert_error(handlers, task, error)
+        return _convert_error(handlers, task, unwrap_frozen(error))
     finally:
         # The runner refers back to the task, which would keep the payload until a collection.
         task._steps = None

@@ -9,7 +9,6 @@ import asyncio
 import contextlib
 import faulthandler
 import functools
-import logging
 import mmap
 import os
 import pickle
@@ -20,6 +19,7 @@ import threading
 from collections.abc import Mapping
 from typing import Optional
 
+from schedd._callbacks import get_logger
 from schedd._outcomes import Outcome
 from schedd._results import Progress
 from schedd._worker import process_messages as messages
@@ -36,16 +36,18 @@ from schedd._worker.process_messages import AttemptKey, key_of
 from schedd._worker.signals import on_stop_signals
 from schedd._worker.task import WorkerTask
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 
 def is_job_process() -> bool:
     return messages.SOCKET_VARIABLE in os.environ
 
 
-def serve_worker(handlers: Mapping[str, Handler], prepare: Optional[Prepare]) -> None:
-    """Runs tasks until the worker asks this process to exit."""
+def serve_worker(handlers: Mapping[str, Handler], prepare: Optional[Prepare], code: str) -> None:
+    """Runs tasks until the worker asks this process to exit. `code` identifies the application."""
     link = _Link(socket.socket(fileno=int(os.environ.pop(messages.SOCKET_VARIABLE))))
+    if os.environ.pop(messages.CODE_VARIABLE, code) != code:
+        link.send(messages.Changed())
     server = _Server(link, handlers, prepare)
     LogCapture().start()
     # After a segmentation fault, this prints where the job was.

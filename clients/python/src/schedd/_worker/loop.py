@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import functools
-import logging
 import os
 import re
 import socket
@@ -17,6 +16,7 @@ from typing import TYPE_CHECKING, Optional, Union
 from schedd._async.calls import AsyncCalls
 from schedd._async.client import AsyncClient
 from schedd._async.runtime import AsyncTransport
+from schedd._callbacks import call_hook, get_logger
 from schedd._clock import monotonic
 from schedd._durations import Duration, parse_duration
 from schedd._errors import SchedulerError, invalid_argument
@@ -52,7 +52,7 @@ STOP_TEXT = (
     "worker %s is stopping: its running jobs (%d) are handed back unless they end within %g s"
 )
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 
 @dataclass(frozen=True)
@@ -275,13 +275,10 @@ class AsyncWorker:
         return [work for work in (self._polling, *in_pools) if work and not work.done()]
 
     def _report_error(self, error: SchedulerError) -> None:
-        try:
-            if self._on_error is None:
-                logger.warning("worker %s: %s", self.worker_id, error)
-            else:
-                self._on_error(error)
-        except Exception:
-            logger.exception("on_error has failed")
+        if self._on_error is None:
+            logger.warning("worker %s: %s", self.worker_id, error)
+        else:
+            call_hook(logger, "on_error", self._on_error, error)
 
 
 def _stop_seconds(timeout: Duration) -> float:

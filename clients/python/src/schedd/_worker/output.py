@@ -12,6 +12,7 @@ from contextvars import ContextVar
 from datetime import datetime, timezone
 from typing import Any, NamedTuple, Optional
 
+from schedd._callbacks import get_logger
 from schedd._results import Progress
 from schedd._wire import Json, encode
 
@@ -25,7 +26,7 @@ NESTING_MAX = 5
 
 _LEVELS = (logging.ERROR, logging.WARNING, logging.INFO)
 
-logger = logging.getLogger("schedd.task")
+logger = get_logger("schedd.task")
 
 
 class OutputUpdate(NamedTuple):

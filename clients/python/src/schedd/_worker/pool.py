@@ -5,13 +5,14 @@ On a backlog it rarely polls, because the report of each success leases the next
 
 import asyncio
 import contextlib
-import logging
+import functools
 import math
 from collections.abc import Awaitable
 from dataclasses import dataclass, field, replace
 from typing import Optional
 
 from schedd._async.calls import new_request_id
+from schedd._callbacks import get_logger
 from schedd._clock import monotonic
 from schedd._errors import SchedulerError
 from schedd._retries import Call, Retries
@@ -40,7 +41,7 @@ OLDER_NODE_SECONDS = 60.0
 # tasks of the other shards must not wait for that.
 STALLED_SECONDS = 5.0
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 
 @dataclass
@@ -90,7 +91,7 @@ class Pool:
         """Begins to poll. It resolves `accepted` when each of `pools` has ended its first poll."""
         self._has_room = asyncio.Event()
         if self.processes is not None:
-            self.processes.start(self._wake_if_needed)
+            self.processes.start(functools.partial(self._on_process_change, pools))
         self.polling = asyncio.ensure_future(self._poll_until_stopped(accepted, pools))
         return self.polling
 
@@ -100,6 +101,11 @@ class Pool:
             self._has_room.set()
         if self._retries is not None:
             self._retries.is_wanted = False
+
+    @property
+    def is_outdated(self) -> bool:
+        """Whether a job process has found newly deployed code. All pools then stop polling."""
+        return self.processes is not None and self.processes.is_outdated
 
     def explain_if_stuck(self) -> Optional[str]:
         """Says why the pool can run nothing, and may never recover unless the worker restarts."""
@@ -166,6 +172,12 @@ class Pool:
         self._has_room.clear()
         with contextlib.suppress(asyncio.TimeoutError):
             await asyncio.wait_for(self._has_room.wait(), seconds)
+
+    def _on_process_change(self, pools: "list[Pool]") -> None:
+        if self.is_outdated:
+            for pool in pools:
+                pool.stop_polling()
+        self._wake_if_needed()
 
     def _wake_if_needed(self) -> None:
         if self._count_free_slots() > 0 or (self.processes and self.processes.is_broken):

@@ -14,6 +14,8 @@ from schedd._worker.task import Assignment, WorkerTask
 
 # This variable tells a job process the number of its socket.
 SOCKET_VARIABLE = "SCHEDD_JOB_PROCESS"
+# This variable tells a job process which code its worker has loaded. See `Changed`.
+CODE_VARIABLE = "SCHEDD_WORKER_CODE"
 LENGTH = struct.Struct("!Q")
 
 # Messages name an attempt, not a position in the current run. A thread that an earlier job has left
@@ -44,6 +46,10 @@ class Exit(NamedTuple):
     """Asks an idle process to exit."""
 
 
+class Changed(NamedTuple):
+    """Comes before `Ready` if the application's revision or version is not the worker's."""
+
+
 class Ready(NamedTuple):
     """Says that the process has imported the application."""
 
@@ -71,7 +77,7 @@ class Done(NamedTuple):
 
 
 ToProcess = Union[Run, Abort, Stopping, Exit]
-ToWorker = Union[Ready, Logged, Progressed, Stepped, Done]
+ToWorker = Union[Changed, Ready, Logged, Progressed, Stepped, Done]
 
 
 def pack(message: Union[ToProcess, ToWorker]) -> bytes:

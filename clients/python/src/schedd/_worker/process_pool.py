@@ -6,12 +6,14 @@ interpreter's lock therefore affects no other job, and its failure is reported a
 A job process is a new interpreter that runs the worker's own command line. It is not forked,
 because a fork would share the database connections that the application opened while it was
 imported, and would lack their pools' threads.
+
+A replacement therefore loads whatever code has been deployed since. If that has another revision or
+version, it gets no task, as the cluster would take its failures for those of the worker's code.
 """
 
 import asyncio
 import contextlib
 import functools
-import logging
 import math
 import os
 import pickle
@@ -22,6 +24,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Optional, cast
 
+from schedd._callbacks import get_logger
 from schedd._errors import SchedulerError
 from schedd._outcomes import AbortCause, AttemptAborted, Outcome, convert_error_to_outcome
 from schedd._worker import process_messages as messages
@@ -43,7 +46,12 @@ STOP_GRACE_SECONDS = 1.0
 # dead by then, or the retry would run beside it.
 KILL_AFTER_MAX = timedelta(minutes=4)
 
-logger = logging.getLogger("schedd.worker")
+UNSTABLE_TEXT = (
+    "the first job process has another revision than its worker, so this worker cannot notice a "
+    "deploy: restart it if you have just deployed, or make the options of jobs equal in each import"
+)
+
+logger = get_logger("schedd.worker")
 
 
 @dataclass(frozen=True)
@@ -55,6 +63,8 @@ class ProcessSettings:
     """How long a job may go on after it was told to stop."""
     jobs_max: float = math.inf
     memory_bytes_max: float = math.inf
+    code: str = ""
+    """The revision and version of the application that the worker has loaded."""
 
 
 class ProcessCrashed(Exception):
@@ -82,9 +92,12 @@ class ProcessPool:
         self._keepers: list[asyncio.Task[None]] = []
         self.start_failure: Optional[str] = None
         self._has_started = False
+        self._compares_code = True
+        self.is_outdated = False
+        """Whether a process has found newly deployed code. None is started after that."""
 
     def start(self, on_change: Callable[[], None]) -> None:
-        """Starts the processes. `on_change` is called whenever there may be more room."""
+        """Starts the processes. `on_change` is called if there may be more room, or new code."""
         self._on_change = on_change
         self._has_changed = asyncio.Event()
         self._keepers = [asyncio.ensure_future(self._keep_process()) for _ in range(self._count)]
@@ -129,6 +142,8 @@ class ProcessPool:
     async def _run(self, tasks: list[WorkerTask]) -> Sequence[Outcome]:
         # There is normally an idle process, unless it has died since the poll was sent.
         while (process := next((one for one in self._processes if one.is_idle), None)) is None:
+            if self.is_outdated:
+                return [RELEASED] * len(tasks)
             self._has_changed.clear()
             await self._has_changed.wait()
         outcomes = process.run(tasks)
@@ -139,8 +154,8 @@ class ProcessPool:
 
     async def _keep_process(self) -> None:
         """Fills one place in the pool with one process after another."""
-        while True:
-            process = _Process(self._settings, self._on_idle)
+        while not self.is_outdated:
+            process = _Process(self._settings, self._on_idle, self._accept_changed_code)
             self._processes.add(process)
             try:
                 ending = await process.live()
@@ -154,6 +169,16 @@ class ProcessPool:
                 self._on_change()
                 await asyncio.sleep(RESTART_PAUSE_SECONDS)
 
+    def _accept_changed_code(self) -> bool:
+        """Returns whether a process may run jobs although its code is not the worker's."""
+        # If the revision differs in every import, as with the present time in a schedule, the
+        # worker would restart for ever.
+        if self._compares_code and not self._has_started:
+            self._compares_code = False
+            logger.warning(UNSTABLE_TEXT)
+        self.is_outdated = self._compares_code
+        return not self.is_outdated
+
     def _on_idle(self) -> None:
         self._has_started, self.start_failure = True, None
         self._has_changed.set()
@@ -163,11 +188,18 @@ class ProcessPool:
 class _Process:
     """The worker's side of one job process."""
 
-    def __init__(self, settings: ProcessSettings, on_idle: Callable[[], None]) -> None:
+    def __init__(
+        self,
+        settings: ProcessSettings,
+        on_idle: Callable[[], None],
+        accept_changed_code: Callable[[], bool],
+    ) -> None:
         self.is_ready = False
         self.tasks: dict[AttemptKey, WorkerTask] = {}
         self._settings = settings
         self._on_idle = on_idle
+        self._accept_changed_code = accept_changed_code
+        self._is_refused = False
         self._loop = asyncio.get_running_loop()
         self._outcomes: Optional[asyncio.Future[Sequence[Outcome]]] = None
         self._deadlines: dict[AttemptKey, float] = {}
@@ -191,7 +223,11 @@ class _Process:
                 self._child = await asyncio.create_subprocess_exec(
                     *self._settings.command,
                     stdin=asyncio.subprocess.DEVNULL,
-                    env={**os.environ, messages.SOCKET_VARIABLE: str(theirs.fileno())},
+                    env={
+                        **os.environ,
+                        messages.SOCKET_VARIABLE: str(theirs.fileno()),
+                        messages.CODE_VARIABLE: self._settings.code,
+                    },
                     pass_fds=[theirs.fileno()],
                     start_new_session=True,
                 )
@@ -287,9 +323,13 @@ class _Process:
             self._finish(message.outcomes)
             self._retire_if_worn(message.memory_bytes)
             self._on_idle()
+        elif isinstance(message, messages.Changed):
+            self._is_refused = not self._accept_changed_code()
         else:
             self.is_ready = True
             self._kill_at(math.inf)
+            if self._is_refused:
+                self._retire()
             self._on_idle()
 
     def _finish(self, outcomes: Sequence[Outcome]) -> None:

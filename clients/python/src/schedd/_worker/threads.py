@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import contextvars
 import inspect
-import logging
 import queue
 import sys
 import threading
@@ -12,11 +11,12 @@ from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, NamedTuple, Optional, TypeVar
 
 from schedd._async.runtime import await_fully
+from schedd._callbacks import get_logger
 from schedd._worker.task import current_batch
 
 T = TypeVar("T")
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 # In a handler's thread, this is a future on the worker's loop that resolves at an abort.
 _thread_abort: "contextvars.ContextVar[asyncio.Future[None]]" = contextvars.ContextVar("abort")

@@ -17,7 +17,6 @@ from django.utils.module_loading import import_string
 from schedd import (
     App,
     AsyncClient,
-    AsyncWorker,
     Client,
     JobDefaults,
     Middleware,
@@ -30,6 +29,7 @@ from schedd._errors import invalid_argument
 from schedd._jobs.calls import Submission
 from schedd._jobs.middleware import check_middleware
 from schedd._jobs.producer import EnqueueHook, NewJob, check_enqueue_hook
+from schedd._jobs.worker import AppWorker
 from schedd._outbox_rows import PayloadLimit, build_row
 from schedd._settings import ApiKey, Tls
 from schedd._task_limits import check_limits
@@ -135,7 +135,7 @@ class DjangoApp(App):
         if not self._is_eager:
             super().declare()
 
-    def _build_worker(self, *args: Any, **kwargs: Any) -> AsyncWorker:
+    def _build_worker(self, *args: Any, **kwargs: Any) -> AppWorker:
         if self._is_eager:
             raise ImproperlyConfigured("SCHEDD: EAGER: is on, so jobs never reach a worker")
         return super()._build_worker(*args, **kwargs)

@@ -1,7 +1,6 @@
 """Runs one attempt of a task of `django.tasks`, and sends signals that agree with its outcome."""
 
 import contextlib
-import traceback
 from typing import Any
 
 from asgiref.sync import sync_to_async
@@ -13,6 +12,7 @@ from django.utils.json import normalize_json
 
 from schedd import NonRetryableError, Snooze, WorkerTask
 from schedd._jobs.middleware import forbids_retry
+from schedd._raised import format_stack
 from schedd._worker.handlers import handler_name_of
 from schedd.contrib.django._app import configured_app
 from schedd.contrib.django._task_results import set_fields
@@ -70,7 +70,7 @@ class TaskRun:
 
     def _fail(self, error: BaseException) -> None:
         path = f"{type(error).__module__}.{type(error).__qualname__}"
-        trace = "".join(traceback.format_exception(type(error), error, error.__traceback__))
+        trace = format_stack(error)
         self._result.errors.append(TaskError(exception_class_path=path, traceback=trace))
         if self._ends_task(error):
             self._finish(TaskResultStatus.FAILED, None)
