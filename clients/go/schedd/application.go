@@ -161,6 +161,7 @@ func (a *Application) Work(ctx context.Context) error {
 // [Worker.Run] and returns nil. It waits if the cluster is unreachable, and fails if the cluster
 // refuses the declaration.
 func (a *Application) Run(ctx context.Context) error {
+	defer surviveBrokenOutput()()
 	declarer, err := a.newDeclarer()
 	if err != nil {
 		return err

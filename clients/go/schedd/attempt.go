@@ -214,7 +214,7 @@ func (a *attempt) handle(ctx context.Context) report {
 		a.job.steps.watch = watched
 		result, err := a.worker.findHandler(a.job.Task.Target)(watched, a.job)
 		seenStop := watched.findSeenStop()
-		err = cmp.Or(err, a.job.starts.finish())
+		err = cmp.Or(tameError(err), a.job.starts.finish())
 		// A handler that has seen its context end may have skipped work, so its return is not a
 		// success (CLIENT-25). Only a run that a later run replaces is allowed to return early.
 		if err == nil && seenStop != ErrRunReplaced {

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"runtime"
 	"strings"
 	"time"
 )
@@ -108,6 +109,8 @@ func NewClient(config Config) (*Client, error) {
 	if config.OnWarning == nil {
 		config.OnWarning = newWarningLog()
 	}
+	config.guardHooks()
+	ownsTransport := config.Transport == nil
 	if config.Transport == nil {
 		if config.Transport, err = newTransport(config); err != nil {
 			return nil, err
@@ -118,6 +121,13 @@ func NewClient(config Config) (*Client, error) {
 		// Nodes never redirect. Following a proxy's redirect would turn a write into a GET.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
+	if ownsTransport {
+		// A program that makes a client for each request, and closes none, would otherwise keep a
+		// socket and two goroutines for each until they have been idle for a minute.
+		runtime.AddCleanup(shared.http, guardedTransport.CloseIdleConnections, guardedTransport{config.Transport})
+	} else {
+		shared.http.Transport = guardedTransport{config.Transport}
+	}
 	nodes.http = shared.http
 	return shared.InNamespace(config.Namespace), nil
 }

@@ -143,7 +143,7 @@ func (c *collector[In, Out]) call(members []*member[In, Out]) {
 			if err != nil {
 				member.outcome <- Outcome[Out]{Err: err}
 			} else {
-				member.outcome <- outcomes[i]
+				member.outcome <- Outcome[Out]{outcomes[i].Result, tameError(outcomes[i].Err)}
 			}
 		}
 	}()

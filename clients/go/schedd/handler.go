@@ -95,7 +95,7 @@ func Permanent(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &permanentError{err}
+	return &permanentError{tameError(err)}
 }
 
 // RetryAfter marks an error so that the next attempt waits at least delay, up to 366 days. It
@@ -104,7 +104,7 @@ func RetryAfter(delay time.Duration, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &retryAfterError{err, delay}
+	return &retryAfterError{tameError(err), delay}
 }
 
 // Snooze returns an error that postpones the task by 1 second to 366 days, without using up an
@@ -131,7 +131,7 @@ type panicError struct {
 	stack []byte
 }
 
-func (e *panicError) Error() string { return fmt.Sprint("panic: ", e.value) }
+func (e *panicError) Error() string { return "panic: " + describePanic(e.value) }
 
 func (e *panicError) ErrorType() string { return "panic" }
 

@@ -51,6 +51,7 @@ func callThrough[Out any](ctx context.Context, middleware []Middleware, call *Jo
 		if cause := recover(); cause != nil {
 			err = &panicError{cause, debug.Stack()}
 		}
+		err = tameError(err)
 	}()
 	if len(middleware) == 0 {
 		return run(ctx)
@@ -87,7 +88,13 @@ func applyRetryOn(ctx context.Context, job *Job, retryOn func(error) bool, err e
 	}
 	later, snooze := (*retryAfterError)(nil), (*snoozeError)(nil)
 	isMisuse := errors.Is(err, errNextNotCalled) || errors.Is(err, errNextCalledTwice)
-	if isMisuse || job.hasMadeWay(err) || errors.As(err, &later) || errors.As(err, &snooze) || retryOn(err) {
+	if isMisuse || job.hasMadeWay(err) || errors.As(err, &later) || errors.As(err, &snooze) {
+		return err
+	}
+	// If retryOn panics, the job is retried, and its record keeps the job's own error.
+	isRetried := true
+	callHook(job.processLogger(), "RetryOn", err, func() { isRetried = retryOn(err) })
+	if isRetried {
 		return err
 	}
 	return Permanent(err)

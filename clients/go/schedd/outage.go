@@ -3,7 +3,10 @@
 
 package schedd
 
-import "sync"
+import (
+	"strings"
+	"sync"
+)
 
 type outage struct {
 	// causes holds the causes of the failures since the last call that succeeded.
@@ -20,6 +23,8 @@ func (o *outage) record(err *Error) bool {
 	cause := suggestEndpointFix(err.cause)
 	if err.Answered {
 		cause = string(err.Code)
+	} else if strings.HasPrefix(err.Message, noToken) {
+		cause = noToken
 	}
 	if previous, _ := o.causeByEndpoint.Swap(err.Endpoint, cause); previous == cause {
 		return false

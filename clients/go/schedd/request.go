@@ -24,6 +24,7 @@ import (
 const (
 	userAgent        = "schedd-go/0.11.0"
 	responseBytesMax = 32 << 20
+	noToken          = "no token to send: "
 )
 
 type object = protojson.Object
@@ -146,7 +147,7 @@ func (c *Client) buildHTTPRequest(ctx context.Context, r *request, at string) (*
 	key := c.config.APIKey
 	if c.config.Token != nil {
 		if key, err = c.config.Token(); err != nil {
-			message := "no token to send: " + err.Error()
+			message := noToken + err.Error()
 			return nil, &Error{Code: ErrUnavailable, Message: message, TryAgain: TryAgainYes, cause: err}
 		}
 	}

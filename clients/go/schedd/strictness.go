@@ -46,6 +46,6 @@ func (d *Definition[In, Out]) warnOrRefuse(code, field, why string) error {
 
 func (d *Definition[In, Out]) warn(code, field, why string) {
 	if _, hasWarned := warnedJobs.LoadOrStore([2]string{d.name, code}, true); !hasWarned {
-		slog.Warn("schedd: the job "+d.name+": "+field+": "+why, "code", code)
+		guardLogger(slog.Default()).Warn("schedd: the job "+d.name+": "+field+": "+why, "code", code)
 	}
 }

@@ -77,7 +77,7 @@ type WorkerConfig struct {
 
 // logger looks up slog.Default on each call, because a program may set it after the worker has
 // started.
-func (c *WorkerConfig) logger() *slog.Logger { return cmp.Or(c.Logger, slog.Default()) }
+func (c *WorkerConfig) logger() *slog.Logger { return guardLogger(cmp.Or(c.Logger, slog.Default())) }
 
 // Worker runs the tasks whose target is a worker. It fails over between nodes and keeps its leases.
 type Worker struct {
@@ -141,6 +141,7 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	if config.OnHandlerError == nil {
 		config.OnHandlerError = logFailure
 	}
+	config.guardHooks()
 	switch {
 	case len(config.Handlers)+len(config.Batches) == 0:
 		return nil, invalid("Handlers", `are needed: one for each name, or "*" for all`)
@@ -191,6 +192,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	if w.hasRun.Swap(true) {
 		return errors.New("schedd: this worker has run already; make a new one")
 	}
+	defer surviveBrokenOutput()()
 	defer w.reporting.end(nil)
 	defer context.AfterFunc(ctx, func() {
 		if count := w.runningCount.Load(); count > 0 {

@@ -87,6 +87,7 @@ func NewReceiver(config Config) (*Receiver, error) {
 	if config.OnError == nil {
 		config.OnError = func(id string, err error) { slog.Error("schedd webhook", "task", id, "error", err) }
 	}
+	config.OnError = guardOnError(config.OnError)
 	requests := make(chan struct{}, cmp.Or(config.MaxRequests, defaultMaxRequests))
 	receiver := &Receiver{config: config, requests: requests}
 	if config.Unsigned {
@@ -192,6 +193,14 @@ func (r *Receiver) tryOnce(ctx context.Context, key string, delivery Delivery) (
 		return string(encoded), stored.isFinal(), err
 	}
 	return r.config.Store.Once(ctx, key, delivery.FencingToken, work)
+}
+
+// guardOnError drops a panic of OnError, which would otherwise roll back completed work.
+func guardOnError(onError func(string, error)) func(string, error) {
+	return func(taskID string, err error) {
+		defer func() { _ = recover() }()
+		onError(taskID, err)
+	}
 }
 
 func answerBusy(w http.ResponseWriter, why string) {
