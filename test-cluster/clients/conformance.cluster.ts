@@ -5,6 +5,8 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { checkRotation } from '../conformance/bad-day-rotation-case.ts'
+import { programCases } from '../conformance/bad-day-program-cases.ts'
+import { type Language, runProgramCases } from '../conformance/bad-day-program.ts'
 import { type DriverOptions, DriverProcess } from '../conformance/driver-process.ts'
 import { RealNode } from '../conformance/real-node.ts'
 import { checkRestart } from '../conformance/restart-cases.ts'
@@ -32,6 +34,13 @@ test('the conformance suite', async (t) => {
       const driver = new DriverProcess(options)
       drivers.push(driver)
       await runConformance(sub, real, driver, options.lacks)
+    })
+  }
+  for (const [name, prepare] of Object.entries(clients).filter(([one]) => isChosen(one))) {
+    await t.test(`${name} survives its user's program`, { concurrency: 3 }, async (sub) => {
+      const options = await prepare(sub)
+      const language = name.split(' ')[0] as Language
+      if (options) await runProgramCases(sub, programCases, real, { ...options, language })
     })
   }
   await t.test('writes and results of an outage arrive after it', () => checkRestart(real, drivers))

@@ -224,6 +224,10 @@ async function serve(): Promise<'ended' | 'work'> {
   return 'ended'
 }
 
+if (process.env['BAD_DAY'] !== undefined) {
+  await (await import('./typescript-bad-days.ts')).runBadDay(process.env['BAD_DAY'])
+  process.exit(0)
+}
 if ((await serve()) === 'ended') process.exit(0)
 // The process has to end by itself when the worker has stopped, as a user's program would.
 await app.work()

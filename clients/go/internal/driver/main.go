@@ -62,6 +62,10 @@ func writeMessage(m message) {
 }
 
 func main() {
+	if day := os.Getenv("BAD_DAY"); day != "" {
+		runBadDay(day)
+		return
+	}
 	input := json.NewDecoder(os.Stdin)
 	for {
 		var c command

@@ -5,10 +5,11 @@ import concurrent.futures
 import contextlib
 import json
 import logging
+import os
 import sys
 from typing import Literal, Optional
 
-from driver import connections, fields, jobs
+from driver import bad_days, connections, fields, jobs
 from driver.protocol import Json, describe_error, write
 from driver.sessions import Session, runs, verify
 
@@ -68,6 +69,9 @@ async def serve() -> Literal["ended", "work"]:
     return "ended"
 
 
+if "BAD_DAY" in os.environ:
+    bad_days.run(os.environ["BAD_DAY"])
+    sys.exit()
 logging.getLogger("schedd").setLevel(logging.CRITICAL)
 if asyncio.run(serve()) == "work":
     logging.getLogger("schedd").setLevel(logging.NOTSET)
