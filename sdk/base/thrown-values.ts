@@ -1,6 +1,6 @@
 // Describes what a user's code has thrown. That can be any value: an API's plain error object, an
 // Error of another realm, or one whose message is empty, is no string, or is a getter that throws.
-//   CLIENT-42. Whatever a handler throws, its attempt is reported, with a message that is not empty.
+//   CLIENT-42. Whatever a handler throws, its attempt is reported with a readable message.
 
 import { inspect } from 'node:util'
 

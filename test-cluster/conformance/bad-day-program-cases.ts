@@ -1,6 +1,6 @@
 // Conformance cases for what a user's own program does to a client: callbacks that fail, a log that
-// cannot be written, odd errors, two copies of the package, reloads, and clients that nobody closes.
-// A failure means that such a program ends or strands its worker, loses an outcome, or leaks.
+// cannot be written, odd errors, two copies of the package, reloads, and unclosed clients. A
+// failure means that such a program ends or strands its worker, loses an outcome, or leaks.
 
 import assert from 'node:assert/strict'
 import type { Task } from '#sdk'

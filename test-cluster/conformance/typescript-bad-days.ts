@@ -67,21 +67,21 @@ async function work(breakCallback?: (name: string) => () => never): Promise<void
   const broken = (...names: string[]): object =>
     breakCallback ? Object.fromEntries(names.map((one) => [one, breakCallback(one)])) : {}
   const jobs = [
-    job('succeed', { run: (_: Input) => say('succeeding') }),
-    job('wrapped', { run: (_: Input) => {} }),
+    job('succeed', { run: () => say('succeeding') }),
+    job('wrapped', { run: () => {} }),
     job('fail', {
       ...broken('retryOn'),
-      run(_: Input) {
+      run() {
         throw new Error('declined')
       },
     }),
     job('warn', {
-      async run(_: Input): Promise<void> {
+      async run(): Promise<void> {
         await app.client.schedules.create({ cron: '0 9 31 * *', task: { worker: {} } })
       },
     }),
     job('outlast', {
-      async run(_: Input) {
+      async run() {
         say('outlast begins')
         await new Promise<void>((resolve) => (onUnusableKey = resolve))
         say('outlast returns')
