@@ -92,12 +92,7 @@ export class TlsContext {
     if (problem === this.#lastProblem) return
     this.#lastProblem = problem
     const message = `the TLS files cannot be used, so their last contents stay in use: ${problem}`
-    try {
-      this.#onWarning({ code: 'TLS_FILES_UNUSABLE', field: 'tls', message })
-    } catch (error) {
-      // The call that happened to look at the files must go on.
-      console.error('schedd: onWarning has failed:', error)
-    }
+    this.#onWarning({ code: 'TLS_FILES_UNUSABLE', field: 'tls', message })
   }
 }
 

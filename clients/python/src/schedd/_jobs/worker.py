@@ -31,6 +31,7 @@ OUTDATED_TEXT = (
     "worker %s: a new job process has found newly deployed code, so the worker takes no more jobs, "
     "and restarts when its running ones (%d) have ended"
 )
+OUTDATED_REASON = "the worker has found newly deployed code, and restarts when its jobs have ended"
 
 logger = get_logger("schedd.worker")
 
@@ -58,7 +59,7 @@ class AppWorker(AsyncWorker):
     def _check_health(self) -> Health:
         health = super()._check_health()
         if self.is_outdated:
-            return health._replace(status="stopping")
+            return health._replace(status="stopping", reason=OUTDATED_REASON)
         if health.status != "starting" or self._declare_failure is None:
             return health
         reason = explain_no_contact(self._declare_failure)
