@@ -33,10 +33,13 @@ const absent = TypeFlags.Undefined | TypeFlags.Null
 export class TypeComparison {
   readonly breaks: Set<string> = new Set()
   readonly #reader: TypeReader
+  readonly #findExport: (name: string) => Type | undefined
   readonly #visited = new Set<string>()
 
-  constructor(reader: TypeReader) {
+  /** `findExport` returns the type that is exported under a name today. */
+  constructor(reader: TypeReader, findExport: (name: string) => Type | undefined) {
     this.#reader = reader
+    this.#findExport = findExport
   }
 
   compare(old: Type | undefined, now: Type | undefined, place: Place): void {
@@ -131,9 +134,12 @@ export class TypeComparison {
     // No program can build an object that has private members, so it gives us one of ours.
     if (isGiven && old.hasPrivateMembers) return
     const isMethods = ({ type }: Member): boolean => this.#reader.isMethodOrMethods(type)
+    const mayGrow = (): boolean =>
+      place.mayGainMethods &&
+      this.#isSameInterface([oldType, newType]) &&
+      [...old.members.values()].some(isMethods)
     const mayBeNew = (member: Member): boolean =>
-      member.isOptional ||
-      (place.mayGainMethods && isMethods(member) && [...old.members.values()].some(isMethods))
+      member.isOptional || (isMethods(member) && mayGrow())
     for (const name of new Set([...old.members.keys(), ...now.members.keys()])) {
       const [was, is] = [old.members.get(name), now.members.get(name)]
       const at = { ...place, path: `${place.path}.${name}` }
@@ -152,6 +158,15 @@ export class TypeComparison {
       if (is === undefined) this.#report(place, 'has lost a signature')
       else this.#compareOverloads([was, is], place)
     }
+  }
+
+  /**
+   * An interface may gain a method, but a place may not ask for a larger interface instead. A
+   * program that has a value of the released interface could no longer pass it there.
+   */
+  #isSameInterface([old, now]: Pair<Type>): boolean {
+    const name = old.getSymbol()?.name ?? ''
+    return (this.#findExport(name)?.getSymbol()?.name ?? name) === (now.getSymbol()?.name ?? '')
   }
 
   #compareMembers([was, is]: Pair<Member>, place: Place): void {

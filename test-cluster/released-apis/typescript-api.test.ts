@@ -39,9 +39,13 @@ const cases: readonly (readonly [source: string, ...breaks: string[]])[] = [
   ['export function f(run: (a: 1, «→b: 1») => void) {}'],
   ['export function f(run: () => «unknown→string») {}', 'f(run)() was unknown, and is string'],
   [
-    `export interface Context { a(): void }; interface More extends Context { b: 1 }
+    `export interface Context { a(): void }; interface More extends Context { b(): void }
      export type Run<T> = T extends 1 ? never : (context: «Context→More») => T`,
     'More.b is new, and must be optional',
+  ],
+  [
+    `export interface Context { a(): void; «→b(): void» }
+     export «interface More extends Context {}→type More = Context»`,
   ],
 ]
 

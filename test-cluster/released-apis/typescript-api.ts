@@ -46,11 +46,12 @@ export function loadTypes(t: TestContext, files: readonly string[]): TypeReader 
 
 /** Returns one sentence for each change that could stop a program of the release from compiling. */
 export function listTypeBreaks(reader: TypeReader, entries: readonly EntryFile[]): string[] {
-  const comparison = new TypeComparison(reader)
-  for (const [released, today] of entries) {
-    const exports = readExports(reader.project, today)
+  const todays = entries.map(([, today]) => readExports(reader.project, today))
+  const findExport = (name: string) => todays.find((one) => one.has(name))?.get(name)?.type
+  const comparison = new TypeComparison(reader, findExport)
+  for (const [at, [released]] of entries.entries()) {
     for (const [path, old] of readExports(reader.project, released)) {
-      const now = exports.get(path)
+      const now = todays[at]?.get(path)
       if (now === undefined || (old.value && !now.value) || (old.type && !now.type)) {
         comparison.breaks.add(`${path} is no longer exported`)
         continue
