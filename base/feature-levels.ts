@@ -132,6 +132,8 @@ export const rulesSince = {
   serverIdsAreProtected: 15,
   /** Retries, sleeps and deadlines ignore a shard clock that has run ahead (PRESENT-1). */
   waitsCountFromPresent: 15,
+  /** Under SKIP, an occurrence waits for redriven and backfilled runs (SCHEDULE-20). */
+  occurrencesWaitForRepairs: 15,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */

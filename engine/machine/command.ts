@@ -427,6 +427,8 @@ export type StepItem =
        * overlap policy says (SCHEDULE-12).
        */
       readonly isOwed?: boolean | undefined
+      /** See `RunOrigin.listedTimes`. */
+      readonly listedTimes?: readonly number[] | undefined
     }
   | {
       readonly type: 'skip'
@@ -525,7 +527,12 @@ export interface ResumeSchedule extends ConditionalWrite {
 export interface TriggerSchedule extends ConditionalWrite {
   readonly type: 'TriggerSchedule'
   readonly source: 'MANUAL' | 'BACKFILL'
-  readonly runs: readonly { readonly nominalMs: number; readonly fireAtMs: number }[]
+  readonly runs: readonly {
+    readonly nominalMs: number
+    readonly fireAtMs: number
+    /** See `RunOrigin.listedTimes`. */
+    readonly listedTimes?: readonly number[] | undefined
+  }[]
   /** If false, a run whose nominal time is already taken uses the next free millisecond. */
   readonly isExact: boolean
   /** Overrides the schedule's overlap policy for these runs. */

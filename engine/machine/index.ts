@@ -58,6 +58,8 @@ export { findStepFault, mayStoreSteps } from './steps/save-step.ts'
 export { findStep, listWaitingSteps } from './steps/step-list.ts'
 export * from './records/schedule-records.ts'
 export { occurrenceKey, parseOccurrenceKey } from './schedules/occurrence-name.ts'
+export { computeMoveDaysMax } from './schedules/moved-runs.ts'
+export { areRepairsInTheWay } from './schedules/run-slots.ts'
 export {
   collectedBytes,
   contentBytes,

@@ -68,6 +68,12 @@ export const limits = {
    * overlap policy cannot cancel them.
    */
   runsListedMax: 1_000,
+  /**
+   * How many days a calendar is assumed to move a run at most, where no record says so. It covers
+   * the longest public holidays. A higher value would mistake more runs of a changed schedule for
+   * moved ones.
+   */
+  moveDaysAssumed: 14,
   /** A run that is retried until the next one is due gets a maximum age within these bounds. */
   runAgeMsMin: 600_000,
   runAgeMsMax: 3 * 86_400_000,

@@ -58,7 +58,7 @@ export class EarlierDays {
   /** Returns the pins that hold once the occurrence at `timeMs` has been run or skipped. */
   pinOccurrence(timeMs: number): PinnedDays {
     const runDay = this.#days.toLocalDay(timeMs)
-    const lastClosedDay = this.#listClosedAfter(runDay).at(-1) ?? runDay
+    const lastClosedDay = this.listClosedAfter(runDay).at(-1) ?? runDay
     return { runDay, lastClosedDay, keptDay: this.#findWorkingDayAfter(runDay) }
   }
 
@@ -71,7 +71,7 @@ export class EarlierDays {
     const day = this.#days.toLocalDay(plannedMs)
     if (this.#isWorking(day) || !this.findStrandedTime(plannedMs, earliestMs, listed))
       return undefined
-    return { ...this.#pins, keptDay: this.#listClosedAfter(day - 1)[0] ?? day }
+    return { ...this.#pins, keptDay: this.listClosedAfter(day - 1)[0] ?? day }
   }
 
   /**
@@ -137,7 +137,7 @@ export class EarlierDays {
   }
 
   /** Lists the days whose times move to `day`. Times on days that are left out are skipped. */
-  #listClosedAfter(day: number): number[] {
+  listClosedAfter(day: number): number[] {
     const length = this.#findWorkingDayAfter(day) - day - 1
     return Array.from({ length }, (_, at) => day + 1 + at).filter(
       (one) => !this.#days.isLeftOut(one),
@@ -151,7 +151,7 @@ export class EarlierDays {
   #listSourcesAfter(day: number, listed: ListedTimes): number[] {
     const untilMs = this.#startOf(this.#findWorkingDayAfter(day))
     let listedDay = day
-    return this.#listClosedAfter(day).filter((closed) => {
+    return this.listClosedAfter(day).filter((closed) => {
       if (listedDay < closed) {
         listedDay = this.#days.toLocalDay(listed.find(this.#startOf(closed), untilMs) ?? untilMs)
       }

@@ -10,6 +10,7 @@
 import { closedDaysMax, DayRules } from './calendar-days.ts'
 import { EarlierDays, type ListedTimes, type PinnedDays } from './earlier-days.ts'
 import { daySeconds, timeMaxSeconds } from './months.ts'
+import { MovedTimes } from './moved-times.ts'
 import { RruleError } from './rrule-syntax.ts'
 import { type Rule, buildRules, type WallRule } from './spec-rules.ts'
 import { checkSpec, type PlainSpec, SpecError } from './spec.ts'
@@ -139,6 +140,20 @@ export class Evaluator {
 
   get movesEarlier(): boolean {
     return this.earlier !== undefined
+  }
+
+  get movesRuns(): boolean {
+    return this.days.moves
+  }
+
+  /** Relates runs to the listed times that they stand for. */
+  get movedTimes(): MovedTimes {
+    const { days, earlier } = this
+    return new MovedTimes(days, {
+      direction: earlier ? 1 : -1,
+      listClosedDays: (day) => earlier?.listClosedAfter(day) ?? days.closedBefore(day),
+      isListed: (timeMs) => this.isListed(timeMs),
+    })
   }
 
   /**

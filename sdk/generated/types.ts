@@ -4019,7 +4019,10 @@ export type ScheduleCallbackEvent =
 
 /** What happens at an occurrence while `maxConcurrentRuns` runs have not finished. */
 export type OverlapPolicy =
-  /** The occurrence is SKIPPED. */
+  /**
+   * The occurrence is SKIPPED. If only redriven or backfilled runs are in its way, the newest one
+   * waits for them.
+   */
   | 'SKIP'
   /** One occurrence waits, the newest; others are SKIPPED. */
   | 'BUFFER_ONE'

@@ -1191,7 +1191,8 @@ type TaskTemplate struct {
 type OverlapPolicy string
 
 const (
-	// The occurrence is SKIPPED.
+	// The occurrence is SKIPPED. If only redriven or backfilled runs are in its way, the newest one
+	// waits for them.
 	OverlapSkip OverlapPolicy = "OVERLAP_POLICY_SKIP"
 	// One occurrence waits, the newest; others are SKIPPED.
 	OverlapBufferOne OverlapPolicy = "OVERLAP_POLICY_BUFFER_ONE"

@@ -20,6 +20,7 @@ const texts = {
   REDRIVEN:
     'redriven in a group, chain or schedule, or at a step, instead of copied, under the same key',
   RUN_COPIED: "copied from a schedule's runs; copies ignore its overlap policy and its pause",
+  RAN_ON_ANOTHER_DAY: 'left out, because the run was on another day, before a calendar changed',
   STARTED_AGAIN: 'more would run, because the copy of a parent starts its children again',
   STILL_NEEDED: 'cannot be deleted, because a group or chain still needs them',
   HAS_CHILDREN: 'with children, which are cancelled too if unfinished, whatever the filter says',

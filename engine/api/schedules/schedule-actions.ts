@@ -35,6 +35,7 @@ import {
   type ScheduleMethods,
   buildScheduleReply,
   tryCompileTimes,
+  wouldWaitForRepairs,
   writeSchedule,
 } from './schedule-calls.ts'
 import { runsLeft } from './schedule-output.ts'
@@ -73,7 +74,8 @@ export const scheduleActionMethods: ScheduleMethods = {
     const resume = { atMs: context.clock.wallMs(), catchUp: request.catchUp, isManual: true }
     const times = request.catchUp ? tryCompileTimes(context, read.schedule) : undefined
     const moment = { nowMs: resume.atMs, allowsOwedRuns: context.router.allows('owedRuns') }
-    const releasedCount = countReleasedRuns(read.schedule, times, moment)
+    const meetsRepairs = request.catchUp && (await wouldWaitForRepairs(context, read, call))
+    const releasedCount = countReleasedRuns(read.schedule, times, moment, meetsRepairs)
     if (request.validateOnly) {
       return { schedule: await buildScheduleReply(context, read, false, call), releasedCount }
     }
@@ -145,6 +147,7 @@ function countReleasedRuns(
   schedule: ScheduleRecord,
   times: ScheduleTimes | undefined,
   moment: Moment,
+  meetsRepairs: boolean,
 ): number {
   if (!schedule.paused) return 0
   const life = lifeOf(schedule)
@@ -159,8 +162,10 @@ function countReleasedRuns(
   const room = Math.max(0, concurrentRunsMax - life.runningCount)
   const isBuffering = overlap === 'BUFFER_ALL' || overlap === 'BUFFER_ONE'
   const buffered = isBuffering ? Math.min(waiting.length, bufferMax) : waiting.length
+  // One occurrence may wait for repairs, in place of any that does so already (SCHEDULE-20).
+  const afterRepairs = meetsRepairs && !waiting.some((run) => run.awaitsRepairs) ? 1 : 0
   const bounds: Readonly<Record<Overlap, number>> = {
-    SKIP: Math.max(0, room - buffered),
+    SKIP: Math.max(afterRepairs, room - buffered),
     BUFFER_ONE: Math.max(0, room + 1 - buffered),
     BUFFER_ALL: Math.max(0, room + bufferMax - buffered),
     CANCEL_OTHER: room + concurrentRunsMax,

@@ -5,15 +5,13 @@
 import { SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs } from '#engine/kernel/wire-time'
+import type { Evaluator } from '#engine/schedule/index'
 import { findNewestTimes } from '#engine/scheduler/schedules/newest-times'
-import {
-  ScheduleCache,
-  type ScheduleTimes,
-  type TimeSources,
-} from '#engine/scheduler/schedules/schedule-times'
+import { ScheduleCache, type TimeSources } from '#engine/scheduler/schedules/schedule-times'
 import { type Command, lifeOf, occurrenceKey, type Outcome, wasPassedOver } from '#machine'
 import { apiLimits } from '#proto'
 import { buildFailure } from '../operations/bulk-step.ts'
+import { addNote } from '../operations/operation-notes.ts'
 import {
   operationLimits,
   type OperationStep,
@@ -34,6 +32,7 @@ import {
   encodeOverrides,
   withStoredOverrides,
 } from '../tasks/input/task-overrides.ts'
+import { computeMovedPageMax, hasMovedRuns, planMovedBackfill } from './moved-backfill.ts'
 import { type Overlap, parseOverlapPolicy } from './schedule-actions.ts'
 import {
   locateSchedule,
@@ -132,13 +131,27 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
     if (schedule === undefined) {
       throw new SchedulerError('SCHEDULE_NOT_FOUND', `there is no schedule ${key} any more`)
     }
-    const limit = options.onlyCounts ? countedPerPage : options.limit
-    const times = listPageTimes(cache.timesOf(schedule), details, cursor, limit)
-    const next = times.length < limit ? undefined : times.at(-1)?.toString()
-    if (options.onlyCounts || times.length === 0) {
+    const { evaluator } = cache.timesOf(schedule)
+    const isMoved = hasMovedRuns(schedule, evaluator)
+    const wanted = options.onlyCounts ? countedPerPage : options.limit
+    const limit = isMoved ? Math.min(wanted, computeMovedPageMax(schedule)) : wanted
+    const times = listPageTimes(evaluator, details, cursor, limit)
+    const { runs, movedTimes } = isMoved
+      ? await planMovedBackfill({ context, name, schedule, evaluator, call }, times)
+      : { runs: times.map((nominalMs) => ({ nominalMs })), movedTimes: [] }
+    const page: PageResult = {
+      succeeded: 0,
+      unchanged: times.length - runs.length,
+      failures: [],
+      cursor: times.length < limit ? undefined : times.at(-1)?.toString(),
+    }
+    for (const timeMs of movedTimes) addNote(page, 'RAN_ON_ANOTHER_DAY', occurrenceKey(key, timeMs))
+    if (runs.length === 0) return page
+    if (options.onlyCounts) {
+      if (isMoved) return { ...page, succeeded: runs.length }
       const open = await findTimesWithoutRun(context, name, times, options)
       for (const { nominalMs } of lifeOf(schedule).buffer) open.delete(nominalMs)
-      return { succeeded: open.size, unchanged: 0, failures: [], cursor: next }
+      return { ...page, succeeded: open.size }
     }
     const definition = withStoredOverrides(schedule.template, request)
     // After a restore, the old cluster may already have made these runs. Dating an at-most-once run
@@ -150,14 +163,15 @@ export function backfillStep(context: ShardContext & TimeSources): OperationStep
       key,
       expectedVersion: definition === undefined ? 0 : schedule.version,
       source: 'BACKFILL',
-      runs: times.map((nominalMs) => ({ nominalMs, fireAtMs })),
+      runs: runs.map((run) => ({ ...run, fireAtMs })),
       isExact: true,
       overlap: details.overlap || undefined,
       definition,
       requestHash: 0,
     }
     const { outcome } = await writeSchedule(context, name, command, call)
-    return { ...tallyOutcome(key, outcome), cursor: next }
+    const tally = tallyOutcome(key, outcome)
+    return { ...page, ...tally, unchanged: page.unchanged + tally.unchanged }
   }
 }
 
@@ -186,7 +200,7 @@ async function findTimesWithoutRun(
 
 /** Lists up to `limit` occurrence times after the cursor, in the requested order. */
 function listPageTimes(
-  { evaluator }: ScheduleTimes,
+  evaluator: Evaluator,
   { fromMs, untilMs, newestFirst }: Details,
   cursor: string,
   limit: number,

@@ -2,6 +2,7 @@
 // errors.
 
 import { assert } from '#base/assert'
+import { rulesSince } from '#base/feature-levels'
 import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import type { Output } from '#engine/kernel/wire-types'
@@ -13,6 +14,7 @@ import {
 import type { ScheduleMessage } from '#engine/shard/codec/schedule-spec'
 import { formatEtag } from '#engine/shard/task-output'
 import {
+  areRepairsInTheWay,
   type Command,
   buildInitialTask,
   lifeOf,
@@ -111,6 +113,21 @@ export async function readRun(
   const [task] = (await readShard(context, shard, { tasks }, call)).tasks
   // A caller's task can have the key of an occurrence (ID-1).
   return task?.origin === undefined ? undefined : task
+}
+
+/** Returns whether the next occurrence would wait for repaired runs (SCHEDULE-20). */
+export async function wouldWaitForRepairs(
+  context: ShardContext,
+  { shard, key, schedule }: ReadSchedule,
+  call: CallContext,
+): Promise<boolean> {
+  const life = lifeOf(schedule)
+  if (life.policy.overlap !== 'SKIP' || life.runningCount < life.policy.concurrentRunsMax)
+    return false
+  if (context.router.level < rulesSince.occurrencesWaitForRepairs) return false
+  const keys = life.runs.map((nominalMs) => occurrenceKey(key, nominalMs))
+  const { tasks } = await readShard(context, shard, { tasks: keys }, call)
+  return areRepairsInTheWay(life, (nominalMs) => tasks[life.runs.indexOf(nominalMs)])
 }
 
 export async function writeSchedule(

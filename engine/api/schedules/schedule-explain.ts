@@ -38,6 +38,7 @@ import {
   type ReadSchedule,
   type ScheduleContext,
   type ScheduleMethods,
+  wouldWaitForRepairs,
 } from './schedule-calls.ts'
 import { compileUnsavedSpec } from './schedule-input.ts'
 import { findNextRunnableMs, runsLeft } from './schedule-output.ts'
@@ -194,6 +195,9 @@ async function explainRecordedOccurrence(
 ): Promise<Explanation | undefined> {
   const waiting = lifeOf(read.schedule).buffer.find(({ nominalMs }) => nominalMs === atMs)
   if (waiting !== undefined) {
+    if (waiting.awaitsRepairs === true) {
+      return buildExplanation('WAITING', 'it waits for a redriven or backfilled run to end', atMs)
+    }
     const why = waiting.isOwed === true ? 'to be caught up with' : 'by the overlap policy'
     return buildExplanation('WAITING', `it waits for a run to end, ${why}`, atMs)
   }
@@ -217,7 +221,9 @@ async function explainBlockingRuns(
   const { policy, runningCount, runs } = lifeOf(read.schedule)
   if (policy.overlap === 'ALLOW_ALL' || runningCount < policy.concurrentRunsMax) return []
   const fate = {
-    SKIP: 'later occurrences are skipped',
+    SKIP: (await wouldWaitForRepairs(context, read, call))
+      ? 'the newest occurrence waits for this repair'
+      : 'later occurrences are skipped',
     BUFFER_ONE: 'later occurrences wait, and only the newest is kept',
     BUFFER_ALL: 'later occurrences wait',
     CANCEL_OTHER: 'the next occurrence cancels it',

@@ -10,6 +10,7 @@ import { timestampMs, toDuration } from '#engine/kernel/wire-time'
 import { ScheduleModel } from '#engine/scheduler/testing/schedule-model'
 import type { OverlapPolicy, SchedulePolicy } from '#machine'
 import { listSeeds } from '#seeds'
+import { playCalendarRepairs } from '../testing/random-calendar-repairs.ts'
 import { type Action, runActions, type World as RunWorld } from '../testing/random-run-actions.ts'
 import { playTimeChanges } from '../testing/random-time-changes.ts'
 import { runId, runOperation, startAtLevel, tryLease } from '../testing/run-actions.ts'
@@ -39,7 +40,8 @@ const everyMsOf = (prng: Prng): number => prng.pick([20_000, 60_000, 900_000])
 
 function policyOf(prng: Prng): SchedulePolicy {
   return {
-    overlap: prng.pick(overlaps),
+    // Most schedules have the default policy.
+    overlap: prng.pick([...overlaps, 'SKIP', 'SKIP', 'SKIP'] as const),
     concurrentRunsMax: prng.pick([1, 1, 2, 3]),
     bufferMax: prng.pick([1, 3, 50]),
     catchup: prng.pick(['SKIP', 'ONCE', 'ALL']),
@@ -287,4 +289,6 @@ for (const seed of listSeeds(3)) {
   test(`a schedule is what the model says, seed ${seed}`, (t) => play(t, seed))
   test(`new times repeat or drop no period without a warning, seed ${seed}`, (t) =>
     playTimeChanges(t, seed))
+  test(`backfills run each time once, however the calendar changes, seed ${seed}`, (t) =>
+    playCalendarRepairs(t, seed))
 }

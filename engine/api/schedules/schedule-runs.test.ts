@@ -269,3 +269,38 @@ test("a purge counts and cancels the buffers of its queue's schedules, and no ot
   }
   assert.equal((await get(fixture)).stats.bufferedCount, 299)
 })
+
+test('under SKIP, the newest occurrence waits for a redriven run (SCHEDULE-20)', async (t) => {
+  const { fixture, id, pass, failNext, redriveAll, states } = await setUp(t, 'SKIP')
+  await failNext(1)
+  await redriveAll()
+  await fixture.run(id(1), 'FAILED_RETRYABLE')
+  type Explained = { readonly explanations: readonly { readonly message: string }[] }
+  const { explanations } = await fixture.schedules<Explained>('ExplainSchedule', { scheduleId })
+  assert.match(explanations.map(({ message }) => message).join(), /the newest occurrence waits/)
+  await fixture.schedules('PauseSchedule', { scheduleId })
+  await pass(1)
+  const resume = { scheduleId, catchUp: true }
+  const resumed = await fixture.schedules<{ releasedCount: number }>('ResumeSchedule', resume)
+  assert.equal(Number(resumed.releasedCount), 1)
+  await fixture.lead()
+  await pass(1)
+  assert.equal(await states(), 'READY, SKIPPED OVERLAP, READY')
+  assert.equal(await tryLease(fixture, id(3)), false)
+  await fixture.run(id(1), 'SUCCEEDED')
+  assert.equal(await tryLease(fixture, id(3)), true)
+  await pass(1)
+  assert.equal(await states(), 'COMPLETED, SKIPPED OVERLAP, RUNNING, SKIPPED OVERLAP')
+})
+
+for (const [level, fate] of [
+  [14, 'SKIPPED OVERLAP'],
+  [15, 'READY'],
+] as const) {
+  test(`at level ${level}, an occurrence that meets a backfill is ${fate} (SCHEDULE-20)`, async (t) => {
+    const { pass, backfill, states } = await setUp(t, 'SKIP', {}, level)
+    await backfill(-2, -1)
+    await pass(1)
+    assert.equal(await states(), `READY, READY, ${fate}`)
+  })
+}

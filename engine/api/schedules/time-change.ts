@@ -67,6 +67,11 @@ export function planContinuation(change: TimeChange): Continuation {
   if (before === undefined || nextMs === undefined) return plain
   if (nextMs <= change.nowMs) return { ...plain, warnings: checkCatchUp(change, before, settledMs) }
   if (hasSameTimes && plannedMs <= change.nowMs) return plain
+  // If a day was closed after its run, that run reappears on a later day, which may be far enough
+  // away to look like another period.
+  if (hasSameTimes && after.movesLater && nextMs < plannedMs && last.nominalMs !== 0) {
+    if (!after.listsBetween(last.nominalMs, nextMs)) return { ...plain, keptNextMs: plannedMs }
+  }
 
   const effect = comparePeriods({ before, after, last, plannedMs, nextMs })
   if (effect === undefined) return plain

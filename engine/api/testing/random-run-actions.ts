@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import type { Prng } from '#base/prng'
 import type { ModelRun, ScheduleModel } from '#engine/scheduler/testing/schedule-model'
-import { expire, runId, runOperation, startMember, tryLease } from './run-actions.ts'
+import { expire, readRecord, runId, runOperation, startMember, tryLease } from './run-actions.ts'
 import type { ScheduleFixture } from './schedule-fixture.ts'
 import { at } from './schedule-requests.ts'
 
@@ -28,6 +28,8 @@ export const runActions: readonly Action[] = [
   [1, bulkDelete],
   [3, redrive],
   [2, bulkRedrive],
+  [2, rerun],
+  [1, bulkRerun],
   [1, runNow],
   [1, bulkRunNow],
   [1, editRun],
@@ -68,10 +70,18 @@ async function lease(fixture: ScheduleFixture, run: ModelRun): Promise<void> {
 
 async function finish(world: World, run: ModelRun, succeeds: boolean): Promise<void> {
   const { prng, model, fixture } = world
-  const failure = prng.pick(['FAILED_RETRYABLE', 'FAILED_PERMANENT'] as const)
+  // A member inherits the retry policy of its run, but the model knows no retries of members.
+  const mayRetry = run.member === undefined && prng.pick([true, false])
+  const failure = mayRetry ? 'FAILED_RETRYABLE' : 'FAILED_PERMANENT'
   await fixture.end(run.member ?? runId(run.nominalMs), succeeds ? 'SUCCEEDED' : failure)
   const givesWay = run.isReplaced && failure === 'FAILED_RETRYABLE'
   run.isLeased = false
+  // A rerun has given the run a second attempt. It keeps its slot, and is made due again.
+  if (!run.isReplaced && readRecord(fixture, runId(run.nominalMs)).state === 'RETRYING') {
+    assert.ok(run.isRedriven === true && failure === 'FAILED_RETRYABLE')
+    await fixture.ask('TaskService/RunTask', { taskId: runId(run.nominalMs) })
+    return
+  }
   model.end(run, succeeds ? 'COMPLETED' : givesWay ? 'CANCELLED' : 'FAILED', fixture.nowMs)
 }
 
@@ -168,6 +178,27 @@ async function redrive({ prng, model, fixture }: World): Promise<void> {
 async function bulkRedrive({ model, fixture }: World): Promise<void> {
   await runOperation(fixture, 'QueueService/RedriveDeadLetters', { filter: { scheduleId } })
   for (const run of model.listDeadLetters()) if (run.member === undefined) model.redrive(run)
+}
+
+/** A rerun redrives a failed run. This one also gives it a second attempt. */
+async function rerun({ prng, model, fixture }: World): Promise<void> {
+  const run = pickAny(prng, model.listDeadLetters())
+  if (run === undefined || run.member !== undefined) return
+  const taskId = runId(run.nominalMs)
+  await fixture.ask('TaskService/RerunTask', { taskId, retryPolicy: { maxAttempts: 2 } })
+  model.redrive(run)
+}
+
+/** A bulk rerun takes the tasks in the order of their creation. */
+async function bulkRerun({ model, fixture }: World): Promise<void> {
+  const filter = { scheduleId, states: ['TASK_STATE_FAILED'] }
+  const options = { maxPerSecond: 1_000 }
+  await runOperation(fixture, 'OperationService/BulkRerunTasks', { filter, options })
+  const failed = model.listDeadLetters().filter((run) => run.member === undefined)
+  for (const timeMs of [...model.created]) {
+    const run = failed.find(({ nominalMs }) => nominalMs === timeMs)
+    if (run !== undefined) model.redrive(run)
+  }
 }
 
 async function runNow({ prng, model, fixture }: World): Promise<void> {

@@ -17,6 +17,7 @@ import { BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import { ScheduleDriver } from '#engine/scheduler/schedules/schedule-driver'
 import { createCalendarLookup, ScheduleCache } from '#engine/scheduler/schedules/schedule-times'
 import { commandToFields } from '#engine/shard/codec/command-codec'
+import { downgrade } from '#engine/shard/codec/downgrade'
 import type { LoggedEvent } from '#engine/shard/event-log'
 import { restartSoloShard, type SoloShard, startSoloShard } from '#engine/testing/solo-shard'
 import type { AttemptResult, Command, Outcome } from '#machine'
@@ -62,6 +63,8 @@ export class ScheduleFixture {
    * leader.
    */
   allowsNewFields = true
+  /** The cluster's feature level otherwise. Commands lose the fields that are newer. */
+  level: number = commandLevel
   /** The node whose disk is too full for new work, if there is one. */
   fullNode: number | undefined
   /** Sets the payload size limit of the node that serves the calls. */
@@ -92,7 +95,7 @@ export class ScheduleFixture {
       shards: new Map([[local.group, local]]),
       replicasOf: () => [],
       remote: () => Promise.reject(new Error('there is no other node')),
-      level: () => (this.allowsNewFields ? commandLevel : oldestLevel),
+      level: () => (this.allowsNewFields ? this.level : oldestLevel),
     })
     const view = new ResourceView(store)
     const shardCount = (): number => 1
@@ -165,7 +168,7 @@ export class ScheduleFixture {
   async restart(options: { readonly flush: boolean }): Promise<ScheduleFixture> {
     this.runsOperations = false
     const shard = await restartSoloShard(this.t, this.shard, options)
-    return ScheduleFixture.of(this.t, shard, this.store)
+    return Object.assign(ScheduleFixture.of(this.t, shard, this.store), { level: this.level })
   }
 
   get nowMs(): number {
@@ -211,8 +214,10 @@ export class ScheduleFixture {
     for (let turn = 0; turn < turnsMax; turn += 1) {
       const { machine } = this.shard.replica
       machine.collectDue(1_000)
-      const { commands, bytes } = this.driver.plan(nowMs)
-      if (commands.length === 0) return
+      const { commands: planned, bytes } = this.driver.plan(nowMs)
+      if (planned.length === 0) return
+      const commands = downgrade(planned, this.level)
+      if (commands instanceof Error) throw commands
       const write = { commands, bytes, returnTasks: [], returnSchedules: [] }
       await this.shard.local.write(write, 5_000)
     }

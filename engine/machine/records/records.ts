@@ -299,6 +299,11 @@ export interface RunOrigin {
    * occurrences can be listed from it.
    */
   readonly times?: Uint8Array | undefined
+  /**
+   * The times that the run stands for, before calendars have moved them (moved-runs.ts). A run has
+   * them if a calendar could have moved it, even if none did.
+   */
+  readonly listedTimes?: readonly number[] | undefined
 }
 
 export const skipReasons = [

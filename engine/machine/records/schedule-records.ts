@@ -100,6 +100,10 @@ export interface BufferedRun {
   /** True for a failed run that was redriven, and so already has a task record (SCHEDULE-13). */
   readonly isRedriven?: boolean | undefined
   readonly withdrawn?: WithdrawnTask | undefined
+  /** True if the policy SKIP lets the occurrence wait for repaired runs (SCHEDULE-20). */
+  readonly awaitsRepairs?: boolean | undefined
+  /** See `RunOrigin.listedTimes`. */
+  readonly listedTimes?: readonly number[] | undefined
 }
 
 /** What clients know of a task that a pause has taken back. The run's next task inherits it. */
@@ -222,6 +226,10 @@ export interface ScheduleLife {
   /** The runs that may wait for their jitter, now or after an undo. At most `runsListedMax`. */
   readonly jittered?: readonly JitteredRun[] | undefined
   readonly pinnedDays?: PinnedDays | undefined
+  /** The farthest that a calendar has ever moved a run, in either direction. */
+  readonly moveMsMax?: number | undefined
+  /** The recent listed times whose runs have started, at most `runsListedMax` (SCHEDULE-21). */
+  readonly startedTimes?: readonly number[] | undefined
 }
 
 /** A recurring definition. Its tasks are `<key>@<nominal time>` on the same shard. */

@@ -29,13 +29,13 @@ export function wasPassedOver({ state, endReason, attemptCount, extra }: TaskRec
 /** Builds the record that a buffered occurrence will have. Its number is 0 until it is stored. */
 export function previewBufferedRun(schedule: ScheduleRecord, buffered: BufferedRun): TaskRecord {
   const { key: scheduleKey, number: scheduleNumber } = schedule
-  const { nominalMs, fireAtMs, source, missedCount, firstMissedMs } = buffered
+  const { nominalMs, fireAtMs, source, missedCount, firstMissedMs, listedTimes } = buffered
   const run = { scheduleNumber, source, missedCount, firstMissedMs, skipReason: 'NONE' } as const
   const fields = {
     key: occurrenceKey(scheduleKey, nominalMs),
     definition: { ...(buffered.definition ?? schedule.template), fireAtMs },
     requests: [],
-    origin: { scheduleKey, nominalMs, run },
+    origin: { scheduleKey, nominalMs, run: listedTimes ? { ...run, listedTimes } : run },
   }
   const task = buildInitialTask(fields, { number: 0, atMs: schedule.updatedAtMs })
   return Object.assign(task, buildInheritedFields(buffered))

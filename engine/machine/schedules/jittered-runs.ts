@@ -135,7 +135,8 @@ export function withdrawJitteredRuns(state: State, schedule: ScheduleRecord): vo
     const task = readIfWaiting(state, schedule, entry)
     if (task?.origin?.run === undefined) continue
     const { nominalMs, fireAtMs, version } = entry
-    const { source, missedCount, firstMissedMs } = task.origin.run
+    const { source, missedCount, firstMissedMs, listedTimes } = task.origin.run
+    const run = { nominalMs, fireAtMs, source, missedCount, firstMissedMs }
     const edit = task.version !== version && { definition: task.definition }
     const revision = task.extra?.revision
     const identity = isRuleActive(state, 'withdrawnRunsKeepIdentity') && {
@@ -150,7 +151,7 @@ export function withdrawJitteredRuns(state: State, schedule: ScheduleRecord): vo
         ...life,
         ...unlistJittered(life, nominalMs),
         buffer: [
-          { nominalMs, fireAtMs, source, missedCount, firstMissedMs, ...edit, ...identity },
+          { ...run, ...edit, ...identity, ...(listedTimes && { listedTimes }) },
           ...life.buffer,
         ],
         runs: life.runs.filter((ms) => ms !== nominalMs),

@@ -3,6 +3,9 @@
 // after it failed). A schedule's `life` is its policies and run-time state.
 //   SCHEDULE-13. A redriven run occupies a slot like any other. If none is free it waits in the
 //       schedule's buffer, from which no overlap policy drops it.
+//   SCHEDULE-20. A redriven or backfilled run is a "repair" of one period, and must not cost
+//       another its run. So under SKIP, the newest occurrence that lacks a slot only because of
+//       repairs waits in the buffer.
 
 import type { Outcome } from '../command.ts'
 import { stageOf } from '../records/family-records.ts'
@@ -31,6 +34,26 @@ export function updateScheduleLife(
 
 export function hasFreeSlot({ runningCount, stopping, policy }: ScheduleLife): boolean {
   return runningCount + (stopping?.length ?? 0) < policy.concurrentRunsMax
+}
+
+/**
+ * Returns whether repairs hold or await the schedule's slots, and the other runs alone would leave
+ * one free (SCHEDULE-20). `readRun` returns the task of an unfinished run.
+ */
+export function areRepairsInTheWay(
+  { runs, runningCount, buffer, policy }: ScheduleLife,
+  readRun: (nominalMs: number) => TaskRecord | undefined,
+): boolean {
+  let otherCount = 0
+  for (const nominalMs of runs) {
+    const task = readRun(nominalMs)
+    if (!task?.extra?.redriveCount && task?.origin?.run?.source !== 'BACKFILL') otherCount += 1
+    if (otherCount >= policy.concurrentRunsMax) return false
+  }
+  // Runs that are too many to be listed count as repairs, because waiting loses nothing.
+  if (runningCount > otherCount) return true
+  // The slot is held by a cancelled run that is still stopping.
+  return buffer.some((run) => run.isRedriven || run.awaitsRepairs || run.source === 'BACKFILL')
 }
 
 /** Finds the schedule that created a run. A later schedule with the same id does not match. */

@@ -273,6 +273,8 @@ function redefine(state: State, schedule: ScheduleRecord, command: DefineSchedul
       backlog: undefined,
       pauses: [],
       ...(lastOccurrence && { lastOccurrence, settledMs }),
+      // New times may repeat a period on purpose, and the update only warns of that (SCHEDULE-18).
+      ...(lastOccurrence && life.startedTimes && { startedTimes: undefined }),
     }
   })
   if (hasReachedRunsMax(lifeOf(schedule)) && isRuleActive(state, 'loweredMaximumEndsBuffer')) {
@@ -490,9 +492,9 @@ export function triggerSchedule(state: State, command: TriggerSchedule): Outcome
   if (refused !== undefined) return refused
   if (definition !== undefined) assertDefinition(definition)
   const overlap = command.overlap ?? life.policy.overlap
-  const runs = command.runs.map(({ nominalMs: wantedMs, fireAtMs }) => {
+  const runs = command.runs.map(({ nominalMs: wantedMs, fireAtMs, listedTimes }) => {
     const nominalMs = isExact ? wantedMs : findFreeNominalTime(state, schedule, wantedMs)
-    const offer = { nominalMs, fireAtMs, source, overlap, definition }
+    const offer = { nominalMs, fireAtMs, source, overlap, definition, listedTimes }
     const answer = offerRun(state, schedule, offer)
     processEndedTasks(state)
     return { nominalMs, answer }

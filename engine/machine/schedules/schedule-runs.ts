@@ -24,6 +24,7 @@ import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { capJitterIfInDoubt, hasFailedInDoubt, isRunInDoubt } from '../tasks/lost-period.ts'
 import { hasJitter, listIfJittered, unlistJittered, withdrawJitteredRuns } from './jittered-runs.ts'
+import { isCoveredByOtherRuns, listStartedTimes, noteMove } from './moved-runs.ts'
 import { buildRunDefinition } from './run-age.ts'
 import { occurrenceKey } from './occurrence-name.ts'
 import {
@@ -35,6 +36,7 @@ import {
   type TaskRecord,
 } from '../records/records.ts'
 import {
+  areRepairsInTheWay,
   updateScheduleLife,
   hasFreeSlot,
   removeFromBuffer,
@@ -71,6 +73,7 @@ interface Offer extends Omit<BufferedRun, 'missedCount' | 'firstMissedMs'> {
 }
 
 type Occurrence = Pick<BufferedRun, 'nominalMs' | 'source'>
+type BufferedKind = 'REDRIVEN' | 'OWED' | 'AFTER_REPAIRS' | 'BACKFILL' | 'PLAIN'
 type Skip = Extract<StepItem, { type: 'skip' }>
 
 /** Changes a schedule's definition or pause, raises its version and records the request. */
@@ -90,28 +93,35 @@ export function reviseSchedule(
 
 /** Starts, buffers or skips an occurrence, as the overlap policy says. */
 export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): RunAnswer {
-  const { nominalMs, source, overlap, definition } = offer
+  const { nominalMs, source, overlap, definition, listedTimes } = offer
   const fireAtMs = capJitterIfInDoubt(state, schedule, offer)
+  noteMove(state, schedule, offer)
   const life = lifeOf(schedule)
   // Whoever triggers a run is told that its id is taken. Any other occurrence needs a record.
   if (source !== 'MANUAL' && isRunIdTaken(state, occurrenceKey(schedule.key, nominalMs)))
     return skipOffer(state, schedule, offer, 'OVERLAP')
   if (!canCreateRun(state, schedule, offer)) return 'EXISTS'
+  if (isOwn(source) && isCoveredByOtherRuns(life, offer)) return 'EXISTS'
   if (life.buffer.some((run) => run.nominalMs === nominalMs)) return 'EXISTS'
   if (isOwn(source) && hasReachedRunsMax(life))
     return skipOffer(state, schedule, offer, 'SCHEDULE_ENDED')
   const missed = isOwn(source) ? life : { missedCount: 0, firstMissedMs: 0 }
   const { missedCount, firstMissedMs } = missed
   const plain: BufferedRun = { nominalMs, fireAtMs, source, missedCount, firstMissedMs }
-  const run = definition === undefined ? plain : { ...plain, definition }
+  const edited = definition === undefined ? plain : { ...plain, definition }
+  const run = listedTimes === undefined ? edited : { ...edited, listedTimes }
   if (hasFreeSlot(life) || overlap === 'ALLOW_ALL') return startRun(state, schedule, run)
   if (offer.isOwed === true || followsHeldRun(life, offer)) {
     const max = computeOwedRunsMax(life)
     return buffer(state, schedule, { run: { ...run, isOwed: true }, max, reason: 'CATCHUP_LIMIT' })
   }
   switch (overlap) {
-    case 'SKIP':
-      return skipOffer(state, schedule, offer, 'OVERLAP')
+    case 'SKIP': {
+      if (!waitsForRepairs(state, schedule, offer))
+        return skipOffer(state, schedule, offer, 'OVERLAP')
+      const waiting = { ...run, awaitsRepairs: true }
+      return buffer(state, schedule, { run: waiting, max: 1, reason: 'OVERLAP' })
+    }
     case 'BUFFER_ONE':
       return buffer(state, schedule, { run, max: 1, reason: 'BUFFER_FULL' })
     case 'BUFFER_ALL': {
@@ -132,6 +142,13 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
       return startRun(state, schedule, run)
     }
   }
+}
+
+function waitsForRepairs(state: State, schedule: ScheduleRecord, { source }: Occurrence): boolean {
+  if (!isOwn(source) || !isRuleActive(state, 'occurrencesWaitForRepairs')) return false
+  return areRepairsInTheWay(lifeOf(schedule), (nominalMs) =>
+    state.tasks.read(occurrenceKey(schedule.key, nominalMs)),
+  )
 }
 
 /** Whether the occurrence has no task yet, or one that a backfill may replace. */
@@ -165,9 +182,10 @@ function computeOwedRunsMax({ policy, heldUntilMs }: ScheduleLife): number {
 /**
  * Returns the kind of a buffered run. A run pushes only runs of the same kind out of the buffer.
  */
-function classify(state: State, run: BufferedRun): 'REDRIVEN' | 'OWED' | 'BACKFILL' | 'PLAIN' {
+function classify(state: State, run: BufferedRun): BufferedKind {
   if (run.isRedriven === true) return 'REDRIVEN'
   if (run.isOwed === true) return 'OWED'
+  if (run.awaitsRepairs === true) return 'AFTER_REPAIRS'
   const isBackfill = run.source === 'BACKFILL' && isRuleActive(state, 'backfillsKeepTheirPlaces')
   return isBackfill ? 'BACKFILL' : 'PLAIN'
 }
@@ -202,7 +220,7 @@ function buffer(state: State, schedule: ScheduleRecord, of: Buffering): RunAnswe
 }
 
 function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): RunAnswer {
-  const { nominalMs, source, missedCount, firstMissedMs } = run
+  const { nominalMs, source, missedCount, firstMissedMs, listedTimes } = run
   const definition = run.definition ?? schedule.template
   const key = occurrenceKey(schedule.key, nominalMs)
   // The caller has checked that the occurrence may start, so only a backfill can find an existing
@@ -218,7 +236,12 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
         ? buildRunDefinition(schedule, nominalMs, fireAtMs, fireAtMs - run.fireAtMs)
         : { ...definition, fireAtMs },
     requests: [],
-    origin: buildOrigin(schedule, nominalMs, { source, missedCount, firstMissedMs }),
+    origin: buildOrigin(schedule, nominalMs, {
+      source,
+      missedCount,
+      firstMissedMs,
+      ...(listedTimes && { listedTimes }),
+    }),
     ...buildInheritedFields(run),
   })
   const own = isOwn(source) ? 1 : 0
@@ -237,6 +260,7 @@ function startRun(state: State, schedule: ScheduleRecord, run: BufferedRun): Run
       },
       ...(own === 1 ? { missedCount: 0, firstMissedMs: 0 } : {}),
       ...(hasJitter(run) && listIfJittered(state, life, run)),
+      ...listStartedTimes(life, run),
       lastTaskMs: nominalMs,
       endedAtMs: 0,
     }

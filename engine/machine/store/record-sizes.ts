@@ -14,7 +14,8 @@ export function estimateScheduleBytes({ spec, template, life }: ScheduleRecord):
   const bytes = recordBytes + spec.length + estimateDefinitionBytes(template)
   if (life === undefined) return bytes
   const waiting = life.buffer.length * bufferedRunBytes + bufferedBytes(life.buffer)
-  return bytes + life.skippedSpec.length + life.runs.length * numberBytes + waiting
+  const timeCount = life.runs.length + (life.startedTimes?.length ?? 0)
+  return bytes + life.skippedSpec.length + timeCount * numberBytes + waiting
 }
 
 /** Sums the spec sizes of the buffered runs that override their schedule's template. */

@@ -14,6 +14,7 @@
 import type { Evaluator } from '#engine/schedule/index'
 import {
   type Backlog,
+  computeMoveDaysMax,
   lifeOf,
   type PinnedDays,
   type ScheduleLife,
@@ -115,6 +116,8 @@ class StepPlanner {
   private series: SkipSeries | undefined
   private evaluator: Evaluator
   private pinnedDays: PinnedDays | undefined
+  /** A due time that stays moved although the evaluator no longer lists it (SCHEDULE-11). */
+  private keptMs: number | undefined
   private runs = 0
   private looks = 0
   private settledMs: number
@@ -263,7 +266,9 @@ class StepPlanner {
     // If a day was allowed again after its run had been moved off it, that run now seems to lie in
     // the past. Keep it at its moved time.
     if (timeMs > plannedMs) timeMs = Math.min(timeMs, evaluator.placeMovedRun(plannedMs) ?? timeMs)
-    return timeMs === Infinity ? undefined : timeMs
+    if (timeMs === Infinity) return undefined
+    if (!evaluator.occursAt(timeMs)) this.keptMs = timeMs
+    return timeMs
   }
 
   /** Decides whether one due occurrence runs or is skipped. */
@@ -287,7 +292,15 @@ class StepPlanner {
       fireAtMs: timeMs + this.times.jitterMs(timeMs),
       source: isMissed ? 'CATCHUP' : 'SCHEDULE',
       ...(backlog !== undefined && this.owesRuns ? { isOwed: true } : {}),
+      ...(this.evaluator.movesRuns && { listedTimes: this.findListedTimes(timeMs) }),
     })
+  }
+
+  /** Finds the times that a run stands for, which a backfill must not repeat (SCHEDULE-22). */
+  private findListedTimes(timeMs: number): number[] {
+    // A time that counts from the end of a run is never listed, although no calendar has moved it.
+    const daysMax = this.evaluator.followsRuns ? 0 : computeMoveDaysMax(this.life)
+    return this.evaluator.movedTimes.findTimesOfNextRun(timeMs, this.settledMs, daysMax)
   }
 
   private get owesRuns(): boolean {
@@ -363,9 +376,9 @@ class StepPlanner {
     const isWanted = (timeMs: number): boolean => !this.isPaused(timeMs)
     const found = findNewestTimes(evaluator, { fromMs, untilMs, count, isWanted })
     this.looks += found.looks
-    // The evaluator cannot list a time that counts from the end of a run, so add the stored one.
-    const due = this.schedule.nextNominalMs
-    const isOwn = evaluator.followsRuns && due >= fromMs && due < untilMs && isWanted(due)
+    // The evaluator cannot list a time that counts from the end of a run, or one that stays moved.
+    const due = evaluator.followsRuns ? this.schedule.nextNominalMs : this.keptMs
+    const isOwn = due !== undefined && due >= fromMs && due < untilMs && isWanted(due)
     const first = found.times[0]
     if (!isOwn) return first
     return found.times.length < count && (first === undefined || due < first) ? due : (first ?? due)

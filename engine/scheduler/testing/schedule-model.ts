@@ -2,7 +2,7 @@
 // docs/guides/schedules.md. Tests compare the real state machine and leader with it. It decides one
 // occurrence after the other, in memory, and has no commands or stored records. Occurrences are
 // identified by their nominal time. A run is the schedule's "own" unless a user triggered,
-// backfilled or redrove it.
+// backfilled or redrove it. A backfilled or redriven run is a "repair".
 
 import type { OverlapPolicy, SchedulePolicy, SkipReason } from '#machine'
 
@@ -12,6 +12,7 @@ export interface ModelRun {
   isReplaced: boolean
   wasAttempted?: boolean
   isRedriven?: boolean
+  isRepair?: boolean
   /** The id of the child that the run waits for. A worker holds that child's lease. */
   member?: string
 }
@@ -19,7 +20,7 @@ export interface ModelRun {
 interface Waiting {
   readonly nominalMs: number
   readonly isOwn: boolean
-  readonly kind?: 'OWED' | 'BACKFILL' | 'REDRIVEN' | undefined
+  readonly kind?: 'OWED' | 'BACKFILL' | 'REDRIVEN' | 'AFTER_REPAIRS' | undefined
 }
 
 export class ScheduleModel {
@@ -36,6 +37,8 @@ export class ScheduleModel {
   readonly outcomes = new Map<number, string>()
   /** The runs that have ended and are still retained, by nominal time. */
   readonly ends = new Map<number, { readonly run: ModelRun; readonly atMs: number }>()
+  /** The nominal times of the runs, in the order in which their tasks were created. */
+  readonly created = new Set<number>()
   /** Cancelled runs that keep their slots until their handlers have stopped. */
   stopping: ModelRun[] = []
   /** Whether workers run the tasks. A node, in contrast, stops a cancelled attempt at once. */
@@ -150,6 +153,15 @@ export class ScheduleModel {
     return this.runs.length + this.stopping.length < this.policy.concurrentRunsMax
   }
 
+  /** Whether there are repairs, and the other runs alone would leave room. */
+  private get areRepairsInTheWay(): boolean {
+    const others = this.runs.filter(({ isRepair }) => isRepair !== true)
+    const kinds = ['REDRIVEN', 'BACKFILL', 'AFTER_REPAIRS'] as const
+    const hasRepairs =
+      others.length < this.runs.length || kinds.some((kind) => this.waiting(kind).length > 0)
+    return hasRepairs && others.length < this.policy.concurrentRunsMax
+  }
+
   /** Starts a piled-up occurrence, or queues it until the earlier ones have run. */
   private queueOwedRun(nominalMs: number): void {
     const { overlap, catchupRunsMax, graceMs, bufferMax } = this.policy
@@ -172,13 +184,16 @@ export class ScheduleModel {
         this.start(run)
         return
       case 'SKIP':
-        this.skip(run.nominalMs, 'OVERLAP')
+        if (run.isOwn && this.areRepairsInTheWay) {
+          this.addToBuffer({ ...run, kind: 'AFTER_REPAIRS' }, { max: 1, reason: 'OVERLAP' })
+        } else this.skip(run.nominalMs, 'OVERLAP')
         return
       case 'BUFFER_ONE':
         this.addToBuffer(run, { max: 1, reason: 'BUFFER_FULL' })
         return
       case 'BUFFER_ALL': {
-        const count = this.waiting(undefined).length + this.waiting('BACKFILL').length
+        const kinds = [undefined, 'BACKFILL', 'AFTER_REPAIRS'] as const
+        const count = kinds.flatMap((kind) => this.waiting(kind)).length
         if (count >= this.policy.bufferMax) this.skip(run.nominalMs, 'BUFFER_FULL')
         else this.buffer.push(run)
         return
@@ -256,7 +271,7 @@ export class ScheduleModel {
     const run = { nominalMs, isOwn: false, kind: 'REDRIVEN' } as const
     this.ends.delete(nominalMs)
     this.outcomes.set(nominalMs, 'RUNS')
-    if (member !== undefined) this.runs.push({ ...failed, isRedriven: true })
+    if (member !== undefined) this.runs.push({ ...failed, isRedriven: true, isRepair: true })
     else if (this.hasRoom || this.policy.overlap === 'ALLOW_ALL') this.start(run)
     else this.buffer.push(run)
   }
@@ -316,6 +331,8 @@ export class ScheduleModel {
 
   private start({ nominalMs, isOwn, kind }: Waiting): void {
     const isRedriven = kind === 'REDRIVEN'
+    if (!isRedriven) this.created.delete(nominalMs)
+    this.created.add(nominalMs)
     this.outcomes.set(nominalMs, 'RUNS')
     this.ends.delete(nominalMs)
     this.runs.push({
@@ -323,6 +340,7 @@ export class ScheduleModel {
       isLeased: false,
       isReplaced: false,
       isRedriven,
+      isRepair: isRedriven || kind === 'BACKFILL',
       wasAttempted: isRedriven,
     })
     if (isOwn) this.ownRuns += 1

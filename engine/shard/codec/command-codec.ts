@@ -27,7 +27,7 @@ import {
   packr,
   text,
 } from './layout.ts'
-import { lastOccurrence, overlap, policy, source, step } from './schedule-codec.ts'
+import { lastOccurrence, listedTimes, overlap, policy, source, step } from './schedule-codec.ts'
 import { task } from './task-layout.ts'
 import { stepReport } from './step-layout.ts'
 
@@ -235,7 +235,7 @@ const declared: Declarations = {
     since: 0,
     ...target,
     source: source as Codec<'MANUAL' | 'BACKFILL'>,
-    runs: listOf(layout({ nominalMs: number, fireAtMs: number })),
+    runs: listOf(layout({ nominalMs: number, fireAtMs: number, listedTimes })),
     isExact: flag,
     overlap: optional(overlap, { since: 0, none: -1 }),
     definition: optional(definition, { since: 0, none: 0 }),

@@ -10,7 +10,6 @@ import {
   type Command,
   plainTask,
   type ReservationRecord,
-  type ScheduleRecord,
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
@@ -25,7 +24,10 @@ import {
 import { metas } from '../testing/golden-metas.ts'
 import { undoCommands } from '../testing/golden-undo.ts'
 import {
+  buildPlainSchedule,
+  movedOrigin,
   withFullLife,
+  withRepairs,
   runOrigins,
   scheduleCommands,
   scheduleSpec,
@@ -357,21 +359,9 @@ const held: ReservationRecord = {
   untilMs: 1_800_000_060_000,
 }
 const cut: ReservationRecord = { ...held, attempt: 3 }
-const schedule: ScheduleRecord = {
-  key: 'default/nightly',
-  number: 3,
-  version: 2,
-  spec: bytesOf('times'),
-  template: definition,
-  paused: true,
-  nextNominalMs: 1_800_003_600_000,
-  lastNominalMs: 1_800_000_000_000,
-  firedCount: 41,
-  createdAtMs: 1_700_000_000_000,
-  updatedAtMs: 1_800_000_000_000,
-  requests: [{ hash, version: 1, attempt: 0 }],
-}
+const schedule = buildPlainSchedule(definition)
 const lived = withFullLife(schedule)
+const repaired = withRepairs(lived)
 const spec = {
   target: { webhook: { url: 'https://example.com/hook', method: 2, headers: { 'x-a': 'b' } } },
   payload: bytesOf('{}'),
@@ -441,6 +431,13 @@ const firstCases: readonly Case[] = [
   ofTask('firstError', { ...task, extra: { ...plainTask, ...failedParts } }),
   { name: 'schedule', bytes: encodeSchedule(schedule), value: schedule, read: decodeSchedule },
   { name: 'schedule.lived', bytes: encodeSchedule(lived), value: lived, read: decodeSchedule },
+  {
+    name: 'schedule.repaired',
+    bytes: encodeSchedule(repaired),
+    value: repaired,
+    read: decodeSchedule,
+  },
+  ofTask('run.moved', { ...task, origin: movedOrigin }),
   ...metas.map(([name, value]) => ({ name, bytes: encodeMeta(value), value, read: decodeMeta })),
   { name: 'taskSpec', bytes: encodeSpec(spec), value: spec, read: decodeTaskSpec },
   {

@@ -43,13 +43,16 @@ export const overlap = oneOf(overlapPolicies, 'overlap policy')
 export const source = oneOf(runSources, 'run source')
 const skipReason = oneOf(['NONE', ...skipReasons], 'skip reason')
 
-const run = recordLayout<RunOrigin>(6, {
+export const listedTimes = optional(listOf(number), { since: 15, isDroppable: true })
+
+const run = recordLayout<RunOrigin>(7, {
   scheduleNumber: number,
   source,
   missedCount: number,
   firstMissedMs: number,
   skipReason,
   times: optional(bytes, { since: 0 }),
+  listedTimes,
 })
 
 export const origin = recordLayout<TaskOrigin>(4, {
@@ -118,7 +121,7 @@ const withdrawnTask = recordLayout<WithdrawnTask>(3, {
   revision: optional(revision, { since: 14 }),
 })
 
-const bufferedRun = recordLayout<BufferedRun>(9, {
+const bufferedRun = recordLayout<BufferedRun>(11, {
   nominalMs: number,
   fireAtMs: number,
   source,
@@ -128,6 +131,8 @@ const bufferedRun = recordLayout<BufferedRun>(9, {
   isOwed: optional(flag, { since: 10 }),
   isRedriven: optional(flag, { since: 11 }),
   withdrawn: optional(withdrawnTask, { since: 14 }),
+  awaitsRepairs: optional(flag, { since: 15 }),
+  listedTimes,
 })
 
 const jitteredRun = recordLayout<JitteredRun>(3, {
@@ -165,7 +170,7 @@ const pinnedDays = recordLayout<PinnedDays>(3, {
   keptDay: number,
 })
 
-export const life = recordLayout<ScheduleLife>(30, {
+export const life = recordLayout<ScheduleLife>(32, {
   policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
@@ -196,16 +201,18 @@ export const life = recordLayout<ScheduleLife>(30, {
   recoveredCount: optional(number, { since: 13 }),
   jittered: optional(listOf(jitteredRun), { since: 13 }),
   pinnedDays: optional(pinnedDays, { since: 14 }),
+  moveMsMax: optional(number, { since: 15 }),
+  startedTimes: optional(listOf(number), { since: 15 }),
 })
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>
 
-/** Do not add a fifth field here, because `item` distinguishes runs from skips by their length. */
-const runItem = recordLayout<Item<'run'>>(4, {
+const runItem = recordLayout<Item<'run'>>(5, {
   nominalMs: number,
   fireAtMs: number,
   source,
   isOwed: optional(flag, { since: 10 }),
+  listedTimes,
 })
 const skipItem = layout<Item<'skip'>>({
   firstMs: number,
@@ -215,14 +222,16 @@ const skipItem = layout<Item<'skip'>>({
   isMissed: flag,
 })
 
-/** The type is not stored: only a skip has five fields. */
+/** The type of an item is not stored. Only a skip has a number as its fifth field. */
+const isRun = (stored: unknown): boolean => typeof (stored as unknown[])[4] !== 'number'
+
 const item: Codec<StepItem> = {
   encode: (value) => (value.type === 'run' ? runItem.encode(value) : skipItem.encode(value)),
   decode: (stored) =>
-    (stored as unknown[]).length < 5
+    isRun(stored)
       ? { type: 'run', ...runItem.decode(stored) }
       : { type: 'skip', ...skipItem.decode(stored) },
-  levelsIn: (stored) => ((stored as unknown[]).length < 5 ? runItem : skipItem).levelsIn(stored),
+  levelsIn: (stored) => (isRun(stored) ? runItem : skipItem).levelsIn(stored),
   shape: { type: 'union', byType: { run: runItem, skip: skipItem } },
 }
 

@@ -69,6 +69,8 @@ const step: ScheduleStep = {
   lookAtMs: 0,
   backlog,
 }
+const listedTimes = [at + 86_400_000, at + 172_800_000]
+const movedRun = { nominalMs: at, fireAtMs: at, source: 'SCHEDULE', listedTimes } as const
 const lastStep: ScheduleStep = {
   ...step,
   items: [],
@@ -139,6 +141,7 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
     StepSchedule: [
       { type: 'StepSchedule', key, step },
       { type: 'StepSchedule', key, step: lastStep },
+      { type: 'StepSchedule', key, step: { ...step, items: [{ type: 'run', ...movedRun }] } },
     ],
     DefineSchedule: [
       { ...defined, pause: { reason: 'not yet', by: 'key/1' } },
@@ -158,6 +161,7 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
     TriggerSchedule: [
       triggered,
       { ...triggered, source: 'MANUAL', isExact: false, overlap: 'ALLOW_ALL', definition },
+      { ...triggered, runs: [{ nominalMs: at, fireAtMs: at + 1, listedTimes }] },
     ],
     RemoveSchedule: [
       { type: 'RemoveSchedule', ...changed, cancelsRuns: true, memoryMs: 60_000 },
@@ -169,6 +173,24 @@ export function scheduleCommands(definition: TaskDefinition): Samples {
         creationMemoryMs: 600_000,
       },
     ],
+  }
+}
+
+/** Builds a schedule as it was stored before it had a run-time state. */
+export function buildPlainSchedule(template: TaskDefinition): ScheduleRecord {
+  return {
+    key: 'default/nightly',
+    number: 3,
+    version: 2,
+    spec: toBytes('times'),
+    template,
+    paused: true,
+    nextNominalMs: 1_800_003_600_000,
+    lastNominalMs: 1_800_000_000_000,
+    firedCount: 41,
+    createdAtMs: 1_700_000_000_000,
+    updatedAtMs: 1_800_000_000_000,
+    requests: [{ hash, version: 1, attempt: 0 }],
   }
 }
 
@@ -214,7 +236,27 @@ export function withFullLife(plain: ScheduleRecord): ScheduleRecord {
   return { ...plain, life }
 }
 
+/** Adds the state that repairs and moved runs leave behind. */
+export function withRepairs(schedule: ScheduleRecord): ScheduleRecord {
+  const waiting = { ...movedRun, missedCount: 0, firstMissedMs: 0, awaitsRepairs: true }
+  const moves = { moveMsMax: 172_800_000, startedTimes: [at - 1] }
+  return { ...schedule, life: { ...(schedule.life as ScheduleLife), buffer: [waiting], ...moves } }
+}
+
 const scheduleKey = key
+
+export const movedOrigin: TaskOrigin = {
+  scheduleKey,
+  nominalMs: at,
+  run: {
+    scheduleNumber: 3,
+    source: 'SCHEDULE',
+    missedCount: 0,
+    firstMissedMs: 0,
+    skipReason: 'NONE',
+    listedTimes,
+  },
+}
 
 export const runOrigins: readonly TaskOrigin[] = [
   ...sources.map((source): TaskOrigin => {

@@ -55,6 +55,7 @@ export const origin: fc.Arbitrary<TaskOrigin> = complete({
       firstMissedMs: natural,
       skipReason,
       times: maybe(bytes),
+      listedTimes: maybe(list(natural)),
     }),
   ),
   missed: maybe(complete({ missedCount: natural, firstMissedMs: natural })),
@@ -102,6 +103,8 @@ export function arbitraryLife(
     definition: maybe(definition),
     isOwed: maybe(yes),
     isRedriven: maybe(yes),
+    awaitsRepairs: maybe(yes),
+    listedTimes: maybe(list(natural)),
     withdrawn: maybe(
       complete<WithdrawnTask>({
         version: natural,
@@ -163,6 +166,8 @@ export function arbitraryLife(
     lastFailure: maybe(outcome),
     pinnedDays,
     recoveredCount: maybe(natural),
+    moveMsMax: maybe(natural),
+    startedTimes: maybe(list(natural)),
   })
 }
 
@@ -173,6 +178,7 @@ const item: fc.Arbitrary<StepItem> = fc.oneof(
     fireAtMs: natural,
     source,
     isOwed: maybe(yes),
+    listedTimes: maybe(list(natural)),
   }),
   complete<Extract<StepItem, { type: 'skip' }>>({
     type: typed('skip'),
@@ -245,7 +251,9 @@ export function arbitraryScheduleCommands(definition: fc.Arbitrary<TaskDefinitio
       type: typed('TriggerSchedule'),
       ...changed,
       source: fc.constantFrom('MANUAL', 'BACKFILL'),
-      runs: list(complete({ nominalMs: natural, fireAtMs: natural })),
+      runs: list(
+        complete({ nominalMs: natural, fireAtMs: natural, listedTimes: maybe(list(natural)) }),
+      ),
       isExact: flag,
       overlap: maybe(overlap),
       definition: maybe(definition),

@@ -246,7 +246,8 @@ export class OccurrenceChecker {
         const record = this.sim.recordOf(name)
         this.sim.history.saw('backfilled run')
         // A backfill leaves a buffered occurrence alone, and that may still be skipped later.
-        if (record?.state === 'SKIPPED' && this.wasSkippedWhileBuffered(story, record)) continue
+        if (record?.state === 'SKIPPED' && this.wasSkippedWhileBuffered(story, record, invokedMs))
+          continue
         if (record === undefined || record.state === 'SKIPPED') {
           this.violated(`${name} is ${record?.state ?? 'missing'}, and a backfill was to run it`)
         }
@@ -257,11 +258,15 @@ export class OccurrenceChecker {
   private wasSkippedWhileBuffered(
     { overlap, deletion }: ScheduleStory,
     record: TaskRecord,
+    backfillMs: number,
   ): boolean {
     const reason = record.origin?.run?.skipReason
     if (reason === 'SCHEDULE_ENDED') return deletion !== undefined
     if (reason === 'BUFFER_FULL') return overlap === 'BUFFER_ONE'
-    return reason === 'OVERLAP' && overlap === 'CANCEL_OTHER'
+    // Under SKIP, an occurrence that waits for backfilled runs gives way to the next (SCHEDULE-20).
+    const isSkippedSince = record.createdAtMs - epochMs >= backfillMs - this.sim.slackMs
+    const mayHaveWaited = overlap === 'CANCEL_OTHER' || (overlap === 'SKIP' && isSkippedSince)
+    return reason === 'OVERLAP' && mayHaveWaited
   }
 
   /**
