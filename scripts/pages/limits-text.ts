@@ -177,8 +177,8 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | waiting for a task or operation | {waitMsMax} | {waitMsDefault} |
 | resources in one \`apply\` | {api/config/config-service#resourcesMax} | |
 | calls at once on a gRPC connection | {api/request/call-capacity#callsMax} | |
-| connections of a node's HTTP port, given [enough open files](../operate/scale.md#waits-and-connections) | {api/request/call-capacity#callsMax} | |
-| waits for a task or operation, among either of these | a half | |
+| HTTP connections, with enough open files | {api/request/call-capacity#callsMax} | |
+| [waits](../operate/scale.md#waits-and-connections) among either of these | a half | |
 | those waits together with the polls of workers | three quarters | |
 | waits for the tasks of one shard | {shard/task-waits#waitersMax} | |
 | event streams of a node | {api/events/event-watch#watchersMax} | |

@@ -30,7 +30,7 @@ export interface NodeStatus {
   readonly alive: boolean
   readonly state: string
   /**
-   * The offset of this node's clock from the responding node's, or undefined if it has not been
+   * The offset of this node's clock from the cluster's median, or undefined if it has not been
    * measured.
    */
   readonly clockOffsetMs: number | undefined

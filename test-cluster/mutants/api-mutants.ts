@@ -129,4 +129,12 @@ export const apiMutants: readonly Mutant[] = [
     replace: 'polls < longPollsMax &&',
     effect: 'waits and polls together shut out probes and short calls',
   },
+  {
+    id: 'waits-fill-a-grpc-connection',
+    rule: 'POLL-1',
+    file: 'engine/api/server.ts',
+    find: "': callsMax,",
+    replace: "': 1_000,",
+    effect: 'short calls queue behind the waits of their gRPC connection',
+  },
 ]

@@ -1,4 +1,4 @@
-// Tests the shares of long polls (POLL-1). test-cluster/api/long-polls.cluster.ts fills a real node.
+// Tests the shares of long polls (POLL-1). A failure means that waits crowd out other calls.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -31,8 +31,9 @@ test('each gRPC connection has its own limit, and an answer makes room', async (
     timeout === undefined ? await ended.promise : { operation: { endTime: null } },
   )
   const held = [wait('a:1'), wait('a:2')]
-  await assert.rejects(wait('a:1'), { code: 'OVERLOADED', metadata: { limit: 'grpcWaitsMax' } })
+  const surplus = wait('a:1')
   ended.resolve({})
+  await assert.rejects(surplus, { code: 'OVERLOADED', metadata: { limit: 'grpcWaitsMax' } })
   await Promise.all(held)
   await wait('a:1')
   assert.deepEqual(refusals, ['grpcWaitsMax'])

@@ -64,8 +64,7 @@ for (const leaders of ['current', 'older']) {
         })
       }
       for (let count = 0; count < 10; count += 1, await scene.pass(0.5)) {
-        const { faultTolerance } = await scene.call('GetClusterStatus', {})
-        assert.equal(faultTolerance?.machineCount, 0, 'new leaders count on node 3')
+        await expectBehind([3], 'the shards have new leaders')
       }
       network.losingEntries.clear()
       await scene.pass(3)
