@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { timestampMs } from '#engine/kernel/wire-time'
-import { runOperation, startAtLevel } from '../testing/run-actions.ts'
+import { runId, runOperation, startAtLevel } from '../testing/run-actions.ts'
 import { at, createTestSchedule, type Page } from '../testing/schedule-requests.ts'
 
 const dayMs = 86_400_000
@@ -145,4 +145,22 @@ test('before level 15 too, a run is not repeated if its day is closed after it',
   await close(17, 18, 19, 20, 21, 22)
   await passUntilNoon(24)
   assert.deepEqual(await listRunDays(), [24, 17, 10])
+})
+
+test('a run that a fast clock has created takes place at its time after a rewind', async (t) => {
+  const { fixture, passUntilNoon, listRunDays } = await setUp(t)
+  const presentMs = fixture.nowMs
+  await passUntilNoon(25)
+  const [nominalMs = 0] = fixture.shard.replica.machine.readSchedule('default/s')?.life?.runs ?? []
+  const task = { key: `default/${runId(nominalMs)}`, rewoundFromMs: fixture.nowMs }
+  fixture.shard.clock.pass(presentMs - fixture.nowMs)
+  await fixture.apply(
+    { type: 'RewindClock' },
+    { type: 'CorrectTaskTimes', ...task, movesDelays: false },
+    { type: 'CorrectScheduleTimes', key: 'default/s' },
+  )
+  await passUntilNoon(2)
+  assert.deepEqual(await listRunDays(), [])
+  await passUntilNoon(25)
+  assert.deepEqual(await listRunDays(), [25])
 })

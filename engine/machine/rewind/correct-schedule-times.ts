@@ -53,6 +53,8 @@ function forgetFuture(life: ScheduleLife, nowMs: number): ScheduleLife {
     lastEndMs: Math.min(life.lastEndMs, nowMs),
     backlog: undefined,
     pinnedDays: undefined,
+    // Runs that had not begun are taken back, and their times must run again (SCHEDULE-21).
+    startedTimes: undefined,
     missedCount: 0,
     firstMissedMs: 0,
     lastSuccess: ifPast(life.lastSuccess),
