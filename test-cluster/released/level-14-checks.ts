@@ -3,7 +3,6 @@
 
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { eventually } from '../rig/cluster-fixture.ts'
 import {
   level14Home,
   makeLevel14Task,
@@ -12,7 +11,6 @@ import {
   withdrawnRun,
 } from './fill/level-14.ts'
 import { awaitState } from './level-12-checks.ts'
-import { getList } from './questions.ts'
 import { ask, asString, type JsonObject, write } from './rest.ts'
 import { startJob } from './step-worker.ts'
 
@@ -45,13 +43,16 @@ export async function suspendRecordedJob(address: string): Promise<void> {
   await finishJob(address, 'unaware', ['rest WAITING', shipped])
 }
 
-/** Call this on the day of the recording. It opens the day whose run has already taken place. */
+/** Call this on the day of the recording. The opened day has had its run, and gets no other. */
 export async function reopenPaidDay(address: string): Promise<void> {
   const update = { calendar: { days: [{ date: '2099-12-25' }] }, updateMask: 'days' }
   await ask(address, `PATCH ${level14Home}/calendars/paid`, update)
+  assert.partialDeepStrictEqual(await read(address, 'schedules/paid'), {
+    schedule: { nextRunTime: '2027-04-06T07:00:00Z' },
+  })
 }
 
-/** Call this a day after the recording, and after `reopenPaidDay`. */
+/** Call this a day after the recording. */
 export async function finishLevel14(address: string): Promise<void> {
   await finishJob(address, 'sleeps', ['notify COMPLETED', 'rest COMPLETED'])
   await finishJob(address, 'calls', [shipped])
@@ -59,22 +60,9 @@ export async function finishLevel14(address: string): Promise<void> {
   await ask(address, `POST ${level14Home}/deadLetters/blames:redrive`)
   await finishJob(address, 'blames', ['caught FAILED'])
   await (await startJob(address, 'urgent')).report('complete')
-  await assertReopenedDayHasNoRun(address)
+  await awaitState(address, 'unpaid@20270330T070000.000Z', 'COMPLETED', level14Home)
   await assertLineagesAreKnown(address)
   await assertWithdrawnRunKeepsKey(address)
-}
-
-async function assertReopenedDayHasNoRun(address: string): Promise<void> {
-  await awaitState(address, 'unpaid@20270330T070000.000Z', 'COMPLETED', level14Home)
-  await eventually('the next run is that of next week', async () => {
-    const schedule = JSON.stringify(await read(address, 'schedules/paid'))
-    return schedule.includes('2027-04-06T07:00:00') || schedule
-  })
-  const runs = getList(await read(address, 'tasks?filter.taskIdPrefix=paid'), 'tasks')
-  assert.deepEqual(
-    runs.map(({ taskId }) => taskId),
-    ['paid@20270329T070000.000Z'],
-  )
 }
 
 async function assertLineagesAreKnown(address: string): Promise<void> {

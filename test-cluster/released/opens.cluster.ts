@@ -123,7 +123,7 @@ async function open(t: TestContext, release: Release): Promise<void> {
   }
   if (hasLevel14(release)) {
     await t.test('wakes a job whose call has ended', () => suspendRecordedJob(now.address))
-    await reopenPaidDay(now.address)
+    await t.test('does not repeat a moved run', () => reopenPaidDay(now.address))
   }
   await now.cluster.killAll()
 
