@@ -61,6 +61,11 @@ const mayDiffer: readonly MayDiffer[] = [
     was: /^null$/,
     reason: 'these fields are new in attempts, although other messages had their names',
   },
+  {
+    place: /\.byState\[\d+\]\.snoozedCount$/,
+    was: /^null$/,
+    reason: "this field is new in the counts of tasks, although a queue's statistics had its name",
+  },
 ]
 
 interface Comparison {
