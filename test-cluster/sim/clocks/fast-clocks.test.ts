@@ -72,7 +72,7 @@ class Story {
     }
   }
 
-  /** The jump ends the tasks whose start deadline or maximum age it passes. Their records say so. */
+  /** The jump ends the tasks whose start deadline or maximum age it passes. */
   async forgetExpired(): Promise<void> {
     for (const { taskId, dueMs } of this.list('before')) {
       const { task } = dueMs === undefined ? {} : await this.scene.call('GetTask', { taskId })

@@ -85,7 +85,7 @@ export class TimedWork {
     await Promise.all(assignments.map((one) => this.#run(one)))
   }
 
-  async #run({ task, attempt }: MessageOutputs['Assignment']): Promise<void> {
+  async #run({ task, attempt }: MessageOutputs['WorkerAssignment']): Promise<void> {
     const scene = this.#scene()
     const report = { taskId: task?.taskId ?? '', leaseToken: attempt?.leaseToken ?? '' }
     if (task?.scheduleId !== '') {
