@@ -47,9 +47,9 @@ export async function suspendRecordedJob(address: string): Promise<void> {
 export async function reopenPaidDay(address: string): Promise<void> {
   const update = { calendar: { days: [{ date: '2099-12-25' }] }, updateMask: 'days' }
   await ask(address, `PATCH ${level14Home}/calendars/paid`, update)
-  assert.partialDeepStrictEqual(await read(address, 'schedules/paid'), {
-    schedule: { nextRunTime: '2027-04-06T07:00:00Z' },
-  })
+  const preview = { scheduleId: 'paid', count: 1 }
+  const { times } = await ask(address, `POST ${level14Home}/schedules:matchingTimes`, preview)
+  assert.partialDeepStrictEqual(times, [{ nominalTime: '2027-04-06T07:00:00Z' }])
 }
 
 /** Call this a day after the recording. */
