@@ -93,8 +93,8 @@ func explainNoContact(failure *Error) string {
 	}
 	message := failure.Message
 	// The endpoint needs no key, and the user's own error may quote a secret.
-	if strings.HasPrefix(message, "no token to send") {
-		message = "no token to send: Token has failed"
+	if strings.HasPrefix(message, noToken) {
+		message = noToken + "Token has failed"
 	}
 	return "no node accepts the worker: " + string(failure.Code) + ": " + message
 }
