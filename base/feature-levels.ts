@@ -130,6 +130,10 @@ export const rulesSince = {
   snoozesAreMarked: 14,
   /** A caller's task never takes the place of a run, or of another task that we named (ID-1). */
   serverIdsAreProtected: 15,
+  /** Retries, sleeps and deadlines ignore a shard clock that has run ahead (PRESENT-1). */
+  waitsCountFromPresent: 15,
+  /** Under SKIP, an occurrence waits for redriven and backfilled runs (SCHEDULE-20). */
+  occurrencesWaitForRepairs: 15,
   /** Sleeps and calls enter the order of a job's outcomes at its next grant, by time (STEP-8). */
   stepsEndInOrder: 15,
   /** A step's result is stored although its lease has ended (STEP-9). */
@@ -222,6 +226,8 @@ export const shardsSince = {
   derivedIds: 15,
   /** Filters and counts tell snoozed tasks from those that have failed. */
   retryingKinds: 15,
+  /** An operator sets back the shard clocks that have run ahead (REWIND-1). */
+  rewinds: 15,
   /** Bulk redrives and reruns can leave out the jobs that may have compensated (STEP-12). */
   skipCompensated: 15,
   /** Workers report the steps whose functions are running. */

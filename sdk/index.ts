@@ -23,7 +23,8 @@ export {
   type SchedulerClientOptions,
 } from './calls/options.ts'
 export type { Warning } from './base/warnings.ts'
-export type { SecurityOptions, TlsOptions } from './calls/security.ts'
+export type { SecurityOptions } from './calls/security.ts'
+export type { TlsOptions } from './calls/tls-context.ts'
 export { defaultRetryPolicy, type RetryPolicy } from './calls/call-retry-policy.ts'
 export { ConnectionClient, type ConnectionTest } from './resources/connection-client.ts'
 export {
@@ -146,4 +147,9 @@ export {
   StepFailed,
   type Steps,
 } from './jobs/step-types.ts'
-export type { JobStep } from './generated/types.ts'
+export type {
+  JobStep,
+  ReturnedBegunOperation,
+  ReturnedDeadLetter,
+  ReturnedNotificationRule,
+} from './generated/types.ts'

@@ -63,6 +63,8 @@ export { listGrantedSteps } from './steps/step-order.ts'
 export { findStep, listWaitingSteps } from './steps/step-list.ts'
 export * from './records/schedule-records.ts'
 export { occurrenceKey, parseOccurrenceKey } from './schedules/occurrence-name.ts'
+export { computeMoveDaysMax } from './schedules/moved-runs.ts'
+export { areRepairsInTheWay } from './schedules/run-slots.ts'
 export {
   collectedBytes,
   contentBytes,
@@ -97,6 +99,12 @@ export * from './dispatch/wait-list.ts'
 export { keepsPause, type PauseTerms } from './pause-rule.ts'
 export { listDependents } from './undo/cancel-marks.ts'
 export { type Head, Rotation, Turns, type TurnTaker } from './dispatch/turns.ts'
+export { isInFuture } from './timers/present.ts'
+export {
+  computeEarliestStartMs,
+  hasDoubtfulDelay,
+  listDoubtfulSleeps,
+} from './tasks/wrong-times.ts'
 export { computeLatestStartMs, isTooLateToStart } from './attempts/start-limits.ts'
 export {
   chooseSkipReasonAtResume,

@@ -4,6 +4,12 @@
 import { assert } from '#base/assert'
 
 export const limits = {
+  /**
+   * A clock reading that lies this far in the future was wrong (PRESENT-1). A lower value would
+   * miss a task whose creation took seconds to commit. A higher one leaves retries waiting longer
+   * after a clock was set back a little.
+   */
+  clockDifferenceMsMax: 5_000,
   /** A task lists at most this many of its original and its copies, including itself. */
   lineageTasksMax: 16,
   /** A task's record keeps this many of its newest attempts, and its first. All are counted. */
@@ -62,6 +68,12 @@ export const limits = {
    * overlap policy cannot cancel them.
    */
   runsListedMax: 1_000,
+  /**
+   * How many days a calendar is assumed to move a run at most, where no record says so. It covers
+   * the longest public holidays. A higher value would mistake more runs of a changed schedule for
+   * moved ones.
+   */
+  moveDaysAssumed: 14,
   /** A run that is retried until the next one is due gets a maximum age within these bounds. */
   runAgeMsMin: 600_000,
   runAgeMsMax: 3 * 86_400_000,

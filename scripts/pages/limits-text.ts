@@ -12,9 +12,9 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | name | length | characters |
 |---|---|---|
 | namespace | {namespaceCharsMax} | \`a-z 0-9 -\` |
-| task id | {taskIdCharsMax} | \`A-Z a-z 0-9 _ . : ~ -\`, or [another task's id](../guides/tasks.md#name-a-task-after-another) with these around it |
-| schedule id | {scheduleIdCharsMax} | as a task id |
-| worker id, handler | {workerIdCharsMax}, {handlerCharsMax} | as a task id |
+| task id | {taskIdCharsMax} | \`A-Z a-z 0-9 _ . : ~ -\`, and \`@\` from another task's id |
+| schedule id | {scheduleIdCharsMax} | as a task id, without \`@\` |
+| worker id, handler | {workerIdCharsMax}, {handlerCharsMax} | as a task id, without \`@\` |
 | queue id | {queueIdCharsMax} | \`A-Z a-z 0-9 _ . -\` |
 | calendar, secret, credential or connection id | {resourceIdCharsMax} | as a queue id |
 | request id | {requestIdCharsMax} | visible ASCII |
@@ -29,7 +29,8 @@ Limits that an operator sets are in the [configuration](configuration.md).
 | payload | {payloadBytesDefaultMax}; \`tasks.payloadBytesMax\` allows up to {payloadBytesMax} | |
 | due time | {horizonMs} ahead | now |
 | priority | 0 to {priorityMax} | |
-| labels | {labelCountMax}; key {labelKeyCharsMax}, value {labelValueCharsMax} | Those that an application adds to its workers, queues and schedules do not count. |
+| labels | {labelCountMax} | Those that an application adds by itself do not count. |
+| label | key {labelKeyCharsMax}, value {labelValueCharsMax} | |
 | metadata | {metadataCountMax} entries, {metadataBytesMax} in all | |
 | metadata entry | key {metadataKeyCharsMax}, value {metadataValueCharsMax} | |
 | callbacks | {callbackCountMax} | That of a job's failure handler does not count. |
@@ -176,8 +177,8 @@ If you limit the number of attempts, there is no maximum age unless you set one.
 | waiting for a task or operation | {waitMsMax} | {waitMsDefault} |
 | resources in one \`apply\` | {api/config/config-service#resourcesMax} | |
 | calls at once on a gRPC connection | {api/request/call-capacity#callsMax} | |
-| connections of a node's HTTP port, given [enough open files](../operate/scale.md#waits-and-connections) | {api/request/call-capacity#callsMax} | |
-| waits for a task or operation, among either of these | a half | |
+| HTTP connections, with enough open files | {api/request/call-capacity#callsMax} | |
+| [waits](../operate/scale.md#waits-and-connections) among either of these | a half | |
 | those waits together with the polls of workers | three quarters | |
 | waits for the tasks of one shard | {shard/task-waits#waitersMax} | |
 | event streams of a node | {api/events/event-watch#watchersMax} | |

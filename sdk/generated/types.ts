@@ -1893,7 +1893,7 @@ export interface StepSummary {
    * When that step ends, if it is a sleep. The handler may run before then, for example when a
    * sleep that has lost a race ends, and that is the task's `nextAttemptTime`.
    */
-  readonly sleepEndTime: Date | undefined
+  readonly sleepEndTime?: Date | undefined
 }
 
 /** A task. Lists and writes leave its payload, metadata, headers and result data empty. */
@@ -2247,26 +2247,33 @@ export interface DeadLetter {
    * The copies that reruns have made since this task was created, oldest first, as far as they are
    * still kept.
    */
-  readonly copies: readonly TaskCopy[]
+  readonly copies?: readonly TaskCopy[]
   /**
    * The id of the task that has taken over the work since a rerun: it is unfinished, has succeeded,
    * or is a newer copy that has failed. If this is set, bulk reruns and redrives leave the dead
    * letter out.
    */
-  readonly supersededBy: string
+  readonly supersededBy?: string
   /** True if the task in `supersededBy` has succeeded, so that the work is done. */
-  readonly settled: boolean
+  readonly settled?: boolean
   /**
    * True if a step has called this job, and its caller will not get the result any more, for
    * example because it has caught the failure. Bulk reruns and redrives leave the dead letter out.
    */
-  readonly callerMovedOn: boolean
+  readonly callerMovedOn?: boolean
   /**
    * True if the job, or a failed job that it has called, took steps after a failure. A redrive
    * keeps the finished steps, although those may have undone them. A new idempotency key starts the
    * job afresh.
    */
-  readonly mayHaveCompensated: boolean
+  readonly mayHaveCompensated?: boolean
+}
+
+/** A {@link DeadLetter} as the client returns it, with these fields set. */
+export interface ReturnedDeadLetter extends DeadLetter {
+  readonly copies: readonly TaskCopy[]
+  readonly supersededBy: string
+  readonly settled: boolean
 }
 
 /** A child or a predecessor, as the task that waited for it sees it. */
@@ -3284,7 +3291,7 @@ export interface NotificationRule {
    */
   readonly failingBackups: FailingBackupsCondition | null
   /** If set, the rule alerts on every listed problem of a given severity, such as a dead node. */
-  readonly problems: ProblemsCondition | null
+  readonly problems?: ProblemsCondition | null
   /** A token for optimistic locking that changes with every change of the definition. */
   readonly etag: string
   /** When it was created. */
@@ -3298,6 +3305,11 @@ export interface NotificationRule {
    * not exist.
    */
   readonly warnings: readonly string[]
+}
+
+/** A {@link NotificationRule} as the client returns it, with these fields set. */
+export interface ReturnedNotificationRule extends NotificationRule {
+  readonly problems: ProblemsCondition | null
 }
 
 /** The metadata of a secret, without the secret itself. */
@@ -3445,6 +3457,11 @@ export interface BegunOperation {
    * Which of the matching resources were left out or treated specially, and why. A dry run has them
    * too.
    */
+  readonly notes?: readonly OperationNote[]
+}
+
+/** A {@link BegunOperation} as the client returns it, with these fields set. */
+export interface ReturnedBegunOperation extends BegunOperation {
   readonly notes: readonly OperationNote[]
 }
 
@@ -4018,7 +4035,10 @@ export type ScheduleCallbackEvent =
 
 /** What happens at an occurrence while `maxConcurrentRuns` runs have not finished. */
 export type OverlapPolicy =
-  /** The occurrence is SKIPPED. */
+  /**
+   * The occurrence is SKIPPED. If only redriven or backfilled runs are in its way, the newest one
+   * waits for them.
+   */
   | 'SKIP'
   /** One occurrence waits, the newest; others are SKIPPED. */
   | 'BUFFER_ONE'
@@ -4438,6 +4458,8 @@ export type OperationKind =
   | 'RERUN_TASKS'
   /** BulkUpdateTaskPolicy. */
   | 'UPDATE_TASK_POLICY'
+  /** RewindClocks. */
+  | 'REWIND_CLOCKS'
 
 /** The state of an operation. */
 export type OperationState =

@@ -1,6 +1,6 @@
 // The public types and errors of a job's steps.
 
-import { shareAcrossCopies } from '../base/error-brands.ts'
+import { shareAcrossCopies } from '../base/class-brands.ts'
 import { NonRetryableError } from '../worker/worker-outcomes.ts'
 import type { Duration } from './durations.ts'
 import type { CallOnlyOptions } from './generated-options.ts'
@@ -33,6 +33,19 @@ export interface Steps {
     job: Member<Result>,
     options?: StepEnqueueOptions,
   ): Promise<JobHandle<Result>>
+}
+
+function refuseStep(name: string): Promise<never> {
+  const why = 'runBatch and onFailure have no steps: enqueue a job whose run takes them'
+  return Promise.reject(new NonRetryableError(`the step ${name} cannot be taken, because ${why}`))
+}
+
+/** Stands in for the steps in the context of a handler that cannot take any. */
+export const refusedSteps: Steps = {
+  run: refuseStep,
+  sleep: refuseStep,
+  call: refuseStep,
+  enqueue: refuseStep,
 }
 
 /** The options of `enqueue` that `job.with` does not take. */
@@ -70,6 +83,10 @@ export class StepFailed extends NonRetryableError {
 
 /** A mistake in the use of steps. It makes the job a dead letter, and no handler can catch it. */
 export class InvalidStep extends NonRetryableError {
+  static {
+    shareAcrossCopies(InvalidStep, 'InvalidStep')
+  }
+
   override readonly name: string = 'InvalidStep'
   readonly step: string
 

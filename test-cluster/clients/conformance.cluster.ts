@@ -4,6 +4,9 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
+import { checkRotation } from '../conformance/bad-day-rotation-case.ts'
+import { programCases } from '../conformance/bad-day-program-cases.ts'
+import { type Language, runProgramCases } from '../conformance/bad-day-program.ts'
 import { type DriverOptions, DriverProcess } from '../conformance/driver-process.ts'
 import { RealNode } from '../conformance/real-node.ts'
 import { checkRestart } from '../conformance/restart-cases.ts'
@@ -33,7 +36,18 @@ test('the conformance suite', async (t) => {
       await runConformance(sub, real, driver, options.lacks)
     })
   }
+  for (const [name, prepare] of Object.entries(clients).filter(([one]) => isChosen(one))) {
+    await t.test(`${name} survives its user's program`, { concurrency: 3 }, async (sub) => {
+      const options = await prepare(sub)
+      const language = name.split(' ')[0] as Language
+      if (options) await runProgramCases(sub, programCases, real, { ...options, language })
+    })
+  }
   await t.test('writes and results of an outage arrive after it', () => checkRestart(real, drivers))
+  const rotation = 'running clients follow the rotation of a CA and of their certificates'
+  if (rotation.includes(process.env['CASES'] ?? '')) {
+    await t.test(rotation, (sub) => checkRotation(sub, drivers))
+  }
   await t.test('each driver exits with 0 when its input ends', async () => {
     for (const driver of drivers) assert.equal(await driver.close(), 0)
   })

@@ -15,7 +15,7 @@ export const stepMutants: readonly Mutant[] = [
     id: 'sleep-ends-at-any-attempt',
     rule: 'STEP-4',
     file: 'engine/machine/steps/step-waits.ts',
-    find: 'endSleeps(state, before, state.clockMs,',
+    find: 'endSleeps(state, before, presentClockMs(state),',
     replace: 'endSleeps(state, before, Infinity,',
     effect: 'a sleep ends early when its job wakes for another reason',
   },

@@ -161,6 +161,7 @@ func (a *Application) Work(ctx context.Context) error {
 // [Worker.Run] and returns nil. It waits if the cluster is unreachable, and fails if the cluster
 // refuses the declaration.
 func (a *Application) Run(ctx context.Context) error {
+	defer surviveBrokenOutput()()
 	declarer, err := a.newDeclarer()
 	if err != nil {
 		return err
@@ -179,7 +180,7 @@ func (a *Application) Run(ctx context.Context) error {
 		defer server.Close()
 	}
 	if !a.SkipDeclare {
-		if err := declarer.start(ctx); err != nil || ctx.Err() != nil {
+		if err := declarer.start(ctx, workers); err != nil || ctx.Err() != nil {
 			return err
 		}
 	}

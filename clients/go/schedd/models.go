@@ -1194,7 +1194,8 @@ type TaskTemplate struct {
 type OverlapPolicy string
 
 const (
-	// The occurrence is SKIPPED.
+	// The occurrence is SKIPPED. If only redriven or backfilled runs are in its way, the newest one
+	// waits for them.
 	OverlapSkip OverlapPolicy = "OVERLAP_POLICY_SKIP"
 	// One occurrence waits, the newest; others are SKIPPED.
 	OverlapBufferOne OverlapPolicy = "OVERLAP_POLICY_BUFFER_ONE"
@@ -1850,6 +1851,8 @@ const (
 	OperationKindRerunTasks OperationKind = "OPERATION_KIND_RERUN_TASKS"
 	// BulkUpdateTaskPolicy.
 	OperationKindUpdateTaskPolicy OperationKind = "OPERATION_KIND_UPDATE_TASK_POLICY"
+	// RewindClocks.
+	OperationKindRewindClocks OperationKind = "OPERATION_KIND_REWIND_CLOCKS"
 )
 
 // OperationState is the state of an operation. Empty: not set.

@@ -24,6 +24,7 @@ import (
 const (
 	userAgent        = "schedd-go/0.11.0"
 	responseBytesMax = 32 << 20
+	noToken          = "no token to send: "
 )
 
 type object = protojson.Object
@@ -91,8 +92,11 @@ func (c *Client) exchange(ctx context.Context, r *request, endpoint string, answ
 	// A request that never got a connection has certainly not been applied. Only the standard
 	// transport is known to report connections.
 	var maybeSent atomic.Bool
-	_, isTraced := c.config.Transport.(*http.Transport)
-	maybeSent.Store(!isTraced)
+	switch c.config.Transport.(type) {
+	case *transport, *http.Transport:
+	default:
+		maybeSent.Store(true)
+	}
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) }}
 	outgoing, refusal := c.buildHTTPRequest(httptrace.WithClientTrace(ctx, trace), r, endpoint)
 	if refusal != nil {
@@ -143,7 +147,7 @@ func (c *Client) buildHTTPRequest(ctx context.Context, r *request, at string) (*
 	key := c.config.APIKey
 	if c.config.Token != nil {
 		if key, err = c.config.Token(); err != nil {
-			message := "no token to send: " + err.Error()
+			message := noToken + err.Error()
 			return nil, &Error{Code: ErrUnavailable, Message: message, TryAgain: TryAgainYes, cause: err}
 		}
 	}

@@ -77,7 +77,7 @@ type WorkerConfig struct {
 
 // logger looks up slog.Default on each call, because a program may set it after the worker has
 // started.
-func (c *WorkerConfig) logger() *slog.Logger { return cmp.Or(c.Logger, slog.Default()) }
+func (c *WorkerConfig) logger() *slog.Logger { return guardLogger(cmp.Or(c.Logger, slog.Default())) }
 
 // Worker runs the tasks whose target is a worker. It fails over between nodes and keeps its leases.
 type Worker struct {
@@ -93,6 +93,8 @@ type Worker struct {
 	stalled chan struct{}
 	// hasConnected means that a node has answered a poll, and isConnected that it was the latest.
 	hasConnected, isConnected atomic.Bool
+	// lastFailure is the error of the last poll that failed, or of the application's first declaration.
+	lastFailure atomic.Pointer[Error]
 	// outage and suspects are shared by all pools of an application.
 	outage   *outage
 	suspects *suspects
@@ -139,6 +141,7 @@ func (c *Client) NewWorker(config WorkerConfig) (*Worker, error) {
 	if config.OnHandlerError == nil {
 		config.OnHandlerError = logFailure
 	}
+	config.guardHooks()
 	switch {
 	case len(config.Handlers)+len(config.Batches) == 0:
 		return nil, invalid("Handlers", `are needed: one for each name, or "*" for all`)
@@ -189,6 +192,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	if w.hasRun.Swap(true) {
 		return errors.New("schedd: this worker has run already; make a new one")
 	}
+	defer surviveBrokenOutput()()
 	defer w.reporting.end(nil)
 	defer context.AfterFunc(ctx, func() {
 		if count := w.runningCount.Load(); count > 0 {
@@ -332,6 +336,9 @@ func (w *Worker) lease(ctx context.Context, p poll) (_ []assignment, sentAt time
 	for {
 		var answer struct{ Assignments []assignment }
 		err := tries.next(ctx, r, &answer)
+		if err != nil {
+			w.lastFailure.Store(err)
+		}
 		w.isConnected.Store(err == nil)
 		switch {
 		case err == nil:

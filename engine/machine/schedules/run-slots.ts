@@ -3,6 +3,9 @@
 // after it failed). A schedule's `life` is its policies and run-time state.
 //   SCHEDULE-13. A redriven run occupies a slot like any other. If none is free it waits in the
 //       schedule's buffer, from which no overlap policy drops it.
+//   SCHEDULE-20. A redriven or backfilled run is a "repair" of one period, and must not cost
+//       another its run. So under SKIP, the newest occurrence that lacks a slot only because of
+//       repairs waits in the buffer.
 
 import type { Outcome } from '../command.ts'
 import { stageOf } from '../records/family-records.ts'
@@ -16,7 +19,8 @@ import {
   type ScheduleLife,
   type ScheduleRecord,
 } from '../records/schedule-records.ts'
-import { addExtra, changeSchedule, changeTask, nowMs, type State } from '../state.ts'
+import { addExtra, changeSchedule, changeTask, type State } from '../state.ts'
+import { presentMs } from '../timers/present.ts'
 
 export function updateScheduleLife(
   state: State,
@@ -30,6 +34,26 @@ export function updateScheduleLife(
 
 export function hasFreeSlot({ runningCount, stopping, policy }: ScheduleLife): boolean {
   return runningCount + (stopping?.length ?? 0) < policy.concurrentRunsMax
+}
+
+/**
+ * Returns whether repairs hold or await the schedule's slots, and the other runs alone would leave
+ * one free (SCHEDULE-20). `readRun` returns the task of an unfinished run.
+ */
+export function areRepairsInTheWay(
+  { runs, runningCount, buffer, policy }: ScheduleLife,
+  readRun: (nominalMs: number) => TaskRecord | undefined,
+): boolean {
+  let otherCount = 0
+  for (const nominalMs of runs) {
+    const task = readRun(nominalMs)
+    if (!task?.extra?.redriveCount && task?.origin?.run?.source !== 'BACKFILL') otherCount += 1
+    if (otherCount >= policy.concurrentRunsMax) return false
+  }
+  // Runs that are too many to be listed count as repairs, because waiting loses nothing.
+  if (runningCount > otherCount) return true
+  // The slot is held by a cancelled run that is still stopping.
+  return buffer.some((run) => run.isRedriven || run.awaitsRepairs || run.source === 'BACKFILL')
 }
 
 /** Finds the schedule that created a run. A later schedule with the same id does not match. */
@@ -70,7 +94,7 @@ export function rejoinSchedule(state: State, task: TaskRecord): void {
     return
   }
   // A restore from a backup uses this time to decide whether the run may already have started.
-  const fireAtMs = Math.max(task.definition.fireAtMs, nowMs(state))
+  const fireAtMs = Math.max(task.definition.fireAtMs, presentMs(state))
   task.definition = { ...task.definition, fireAtMs }
   addExtra(task, { slot: 'AWAITED' })
   // Like a manual run, it starts even if the schedule is paused or has used up its runs.
@@ -104,7 +128,7 @@ export function startRedrivenRun(state: State, task: TaskRecord): void {
   changeTask(state, task, 'PENDING', (t) => {
     addExtra(t, { slot: 'TAKEN' })
     // The wait must not use up its start deadline or its maximum age.
-    t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, nowMs(state)) }
+    t.definition = { ...t.definition, fireAtMs: Math.max(t.definition.fireAtMs, presentMs(state)) }
     t.nextAttemptAtMs = computeDueMsAfterEdit(state, t.definition)
   })
 }

@@ -27,7 +27,7 @@ import {
   packr,
   text,
 } from './layout.ts'
-import { lastOccurrence, overlap, policy, source, step } from './schedule-codec.ts'
+import { lastOccurrence, listedTimes, overlap, policy, source, step } from './schedule-codec.ts'
 import { task } from './task-layout.ts'
 import { stepReport } from './step-layout.ts'
 
@@ -235,7 +235,7 @@ const declared: Declarations = {
     since: 0,
     ...target,
     source: source as Codec<'MANUAL' | 'BACKFILL'>,
-    runs: listOf(layout({ nominalMs: number, fireAtMs: number })),
+    runs: listOf(layout({ nominalMs: number, fireAtMs: number, listedTimes })),
     isExact: flag,
     overlap: optional(overlap, { since: 0, none: -1 }),
     definition: optional(definition, { since: 0, none: 0 }),
@@ -255,6 +255,9 @@ const declared: Declarations = {
     child: orNone(newChild),
   },
   BlameStep: { code: 41, since: 14, key: text, token: number, name: text },
+  RewindClock: { code: 42, since: 15 },
+  CorrectTaskTimes: { code: 43, since: 15, key: text, rewoundFromMs: number, movesDelays: flag },
+  CorrectScheduleTimes: { code: 44, since: 15, key: text },
 }
 
 /** The codes of schedule commands from builds before 0.1.0. No release proposes them. */

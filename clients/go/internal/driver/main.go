@@ -18,6 +18,7 @@ import (
 
 // command has the fields of all operations.
 type command struct {
+	connectionFields
 	ID, Call, Run                           int
 	Op, Session, Queue                      string
 	Rest, Secrets                           []string
@@ -61,6 +62,10 @@ func writeMessage(m message) {
 }
 
 func main() {
+	if day := os.Getenv("BAD_DAY"); day != "" {
+		runBadDay(day)
+		return
+	}
 	input := json.NewDecoder(os.Stdin)
 	for {
 		var c command

@@ -5,10 +5,11 @@ import concurrent.futures
 import contextlib
 import json
 import logging
+import os
 import sys
 from typing import Literal, Optional
 
-from driver import fields, jobs
+from driver import bad_days, connections, fields, jobs
 from driver.protocol import Json, describe_error, write
 from driver.sessions import Session, runs, verify
 
@@ -22,6 +23,8 @@ async def execute(command: Json) -> Optional[Json]:
         return await asyncio.to_thread(jobs.run, command)
     if op == "connect":
         sessions[session] = Session(command)
+    elif op in connections.OPERATIONS:
+        await connections.run(command)
     elif op == "abort":
         commands[command["call"]].cancel()
     elif op == "finish":
@@ -66,6 +69,9 @@ async def serve() -> Literal["ended", "work"]:
     return "ended"
 
 
+if "BAD_DAY" in os.environ:
+    bad_days.run(os.environ["BAD_DAY"])
+    sys.exit()
 logging.getLogger("schedd").setLevel(logging.CRITICAL)
 if asyncio.run(serve()) == "work":
     logging.getLogger("schedd").setLevel(logging.NOTSET)

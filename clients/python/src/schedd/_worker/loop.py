@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import functools
-import logging
 import os
 import re
 import socket
@@ -17,6 +16,7 @@ from typing import TYPE_CHECKING, Optional, Union
 from schedd._async.calls import AsyncCalls
 from schedd._async.client import AsyncClient
 from schedd._async.runtime import AsyncTransport
+from schedd._callbacks import call_hook, get_logger
 from schedd._clock import monotonic
 from schedd._durations import Duration, parse_duration
 from schedd._errors import SchedulerError, invalid_argument
@@ -26,7 +26,7 @@ from schedd._wire import Json, check_names, encode
 from schedd._worker.attempt import AttemptContext, WorkerAttempt
 from schedd._worker.batches import Batch
 from schedd._worker.handlers import Handler, Prepare, build_handlers, run_attempt
-from schedd._worker.health import Health, HealthServer, Status
+from schedd._worker.health import STOPPING_REASON, Health, HealthServer, explain_no_contact
 from schedd._worker.log_capture import LogCapture
 from schedd._worker.options import PoolPlan, WorkerOptions, plan_pools
 from schedd._worker.pool import POLL_SECONDS, Pool
@@ -52,7 +52,7 @@ STOP_TEXT = (
     "worker %s is stopping: its running jobs (%d) are handed back unless they end within %g s"
 )
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 
 @dataclass(frozen=True)
@@ -205,16 +205,18 @@ class AsyncWorker:
         return [attempt for pool in self._pools for attempt in pool.attempts.values()]
 
     def _check_health(self) -> Health:
-        connections = {pool.is_connected for pool in self._pools}
-        status: Status = "ready"
+        counts = len(self._list_attempts()), sum(pool.plan.concurrency for pool in self._pools)
         if self._stopping is not None:
-            status = "stopping"
-        elif any(pool.is_stuck for pool in self._pools):
-            status = "stuck"
-        elif connections != {True}:
-            status = "disconnected" if False in connections else "starting"
-        slots = sum(pool.plan.concurrency for pool in self._pools)
-        return Health(status, len(self._list_attempts()), slots)
+            return Health("stopping", *counts, STOPPING_REASON)
+        for pool in self._pools:
+            if reason := pool.explain_if_stuck():
+                return Health("stuck", *counts, reason)
+        for pool in self._pools:
+            if pool.is_connected is False:
+                return Health("disconnected", *counts, explain_no_contact(pool.last_failure))
+        if not all(pool.is_connected for pool in self._pools):
+            return Health("starting", *counts, explain_no_contact(None))
+        return Health("ready", *counts)
 
     def _watch_for_stalls(self, due: float) -> None:
         """Warns if the event loop was blocked. Nothing else would explain why leases are lost."""
@@ -273,13 +275,10 @@ class AsyncWorker:
         return [work for work in (self._polling, *in_pools) if work and not work.done()]
 
     def _report_error(self, error: SchedulerError) -> None:
-        try:
-            if self._on_error is None:
-                logger.warning("worker %s: %s", self.worker_id, error)
-            else:
-                self._on_error(error)
-        except Exception:
-            logger.exception("on_error has failed")
+        if self._on_error is None:
+            logger.warning("worker %s: %s", self.worker_id, error)
+        else:
+            call_hook(logger, "on_error", self._on_error, error)
 
 
 def _stop_seconds(timeout: Duration) -> float:

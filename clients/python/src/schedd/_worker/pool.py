@@ -5,18 +5,20 @@ On a backlog it rarely polls, because the report of each success leases the next
 
 import asyncio
 import contextlib
-import logging
+import functools
 import math
 from collections.abc import Awaitable
 from dataclasses import dataclass, field, replace
 from typing import Optional
 
 from schedd._async.calls import new_request_id
+from schedd._callbacks import get_logger
 from schedd._clock import monotonic
 from schedd._errors import SchedulerError
 from schedd._retries import Call, Retries
 from schedd._wire import Json, decode
 from schedd._worker.attempt import AttemptContext, WorkerAttempt, compute_retry_pause
+from schedd._worker.health import STUCK_REASON
 from schedd._worker.options import PoolPlan
 from schedd._worker.process_pool import ProcessPool
 from schedd._worker.task import Assignment
@@ -39,7 +41,7 @@ OLDER_NODE_SECONDS = 60.0
 # tasks of the other shards must not wait for that.
 STALLED_SECONDS = 5.0
 
-logger = logging.getLogger("schedd.worker")
+logger = get_logger("schedd.worker")
 
 
 @dataclass
@@ -69,6 +71,7 @@ class Pool:
         self.polling: Optional[asyncio.Task[None]] = None
         self.is_connected: Optional[bool] = None
         """Whether the last poll succeeded. It is None until the first poll has ended."""
+        self.last_failure: Optional[SchedulerError] = None
         self._context = context
         self._poll_fields = poll_fields
         self._runs_batches = runs_batches
@@ -88,7 +91,7 @@ class Pool:
         """Begins to poll. It resolves `accepted` when each of `pools` has ended its first poll."""
         self._has_room = asyncio.Event()
         if self.processes is not None:
-            self.processes.start(self._wake_if_needed)
+            self.processes.start(functools.partial(self._on_process_change, pools))
         self.polling = asyncio.ensure_future(self._poll_until_stopped(accepted, pools))
         return self.polling
 
@@ -100,11 +103,15 @@ class Pool:
             self._retries.is_wanted = False
 
     @property
-    def is_stuck(self) -> bool:
-        """Whether the pool can run nothing, and may never recover unless the worker restarts."""
+    def is_outdated(self) -> bool:
+        """Whether a job process has found newly deployed code. All pools then stop polling."""
+        return self.processes is not None and self.processes.is_outdated
+
+    def explain_if_stuck(self) -> Optional[str]:
+        """Says why the pool can run nothing, and may never recover unless the worker restarts."""
         if self.processes is not None:
-            return self.processes.is_broken
-        return self._count_overdue() >= self.plan.concurrency
+            return self.processes.start_failure if self.processes.is_broken else None
+        return STUCK_REASON if self._count_overdue() >= self.plan.concurrency else None
 
     async def _poll_until_stopped(
         self, accepted: "asyncio.Future[None]", pools: "list[Pool]"
@@ -138,7 +145,7 @@ class Pool:
                     self._reports_overdue, poll = False, None
                     continue
                 poll.may_hold_tasks |= error.try_again == "sameRequestId"
-                self.is_connected = False
+                self.is_connected, self.last_failure = False, error
                 self._context.on_error(error)
                 pause = compute_retry_pause(error)
             if not accepted.done() and all(one.is_connected is not None for one in pools):
@@ -165,6 +172,12 @@ class Pool:
         self._has_room.clear()
         with contextlib.suppress(asyncio.TimeoutError):
             await asyncio.wait_for(self._has_room.wait(), seconds)
+
+    def _on_process_change(self, pools: "list[Pool]") -> None:
+        if self.is_outdated:
+            for pool in pools:
+                pool.stop_polling()
+        self._wake_if_needed()
 
     def _wake_if_needed(self) -> None:
         if self._count_free_slots() > 0 or (self.processes and self.processes.is_broken):
