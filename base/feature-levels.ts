@@ -142,6 +142,10 @@ export const rulesSince = {
   debouncedJobsFinish: 15,
   /** A redrive records that the job had taken steps after its failure (STEP-12). */
   compensationIsRemembered: 15,
+  /** A called job's `InvalidStep` is an ordinary failure of the call, which a handler can catch. */
+  failedCallsAreCaught: 15,
+  /** A redrive does not repeat a step whose result could not be stored (STEP-13). */
+  unstorableStepsStayDone: 15,
 } as const
 
 /** What shards may do, or be asked, once the cluster has a level. Code asks with `allowsAt`. */
@@ -228,6 +232,8 @@ export const shardsSince = {
   retryingKinds: 15,
   /** An operator sets back the shard clocks that have run ahead (REWIND-1). */
   rewinds: 15,
+  /** A step fails for good if the id or the dedupe key of the task that it enqueues is taken. */
+  refusedEnqueues: 15,
   /** Bulk redrives and reruns can leave out the jobs that may have compensated (STEP-12). */
   skipCompensated: 15,
   /** Workers report the steps whose functions are running. */

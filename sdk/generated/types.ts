@@ -2200,7 +2200,7 @@ export interface JobStep {
   readonly error: string
   /**
    * The type of that error. `InvalidStep` means that the step did its work, but that its result
-   * could not be stored.
+   * could not be stored. A redrive then completes a RUN step without a result.
    */
   readonly errorType: string
   /**

@@ -1918,7 +1918,7 @@ type JobStep struct {
 	// The message of the step's last failure. It stays if a later attempt succeeds.
 	Error string
 	// The type of that error. `InvalidStep` means that the step did its work, but that its result
-	// could not be stored.
+	// could not be stored. A redrive then completes a RUN step without a result.
 	ErrorType string
 	// How many outcomes of a RUN step's function have been stored. Attempts that timed out or lost
 	// their worker store none.

@@ -2,7 +2,7 @@
 // shows them. A step is one command, so the steps of many jobs share each log entry.
 
 import { defined } from '#base/assert'
-import { SchedulerError } from '#engine/kernel/errors'
+import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
 import type { WireTask } from '#engine/kernel/wire-types'
@@ -49,6 +49,9 @@ const nameBytesMax = 256
 const errorTypeCharsMax = 128
 const sleepMsMax = 3_660 * 86_400_000
 
+/** Another task is in the way of an enqueue. Retries would not help, so the handler decides. */
+const conflictCodes: readonly ErrorCode[] = ['TASK_EXISTS', 'DEDUPE_KEY_HELD', 'TASK_DELIVERED']
+
 interface CreatedTask {
   readonly key: string
   readonly warnings: readonly Warning[]
@@ -88,23 +91,28 @@ export const stepMethods: Methods<'TaskService', TaskContext> = {
     if (!mayStoreSteps(task, token))
       requireAccepted({ ok: false, code: 'STALE_LEASE', version: 0 }, job.key)
     const stored = findStep(task, name)
+    if (stored?.kind === 'ENQUEUE' && !awaitsResult && stored.state === 'FAILED')
+      throw toStoredRefusal(stored)
     if (stored?.kind === step.kind) return { taskId: idOf(stored.task), warnings: [] }
     const fault = findStepFault(task, step)
     if (fault !== undefined) throw toStepError(fault, job.key)
     const stepKey = deriveStepKey(task, name)
     const mayBeTaken = awaitsResult && (task.extra?.redriveCount ?? 0) > 0
     const seed = mayBeTaken ? await findUnusedSeed(context, job, stepKey, call) : stepKey
+    const save = (report: StepReport, child?: NewChild): Promise<void> =>
+      writeStep(context, job, { type: 'SaveStep', key: job.key, token, step: report, child }, call)
+    const saveConflict = async (error: unknown): Promise<never> => {
+      const isConflict = error instanceof SchedulerError && conflictCodes.includes(error.code)
+      if (!isConflict || !context.router.allows('refusedEnqueues')) throw error
+      const message = cutText(error.message, limits.stepErrorCharsMax)
+      const failed: StepReport = { ...step, state: 'FAILED', error: message, errorType: error.code }
+      await save(failed)
+      throw toStoredRefusal(failed, error.metadata)
+    }
     const { key, warnings, child } = awaitsResult
       ? await buildCalledChild(context, job, { task: given, name, seed }, call)
-      : await createOnce(context, job, { task: given, stepKey }, call)
-    const command: SaveStep = {
-      type: 'SaveStep',
-      key: job.key,
-      token,
-      step: { ...step, task: key },
-      child,
-    }
-    await writeStep(context, job, command, call)
+      : await createOnce(context, job, { task: given, stepKey }, call).catch(saveConflict)
+    await save({ ...step, task: key }, child)
     return { taskId: idOf(key), warnings }
   },
 
@@ -113,6 +121,18 @@ export const stepMethods: Methods<'TaskService', TaskContext> = {
     const { task } = await readTask(context, request, call)
     return { steps: listStepsToWire(task, isFull) }
   },
+}
+
+/**
+ * `stepError` tells the worker that the step has failed for good. A worker that does not know it
+ * fails its attempt, and finds the stored failure in the next one.
+ */
+function toStoredRefusal(
+  { error, errorType }: StepReport,
+  metadata: Readonly<Record<string, string>> = {},
+): SchedulerError {
+  const code = errorType as ErrorCode
+  return new SchedulerError(code, error, { metadata: { ...metadata, stepError: error } })
 }
 
 function parseStepReference(

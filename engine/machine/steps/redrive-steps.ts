@@ -1,10 +1,12 @@
 // Lets a redriven job continue at the step that failed. Its completed steps stay (STEP-1).
+//   STEP-13. A step whose function has succeeded is not repeated by a redrive, even if its result
+//       could not be stored. It becomes a completed step without a result.
 
 import { isKnownDone } from '../attempts/late-success.ts'
 import { readChild } from '../groups/ancestors.ts'
 import { isRuleActive } from '../level.ts'
 import type { TaskRecord } from '../records/records.ts'
-import { noSteps, type StepRecord } from '../records/step-records.ts'
+import { invalidStepType, noSteps, type StepRecord } from '../records/step-records.ts'
 import { amendSteps, type State } from '../state.ts'
 import { listStepsToRedrive, wasCaught } from './step-failures.ts'
 import { replaceStepList } from './step-list.ts'
@@ -22,6 +24,8 @@ export function redriveSteps(
   const redriven = new Set(listStepsToRedrive(before))
   const children: TaskRecord[] = []
   const list = before.list.flatMap((step): StepRecord[] => {
+    if (hasLostResult(step) && isRuleActive(state, 'unstorableStepsStayDone'))
+      return [{ ...step, state: 'COMPLETED' }]
     if (!redriven.has(step)) return [step]
     const child = step.kind === 'CALL' ? readChild(state.tasks, step.task, task.number) : undefined
     // The handler takes a forgotten step anew. For a call, that creates another child.
@@ -39,6 +43,10 @@ export function redriveSteps(
     if (child.state === 'FAILED' && isSafeToRepeat(child)) redrive(child)
   // A child may have been redriven by itself, and have completed since.
   collectEndedCalls(state, task)
+}
+
+function hasLostResult({ kind, state, errorType }: StepRecord): boolean {
+  return kind === 'RUN' && state === 'FAILED' && errorType === invalidStepType
 }
 
 /** The other children run again only if a client names them. */

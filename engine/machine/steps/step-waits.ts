@@ -8,6 +8,7 @@
 import { cutText } from '../attempts/attempt-output.ts'
 import { findDecidingAttempt } from '../attempts/late-success.ts'
 import { hasCancelledAncestor, parentOf, readChild } from '../groups/ancestors.ts'
+import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { invalidStepType, noSteps, type StepRecord, type Steps } from '../records/step-records.ts'
@@ -75,7 +76,7 @@ export function reportEndToCaller(state: State, child: TaskRecord): void {
   const step = caller && listWaitingSteps(caller).find(({ task }) => task === child.key)
   if (caller === undefined || step === undefined) return
   const before = caller.extra?.steps ?? noSteps
-  const ended = { ...step, ...describeCallEnd(before, child), endedAtMs: child.endedAtMs }
+  const ended = { ...step, ...describeCallEnd(state, before, child), endedAtMs: child.endedAtMs }
   const steps = putSteps(before, [markUnseen(state, ended)])
   amendSteps(state, caller, { steps: { ...steps, hasUnseenEnd: true } })
   wakeIfSooner(state, caller)
@@ -108,12 +109,15 @@ export function wakeIfSooner(state: State, task: TaskRecord): void {
   })
 }
 
-function describeCallEnd(steps: Steps, child: TaskRecord): Partial<StepRecord> {
+function describeCallEnd(state: State, steps: Steps, child: TaskRecord): Partial<StepRecord> {
   const { response, details, error = '' } = findDecidingAttempt(child) ?? {}
   if (child.state !== 'COMPLETED' || response === undefined) {
     const own = child.state === 'FAILED' ? child.extra?.endNote || error : ''
     const message = own || `its job has ended as ${child.state}: ${child.endReason}`
-    const errorType = child.state === 'FAILED' ? (details?.errorType ?? '') : child.state
+    const type = child.state === 'FAILED' ? (details?.errorType ?? '') : child.state
+    // Workers would take that type for a mistake of the caller, which no handler may catch.
+    const isMisread = type === invalidStepType && isRuleActive(state, 'failedCallsAreCaught')
+    const errorType = isMisread ? child.state : type
     return { state: 'FAILED', error: cutText(message, limits.stepErrorCharsMax), errorType }
   }
   const isCut = details?.truncated === true

@@ -1729,7 +1729,7 @@ class JobStep:
     """The message of the step's last failure. It stays if a later attempt succeeds."""
     error_type: str = ""
     """The type of that error. `InvalidStep` means that the step did its work, but that its result
-    could not be stored."""
+    could not be stored. A redrive then completes a RUN step without a result."""
     attempt_count: int = 0
     """How many outcomes of a RUN step's function have been stored. Attempts that timed out or lost
     their worker store none."""

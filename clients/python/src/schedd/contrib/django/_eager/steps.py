@@ -28,7 +28,9 @@ def save_created_task(record: Record, name: str, created: Record, *, is_call: bo
     step = {"name": name, "kind": kind, "state": COMPLETED, "taskId": created.task_id}
     if is_call and created.state == "FAILED":
         error = created.task["lastError"]
-        step.update(state=FAILED, error=error["message"], errorType=error.get("errorType", ""))
+        # InvalidStep would make the called job's mistake that of its caller.
+        error_type = error.get("errorType", "").replace("InvalidStep", "FAILED")
+        step.update(state=FAILED, error=error["message"], errorType=error_type)
     elif is_call:
         step["result"] = base64.b64decode(created.task["result"]["data"]).decode(errors="replace")
     record.steps[name] = step
