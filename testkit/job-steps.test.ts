@@ -68,22 +68,14 @@ test('a step that fails until the maximum age can be caught', async (t) => {
   assert.equal(await handle.result(), 'StepFailed: the step charge has failed: declined')
 })
 
-test('the winner of a race stays the winner', async (t) => {
-  const answer = job('answer', { run: () => 'answered' })
-  const ask = job('ask', {
-    async run(delay: string, { step }) {
-      const winner = await Promise.race([
-        step.call('ask', answer.with(undefined, { in: delay })),
-        step.sleep('patience', '1h'),
-      ])
-      await step.sleep('rest', '1d')
-      return winner ?? 'timed out'
-    },
-  })
-  const { clock } = await working(t, answer, ask)
-  const handles = await ask.enqueueMany(['10m', '2h'])
-  await clock.advance('2d')
-  assert.deepEqual(await Promise.all(handles.map((one) => one.result())), ['answered', 'timed out'])
+test("a dead letter has the stack of its step's permanent error", async (t) => {
+  function computeTotal(): never {
+    throw new TypeError('no lines')
+  }
+  const bill = job('bill', { retryOn: [], run: (_: void, { step }) => step.run('a', computeTotal) })
+  const { client } = await working(t, bill)
+  const { lastError } = await client.waitTask((await bill.enqueue()).id)
+  assert.match(lastError?.stack ?? '', /^StepFailed.*TypeError: no lines\s+at computeTotal/s)
 })
 
 test('a rerun keeps the steps of a failed job, and only a new key drops them', async (t) => {

@@ -16,3 +16,15 @@ export function isInTime(promise: Promise<void>, waitMs: number): Promise<boolea
     void promise.finally(() => clearTimeout(timer)).then(() => resolve(true), reject)
   })
 }
+
+export interface Timer {
+  cancel(): void
+}
+
+/** Calls `act` after a delay. A simulation supplies a function that uses its virtual time. */
+export type StartTimer = (delayMs: number, act: () => void) => Timer
+
+export const startTimer: StartTimer = (delayMs, act) => {
+  const timer = setTimeout(act, delayMs)
+  return { cancel: () => clearTimeout(timer) }
+}

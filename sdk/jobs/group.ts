@@ -68,6 +68,11 @@ export class Member<Result = unknown> {
     // Avoid an unhandled rejection. The error is thrown later, when the member is sent.
     planned.task.catch(() => {})
   }
+
+  /** This lets the SDK read the plan. Users get only the type of this class, without its statics. */
+  static planOf<Result>(member: Member<Result>): Planned<Result> {
+    return member.planned
+  }
 }
 
 /** A member is a job, a nested group, or a plain child task, which can have any kind of target. */

@@ -1,6 +1,7 @@
 // The worker's side of a job. This wraps the job's functions in ordinary worker handlers, which
 // validate the input before the call and the result after it.
 
+import type { StartTimer } from '../base/clock.ts'
 import { OmittedResult } from '../base/handler-result.ts'
 import type { SchedulerClient } from '../client.ts'
 import { invalidArgument } from '../base/errors.ts'
@@ -33,6 +34,8 @@ export interface ServedJob {
   readonly batchWaitMsMax: number
   /** Logs a warning, unless this job has already logged one on the same subject. */
   readonly warnOnce: (subject: string, message: string) => void
+  /** Times the grace of a handler with steps. The default uses real time. */
+  readonly startTimer?: StartTimer
 }
 
 type Runner = (task: WorkerTask, context: WorkerContext, assigned?: Assigned) => unknown
@@ -235,7 +238,7 @@ async function finishAttempt(
     returned = await running
   } catch (thrown) {
     // The starter and the steps have already decided whether their own failures are worth a retry.
-    const isDecided = starter.hasFailed || steps?.hasStopped === true
+    const isDecided = starter.hasFailed || steps?.hasFailed === true
     throw isDecided ? thrown : applyRetryOn(job.declaration.retryOn, thrown, context)
   }
   await starter.finish()

@@ -1,24 +1,35 @@
-// Decides when the attempt of a job with steps is over. A step that cannot give the handler an
-// answer leaves its promise unsettled, so no `catch` can mistake a wait or a retry for a failure.
+// Decides when the pass of a job with steps is over (docs/reference/replay.md). A step that cannot
+// give the handler an answer leaves its promise unsettled, so no `catch` can mistake a wait or a
+// retry for a failure.
 //   CLIENT-40. An attempt ends only when none of its steps is running or being stored. A step that
 //       fails or waits therefore never causes its neighbours to run twice.
+//   CLIENT-47. A step that waits, or that will be retried, halts only its own branch. The pass goes
+//       on until no other branch can take a step.
 
+import type { Timer } from '../base/clock.ts'
 import { Suspension } from '../worker/worker-outcomes.ts'
+import type { Grace, StepOrder, Ticket } from './step-order.ts'
 
-/** What a step returns if the handler must not continue from it in this attempt. */
+/** What a step returns if the handler must not continue from it in this pass. */
 export const unsettled: unique symbol = Symbol('unsettled')
 
 export class StepFlow {
-  /** The error with which a step has ended the attempt, whatever the handler does. */
-  stop: { readonly error: unknown } | undefined
-  /** The number of steps that the handler has asked for, and that have not answered it. */
-  openCount = 0
+  /** The error with which a step ends the attempt, whatever the handler does. */
+  failure: { readonly error: unknown } | undefined
+  readonly #order: StepOrder
+  readonly #grace: Grace
   #busyCount = 0
-  #isWaiting = false
+  #hasHaltedBranch = false
+  #isStopped = false
+  #graceTimer: Timer | undefined
   /** This is set once the handler has ended, and passes on its outcome. */
   #finish: (() => void) | undefined
   #reject: ((error: unknown) => void) | undefined
-  readonly #replays: { readonly position: number; readonly resume: () => void }[] = []
+
+  constructor(order: StepOrder, grace: Grace) {
+    this.#order = order
+    this.#grace = grace
+  }
 
   /** Calls the handler, and settles as its attempt has to. */
   drive(handler: () => unknown): Promise<unknown> {
@@ -26,6 +37,7 @@ export class StepFlow {
       this.#reject = reject
       const end = (finish: () => void): void => {
         this.#finish = finish
+        this.#order.hurry()
         this.#endIfIdle()
       }
       const run = async (): Promise<unknown> => await handler()
@@ -36,54 +48,54 @@ export class StepFlow {
     })
   }
 
-  /** Takes a step, unless the attempt is ending. */
-  async take<T>(step: () => Promise<T | typeof unsettled>): Promise<T> {
-    if (this.stop !== undefined || this.#finish !== undefined) return await new Promise(() => {})
+  /** Takes a step, unless the pass is ending. */
+  async take<T>(
+    isWait: boolean,
+    step: (ticket: Ticket) => Promise<T | typeof unsettled>,
+  ): Promise<T> {
+    if (this.#isStopped || this.#finish !== undefined) return await new Promise(() => {})
+    this.#graceTimer?.cancel()
     this.#busyCount += 1
-    this.openCount += 1
-    const [outcome] = await Promise.allSettled([step()])
+    const ticket = this.#order.open(isWait)
+    const [outcome] = await Promise.allSettled([step(ticket)])
+    const hasAnswer = outcome.status === 'rejected' || outcome.value !== unsettled
+    if (hasAnswer && ticket.position === undefined) await this.#order.awaitTurn(ticket)
+    this.#order.endTurn(ticket)
     this.#busyCount -= 1
+    this.#hasHaltedBranch ||= !hasAnswer
     // The handler gets a turn first, in which it may ask for its next step.
     if (this.#busyCount === 0) setImmediate(() => this.#endIfIdle())
-    const hasAnswer = outcome.status === 'rejected' || outcome.value !== unsettled
-    if (!hasAnswer || this.stop !== undefined) return await new Promise(() => {})
-    this.openCount -= 1
+    if (!hasAnswer || this.#isStopped) return await new Promise(() => {})
+    this.#order.noteAnswer(ticket, outcome.status === 'rejected')
     if (outcome.status === 'rejected') throw outcome.reason
     return outcome.value as T
   }
 
+  /** Ends the attempt with this error, once the other branches have gone as far as they can. */
+  failBranch(error: unknown): typeof unsettled {
+    this.failure ??= { error }
+    return unsettled
+  }
+
   /** Ends the attempt with this error, and lets no further step begin. */
-  fail(error: unknown): typeof unsettled {
-    this.stop ??= { error }
-    return unsettled
-  }
-
-  /** Suspends the job once none of its other steps can continue. */
-  wait(): typeof unsettled {
-    this.#isWaiting = true
-    return unsettled
-  }
-
-  /**
-   * Lets stored steps answer one at a time, in the order in which they ended. Whichever has won a
-   * `Promise.race`, or has failed a `Promise.all` first, then does so in every later attempt.
-   */
-  awaitTurn(position: number): Promise<void> {
-    return new Promise((resume) => {
-      if (this.#replays.push({ position, resume }) === 1) setImmediate(() => this.#replayNext())
-    })
-  }
-
-  #replayNext(): void {
-    this.#replays.sort((a, b) => b.position - a.position)
-    this.#replays.pop()?.resume()
-    if (this.#replays.length > 0) setImmediate(() => this.#replayNext())
+  stop(error: unknown): typeof unsettled {
+    this.#isStopped = true
+    this.#order.hurry()
+    return this.failBranch(error)
   }
 
   #endIfIdle(): void {
     if (this.#busyCount > 0) return
-    if (this.#isWaiting && this.#finish === undefined) this.fail(new Suspension())
-    if (this.stop === undefined) this.#finish?.()
-    else this.#reject?.(this.stop.error)
+    this.#graceTimer?.cancel()
+    if (this.#finish !== undefined && this.failure === undefined) this.#finish()
+    else if (this.#finish !== undefined || this.#isStopped) this.#end()
+    else if (this.#hasHaltedBranch && !this.#order.mayHaveBranches) this.#end()
+    else if (this.#hasHaltedBranch)
+      this.#graceTimer = this.#grace.startTimer(this.#grace.ms, () => this.#end())
+  }
+
+  #end(): void {
+    this.stop(new Suspension())
+    this.#reject?.(this.failure?.error)
   }
 }

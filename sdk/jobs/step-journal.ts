@@ -11,26 +11,38 @@ export type StepKind = 'RUN' | 'SLEEP' | 'ENQUEUE' | 'CALL'
 const stepsMax = 1_000
 const nameBytesMax = 200
 
+/** When the handler asks for a step, and how far it has come. step-order.ts counts the turns. */
+interface Moment {
+  readonly turn: number
+  readonly passedTurn: number
+}
+
 export class StepJournal {
+  readonly #list: readonly MessageOutputs['JobStep'][]
   readonly #stored: ReadonlyMap<string, StoredStep>
-  readonly #uses = new Map<string, { readonly count: number; readonly isAlone: boolean }>()
+  readonly #uses = new Map<string, { readonly count: number; readonly turn: number }>()
   #newCount = 0
 
   constructor(steps: readonly MessageOutputs['JobStep'][]) {
+    this.#list = steps
     this.#stored = new Map(steps.map((step, position) => [step.name, { ...step, position }]))
+  }
+
+  get storedCount(): number {
+    return this.#list.length
   }
 
   /** Gives a step its unique name, and finds what is stored under it. Throws InvalidStep. */
   claim(
     given: string,
     kind: StepKind,
-    isAlone: boolean,
+    moment: Moment,
   ): { name: string; stored: StoredStep | undefined } {
     const isText = typeof given === 'string' && given !== '' && given.isWellFormed()
     if (!isText || Buffer.byteLength(given) > nameBytesMax) {
       throw new InvalidStep(JSON.stringify(given), `its name must have 1 to ${nameBytesMax} bytes`)
     }
-    const name = this.#number(given, isAlone)
+    const name = this.#number(given, moment)
     const stored = this.#stored.get(name)
     if (stored === undefined) this.#newCount += 1
     if (this.#stored.size + this.#newCount > stepsMax) {
@@ -50,16 +62,31 @@ export class StepJournal {
     return this.#uses.has(name)
   }
 
+  /** Returns whether a step in this range of positions has ended, but has not been asked for. */
+  hasUnclaimedOutcome(from: number, until: number): boolean {
+    for (let at = from; at < Math.min(until, this.#list.length); at += 1) {
+      const step = this.#list[at]
+      if (hasEnded(step) && !this.#uses.has(step.name)) return true
+    }
+    return false
+  }
+
   /**
-   * Numbers a repeated name, as in `page#2`. Parallel steps may be reached in another order next
-   * time, and would then get each other's results, so they cannot share a name.
+   * Numbers a repeated name, as in `page#2`. Branches that run side by side may reach their steps in
+   * another order after a deploy, and would then get each other's results, so they cannot share one.
    */
-  #number(given: string, isAlone: boolean): string {
+  #number(given: string, moment: Moment): string {
     const before = this.#uses.get(given)
     const count = (before?.count ?? 0) + 1
-    this.#uses.set(given, { count, isAlone })
+    this.#uses.set(given, { count, turn: moment.turn })
     if (before === undefined) return given
-    if (isAlone && before.isAlone) return this.#number(`${given}#${count}`, isAlone)
+    if (before.turn <= moment.passedTurn) return this.#number(`${given}#${count}`, moment)
     throw new InvalidStep(given, 'parallel steps need names of their own; put an id into each')
   }
+}
+
+export function hasEnded<Step extends MessageOutputs['JobStep']>(
+  step: Step | undefined,
+): step is Step & { readonly state: 'STEP_STATE_COMPLETED' | 'STEP_STATE_FAILED' } {
+  return step?.state === 'STEP_STATE_COMPLETED' || step?.state === 'STEP_STATE_FAILED'
 }

@@ -27,7 +27,10 @@ export interface Steps {
    * meanwhile. If the child does not complete, this rejects with {@link StepFailed}.
    */
   call<Result>(name: string, job: Member<Result>): Promise<Result>
-  /** Enqueues `job.with(input)` once, as an independent job, and does not wait for it. */
+  /**
+   * Enqueues `job.with(input)` once, as an independent job, and does not wait for it. If its id or
+   * dedupe key is taken, this rejects with {@link StepFailed}.
+   */
   enqueue<Result>(
     name: string,
     job: Member<Result>,
@@ -63,7 +66,11 @@ export interface RunningStep {
   readonly lastAttempt: boolean
 }
 
-/** A step has failed for good. Unless the handler catches this, the job becomes a dead letter. */
+/**
+ * A step has failed for good. Unless the handler catches this, the job becomes a dead letter. Its
+ * `cause` is the real error at first. Later passes rebuild that from its name and message, so a
+ * handler may choose only by those two.
+ */
 export class StepFailed extends NonRetryableError {
   static {
     shareAcrossCopies(StepFailed, 'StepFailed')
@@ -71,11 +78,11 @@ export class StepFailed extends NonRetryableError {
 
   override readonly name: string = 'StepFailed'
   readonly step: string
-  /** The name of the step's last error, or CANCELLED or EXPIRED for a called job that ended so. */
+  /** The name of the step's last error, or a code such as CANCELLED or TASK_EXISTS. */
   readonly errorType: string
 
-  constructor(step: string, message: string, errorType = '') {
-    super(`the step ${step} has failed: ${message}`)
+  constructor(step: string, message: string, errorType = '', options?: ErrorOptions) {
+    super(`the step ${step} has failed: ${message}`, options)
     this.step = step
     this.errorType = errorType
   }

@@ -58,7 +58,10 @@ export interface HandlerTraits {
 export type Assigned = Pick<
   MessageOutputs['WorkerAssignment'],
   'inputForm' | 'mayIgnoreFields' | 'steps' | 'stepScope'
->
+> & {
+  /** Tells the worker that a stored step has made this attempt count as the first. */
+  readonly renewAttempts: () => void
+}
 
 export type Handlers = Readonly<Record<string, WorkerHandler<never> & HandlerTraits>>
 
@@ -78,7 +81,7 @@ export class WorkerAttempt {
   outcome: ReportedOutcome | undefined
   /** How often the server has refused the outcome as invalid, and a fallback has replaced it. */
   fallbackCount = 0
-  private readonly assignment: MessageOutputs['WorkerAssignment']
+  private assignment: MessageOutputs['WorkerAssignment']
   private readonly stopping: AbortSignal
   private readonly controller = new AbortController()
   private readonly watch: SignalWatch = new ControllerWatch(this.controller)
@@ -175,7 +178,8 @@ export class WorkerAttempt {
       const context = this.createContext(report.progress)
       const result = await inProcessSpan(
         () => describeProcessSpan(task, context),
-        () => handler.runAssigned?.(task, context, this.assignment) ?? handler(task, context),
+        () =>
+          handler.runAssigned?.(task, context, this.describeAssigned()) ?? handler(task, context),
       )
       const seenStop = this.watch.wasRead && !handler.throwsIfStopped ? this.abortReason : undefined
       // A handler that has read its signal may have returned early, so this is not a success
@@ -240,6 +244,14 @@ export class WorkerAttempt {
       attemptNumber: attempt?.attemptNumber ?? 1,
       lastAttempt,
     })
+  }
+
+  private describeAssigned(): Assigned {
+    const { inputForm, mayIgnoreFields, steps, stepScope } = this.assignment
+    const renewAttempts = (): void => {
+      this.assignment = { ...this.assignment, lastAttempt: false }
+    }
+    return { inputForm, mayIgnoreFields, steps, stepScope, renewAttempts }
   }
 
   private createContext(send: Reporting['progress']): WorkerContext {

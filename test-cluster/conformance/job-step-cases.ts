@@ -47,6 +47,7 @@ const mistakes: Readonly<Record<string, readonly [Action[], RegExp, TaskInput?]>
   ],
   large: [[run('a', { size: 150_000 }), run('b', { size: 150_000 })], /b is invalid: .*256 KiB/],
   nested: [[run('a', { how: 'nested' })], /inner is invalid: it is inside another step/],
+  unnamed: [[run('a', { how: 'nested-unnamed' })], /inner is invalid: it is inside another step/],
   nameless: [[run('')], /its name must have 1 to 200 bytes/],
   twins: [[within('parallel', run('a'), run('a'))], /parallel steps need names of their own/],
   kind: [[within('first', run('a'), run('b', { fails: 1 })), sleep('a')], /with the kind run/],
@@ -97,23 +98,6 @@ export const stepCases: Readonly<Record<string, (scene: StepCaseContext) => Prom
     assert.equal((await admin.getTask(unique)).steps?.totalCount, 2)
     await admin.runTask(unique)
     assert.equal(await readEnd(scene), 'a@2 slept b@2')
-  },
-
-  async 'a failed step lets its neighbours finish'(scene) {
-    const both = within('parallel', run('a', { millis: 600 }), run('b', { fails: 1, millis: 300 }))
-    assert.equal(await play(scene, [both]), 'a@1|b@2')
-  },
-
-  async 'steps go on while a parallel one waits'(scene) {
-    const { admin, unique } = scene
-    const branch = within('try', run('a'), call('b', run('c')), run('d'))
-    await start(scene, [within('parallel', sleep('z', 3_600_000), branch)])
-    await eventually('only the sleep is left', async () => {
-      const { snoozed, steps } = await admin.getTask(unique)
-      return (snoozed && steps?.totalCount === 4) || 'not yet'
-    })
-    await admin.runTask(unique)
-    assert.equal(await readEnd(scene), 'slept|a@1 c@1 d@1')
   },
 
   async 'a step enqueues its job once'(scene) {

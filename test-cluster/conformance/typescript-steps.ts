@@ -6,7 +6,7 @@ import { job, type Member, NonRetryableError, type RunContext, StepFailed } from
 export interface Action {
   readonly do: 'run' | 'sleep' | 'call' | 'enqueue' | 'parallel' | 'try' | 'swallow' | 'first'
   readonly name?: string
-  readonly how?: 'permanent' | 'unstorable' | 'nested' | 'start' | 'last'
+  readonly how?: 'permanent' | 'unstorable' | 'nested' | 'nested-unnamed' | 'start' | 'last'
   readonly fails?: number
   readonly millis?: number
   readonly size?: number
@@ -34,7 +34,7 @@ async function performOne(action: Action, context: RunContext): Promise<string> 
       return await step.run(name, async ({ idempotencyKey, attemptNumber, lastAttempt }) => {
         context.log.info(idempotencyKey)
         await sleep(millis)
-        if (how === 'nested') await step.sleep('inner', 0)
+        if (how?.startsWith('nested')) await step.sleep('inner', 0)
         if (how === 'start') await context.start(child())
         if (how === 'unstorable') return Number.NaN as never
         if (how === 'permanent' && context.task.redriveCount === 0)

@@ -170,6 +170,9 @@ func buildReport(result any, err error) report {
 	if panicked := (*panicError)(nil); errors.As(err, &panicked) {
 		failed["stack"] = truncate(string(panicked.stack), stackBytesMax)
 	}
+	if step, panicked := (*StepFailed)(nil), (*panicError)(nil); errors.As(err, &step) && errors.As(step.Cause, &panicked) {
+		failed["stack"] = truncate(string(panicked.stack), stackBytesMax)
+	}
 	if typed := interface{ ErrorType() string }(nil); errors.As(err, &typed) {
 		failed["errorType"] = typed.ErrorType()
 	}

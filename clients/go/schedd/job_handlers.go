@@ -135,7 +135,7 @@ func (d *Definition[In, Out]) register(app *Application, transact transactor, ha
 					return driveSteps(ctx, job, func(ctx context.Context) (Out, error) { return handle(ctx, job, tx, inputs) })
 				})
 				// A step has already decided whether its own failure is worth a retry.
-				if err != nil && job.steps.findStop() != nil {
+				if err != nil && job.steps.findFailure() != nil {
 					return nil, err
 				}
 				if err != nil {

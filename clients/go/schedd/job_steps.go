@@ -31,8 +31,11 @@ var ErrSuspended = errors.New("the job continues in a later attempt")
 // may act on. If the handler returns it, the job becomes a dead letter.
 type StepFailed struct {
 	Step, Message string
-	// Type is the type of the step's last error, or CANCELLED or EXPIRED for a called job that ended so.
+	// Type is the type of the step's last error, or a code such as CANCELLED or TASK_EXISTS.
 	Type string
+	// Cause is the function's own error at first. Later passes rebuild it from Type and Message, so a
+	// handler may choose only by those two. For that reason errors.Is and errors.As do not look at it.
+	Cause error
 }
 
 func (e *StepFailed) Error() string {
@@ -50,9 +53,9 @@ func (e *StepFailed) Error() string {
 // that key to the service that it calls, because a crash before the result is stored repeats the work.
 // If work fails, RunStep returns [ErrSuspended] while the job's policy allows a retry, and then [*StepFailed].
 func RunStep[Out any](ctx context.Context, job *Job, name string, work func(ctx context.Context, step *Job) (Out, error)) (result Out, err error) {
-	err = job.takeStep(ctx, name, StepKindRun, func(name string, stored JobStep) (err error) {
+	err = job.takeStep(ctx, name, StepKindRun, func(t *ticket, name string, stored JobStep) (err error) {
 		if stored.State != StepStateCompleted {
-			if stored.Result, err = runAndSave(ctx, job, name, stored.AttemptCount+1, work); err != nil {
+			if stored.Result, err = runAndSave(ctx, job, t, name, stored.AttemptCount+1, work); err != nil {
 				return err
 			}
 		}
@@ -75,7 +78,7 @@ func (j *Job) SleepUntil(ctx context.Context, name string, until time.Time) erro
 }
 
 func (j *Job) sleep(ctx context.Context, name string, fields object) error {
-	return j.takeStep(ctx, name, StepKindSleep, func(name string, stored JobStep) error {
+	return j.takeStep(ctx, name, StepKindSleep, func(_ *ticket, name string, stored JobStep) error {
 		if stored.State == StepStateCompleted {
 			return nil
 		}
@@ -86,7 +89,7 @@ func (j *Job) sleep(ctx context.Context, name string, fields object) error {
 // Call is a step of caller that runs this job as its child. Like [Job.Sleep], it returns
 // [ErrSuspended] at first. Later it returns the result, or [*StepFailed] if there is none.
 func (d *Definition[In, Out]) Call(ctx context.Context, caller *Job, name string, input In, options ...EnqueueOptions) (result Out, err error) {
-	err = caller.takeStep(ctx, name, StepKindCall, func(name string, stored JobStep) (err error) {
+	err = caller.takeStep(ctx, name, StepKindCall, func(_ *ticket, name string, stored JobStep) (err error) {
 		if stored.State == StepStateCompleted {
 			result, err = decodeStepResult[Out](name, stored.Result)
 			return err
@@ -97,13 +100,22 @@ func (d *Definition[In, Out]) Call(ctx context.Context, caller *Job, name string
 	return result, err
 }
 
-// EnqueueStep is a step of caller that enqueues this job once, and does not wait for it.
+// EnqueueStep is a step of caller that enqueues this job once, and does not wait for it. It returns
+// [*StepFailed] if the job's id or dedupe key is taken.
 func (d *Definition[In, Out]) EnqueueStep(ctx context.Context, caller *Job, name string, input In, options ...EnqueueOptions) (handle *JobHandle[Out], err error) {
-	err = caller.takeStep(ctx, name, StepKindEnqueue, func(name string, stored JobStep) (err error) {
+	err = caller.takeStep(ctx, name, StepKindEnqueue, func(t *ticket, name string, stored JobStep) (err error) {
 		if stored.State != StepStateCompleted {
-			if stored.TaskID, err = d.createInStep(caller, name, false, input, options); err != nil {
+			err = caller.steps.store(t, func() (err error) {
+				stored.TaskID, err = d.createInStep(caller, name, false, input, options)
 				return err
-			}
+			})
+		}
+		// The cluster has stored this refusal as the step's outcome.
+		if refusal := (*Error)(nil); errors.As(err, &refusal) && refusal.Metadata["stepError"] != "" {
+			return newStepError(name, string(refusal.Code), refusal.Metadata["stepError"])
+		}
+		if err != nil {
+			return err
 		}
 		handle = d.ByID(caller.worker.client, stored.TaskID)
 		return nil
@@ -118,29 +130,34 @@ func (j *Job) Parallel(ctx context.Context, branches ...func(ctx context.Context
 	if j.steps == nil {
 		return errNoWorker
 	}
-	outer := j.steps.findBranch(ctx)
+	outer, goroutine := j.steps.locate(ctx)
 	if outer.isHalted.Load() {
 		return ErrSuspended
 	}
 	errs := make([]error, len(branches))
+	owns := make([]branch, len(branches))
 	var running sync.WaitGroup
 	for i, run := range branches {
 		running.Add(1)
 		go func() {
 			defer running.Done()
-			own := &branch{isInStep: outer.isInStep}
+			own := &owns[i]
+			own.parent, own.goroutine = outer, readGoroutineID()
+			own.isInStep, own.isNested = outer.isInStep, outer.isNested
 			_, errs[i] = callThrough(context.WithValue(ctx, j.steps, own), nil, nil, func(ctx context.Context) (None, error) {
 				return None{}, run(ctx)
 			})
-			if own.isHalted.Load() {
-				outer.isHalted.Store(true)
-			}
 		}()
 	}
 	running.Wait()
 	j.refreshLastAttempt(outer)
-	if outer.isHalted.Load() {
-		return ErrSuspended
+	isHalted := slices.Contains(errs, ErrSuspended)
+	for i := range owns {
+		owns[i].isJoined.Store(true)
+		isHalted = isHalted || owns[i].isHalted.Load()
+	}
+	if isHalted {
+		return j.steps.halt(outer, goroutine)
 	}
 	if at := slices.IndexFunc(errs, func(err error) bool { return err != nil }); at >= 0 {
 		return errs[at]
@@ -160,12 +177,13 @@ func (d *Definition[In, Out]) createInStep(caller *Job, name string, awaitsResul
 }
 
 // runAndSave runs a step's function, and returns its result as JSON once that is stored (CLIENT-41).
-func runAndSave[Out any](ctx context.Context, job *Job, name string, attempt int, work func(context.Context, *Job) (Out, error)) (string, error) {
+func runAndSave[Out any](ctx context.Context, job *Job, t *ticket, name string, attempt int, work func(context.Context, *Job) (Out, error)) (string, error) {
 	s, step, began := job.steps, job.copyForStep(), time.Now()
 	key := sha256.Sum256([]byte(s.scope + "\n" + name))
 	step.IdempotencyKey, step.Attempt, step.stepLog = fmt.Sprintf("%x", key[:16]), attempt, newOutput()
 	result, err := callThrough(context.WithValue(ctx, s, &branch{isInStep: true}), nil, nil, func(ctx context.Context) (Out, error) {
 		defer job.output.trackStep(s.watch.inner, name)()
+		defer s.markWorking(t.goroutine)()
 		return work(ctx, &step)
 	})
 	save := func(field string, outcome any) error {
@@ -174,11 +192,15 @@ func runAndSave[Out any](ctx context.Context, job *Job, name string, attempt int
 		if logged, _ := step.stepLog.unsent(); logged != nil {
 			fields["log"] = logged.Log[max(0, len(logged.Log)-stepLogLinesMax):]
 		}
-		return job.saveStep(name, fields)
+		if failure, isFailure := outcome.(object); isFailure && failure["permanent"] == false {
+			return job.saveStep(name, fields)
+		}
+		return s.store(t, func() error { return job.saveStep(name, fields) })
 	}
-	// An errgroup cancels its other goroutines when one of them returns ErrSuspended.
-	if errors.Is(err, context.Canceled) && s.findBranch(ctx).isHalted.Load() {
-		return "", ErrSuspended
+	// An errgroup cancels its other goroutines when one of them fails, which says nothing about this step.
+	isCancelled := err != nil && s.isOrdered() && s.watch.inner.Err() == nil && ctx.Err() == context.Canceled
+	if isCancelled && (errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))) {
+		return "", &cancelledStep{context.Canceled}
 	}
 	// A function that has seen its context end may have returned early (CLIENT-25).
 	if err = cmp.Or(err, s.watch.findSeenStop()); err != nil {
@@ -193,7 +215,8 @@ func runAndSave[Out any](ctx context.Context, job *Job, name string, attempt int
 			return text, err
 		}
 	}
-	message := "it has run, but its result cannot be stored: " + why
+	message := "it has run, but its result cannot be stored: " + why +
+		"; a redrive goes on without the result, and runs the step only under another name"
 	err = save("failure", object{"message": message, "errorType": invalidStepType, "permanent": true})
 	return "", cmp.Or(err, newStepError(name, invalidStepType, message))
 }
@@ -202,14 +225,17 @@ func runAndSave[Out any](ctx context.Context, job *Job, name string, attempt int
 func (j *Job) saveStepFailure(name string, err error, save func(string, any) error) error {
 	s := j.steps
 	failed, isFailure := buildReport(nil, applyRetryOn(s.watch, j, s.retryOn, err)).fields["failed"].(object)
-	if !isFailure || s.watch.inner.Err() != nil || j.hasMadeWay(err) {
-		return s.fail(err)
+	if s.watch.inner.Err() != nil || j.hasMadeWay(err) {
+		return s.stop(err)
+	}
+	if !isFailure {
+		return s.failBranch(err)
 	}
 	message := truncate(fmt.Sprint(err), stepErrorBytesMax)
 	errorType, _ := failed["errorType"].(string)
-	isPermanent, outcome := failed["permanent"] != nil, newStepError(name, errorType, message)
+	isPermanent, outcome := failed["permanent"] != nil, newStepErrorFrom(name, errorType, message, err)
 	if !isPermanent {
-		outcome = s.fail(err)
+		outcome = s.failBranch(err)
 	}
 	return cmp.Or(save("failure", object{"message": message, "errorType": errorType, "permanent": isPermanent}), outcome)
 }
@@ -220,7 +246,7 @@ func decodeStepResult[Out any](name, text string) (result Out, err error) {
 	}
 	result, mismatch := strictjson.Unmarshal[Out]([]byte(text))
 	if mismatch != nil {
-		return result, newStepError(name, invalidStepType, "its result does not fit: "+mismatch.Error())
+		return result, newStepError(name, invalidStepType, "its result does not fit: "+mismatch.Error()+"; keep the type able to read stored results")
 	}
 	return result, nil
 }

@@ -1,5 +1,6 @@
-// This file names the steps of one attempt, sends them, and decides how the attempt ends. It ends
-// only when none of its steps is running or being stored (CLIENT-40).
+// This file takes the steps of one attempt, sends them, and decides how the attempt ends. A step that
+// waits, or that will be retried, halts only its own branch (CLIENT-47). The attempt ends only when
+// none of its steps is running or being stored (CLIENT-40).
 
 package schedd
 
@@ -11,15 +12,15 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
-	"sync/atomic"
+	"time"
 	"unicode/utf8"
 )
 
 const (
-	// The server has these limits too, but would refuse a step only after its work.
-	stepsMax         = 1_000
+	// A longer grace would hold a worker's slot longer in each pass of a job with goroutines.
+	graceMax = time.Second
+	// The server has this limit too, but would refuse a step only after its work.
 	stepNameBytesMax = 200
 	// invalidStepType marks a mistake in the use of steps. No handler can catch it.
 	invalidStepType = "InvalidStep"
@@ -37,28 +38,25 @@ type steps struct {
 	refusal string
 	root    branch
 	busy    sync.WaitGroup
+	// grace is how long the handler may do other things than steps while one of its goroutines waits.
+	grace   time.Duration
+	storing sync.Mutex
 
-	mutex               sync.Mutex
-	stored              map[string]JobStep
-	uses                map[string]nameUse
-	busyCount, newCount int
-	isOver              bool
+	mutex     sync.Mutex
+	order     stepOrder
+	positions map[string]int
+	uses      map[string]nameUse
+	// working counts the functions of steps that each goroutine is running.
+	working                          map[uint64]int
+	busyCount, newCount, changeCount int
+	// parked is closed at the end of the pass. It is nil until a step waits for that.
+	parked chan struct{}
+	// No further step begins if isOver is set.
+	isOver bool
 	// isRenewed means that a stored step has given the job further attempts (STEP-2).
 	isRenewed bool
-	// stop is the error with which a step has ended the attempt, whatever the handler returns.
-	stop error
-}
-
-// branch is a sequence of steps. After ErrSuspended it takes no more, so that a handler which ignores
-// that error neither skips a sleep nor mistakes a retry for a failure.
-type branch struct {
-	isHalted atomic.Bool
-	isInStep bool
-}
-
-type nameUse struct {
-	count   int
-	isAlone bool
+	// failure is the error with which a step ends the attempt, whatever the handler returns.
+	failure error
 }
 
 // allow lets the handler of a job take steps, unless it runs in the transaction of HandleOnce.
@@ -72,15 +70,14 @@ func (s *steps) allow(retryOn func(error) bool, isOnce bool) {
 // driveSteps calls a job's function, and replaces its outcome if a step has had no answer.
 func driveSteps[Out any](ctx context.Context, job *Job, handle func(context.Context) (Out, error)) (Out, error) {
 	s := job.steps
+	s.root.goroutine, s.grace = readGoroutineID(), min(graceMax, cmp.Or(job.Task.AttemptTimeout, time.Hour)/4)
+	s.order.lastGoroutine, s.order.patience = s.root.goroutine, s.grace
 	result, err := callThrough(ctx, nil, nil, handle)
 	s.mutex.Lock()
-	s.isOver = true
+	s.endPass(nil)
 	s.mutex.Unlock()
 	s.busy.Wait()
-	if s.root.isHalted.Load() {
-		_ = s.fail(ErrSuspended)
-	}
-	err = cmp.Or(s.findStop(), err)
+	err = cmp.Or(s.findFailure(), err)
 	// The cluster has to know which step's failure ends the job, so that a redrive retries it.
 	if failed := (*StepFailed)(nil); len(s.uses) > 0 && errors.As(err, &failed) && s.uses[failed.Step].count > 0 {
 		err = cmp.Or(job.saveStep(failed.Step, object{"uncaught": true}), err)
@@ -88,9 +85,12 @@ func driveSteps[Out any](ctx context.Context, job *Job, handle func(context.Cont
 	return result, err
 }
 
+// stepAction is the part that differs between the kinds of steps. It gets the step's unique name.
+type stepAction func(t *ticket, name string, stored JobStep) error
+
 // takeStep does what all kinds of steps have in common, and calls act unless the step waits or has
 // failed. act gets a zero JobStep for a new step.
-func (j *Job) takeStep(ctx context.Context, given string, kind StepKind, act func(name string, stored JobStep) error) error {
+func (j *Job) takeStep(ctx context.Context, given string, kind StepKind, act stepAction) error {
 	s := j.steps
 	if s == nil {
 		return errNoWorker
@@ -98,135 +98,218 @@ func (j *Job) takeStep(ctx context.Context, given string, kind StepKind, act fun
 	if s.refusal == noStepsHere {
 		return newStepError(given, invalidStepType, s.refusal)
 	}
-	own := s.findBranch(ctx)
-	if isAlone, mayBegin := s.begin(own); mayBegin {
-		defer j.refreshLastAttempt(own)
-		defer s.end()
-		err := j.checkSteps(given, own)
-		if err == nil {
-			err = j.replayOrAct(given, kind, isAlone, act)
-		}
-		if failed := (*StepFailed)(nil); err == nil || errors.As(err, &failed) && failed.Type != invalidStepType {
+	t := &ticket{isWait: kind == StepKindSleep || kind == StepKindCall, wake: make(chan struct{}, 1)}
+	t.branch, t.goroutine = s.locate(ctx)
+	mayBegin := s.begin(t)
+	defer s.close()
+	if mayBegin {
+		err := j.answerStep(ctx, given, kind, t, act)
+		j.refreshLastAttempt(t.branch)
+		if err != ErrSuspended {
 			return err
 		}
-		if refusal := (*Error)(nil); errors.As(err, &refusal) && isNeverValidStep(refusal) {
-			err = newStepError(given, invalidStepType, refusal.Message)
-		}
-		if err != ErrSuspended {
-			_ = s.fail(err)
-		}
 	}
-	own.isHalted.Store(true)
+	return s.halt(t.branch, t.goroutine)
+}
+
+// answerStep returns ErrSuspended if the step has no answer in this pass.
+func (j *Job) answerStep(ctx context.Context, given string, kind StepKind, t *ticket, act stepAction) error {
+	s := j.steps
+	defer s.end(t)
+	err := j.checkSteps(given, t)
+	if err == nil {
+		err = j.replayOrAct(ctx, given, kind, t, act)
+	}
+	if cancelled, isCancelled := err.(*cancelledStep); isCancelled {
+		s.answer(t, false)
+		return cancelled.error
+	}
+	if failed := (*StepFailed)(nil); err == nil || errors.As(err, &failed) && failed.Type != invalidStepType {
+		s.answer(t, err != nil)
+		return err
+	}
+	if refusal := (*Error)(nil); errors.As(err, &refusal) && isNeverValidStep(refusal) {
+		err = newStepError(given, invalidStepType, refusal.Message)
+	}
+	if err != ErrSuspended {
+		_ = s.stop(err)
+	}
 	return ErrSuspended
 }
 
-func (j *Job) checkSteps(name string, own *branch) error {
+// cancelledStep means that the handler has cancelled the step's context, as an errgroup does. The step
+// stores nothing, and the handler gets the context's error.
+type cancelledStep struct{ error }
+
+func (j *Job) checkSteps(name string, t *ticket) error {
 	switch {
 	case j.steps.refusal != "":
 		return newStepError(name, invalidStepType, j.steps.refusal)
 	case j.Task.DeliveryGuarantee == DeliverAtMostOnce:
 		return newStepError(name, invalidStepType, "an at-most-once job has no steps; call such a job from a step")
-	case own.isInStep || j.stepLog != nil:
+	case t.branch.isInStep || j.stepLog != nil || t.branch.isNested && t.isWait:
 		return newStepError(name, invalidStepType, "it is inside another step; move it out of that one")
 	case name == "" || len(name) > stepNameBytesMax || !utf8.ValidString(name):
 		return newStepError(fmt.Sprintf("%q", name), invalidStepType, fmt.Sprintf("its name must have 1 to %d bytes", stepNameBytesMax))
 	case j.steps.scope == "":
 		return errors.New(`steps need a cluster of 0.10.0 or later, after "schedctl cluster finalize"`)
+	case t.branch.isNested:
+		// A nested function or enqueue repeats nothing by itself, so programs with one keep working.
+		j.Log().Warn("the step " + name + " is inside another step; move it out of that one")
 	}
 	return nil
 }
 
-func (j *Job) replayOrAct(given string, kind StepKind, isAlone bool, act func(string, JobStep) error) error {
-	name, stored, err := j.steps.claim(given, isAlone)
+func (j *Job) replayOrAct(ctx context.Context, given string, kind StepKind, t *ticket, act stepAction) error {
+	s := j.steps
+	name, stored, err := s.claim(given, kind, t)
 	switch {
 	case err != nil:
 		return err
-	case stored.Name != "" && stored.Kind != kind:
-		was := strings.ToLower(strings.TrimPrefix(string(stored.Kind), "STEP_KIND_"))
-		return newStepError(name, invalidStepType, "it is stored with the kind "+was+"; give the new step another name")
 	case stored.State == StepStateWaiting:
 		return ErrSuspended
 	case stored.State == StepStateFailed:
 		return newStepError(name, stored.ErrorType, stored.Error)
 	case stored.State == StepStateCompleted:
-	case j.steps.watch.inner.Err() != nil:
-		return context.Cause(j.steps.watch.inner)
+		return act(t, name, stored)
+	}
+	// A context that had already ended may only be a leftover, which the function ignores. The
+	// handler's own is not asked, because that would count as a check by the handler (CLIENT-25).
+	wasLive := s.isOrdered() && ctx != context.Context(s.watch) && ctx.Err() == nil
+	s.awaitReplay(t)
+	switch {
+	case s.watch.inner.Err() != nil:
+		return context.Cause(s.watch.inner)
 	case j.worker.leasing.Err() != nil:
 		return ErrWorkerStopped
+	case wasLive && ctx.Err() == context.Canceled:
+		return &cancelledStep{context.Canceled}
 	}
-	return act(name, stored)
+	return act(t, name, stored)
 }
 
-// claim gives a step its unique name, and finds what is stored under it. A repeated name is numbered,
-// as in "page#2". Parallel steps may be reached in another order next time, and would then get each
-// other's results, so they cannot share a name.
-func (s *steps) claim(name string, isAlone bool) (_ string, stored JobStep, _ error) {
+// begin opens the step, and returns whether it may run.
+func (s *steps) begin(t *ticket) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if s.stored == nil {
-		s.stored, s.uses = map[string]JobStep{}, map[string]nameUse{}
-		for _, step := range s.assigned {
-			s.stored[step.Name] = step
-		}
-	}
-	for {
-		before := s.uses[name]
-		s.uses[name] = nameUse{before.count + 1, isAlone}
-		if before.count == 0 {
-			break
-		}
-		if !isAlone || !before.isAlone {
-			return name, stored, newStepError(name, invalidStepType, "parallel steps need names of their own; put an id into each")
-		}
-		name = fmt.Sprint(name, "#", before.count+1)
-	}
-	stored, isStored := s.stored[name]
-	if !isStored {
-		s.newCount++
-	}
-	if len(s.stored)+s.newCount > stepsMax {
-		return name, stored, newStepError(name, invalidStepType, fmt.Sprintf("a job has at most %d steps; enqueue a job for the rest", stepsMax))
-	}
-	return name, stored, nil
-}
-
-func (s *steps) findBranch(ctx context.Context) *branch {
-	if own, ok := ctx.Value(s).(*branch); ok {
-		return own
-	}
-	return &s.root
-}
-
-func (s *steps) begin(own *branch) (isAlone, mayBegin bool) {
-	s.mutex.Lock()
-	defer s.mutex.Unlock()
-	if s.isOver || s.stop != nil || own.isHalted.Load() {
-		return false, false
+	t.turn, t.isAlone = s.order.turn, s.order.openCount == 0
+	s.order.openCount++
+	if s.isOver || t.branch.isHalted.Load() {
+		return false
 	}
 	s.busy.Add(1)
 	s.busyCount++
-	return s.busyCount == 1 && own == &s.root, true
+	s.changeCount++
+	return true
 }
 
-func (s *steps) end() {
+// end records that the step is neither running nor being stored any more.
+func (s *steps) end(t *ticket) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
+	s.order.dequeue(t)
 	s.busyCount--
 	s.busy.Done()
+	s.suspendWhenIdle()
 }
 
-// fail ends the attempt with err, and lets no further step begin. It returns ErrSuspended.
-func (s *steps) fail(err error) error {
+func (s *steps) close() {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.stop = cmp.Or(s.stop, err)
+	s.order.openCount--
+}
+
+// halt returns ErrSuspended for a step without an answer. Except in a branch of Job.Parallel, it does
+// so only once the pass is over. An errgroup would otherwise cancel its other goroutines, and the
+// error would win a race.
+func (s *steps) halt(own *branch, goroutine uint64) error {
+	if own.isNested {
+		return s.stop(ErrSuspended)
+	}
+	if own != &s.root && goroutine == own.goroutine {
+		own.isHalted.Store(true)
+		return ErrSuspended
+	}
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if !s.order.hasGoroutines {
+		s.endPass(ErrSuspended)
+	}
+	if !s.isOver {
+		if s.parked == nil {
+			s.parked = make(chan struct{})
+		}
+		s.suspendWhenIdle()
+		s.waitForEnd(s.parked)
+	}
 	return ErrSuspended
 }
 
-func (s *steps) findStop() error {
+// waitForEnd needs the mutex, and releases it while it waits.
+func (s *steps) waitForEnd(parked <-chan struct{}) {
+	s.mutex.Unlock()
+	defer s.mutex.Lock()
+	select {
+	case <-parked:
+	case <-s.watch.inner.Done():
+		_ = s.stop(context.Cause(s.watch.inner))
+	}
+}
+
+// suspendWhenIdle ends the pass unless a step begins within the grace. It needs the mutex.
+func (s *steps) suspendWhenIdle() {
+	if s.parked == nil || s.isOver || s.busyCount > 0 {
+		return
+	}
+	changeCount, grace := s.changeCount, time.Duration(0)
+	if s.order.mayHaveBranches {
+		grace = s.grace
+	}
+	time.AfterFunc(grace, func() {
+		s.mutex.Lock()
+		defer s.mutex.Unlock()
+		if s.changeCount == changeCount {
+			s.endPass(ErrSuspended)
+		}
+	})
+}
+
+// endPass lets no further step begin, and releases those that wait. It needs the mutex.
+func (s *steps) endPass(err error) {
+	if s.isOver {
+		return
+	}
+	s.isOver, s.failure, s.order.patience = true, cmp.Or(s.failure, err), 0
+	s.root.isHalted.Store(err != nil)
+	s.order.wakeFirst()
+	if s.parked != nil {
+		close(s.parked)
+	}
+}
+
+// failBranch ends the attempt with err, once the other branches can go no further.
+func (s *steps) failBranch(err error) error {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	return s.stop
+	if s.failure == nil || s.failure == ErrSuspended {
+		s.failure = err
+	}
+	return ErrSuspended
+}
+
+// stop ends the attempt with err, and lets no further step begin. It returns ErrSuspended.
+func (s *steps) stop(err error) error {
+	_ = s.failBranch(err)
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.endPass(err)
+	return ErrSuspended
+}
+
+func (s *steps) findFailure() error {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return s.failure
 }
 
 func (j *Job) saveStep(name string, fields object) error {
@@ -256,7 +339,7 @@ func (j *Job) sendStep(verb, name string, fields object) (taskID string, err err
 func (s *steps) renewAttempts() {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.isRenewed = s.isRenewed || s.stop == nil
+	s.isRenewed = s.isRenewed || s.failure == nil
 }
 
 // refreshLastAttempt updates the public field, but not while parallel steps could be reading it.
@@ -279,7 +362,11 @@ func (j *Job) copyForStep() Job {
 }
 
 func newStepError(name, errorType, message string) error {
-	failed := &StepFailed{Step: name, Message: message, Type: errorType}
+	return newStepErrorFrom(name, errorType, message, &typedError{errors.New(message), errorType})
+}
+
+func newStepErrorFrom(name, errorType, message string, cause error) error {
+	failed := &StepFailed{Step: name, Message: message, Type: errorType, Cause: cause}
 	if errorType == invalidStepType {
 		return newPermanentError(invalidStepType, failed)
 	}

@@ -42,8 +42,11 @@ func runScript(ctx context.Context, job *schedd.Job, in stepScript) (_ string, e
 func (a stepAction) perform(ctx context.Context, job *schedd.Job) (string, error) {
 	switch a.Do {
 	case "run":
-		result, err := schedd.RunStep(ctx, job, a.Name, func(ctx context.Context, step *schedd.Job) (any, error) {
-			return a.work(ctx, job, step)
+		result, err := schedd.RunStep(ctx, job, a.Name, func(own context.Context, step *schedd.Job) (any, error) {
+			if a.How == "nested-unnamed" {
+				return nil, job.Sleep(ctx, "inner", 0)
+			}
+			return a.work(own, job, step)
 		})
 		return fmt.Sprint(result), err
 	case "sleep":

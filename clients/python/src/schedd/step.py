@@ -100,7 +100,10 @@ async def acall(name: str, job: JobCall[R]) -> R:
 
 
 def enqueue(name: str, job: JobCall[R]) -> Handle[R]:
-    """Enqueues `job.prepare(…)` once, as an independent job, and does not wait for it."""
+    """Enqueues `job.prepare(…)` once, as an independent job, and does not wait for it.
+
+    If its id or dedupe key is taken, this raises StepFailed.
+    """
     steps = _find_runner(name)
     task_id = steps.take(name, "ENQUEUE", partial(steps.plans.enqueue, job))
     return Handle(steps.app.client, Receipt(task_id), job.signature)

@@ -23,7 +23,7 @@ def add_scripts(app: App) -> None:
 def conclude(action: Json) -> Any:
     task, own, how = current_task(), step.current(), action.get("how")
     task.log.info(own.idempotency_key)
-    if how == "nested":
+    if how in ("nested", "nested-unnamed"):
         step.sleep("inner", "0s")
     if how == "start":
         apps[0].start_jobs(jobs["blocking"].prepare([]))

@@ -95,7 +95,7 @@ def forbids_retry(
     if isinstance(error, exempt) or any(start.error is error for start in task._starts):
         return False
     # A step has already decided whether its own failure is worth a retry.
-    if task._steps is not None and task._steps.plans.stop is error:
+    if task._steps is not None and task._steps.plans.flow.failure is error:
         return False
     try:
         return not may_retry(error)

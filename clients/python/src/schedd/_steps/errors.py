@@ -10,14 +10,18 @@ DEPTH_MAX = 5
 
 
 class StepFailed(NonRetryableError):
-    """A step has failed for good. If the job does not catch this, it becomes a dead letter."""
+    """A step has failed for good. If the job does not catch this, it becomes a dead letter.
+
+    Its `__cause__` is the real exception at first. Later passes rebuild that from `error_type` and
+    `message`, so a job may choose only by those two.
+    """
 
     def __init__(self, step: str, message: str, error_type: str = "") -> None:
         super().__init__(step, message, error_type)
         self.step = step
         self.message = message
         self.error_type = error_type
-        """The class name of the last exception, or CANCELLED or EXPIRED for a called job."""
+        """The class name of the last exception, or a code such as CANCELLED or TASK_EXISTS."""
 
     def __str__(self) -> str:
         return f"the step {self.step} has failed: {self.message}"

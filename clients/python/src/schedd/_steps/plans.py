@@ -1,16 +1,13 @@
-"""Says what each kind of step does, for blocking and for async jobs alike.
+"""Says what each kind of step does, for blocking and for async jobs alike (see `effects.py`)."""
 
-A plan is a generator that does no I/O. It yields a request to send or a function to call, and gets
-back the result or the exception. `runner.py` carries plans out.
-"""
-
+import asyncio
 import contextlib
 import functools
 import hashlib
 import re
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 from datetime import datetime, timedelta
-from typing import Any, NamedTuple, Optional, Union
+from typing import Any, Optional, Union
 
 from schedd._batch import encode_new_task
 from schedd._clock import monotonic
@@ -20,33 +17,28 @@ from schedd._jobs.annotations import resolve_annotations
 from schedd._jobs.codecs import Codec, TypeMismatch, build_codec
 from schedd._jobs.producer import JobCall
 from schedd._outcomes import AttemptAborted, NonRetryableError, Snooze, convert_error_to_outcome
+from schedd._steps.causes import rebuild_cause
+from schedd._steps.effects import Plan, Request, Work
 from schedd._steps.errors import InvalidStep, StepFailed, StepPending, find_failed_step
-from schedd._steps.journal import StepJournal
+from schedd._steps.flow import StepFlow
+from schedd._steps.journal import StepJournal, has_ended
+from schedd._steps.order import StepOrder
+from schedd._steps.tickets import Ticket
 from schedd._values.json_text import parse_json, serialize_json
-from schedd._wire import Json, encode
+from schedd._wire import encode
 from schedd._worker.output import RunningStep
 from schedd._worker.task import WorkerTask
 from schedd.models import JobStep, TaskResult
 
 # The server stores no more than this.
 RESULT_BYTES_MAX = 256 * 1024
-ERROR_CHARACTERS_MAX = 512
+ERROR_UTF16_BYTES_MAX = 2 * 512
+# A longer grace would hold a worker's slot longer in each pass of a job with parallel steps.
+GRACE_SECONDS_MAX = 1.0
 # An operator can fix these fields, for example by creating a queue, so they are retried.
 _FIXABLE_FIELD = re.compile(r"task\.(queue|target|callbacks|payload)\b")
 
-
-class Request(NamedTuple):
-    verb: str
-    fields: Json
-
-
-class Work(NamedTuple):
-    function: Callable[[], object]
-    step: RunningStep
-
-
-Plan = Generator[Union[Request, Work], Any, Any]
-Act = Callable[[str, Optional[JobStep]], Plan]
+Act = Callable[[Ticket, str, Optional[JobStep]], Plan]
 """Plans the part that differs between kinds, for a step with this name and this stored state."""
 
 
@@ -56,43 +48,33 @@ class StepPlans:
     def __init__(
         self, task: WorkerTask, forbids_retry: Callable[[BaseException], bool], has_once: bool
     ) -> None:
-        self.stop: Optional[BaseException] = None
-        """The exception with which a step has ended the attempt, whatever the job does."""
         self._task = task
         self._forbids_retry = forbids_retry
         self._has_once = has_once
         self._journal = StepJournal(task._assignment.steps)
+        timeout = task.record.attempt_timeout or timedelta.max
+        self.order = StepOrder(self._journal, min(GRACE_SECONDS_MAX, timeout.total_seconds() / 4))
+        self.flow = StepFlow(self.order)
 
-    def fail(self, error: BaseException) -> StepPending:
-        """Ends the attempt with this exception, and lets no further step begin."""
-        if self.stop is None:
-            self.stop = error
-        return StepPending()
-
-    def take(self, given: str, kind: str, is_alone: bool, act: Act) -> Plan:
-        """Plans a whole step. Only its own StepFailed reaches the job as an Exception."""
+    def take(self, given: str, kind: str, ticket: Ticket, act: Act) -> Plan:
+        """Plans a whole step. It raises StepPending if the step has no answer in this pass."""
+        ticket.is_wait = kind in ("SLEEP", "CALL")
+        self.order.open(ticket)
         try:
-            self._check_job(given)
-            name, stored = self._journal.claim(given, kind, is_alone)
-            if stored is None or stored.state == "RETRYING":
-                self._task._stop.raise_if_set()
-                self._task.raise_if_stopping()
-            elif stored.state == "WAITING":
-                raise StepPending
-            elif stored.state == "FAILED" and stored.error_type == "InvalidStep":
-                raise InvalidStep(name, stored.error)
-            elif stored.state == "FAILED":
-                raise StepFailed(name, stored.error, stored.error_type)
-            return (yield from act(name, stored))
-        except StepFailed:
+            if self.flow.begin(ticket):
+                try:
+                    with contextlib.suppress(StepPending):
+                        return (yield from self._answer(given, kind, ticket, act))
+                finally:
+                    self.order.dequeue(ticket)
+                    self.flow.end(ticket)
+            yield from self.flow.halt(ticket)
+            raise StepPending
+        except asyncio.CancelledError:
+            self.order.note_cancel(ticket)
             raise
-        except TypeMismatch as error:
-            raise self.fail(InvalidStep(given, f"its result does not fit: {error}")) from None
-        except SchedulerError as error:
-            is_final = _is_never_valid(error)
-            raise self.fail(InvalidStep(given, error.message) if is_final else error) from None
-        except (Exception, AttemptAborted) as error:
-            raise self.fail(error) from None
+        finally:
+            self.order.close()
 
     def blame(self, error: BaseException) -> Plan:
         """Tells the cluster which step's failure ends the job, so that a redrive retries it."""
@@ -100,7 +82,9 @@ class StepPlans:
         if self._journal.has_claimed(name):
             yield Request("saveStep", {"name": name, "uncaught": True})
 
-    def run(self, work: "functools.partial[Any]", name: str, stored: Optional[JobStep]) -> Plan:
+    def run(
+        self, work: "functools.partial[Any]", ticket: Ticket, name: str, stored: Optional[JobStep]
+    ) -> Plan:
         codec = _build_result_codec(name, work.func)
         if stored is not None and stored.state == "COMPLETED":
             return codec.load(parse_json(stored.result.encode()), "")
@@ -108,10 +92,14 @@ class StepPlans:
         step = RunningStep(name, key[:32], stored.attempt_count + 1 if stored else 1)
         began = monotonic()
 
-        def report(**outcome: object) -> Request:
+        def report(is_final: bool, **outcome: object) -> Plan:
             took = encode(timedelta, timedelta(seconds=monotonic() - began), "run_time")
             facts = {"name": name, "runTime": took, "log": list(step._lines)}
-            return Request("saveStep", {**facts, **outcome})
+            request = Request("saveStep", {**facts, **outcome})
+            if is_final:
+                yield from self.order.store(ticket, request)
+            else:
+                yield request
 
         try:
             with self._task._output.steps.track(name, lambda: self._task._stop.cause is not None):
@@ -123,7 +111,9 @@ class StepPlans:
             self._task._stop.raise_if_set()
         return (yield from _save_result(name, codec, value, report))
 
-    def sleep(self, until: Union[Duration, datetime], name: str, stored: Optional[JobStep]) -> Plan:
+    def sleep(
+        self, until: Union[Duration, datetime], ticket: Ticket, name: str, stored: Optional[JobStep]
+    ) -> Plan:
         if stored is not None:
             return
         if isinstance(until, datetime):
@@ -134,16 +124,72 @@ class StepPlans:
         yield Request("saveStep", {"name": name, **time})
         raise StepPending
 
-    def call(self, job: JobCall[object], name: str, stored: Optional[JobStep]) -> Plan:
+    def call(
+        self, job: JobCall[object], ticket: Ticket, name: str, stored: Optional[JobStep]
+    ) -> Plan:
         if stored is not None:
             return job.signature.decode_result(TaskResult(data=stored.result.encode()))
         yield _build_enqueue_request(name, job, awaits_result=True)
         raise StepPending
 
-    def enqueue(self, job: JobCall[object], name: str, stored: Optional[JobStep]) -> Plan:
+    def enqueue(
+        self, job: JobCall[object], ticket: Ticket, name: str, stored: Optional[JobStep]
+    ) -> Plan:
         if stored is not None:
             return stored.task_id
-        return (yield _build_enqueue_request(name, job, awaits_result=False))["taskId"]
+        request = _build_enqueue_request(name, job, awaits_result=False)
+        try:
+            return (yield from self.order.store(ticket, request))["taskId"]
+        except SchedulerError as error:
+            if "stepError" not in error.metadata:
+                raise
+            # The cluster has stored this refusal as the step's outcome.
+            message = error.metadata["stepError"]
+            raise StepFailed(name, message, error.code) from rebuild_cause(error.code, message)
+
+    def _answer(self, given: str, kind: str, ticket: Ticket, act: Act) -> Plan:
+        """Returns the step's result, or raises its StepFailed, once it is the step's turn."""
+        try:
+            value = yield from self._replay_or_act(given, kind, ticket, act)
+        except StepFailed:
+            yield from self.order.await_turn(ticket)
+            self.order.note_answer(ticket, has_failed=True)
+            raise
+        yield from self.order.await_turn(ticket)
+        self.order.note_answer(ticket, has_failed=False)
+        return value
+
+    def _replay_or_act(self, given: str, kind: str, ticket: Ticket, act: Act) -> Plan:
+        """Only the step's own StepFailed reaches the job. Other exceptions end the attempt."""
+        try:
+            self._check_job(given)
+            with self.order.lock:
+                name, stored = self._journal.claim(given, kind, ticket)
+                if stored is not None and has_ended(stored):
+                    self.order.enqueue(ticket, self._journal.position_of(name))
+            if stored is None or stored.state == "RETRYING":
+                yield from self.order.await_replay(ticket)
+                self._task._stop.raise_if_set()
+                self._task.raise_if_stopping()
+            elif stored.state == "WAITING":
+                raise StepPending
+            elif stored.state == "FAILED" and stored.error_type == "InvalidStep":
+                raise InvalidStep(name, stored.error)
+            elif stored.state == "FAILED":
+                cause = rebuild_cause(stored.error_type, stored.error)
+                raise StepFailed(name, stored.error, stored.error_type) from cause
+            return (yield from act(ticket, name, stored))
+        except StepFailed:
+            raise
+        except TypeMismatch as error:
+            fix = "keep the type able to read stored results, for example with default values"
+            why = f"its result does not fit: {error}; {fix}"
+            raise self.flow.stop(InvalidStep(given, why)) from None
+        except SchedulerError as error:
+            is_final = _is_never_valid(error)
+            raise self.flow.stop(InvalidStep(given, error.message) if is_final else error) from None
+        except (Exception, AttemptAborted) as error:
+            raise self.flow.stop(error) from None
 
     def _check_job(self, name: str) -> None:
         if self._has_once:
@@ -154,20 +200,26 @@ class StepPlans:
             when = 'after "schedctl cluster finalize"'
             raise RuntimeError(f"steps need a cluster of 0.10.0 or later, {when}")
 
-    def _save_failure(self, name: str, error: Exception, report: Callable[..., Request]) -> Plan:
+    def _save_failure(self, name: str, error: Exception, report: Callable[..., Plan]) -> Plan:
         """Stores the failure of a step's function, and returns what the step raises."""
-        if self._task._stop.cause is not None or isinstance(error, (Snooze, InvalidStep)):
-            return self.fail(error)
+        if self._task._stop.cause is not None or isinstance(error, InvalidStep):
+            return self.flow.stop(error)
+        if isinstance(error, Snooze):
+            return self.flow.fail_branch(error)
         is_permanent = isinstance(error, NonRetryableError) or self._forbids_retry(error)
         failed = convert_error_to_outcome(error, None).fields["failed"]
-        message, error_type = failed["message"][:ERROR_CHARACTERS_MAX], failed["errorType"]
-        raised = StepFailed(name, message, error_type) if is_permanent else self.fail(error)
+        # The server would cut a longer message, and a replay would then see another one.
+        cut = failed["message"].encode("utf-16-le", "replace")[:ERROR_UTF16_BYTES_MAX]
+        message, error_type = cut.decode("utf-16-le", "ignore"), failed["errorType"]
+        raised = (
+            StepFailed(name, message, error_type) if is_permanent else self.flow.fail_branch(error)
+        )
         failure = {"message": message, "errorType": error_type, "permanent": is_permanent}
-        yield report(failure=failure)
+        yield from report(is_permanent, failure=failure)
         return raised
 
 
-def _save_result(name: str, codec: Codec, value: object, report: Callable[..., Request]) -> Plan:
+def _save_result(name: str, codec: Codec, value: object, report: Callable[..., Plan]) -> Plan:
     """Stores a result, and returns what a later attempt would read (CLIENT-41)."""
     why = "the results of a job's steps hold 256 KiB together"
     try:
@@ -179,13 +231,15 @@ def _save_result(name: str, codec: Codec, value: object, report: Callable[..., R
     else:
         try:
             if len(text) <= RESULT_BYTES_MAX:
-                yield report(result=text.decode())
+                yield from report(True, result=text.decode())
                 return loaded
         except SchedulerError as error:
             if error.metadata.get("rule") != "RESULTS_TOO_LARGE":
                 raise
-    message = f"it has run, but its result cannot be stored: {why}"
-    yield report(failure={"message": message, "errorType": "InvalidStep", "permanent": True})
+    advice = "a redrive goes on without the result, and runs the step only under another name"
+    message = f"it has run, but its result cannot be stored: {why}; {advice}"
+    failure = {"message": message, "errorType": "InvalidStep", "permanent": True}
+    yield from report(True, failure=failure)
     raise InvalidStep(name, message)
 
 

@@ -1,18 +1,19 @@
-"""Carries out the steps of one attempt, and decides when that attempt is over (CLIENT-40).
+"""Carries out the steps of one attempt, in threads and in asyncio tasks.
 
-A step may have no answer in this attempt, because it waits or will be retried. A blocking step then
-raises StepPending. An async one does not return, and the job is cancelled once none of its steps
-can continue. An exception would make `asyncio.gather` or a task group give up on the other steps.
+A step may have no answer in this pass, because it waits or will be retried. Once the pass is over,
+a blocking step then raises StepPending, and an async job is cancelled.
 """
 
 import asyncio
 import contextlib
 import inspect
+import threading
 import time
+import weakref
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import Any, Optional, Union
+from typing import Any, Optional
 
 from schedd._async.runtime import await_fully, run_shielded
 from schedd._errors import SchedulerError
@@ -20,8 +21,10 @@ from schedd._jobs.producer import Producer
 from schedd._outcomes import Suspension
 from schedd._raised import unwrap_frozen
 from schedd._retries import escape_id
+from schedd._steps.effects import Effect, LoopSignal, Pause, Plan, Request, Settle, Work
 from schedd._steps.errors import InvalidStep, StepPending
-from schedd._steps.plans import Act, Plan, Request, StepPlans, Work
+from schedd._steps.plans import Act, StepPlans
+from schedd._steps.tickets import Branch, Ticket
 from schedd._wire import Json
 from schedd._worker.output import running_step
 from schedd._worker.task import WorkerTask
@@ -33,13 +36,6 @@ OUTAGE_PAUSE_SECONDS = 0.5
 
 
 @dataclass
-class _Branch:
-    """A sequence of blocking steps. After StepPending it takes no more, even in a `finally`."""
-
-    is_halted: bool = False
-
-
-@dataclass
 class _PlanRun:
     """Resumes a plan with the `value` of its last effect, or with what a `with` block raised."""
 
@@ -47,7 +43,7 @@ class _PlanRun:
     value: Any = None
     error: Optional[BaseException] = None
 
-    def advance(self) -> Union[Request, Work, None]:
+    def advance(self) -> Optional[Effect]:
         """Returns the next effect. At the plan's end there is none, and `value` is its result."""
         try:
             return self.plan.send(self.value) if self.error is None else self.plan.throw(self.error)
@@ -63,7 +59,7 @@ class _PlanRun:
         return True
 
 
-_gathered: ContextVar[Optional[tuple["StepRunner", _Branch]]] = ContextVar("branch", default=None)
+_gathered: ContextVar[Optional[tuple["StepRunner", Branch]]] = ContextVar("branch", default=None)
 
 
 class StepRunner:
@@ -71,32 +67,42 @@ class StepRunner:
         self.plans = plans
         self.app = app
         self._task = task
-        self._root = _Branch()
-        self._is_over = False
+        self._flow = plans.flow
+        self._root = Branch()
         self._job: Optional[asyncio.Task[Any]] = None
+        self._may_cancel_job = True
         self._has_cancelled_job = False
-        # These map each step that is running, or being stored, to its asyncio task if it has one.
-        self._busy: dict[object, Optional[asyncio.Task[Any]]] = {}
-        self._parked: list[asyncio.Future[None]] = []
-        self._idle_check: Optional[asyncio.Handle] = None
+        self._has_other_tasks = False
+        self._cohorts: weakref.WeakKeyDictionary[asyncio.Task[Any], int] = (
+            weakref.WeakKeyDictionary()
+        )
+        self._cohort_count = 0
 
     @property
     def is_interrupted(self) -> bool:
         """Whether a step is ending the attempt of a job that will run again."""
-        is_pending = self._root.is_halted or self._has_cancelled_job
-        return is_pending and not isinstance(self.plans.stop, InvalidStep)
+        return self._flow.is_suspended and not isinstance(self._flow.failure, InvalidStep)
 
     def drive(self, function: Callable[[], object]) -> object:
         """Calls a blocking job. If that returns a coroutine, pass it to `adrive`."""
+        self.plans.order.last_taker = self._root.thread = threading.current_thread()
+        returned = None
         try:
             with self._overriding_outcome():
-                return function()
+                try:
+                    returned = function()
+                    return returned
+                finally:
+                    if not inspect.iscoroutine(returned):
+                        self._flow.finish()
+                        self._flow.wait_for_threads()
         except Exception as error:
             self._carry_out(self.plans.blame(error))
             raise
 
     async def adrive(self, begin: Callable[[], Awaitable[object]]) -> object:
-        self._job = asyncio.current_task()
+        self.plans.order.last_taker = self._job = asyncio.current_task()
+        self._root.thread = threading.current_thread()
         try:
             with self._overriding_outcome():
                 try:
@@ -109,35 +115,34 @@ class StepRunner:
 
     def take(self, name: str, kind: str, act: Act) -> Any:
         self._refuse_nesting(name)
-        try:
-            with self._planning(name, kind, act, None) as plan:
-                return self._carry_out(plan)
-        except StepPending:
-            self._find_branch().is_halted = True
-            raise
+        ticket = self._build_blocking_ticket()
+        return self._carry_out(self.plans.take(name, kind, ticket, act), ticket)
 
     async def atake(self, name: str, kind: str, act: Act) -> Any:
         self._refuse_nesting(name)
+        own, job = asyncio.current_task(), self._job
+        ticket = Ticket(self._find_branch(), own, LoopSignal(), "task")
         # A blocking job may run an event loop of its own, and cannot be cancelled.
-        may_park = self._job is not None and self._job.get_loop() is asyncio.get_running_loop()
+        if job is not None and job.get_loop() is not asyncio.get_running_loop():
+            job = None
+        if own is not job:
+            self._has_other_tasks = True
+            ticket.cohort = self._find_cohort(own) if own and job else None
         try:
-            with self._planning(name, kind, act, asyncio.current_task()) as plan:
-                return await self._acarry_out(plan)
+            return await self._acarry_out(self.plans.take(name, kind, ticket, act), ticket)
         except StepPending:
-            if not may_park:
-                self._find_branch().is_halted = True
+            if job is None:
                 raise
-        finally:
-            if may_park:
-                self._check_idle(IDLE_TURNS)
-        if not self._is_over:
-            self._parked.append(asyncio.get_running_loop().create_future())
-            await self._parked[-1]
+        if self._flow.is_suspended and self._may_cancel_job:
+            self._may_cancel_job, self._has_cancelled_job = False, True
+            job.cancel()
+            # If this task is the job, or one that it awaits, it gets the cancellation here.
+            await asyncio.sleep(0)
         raise asyncio.CancelledError
 
     def gather(self, functions: Sequence[Callable[[], object]]) -> list[Any]:
-        outer, results, errors = self._find_branch(), [], []
-        branches = [_Branch(outer.is_halted) for _ in functions]
+        ticket, results, errors = self._build_blocking_ticket(), [], []
+        branches = [Branch(ticket.branch, is_halted=ticket.branch.is_halted) for _ in functions]
         for function, branch in zip(functions, branches):
             token = _gathered.set((self, branch))
             try:
@@ -146,95 +151,131 @@ class StepRunner:
                 errors.append(error)
             finally:
                 _gathered.reset(token)
+        for branch in branches:
+            branch.is_joined = True
         if any(branch.is_halted for branch in branches):
-            outer.is_halted = True
+            self._carry_out(self._flow.halt(ticket), ticket)
             raise StepPending
         if errors:
             raise errors[0]
         return results
 
-    def _find_branch(self) -> _Branch:
+    def _find_branch(self) -> Branch:
         owner, branch = _gathered.get() or (self, self._root)
         return branch if owner is self else self._root
+
+    def _build_blocking_ticket(self) -> Ticket:
+        branch, thread = self._find_branch(), threading.current_thread()
+        if thread is not branch.thread:
+            self.plans.order.note_thread()
+        is_inline = asyncio._get_running_loop() is not None
+        return Ticket(branch, thread, threading.Event(), "inline" if is_inline else "thread")
+
+    def _find_cohort(self, own: "asyncio.Task[Any]") -> int:
+        if own not in self._cohorts:
+            self._cohort_count += 1
+            for task in asyncio.all_tasks():
+                self._cohorts.setdefault(task, self._cohort_count)
+        return self._cohorts[own]
 
     def _refuse_nesting(self, name: str) -> None:
         outer = running_step.get()
         if outer is not None and outer._owner is self:
             error = InvalidStep(name, "it is inside another step; move it out of that one")
-            self.plans.fail(error)
+            self._flow.stop(error)
             raise error
-
-    @contextlib.contextmanager
-    def _planning(
-        self, name: str, kind: str, act: Act, own: "Optional[asyncio.Task[Any]]"
-    ) -> Iterator[Plan]:
-        branch = self._find_branch()
-        if self._is_over or branch.is_halted or self.plans.stop is not None:
-            raise StepPending
-        # A stored step answers without yielding to others, so its task shows that it is parallel.
-        is_alone = branch is self._root and not self._busy and not self._parked
-        is_alone &= own is None or self._job is None or own is self._job
-        plan = self.plans.take(name, kind, is_alone, act)
-        self._busy[plan] = own
-        try:
-            yield plan
-        finally:
-            del self._busy[plan]
 
     @contextlib.contextmanager
     def _overriding_outcome(self) -> Iterator[None]:
         """Replaces the job's outcome if a step has had no answer, even if the job caught that."""
+        flow = self._flow
         try:
             yield
         except (Exception, StepPending, asyncio.CancelledError):
-            if self.plans.stop is None and not self._root.is_halted:
+            if flow.failure is None and not flow.is_suspended:
                 raise
-        if self._root.is_halted:
-            self.plans.fail(Suspension())
-        if self.plans.stop is not None:
-            raise self.plans.stop
-
-    def _check_idle(self, turns_left: int) -> None:
-        if self._idle_check is not None:
-            self._idle_check.cancel()
-        if self._busy or self._is_over or self._job is None:
-            return
-        if turns_left > 0:
-            self._idle_check = self._job.get_loop().call_soon(self._check_idle, turns_left - 1)
-        elif not all(parked.done() for parked in self._parked):
-            self.plans.fail(Suspension())
-            self._is_over = self._has_cancelled_job = True
-            self._job.cancel()
+        if flow.is_suspended:
+            flow.fail_branch(Suspension())
+        if flow.failure is not None:
+            raise flow.failure
 
     async def _end_async_steps(self) -> None:
-        """Waits for the steps that the job has left running, and cancels those that wait."""
-        self._is_over = True
+        """Waits for the steps that the job has left running. Those that wait cancel themselves."""
+        self._may_cancel_job = False
+        self._flow.finish()
         if self._has_cancelled_job:
             # Python counts the cancellations of a task since 3.11.
             getattr(self._job, "uncancel", lambda: None)()
-        running = {own for own in self._busy.values() if own is not None}
-        for parked in self._parked:
-            parked.cancel()
+        with self.plans.order.lock:
+            takers = [ticket.taker for ticket in self._flow.busy]
+        running = [taker for taker in takers if isinstance(taker, asyncio.Task)]
         if self._task._stop.cause is not None:
             for own in running:
                 own.cancel()
         if running:
             await asyncio.gather(*running, return_exceptions=True)
+        if len(running) < len(takers) and self._task._stop.cause is None:
+            await asyncio.to_thread(self._flow.wait_for_threads)
 
-    def _carry_out(self, plan: Plan) -> Any:
+    def _carry_out(self, plan: Plan, ticket: Optional[Ticket] = None) -> Any:
         run = _PlanRun(plan)
         while (effect := run.advance()) is not None:
             with run:
-                run.value = self._work(effect) if isinstance(effect, Work) else self._send(effect)
+                if isinstance(effect, Work):
+                    run.value = self._work(effect)
+                elif isinstance(effect, Request):
+                    run.value = self._send(effect)
+                elif isinstance(effect, Settle):
+                    time.sleep(effect.seconds)
+                elif ticket is not None:
+                    ticket.signal.wait(effect.seconds)
         return run.value
 
-    async def _acarry_out(self, plan: Plan) -> Any:
-        run = _PlanRun(plan)
-        while (effect := run.advance()) is not None:
-            with run:
-                doing = self._awork(effect) if isinstance(effect, Work) else self._asend(effect)
-                run.value = await doing
+    async def _acarry_out(self, plan: Plan, ticket: Optional[Ticket] = None) -> Any:
+        """A cancellation waits until the step is stored, or its finished work would be repeated."""
+        run, deferred = _PlanRun(plan), None
+        try:
+            while (effect := run.advance()) is not None:
+                with run:
+                    is_storing = isinstance(effect, Request) or (
+                        isinstance(effect, Pause) and effect.precedes_request
+                    )
+                    if is_storing and self._has_other_tasks:
+                        doing = asyncio.ensure_future(self._ado(effect, ticket))
+                        deferred = await self._outlast_cancels(doing) or deferred
+                        run.value = doing.result()
+                    elif deferred is not None:
+                        raise deferred
+                    else:
+                        run.value = await self._ado(effect, ticket)
+        finally:
+            if deferred is not None:
+                raise deferred
         return run.value
+
+    async def _outlast_cancels(self, doing: "asyncio.Future[Any]") -> Optional[BaseException]:
+        """Waits for the future, and returns the cancellation that has come meanwhile, if any."""
+        cancel = None
+        while not doing.done():
+            try:
+                await asyncio.wait([doing])
+            except asyncio.CancelledError as error:
+                cancel = error
+                if self._task._stop.cause is not None:
+                    doing.cancel()
+        return cancel
+
+    async def _ado(self, effect: Effect, ticket: Optional[Ticket]) -> Any:
+        if isinstance(effect, Work):
+            return await self._awork(effect)
+        if isinstance(effect, Request):
+            return await self._asend(effect)
+        if isinstance(effect, Settle):
+            for _ in range(IDLE_TURNS):
+                await asyncio.sleep(0)
+        elif ticket is not None and isinstance(ticket.signal, LoopSignal):
+            await ticket.signal.wait(effect.seconds)
+        return None
 
     def _work(self, work: Work) -> Any:
         with work.step._running(self):
@@ -280,5 +321,9 @@ class StepRunner:
         else:
             task._renew_timeout()
             # This attempt now counts as the first, unless a step has failed in it (STEP-2).
-            if task.last_attempt and self.plans.stop is None and "uncaught" not in request.fields:
+            if (
+                task.last_attempt
+                and self._flow.failure is None
+                and "uncaught" not in request.fields
+            ):
                 task.last_attempt = task._has_one_attempt

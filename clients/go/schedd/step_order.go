@@ -1,0 +1,158 @@
+// This file lets steps answer one at a time, in the order in which their outcomes were stored
+// (CLIENT-46), and begins no new step before the handler has seen all stored outcomes (CLIENT-48).
+// That matters only once the handler takes steps in goroutines of its own. Job.Parallel waits for all
+// its branches, so their order decides nothing.
+
+package schedd
+
+import (
+	"slices"
+	"time"
+)
+
+// Nothing shows when a goroutine has reacted to an answer, so it gets up to this much time.
+const settleMax = 50 * time.Millisecond
+
+// ticket is a step that the handler has asked for.
+type ticket struct {
+	branch    *branch
+	goroutine uint64
+	// turn is the number of steps that had answered by then.
+	turn            int
+	isAlone, isWait bool
+	// position is the place of its outcome in the order, while it waits for its turn.
+	position float64
+	wake     chan struct{}
+}
+
+// stepOrder is guarded by the mutex of its steps.
+type stepOrder struct {
+	queue                      []*ticket
+	turn, openCount, liveCount int
+	// The handler has got past the steps that it asked for in earlier turns, so their names are free.
+	firstOpenTurn int
+	// nextPosition follows that of the last stored outcome that has answered.
+	nextPosition  int
+	lastGoroutine uint64
+	isSettled     bool
+	// patience is how long an outcome waits for an earlier one that the handler has not asked for yet.
+	patience time.Duration
+	// hasGoroutines means that the handler has taken a step in a goroutine that it has started itself.
+	hasGoroutines bool
+	// mayHaveBranches means that such a goroutine may be between two steps.
+	mayHaveBranches bool
+}
+
+func (o *stepOrder) enqueue(t *ticket, position float64) {
+	at := len(o.queue)
+	for at > 0 && o.queue[at-1].position > position {
+		at--
+	}
+	t.position, o.queue = position, slices.Insert(o.queue, at, t)
+}
+
+func (o *stepOrder) dequeue(t *ticket) {
+	if at := slices.Index(o.queue, t); at >= 0 {
+		o.queue = slices.Delete(o.queue, at, at+1)
+		o.wakeFirst()
+	}
+}
+
+func (o *stepOrder) wakeFirst() {
+	if len(o.queue) > 0 {
+		select {
+		case o.queue[0].wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// store calls send for one outcome at a time, since concurrent calls may be answered in any order.
+func (s *steps) store(t *ticket, send func() error) error {
+	if !s.isOrdered() {
+		return send()
+	}
+	s.storing.Lock()
+	defer s.storing.Unlock()
+	err := send()
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if !slices.Contains(s.order.queue, t) {
+		s.order.enqueue(t, float64(len(s.assigned)+s.order.liveCount))
+		s.order.liveCount++
+	}
+	return err
+}
+
+func (s *steps) isOrdered() bool {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return s.order.hasGoroutines
+}
+
+// awaitReplay waits until a new step may begin.
+func (s *steps) awaitReplay(t *ticket) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if len(s.assigned) > 0 {
+		s.order.enqueue(t, float64(len(s.assigned))-0.5)
+		s.awaitTurn(t, false)
+		s.order.dequeue(t)
+	}
+}
+
+// awaitTurn needs the mutex, and releases it while it waits.
+func (s *steps) awaitTurn(t *ticket, isAnswer bool) {
+	o, settledTurn, deadline := &s.order, -1, time.Time{}
+	for o.hasGoroutines && slices.Contains(o.queue, t) {
+		if o.queue[0] != t {
+			s.pause(t.wake, nil)
+			continue
+		}
+		turn, hasGap := o.turn, s.hasUnclaimedOutcome(o.nextPosition, t.position)
+		// A goroutine that comes back for another step has reacted to the last answer.
+		isCalm := t.goroutine == o.lastGoroutine || !isAnswer && o.isSettled
+		switch {
+		case settledTurn != turn && (hasGap || !isCalm):
+			// The pauses of a long job are shorter, so that its replay takes about one grace.
+			s.pause(nil, time.After(min(settleMax, s.grace/time.Duration(1+len(s.assigned)+s.newCount))))
+			settledTurn, deadline, o.isSettled = turn, time.Now().Add(o.patience), turn == o.turn
+		case !hasGap || !o.mayHaveBranches || o.patience < time.Millisecond:
+			return
+		case time.Now().Before(deadline):
+			s.pause(t.wake, time.After(time.Until(deadline)))
+		default:
+			// A deploy has removed the missing step, and may have removed many. Halving bounds the total wait.
+			o.patience, o.nextPosition = o.patience/2, int(t.position+0.5)
+		}
+	}
+}
+
+func (s *steps) pause(wake <-chan struct{}, timeout <-chan time.Time) {
+	s.mutex.Unlock()
+	defer s.mutex.Lock()
+	select {
+	case <-wake:
+	case <-timeout:
+	}
+}
+
+// answer waits for the step's turn, and records that the handler gets its outcome.
+func (s *steps) answer(t *ticket, hasFailed bool) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.awaitTurn(t, true)
+	o := &s.order
+	// Other branches had their grace in the pass that this lone sleep or call has ended.
+	wasLoneWait := t.isWait && t.isAlone && t.turn == o.turn
+	o.mayHaveBranches = o.hasGoroutines && (o.openCount > 1 || o.mayHaveBranches && !wasLoneWait)
+	o.firstOpenTurn = max(o.firstOpenTurn, t.turn+1)
+	if hasFailed {
+		// A failure ends an errgroup, whatever its other goroutines have asked for since.
+		o.firstOpenTurn = o.turn + 1
+	}
+	if slices.Contains(o.queue, t) && t.position < float64(len(s.assigned)) {
+		o.nextPosition = int(t.position) + 1
+	}
+	o.turn, o.lastGoroutine, o.isSettled = o.turn+1, t.goroutine, false
+}

@@ -1,0 +1,154 @@
+"""Lets steps answer one at a time, in the order in which their outcomes were stored (CLIENT-46).
+
+Nor does a new step begin before the job has seen all stored outcomes (CLIENT-48). Whatever has made
+the job cancel a branch in the first pass thus does so again, before that branch repeats its work.
+"""
+
+import threading
+from typing import Optional
+
+from schedd._clock import monotonic
+from schedd._steps.effects import Pause, Plan, Request, Settle
+from schedd._steps.journal import StepJournal
+from schedd._steps.tickets import Ticket
+
+# Nothing shows when another thread has reacted to an answer, so it gets up to this much time.
+SETTLE_SECONDS_MAX = 0.05
+
+
+class StepOrder:
+    def __init__(self, journal: StepJournal, grace_seconds: float) -> None:
+        self.lock = threading.RLock()
+        self.grace_seconds = grace_seconds
+        self.may_have_branches = False
+        """Whether some branch may be between two steps, for example because it awaits a file."""
+        self.has_threads = False
+        self.last_taker: object = None
+        self._journal = journal
+        self._turn = 0
+        self._settled_turn = -1
+        self._open_count = 0
+        self._last_position = -1.0
+        self._next_position = journal.stored_count
+        # An outcome waits this long for an earlier one that the job has not asked for yet.
+        self._patience_seconds = grace_seconds
+        self._queue: list[Ticket] = []
+        self._storing: list[Ticket] = []
+
+    def note_thread(self) -> None:
+        """Records that the job takes steps in a thread of its own, which may have siblings."""
+        self.has_threads = self.may_have_branches = True
+
+    def may_pause(self, ticket: Ticket) -> bool:
+        return ticket.mode == "task" or (ticket.mode == "thread" and self.has_threads)
+
+    def settle(self) -> Settle:
+        """The pauses of a long job are shorter, so that its replay takes about one grace."""
+        return Settle(min(SETTLE_SECONDS_MAX, self.grace_seconds / (1 + self._journal.step_count)))
+
+    def open(self, ticket: Ticket) -> None:
+        with self.lock:
+            ticket.turn, ticket.is_alone = self._turn, self._open_count == 0
+            self._open_count += 1
+
+    def close(self) -> None:
+        with self.lock:
+            self._open_count -= 1
+
+    def enqueue(self, ticket: Ticket, position: float) -> None:
+        with self.lock:
+            ticket.position = position
+            at = len(self._queue)
+            while at > 0 and self._queue[at - 1].position > position:
+                at -= 1
+            self._queue.insert(at, ticket)
+
+    def dequeue(self, ticket: Ticket) -> None:
+        with self.lock:
+            if ticket in self._queue:
+                self._queue.remove(ticket)
+                self._wake_first()
+
+    def store(self, ticket: Ticket, request: Request) -> Plan:
+        """Sends one outcome at a time, since concurrent calls may be answered in any order."""
+        self._storing.append(ticket)
+        try:
+            while self.may_pause(ticket):
+                ticket.signal.clear()
+                if self._storing[0] is ticket:
+                    break
+                yield Pause(precedes_request=True)
+            return (yield request)
+        finally:
+            with self.lock:
+                if ticket not in self._queue:
+                    self.enqueue(ticket, self._next_position)
+                    self._next_position += 1
+                self._storing.remove(ticket)
+                if self._storing:
+                    self._storing[0].signal.set()
+
+    def await_replay(self, ticket: Ticket) -> Plan:
+        """Waits until a new step may begin."""
+        if self._journal.stored_count > 0 and self.may_pause(ticket):
+            self.enqueue(ticket, self._journal.stored_count - 0.5)
+            yield from self.await_turn(ticket, is_answer=False)
+            self.dequeue(ticket)
+
+    def await_turn(self, ticket: Ticket, *, is_answer: bool = True) -> Plan:
+        settled_turn, deadline = -1, 0.0
+        while self.may_pause(ticket):
+            ticket.signal.clear()
+            with self.lock:
+                turn, is_first = self._turn, self._queue[0] is ticket
+                has_gap = is_first and self._has_gap_before(ticket)
+                # Whoever comes back for another step has reacted to the last answer.
+                is_calm = ticket.taker is self.last_taker
+                is_calm |= not is_answer and self._settled_turn == turn
+            if not is_first:
+                yield Pause()
+            elif settled_turn != turn and (has_gap or not is_calm):
+                yield self.settle()
+                settled_turn = self._settled_turn = turn
+                deadline = monotonic() + self._patience_seconds
+            elif not has_gap or not self.may_have_branches or self._patience_seconds < 0.001:
+                return
+            elif (seconds := deadline - monotonic()) > 0:
+                yield Pause(seconds)
+            else:
+                # A deploy has removed the missing step, and may have removed many. Halving bounds
+                # the total wait.
+                self._patience_seconds /= 2
+                self._last_position = ticket.position
+
+    def note_answer(self, ticket: Ticket, *, has_failed: bool) -> None:
+        with self.lock:
+            # Other branches had their grace in the pass that this lone sleep or call has ended.
+            was_lone_wait = ticket.is_wait and ticket.is_alone and ticket.turn == self._turn
+            self.may_have_branches &= not was_lone_wait
+            self.may_have_branches |= self._open_count > 1
+            self._pass(ticket, self._turn if has_failed else None)
+            self.last_taker = ticket.taker
+            if ticket.position < self._journal.stored_count:
+                self._last_position = ticket.position
+
+    def note_cancel(self, ticket: Ticket) -> None:
+        with self.lock:
+            self._pass(ticket, None)
+
+    def hurry(self) -> None:
+        """Stops waiting for steps that the job has not asked for, because it takes no more."""
+        with self.lock:
+            self._patience_seconds = 0
+            self._wake_first()
+
+    def _pass(self, ticket: Ticket, failed_turn: Optional[int]) -> None:
+        self._journal.free_names(ticket.turn, failed_turn)
+        self._turn += 1
+
+    def _has_gap_before(self, ticket: Ticket) -> bool:
+        return self._journal.has_unclaimed_outcome(self._last_position, ticket.position)
+
+    def _wake_first(self) -> None:
+        if self._queue:
+            self._queue[0].signal.set()
