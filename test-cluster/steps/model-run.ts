@@ -1,48 +1,55 @@
 // Runs random programs of steps on a virtual cluster under random faults. It then heals everything,
 // redrives the dead letters, and requires every job to end with the result of an undisturbed run.
 
-import assert from 'node:assert/strict'
 import { createPrng, type Prng } from '#base/prng'
-import { SchedulerError } from '#engine/kernel/errors'
-import type { MessageOutputs } from '#proto'
-import type { EnqueueOptions } from '#sdk'
-import { taskToWire } from '../../sdk/generated/to-wire.ts'
 import type { Scene } from '../sim/scene.ts'
 import { StepLedger } from './ledger.ts'
 import { ModelWorker } from './model-worker.ts'
-import { programJob } from './program-job.ts'
-import { computeResult, drawProgram, listEnqueues, type ProgramInput } from './programs.ts'
+import { ignoreRefusal, Operator, type Pace } from './operator.ts'
 
-type Task = MessageOutputs['Task']
-
-const rootCount = 4
+const rootCount = 3
 const faultCount = 10
-const healSecondsMax = 1_200
-const debounced: EnqueueOptions = { dedupe: { key: 'one', onConflict: 'debounce' } }
-
-const readJson = (bytes: Uint8Array = new Uint8Array(0)): unknown =>
-  JSON.parse(Buffer.from(bytes).toString())
-const readInput = (task: Task): ProgramInput => readJson(task.payload) as ProgramInput
+const pace: Pace = {
+  workMsMax: 2_000,
+  sleepsMs: [0, 300, 4_000, 15_000],
+  // The timeout is shorter than most programs, so it has to apply to each step (STEP-2).
+  timeoutSeconds: 6,
+  lookEverySeconds: 5,
+  healSecondsMax: 1_200,
+}
 
 export class ModelRun {
   readonly #scene: Scene
   readonly #prng: Prng
   readonly #ledger: StepLedger
+  readonly #operator: Operator
   readonly #workers: ModelWorker[] = []
+  readonly #sleepStarts = new Map<string, number>()
   #version = 1
-  /** The roots that were cancelled for good, and the input of the last debounced edit. */
-  #wishes = { cancelled: new Set<string>(), lastEdit: 0 }
 
   constructor(scene: Scene, seed: number, seen: Set<string>) {
+    const { cluster } = scene
     this.#scene = scene
     this.#prng = createPrng(seed)
-    this.#ledger = new StepLedger(scene, seen)
+    this.#ledger = new StepLedger(
+      (what) => cluster.violations.push(`${cluster.now} s: ${what}`),
+      seen,
+    )
+    this.#operator = new Operator(scene, this.#prng, this.#ledger, pace)
   }
 
   async play(): Promise<void> {
     await this.#scene.pass(3)
-    for (let at = 0; at < rootCount; at += 1) await this.#enqueue({ id: `root-${at}` })
-    await this.#faults.debounce()
+    await this.#operator.enqueueRoots(rootCount)
+    await this.#operator.debounce()
+    const stalling = {
+      type: 'run',
+      name: 'long',
+      failureCount: 0,
+      workMs: 0,
+      stalls: true,
+    } as const
+    await this.#operator.enqueue({ taskId: 'stalling' }, [stalling])
     this.#startWorker()
     const faults = Object.entries(this.#faults)
     for (let count = 0; count < faultCount; count += 1) {
@@ -52,7 +59,7 @@ export class ModelRun {
       await inject()
     }
     this.#startWorker()
-    this.#checkEnds(await this.#heal())
+    await this.#operator.heal()
   }
 
   readonly #faults = {
@@ -81,12 +88,10 @@ export class ModelRun {
       await this.#scene.pass(2)
       await this.#scene.start()
     },
-    debounce: async (): Promise<void> => {
-      this.#wishes.lastEdit = await this.#enqueue(debounced)
-    },
+    debounce: (): Promise<void> => this.#operator.debounce(),
     cancel: async (): Promise<void> => {
       const taskId = this.#pickRoot()
-      this.#wishes.cancelled.add(taskId)
+      this.#operator.cancelled.add(taskId)
       await this.#scene.call('CancelTask', { taskId }).catch(ignoreRefusal)
     },
     undo: async (): Promise<void> => {
@@ -98,16 +103,13 @@ export class ModelRun {
       )
       // A task comes back only after its handler has stopped.
       await scene.waitUntil(
-        async () => !(await this.#listTasks()).some((one) => one.inFlightAttempt),
+        async () => !(await this.#operator.listTasks()).some((one) => one.inFlightAttempt),
       )
       await scene.awaitOperation(
         await scene.call('UncancelTasks', { cancelledBy: operationId, rerun: true }),
       )
     },
-    redrive: async (): Promise<void> => {
-      const begun = await this.#scene.call('RedriveDeadLetters', { queueId: 'default' })
-      await this.#scene.awaitOperation(begun)
-    },
+    redrive: (): Promise<void> => this.#operator.redriveQueue(),
     rerun: async (): Promise<void> => {
       await this.#scene.call('RerunTask', { taskId: this.#pickRoot() }).catch(ignoreRefusal)
     },
@@ -128,7 +130,7 @@ export class ModelRun {
       await scene.pass(6)
       scene.kill(1, 2, 3)
       for (const rewind of rewinds) rewind()
-      this.#ledger.confirmed = confirmed
+      this.#ledger.rewind(confirmed)
       await scene.start()
       this.#startWorker()
     },
@@ -139,90 +141,6 @@ export class ModelRun {
   }
 
   #startWorker(version = this.#version): void {
-    this.#workers.push(new ModelWorker(this.#scene, this.#ledger, version))
+    this.#workers.push(new ModelWorker(this.#scene, this.#ledger, version, this.#sleepStarts))
   }
-
-  async #enqueue(options: EnqueueOptions): Promise<number> {
-    const input = { program: drawProgram(this.#prng), value: this.#prng.next() }
-    await this.#scene.call('CreateTask', {
-      task: taskToWire(await programJob.toTask(input, options)),
-    })
-    return input.value
-  }
-
-  async #listTasks(): Promise<Task[]> {
-    const tasks: Task[] = []
-    let pageToken = ''
-    do {
-      const page = await this.#scene.call('ListTasks', {
-        view: 'VIEW_FULL',
-        pageSize: 1_000,
-        pageToken,
-      })
-      tasks.push(...page.tasks)
-      pageToken = page.nextPageToken
-    } while (pageToken !== '')
-    return tasks
-  }
-
-  /** Redrives only jobs without a caller, which must in turn redrive the calls that failed. */
-  async #heal(): Promise<Task[]> {
-    const { cluster } = this.#scene
-    let quietCount = 0
-    for (const last = cluster.now + healSecondsMax; ; await this.#scene.pass(5)) {
-      const tasks = await this.#listTasks()
-      const dead = tasks.filter(({ state, parent }) => state === 'TASK_STATE_FAILED' && !parent)
-      const open = [...dead, ...tasks.filter(({ endTime }) => endTime === null)]
-      // A list reads one shard after another, and may miss a task that has just been enqueued.
-      quietCount = open.length === 0 ? quietCount + 1 : 0
-      if (quietCount === 2) return tasks
-      assert.ok(
-        cluster.now < last,
-        `STEP-5: these never end:\n${open.map(describeTask).join('\n')}`,
-      )
-      for (const { taskId } of dead) {
-        if (this.#wishes.cancelled.has(taskId)) this.#ledger.mayReplaceChildren = true
-        await this.#scene.call('RetryTask', { taskId }).catch(ignoreRefusal)
-      }
-    }
-  }
-
-  #checkEnds(tasks: readonly Task[]): void {
-    const { cancelled, lastEdit } = this.#wishes
-    const byPath = Map.groupBy(tasks, (task) => readInput(task).path)
-    for (const task of tasks) {
-      const { program, value, path = task.taskId } = readInput(task)
-      if (task.state !== 'TASK_STATE_COMPLETED') {
-        const isReplaced = task.taskId.startsWith('d-') && value !== lastEdit
-        assert.ok(task.parent || isReplaced || cancelled.has(task.taskId), describeTask(task))
-        continue
-      }
-      assert.equal(readJson(task.result?.data), computeResult(program, value), describeTask(task))
-      const countMax = byPath.get(path)?.length ?? 1
-      for (const name of listEnqueues(program)) {
-        const count = byPath.get(`${path}/${name}`)?.length ?? 0
-        assert.ok(count >= 1 && count <= countMax, `${path}/${name} was enqueued ${count} times`)
-      }
-    }
-    assert.ok(
-      tasks.some((task) => readInput(task).value === lastEdit),
-      'the last edit is lost',
-    )
-  }
-}
-
-function ignoreRefusal(error: unknown): void {
-  const codes = [
-    'TASK_ENDED',
-    'TASK_NOT_ENDED',
-    'TASK_NOT_FAILED',
-    'DEDUPE_KEY_HELD',
-    'GROUP_REFUSED',
-  ]
-  if (!(error instanceof SchedulerError && codes.includes(error.code))) throw error
-}
-
-function describeTask(task: Task): string {
-  const { taskId, state, endReason, steps, lastError } = task
-  return JSON.stringify([taskId, readInput(task).path, state, endReason, steps, lastError?.message])
 }

@@ -1,14 +1,21 @@
 // A worker of the model. It runs the TypeScript client's own code for attempts, jobs and steps, but
 // polls the virtual cluster. It never notices that it has lost a lease, so the server has to.
 
+import { SchedulerError as Refusal } from '#engine/kernel/errors'
 import type { MessageOutputs } from '#proto'
-import { AttemptAborted, type RunContext, type SchedulerClient } from '#sdk'
+import {
+  application,
+  AttemptAborted,
+  type RunContext,
+  type SchedulerClient,
+  SchedulerError,
+} from '#sdk'
 import type { MethodName, RequestOf, ResponseOf } from '../../sdk/calls/methods.ts'
 import { buildJobHandlers } from '../../sdk/jobs/job-handlers.ts'
 import { type Handlers, WorkerAttempt } from '../../sdk/worker/worker-attempt.ts'
 import type { Scene } from '../sim/scene.ts'
-import type { StepLedger } from './ledger.ts'
-import { ProgramRun, type WorkerProcess } from './program-job.ts'
+import type { PassEvent, StepLedger } from './ledger.ts'
+import { programJob, ProgramRun, type WorkerProcess } from './program-job.ts'
 import type { ProgramInput } from './programs.ts'
 
 const slotCount = 3
@@ -16,25 +23,30 @@ const ignore = (): void => {}
 const reporting = { started: ignore, progress: () => true, overdue: ignore, failed: ignore }
 const poll = { queues: ['default'], wait: { seconds: 3 }, leaseTtl: { seconds: 5 } }
 
-export class ModelWorker implements WorkerProcess {
+application({ name: 'model', jobs: [programJob] })
+
+interface PassState {
+  /** While this is set, the attempt sends no heartbeats. */
+  isBlocked: boolean
+  /** True once the cluster has refused a step, as after a cancel or a lost lease. */
+  isDisturbed: boolean
+}
+
+export class ModelWorker {
   readonly ledger: StepLedger
   readonly version: number
   isDead = false
   stalledUntilMs = 0
   readonly #scene: Scene
   readonly #stopping = new AbortController()
-  readonly #handlers: Handlers
+  readonly #sleepStarts: Map<string, number>
 
   /** Version 0 stands for an older release, which knows no steps. */
-  constructor(scene: Scene, ledger: StepLedger, version: number) {
+  constructor(scene: Scene, ledger: StepLedger, version: number, sleepStarts: Map<string, number>) {
     this.#scene = scene
     this.ledger = ledger
     this.version = version
-    const run = (input: unknown, context: unknown): Promise<number> =>
-      new ProgramRun(this, input as ProgramInput, context as RunContext).finish()
-    const client = { call: this.#sendStep.bind(this) } as unknown as SchedulerClient
-    const rest = { middleware: [], batchWaitMsMax: 0, warnOnce: ignore }
-    this.#handlers = buildJobHandlers({ name: 'program', declaration: { run }, client, ...rest })
+    this.#sleepStarts = sleepStarts
     const workerId = `w-${version}-${scene.cluster.queue.count}`
     for (let slot = 0; slot < slotCount; slot += 1) void this.#serve(workerId)
   }
@@ -70,32 +82,74 @@ export class ModelWorker implements WorkerProcess {
     const token = Number(leaseToken)
     if (!this.ledger.isOvertaken(taskId, token))
       this.ledger.confirmed.newestTokens.set(taskId, token)
+    const pass: PassState = { isBlocked: false, isDisturbed: false }
     const renew = async (): Promise<void> => {
       for (await this.work(1_500); attempt.outcome === undefined; await this.work(1_500)) {
-        await this.#call('HeartbeatTask', { report })
+        if (!pass.isBlocked) await this.#call('HeartbeatTask', { report })
       }
     }
     renew().catch(ignore)
-    attempt.outcome = await attempt.run(this.#handlers, reporting)
+    attempt.outcome = await attempt.run(this.#buildHandlers(pass), reporting)
     const { completed, failed, snoozed } = attempt.outcome
-    this.ledger.check(failed?.errorType !== 'InvalidStep', `${taskId}: ${failed?.message}`)
     if (failed?.interrupted) this.ledger.note('a stop between steps')
     if (completed) await this.#call('CompleteTask', { report, completed })
     if (failed) await this.#call('FailTask', { report, failed })
     if (snoozed) await this.#call('SnoozeTask', { report, snoozed })
+    const isStopped = this.#stopping.signal.aborted || pass.isDisturbed
+    if (!isStopped) this.ledger.checkUndisturbed(taskId, token)
+  }
+
+  #buildHandlers(pass: PassState): Handlers {
+    const scene = this.#scene
+    const added = Array.from({ length: this.version - 1 }, (_, at) => `version-${at + 2}`)
+    const process: WorkerProcess = {
+      firstSteps: this.version === 1 ? ['version-1'] : added,
+      report: (event: PassEvent) => {
+        if (!this.isDead) this.ledger.record(event)
+      },
+      work: async (ms, stalls) => {
+        pass.isBlocked = stalls
+        await this.work(stalls ? 9_000 : ms)
+      },
+      pause: (ms) => scene.pass(ms / 1_000),
+      watchSleep: async (step, ms, sleep) => {
+        const fromMs = this.#sleepStarts.get(step) ?? scene.nowMs
+        this.#sleepStarts.set(step, fromMs)
+        await sleep()
+        this.ledger.check(scene.nowMs >= fromMs + ms, `STEP-4: the sleep ${step} has ended early`)
+      },
+    }
+    const run = (input: unknown, context: unknown): Promise<string> =>
+      new ProgramRun(process, input as ProgramInput, context as RunContext).finish()
+    const call = (method: 'SaveStep', request: RequestOf<'SaveStep'>): Promise<object> =>
+      this.#sendStep(method, request).catch((error: unknown) => {
+        const isFinal = error instanceof Refusal && error.tryAgain === 'no'
+        pass.isDisturbed ||= !isFinal || error.metadata['stepError'] === undefined
+        if (!isFinal) throw error
+        const { code, message, tryAgain, metadata, violations } = error
+        throw new SchedulerError(code, message, { tryAgain, metadata, violations })
+      })
+    return buildJobHandlers({
+      name: 'program',
+      declaration: { run },
+      client: { call } as unknown as SchedulerClient,
+      middleware: [],
+      batchWaitMsMax: 0,
+      warnOnce: ignore,
+      startTimer: (ms, act) => scene.cluster.queue.after(ms, act),
+    })
   }
 
   async #sendStep(method: 'SaveStep', request: RequestOf<'SaveStep'>): Promise<object> {
     const { ledger } = this
     // The real time that a step has taken would keep a seed from being replayed.
     const { runTime: _, ...timeless } = request
-    const { taskId = '', name, result } = request
+    const { taskId = '', name } = request
     const token = Number(request.leaseToken)
     const isStale = ledger.isOvertaken(taskId, token)
     if (isStale) ledger.note('a stale step')
     const answer = await this.#call(method, timeless)
-    ledger.check(!isStale, `STEP-1: a stale worker has stored ${taskId} ${name}`)
-    if (result !== undefined) ledger.confirmed.stored.set(`${taskId} ${name}`, token)
+    ledger.check(!isStale, `STEP-1: a stale worker goes on from ${taskId} ${name}`)
     return answer
   }
 

@@ -1,24 +1,37 @@
 // The model's only job, which interprets a program with the steps of the TypeScript client.
 
-import { application, job, NonRetryableError, type RunContext, StepFailed, unchecked } from '#sdk'
-import type { StepLedger } from './ledger.ts'
-import { type Instruction, mixValue, type Program, type ProgramInput } from './programs.ts'
+import { job, NonRetryableError, type RunContext, StepFailed, unchecked } from '#sdk'
+import type { PassEvent } from './ledger.ts'
+import {
+  type Doom,
+  type Instruction,
+  mixValue,
+  type Program,
+  type ProgramInput,
+  takenId,
+} from './programs.ts'
 
 export const programJob = job('program', {
   input: unchecked<unknown>(),
-  output: unchecked<number>(),
-  // The timeout is shorter than most programs, so it has to apply to each step (STEP-2).
-  timeout: '6s',
-  retry: { attempts: 4, minBackoff: '200ms', maxBackoff: '1s' },
+  output: unchecked<string>(),
+  retry: { attempts: 4, minBackoff: '200ms', maxBackoff: '400ms' },
 })
-application({ name: 'model', jobs: [programJob] })
 
 export interface WorkerProcess {
-  readonly ledger: StepLedger
-  /** Each version of the code begins with a step that the others do not have. */
-  readonly version: number
-  /** Takes virtual time. It takes longer if the process is stalled, and for ever if it dies. */
-  readonly work: (ms: number) => Promise<void>
+  readonly report: (event: PassEvent) => void
+  /** Takes time inside a step. That is longer if the process is stalled, and for ever if it dies. */
+  readonly work: (ms: number, stalls: boolean) => Promise<void>
+  /** Takes time outside of any step. */
+  readonly pause: (ms: number) => Promise<void>
+  readonly watchSleep: (step: string, ms: number, sleep: () => Promise<void>) => Promise<void>
+  /** Every job begins with these steps, which differ between the versions of the code. */
+  readonly firstSteps: readonly string[]
+}
+
+type Run = Omit<Instruction & { type: 'run' }, 'type' | 'failureCount'>
+
+class Declined extends NonRetryableError {
+  override readonly name = 'Declined'
 }
 
 export class ProgramRun {
@@ -34,104 +47,129 @@ export class ProgramRun {
     this.#path = input.path ?? context.task.taskId
   }
 
-  async finish(): Promise<number> {
-    const { program, value, isDoomed } = this.#input
-    await this.#run(`version-${this.#process.version}`, 0, () => 0)
-    if (isDoomed === true) throw new NonRetryableError('doomed')
-    return await this.#interpret(program, value)
+  async finish(): Promise<string> {
+    const { program, value, doom } = this.#input
+    this.#report('begin')
+    try {
+      for (const name of this.#process.firstSteps) await this.#run({ name, workMs: 0 }, () => '')
+      if (doom === 'child') throw new Declined('doomed')
+      if (doom === 'misuse') await this.#context.step.sleep('doomed', '20000d')
+      return await this.#interpret(program, value)
+    } finally {
+      this.#report('end')
+    }
   }
 
-  async #interpret(program: Program, start: number): Promise<number> {
+  #report(type: PassEvent['type'], name = '', text = ''): void {
+    const { task, idempotencyKey: jobKey, fencingToken: token } = this.#context
+    const { taskId, redriveCount } = task
+    this.#process.report({
+      taskId,
+      path: this.#path,
+      jobKey,
+      token,
+      redriveCount,
+      type,
+      name,
+      text,
+    })
+  }
+
+  async #interpret(program: Program, start: string): Promise<string> {
     let value = start
-    for (const one of program) value = await this.#execute(one, value)
+    for (const one of program)
+      value = await this.#execute(one, value).finally(() => this.#report('left', one.name))
     return value
   }
 
-  async #execute(one: Instruction, value: number): Promise<number> {
+  async #execute(one: Instruction, value: string): Promise<string> {
     const { step, task } = this.#context
     const { name } = one
-    const path = `${this.#path}/${name}`
     switch (one.type) {
       case 'run':
-        return await this.#run(name, one.workMs, (attempt) => {
+        return await this.#run(one, (attempt) => {
           if (attempt <= one.failureCount) throw new Error('flaky')
           return mixValue(value, name)
         })
       case 'broken':
-        return await this.#run(name, 0, () => {
+        return await this.#run({ name, workMs: 0 }, () => {
           if (task.redriveCount === 0) throw new NonRetryableError('broken')
-          this.#process.ledger.note(task.parent ? 'a redriven call' : 'a redriven step')
           return mixValue(value, name)
         })
+      case 'unstorable':
+        this.#report('ask', name)
+        await step.run(name, ({ idempotencyKey }) => {
+          this.#report('work', name, idempotencyKey)
+          return Number.NaN
+        })
+        return value
+      case 'doomed':
+        await this.#meetDoom(name, one.doom)
+        throw new NonRetryableError(`the step ${name} has succeeded`)
       case 'sleep':
-        await this.#process.ledger.watchSleep(path, one.ms, () => step.sleep(name, one.ms))
+        await this.#process.watchSleep(`${this.#path} ${name}`, one.ms, () =>
+          step.sleep(name, one.ms),
+        )
         return value
       case 'call':
-        return await step.call(name, programJob.with({ program: one.program, value, path }))
-      case 'enqueue':
-        await step.enqueue(name, programJob.with({ program: one.program, value, path }))
+      case 'enqueue': {
+        const path = `${this.#path}${one.type === 'call' ? '/' : '+'}${name}`
+        const child = programJob.with({ program: one.program, value, path })
+        if (one.type === 'call') return await step.call(name, child)
+        this.#report('saw', name, (await step.enqueue(name, child)).id)
         return value
-      case 'loop':
-        return await this.#loop(one, value)
-      case 'parallel':
-        return mixValue(
-          ...(await Promise.all(one.branches.map((branch) => this.#interpret(branch, value)))),
+      }
+      case 'parallel': {
+        const branches = one.branches.map((branch) => this.#interpret(branch, value))
+        if (one.tool % 2 === 1) await Promise.allSettled(branches)
+        return mixValue(...(await Promise.all(branches)))
+      }
+      case 'race': {
+        const branches = one.branches.map((branch, at) =>
+          this.#interpret(branch, value).then(() => at),
         )
+        this.#report('chose', name, `won by ${await Promise.race(branches)}`)
+        return value
+      }
       case 'catch':
-        await this.#catchDoom(one, path)
+        await this.#interpret(one.body, value).catch((error: unknown) => this.#catch(name, error))
         return await this.#interpret(one.fallback, value)
     }
   }
 
-  async #loop(
-    { name, count, repeatsName }: Instruction & { type: 'loop' },
-    start: number,
-  ): Promise<number> {
-    let value = start
-    for (let at = 0; at < count; at += 1) {
-      const [own, before] = [`${name}-${at}`, value]
-      const compute = (): number => mixValue(before, own)
-      const numbered = at === 0 ? name : `${name}#${at + 1}`
-      value = await (repeatsName
-        ? this.#run(name, 1_800, compute, numbered)
-        : this.#run(own, 100, compute))
-    }
-    return value
-  }
-
-  async #catchDoom({ name, doom }: Instruction & { type: 'catch' }, path: string): Promise<void> {
-    const { ledger } = this.#process
-    const fail = (): never => {
-      throw doom === 'permanent' ? new NonRetryableError('doomed') : new Error('doomed')
-    }
-    try {
-      if (doom !== 'child') await this.#run(name, 50, fail)
-      else
-        await this.#context.step.call(
-          name,
-          programJob.with({ program: [], value: 0, path, isDoomed: true }),
-        )
-      ledger.check(false, `the doomed step ${path} has succeeded`)
-    } catch (error) {
-      ledger.check(error instanceof StepFailed, `STEP-3: ${path} has thrown ${String(error)}`)
-      // A child can also fail because it has lost too many workers, which a redrive mends.
-      if (!String(error).includes('doomed')) throw error
-      ledger.note(`a caught failure by ${doom}`)
-    }
-  }
-
-  #run(
-    name: string,
-    workMs: number,
-    compute: (attempt: number) => number,
-    storedName = name,
-  ): Promise<number> {
-    const { step, task, fencingToken: token } = this.#context
-    const { ledger, work } = this.#process
-    return step.run(name, async ({ idempotencyKey, attemptNumber }) => {
-      ledger.beginWork({ taskId: task.taskId, path: this.#path, token }, storedName, idempotencyKey)
-      await work(workMs)
-      return compute(attemptNumber)
+  #meetDoom(name: string, doom: Doom): Promise<unknown> {
+    const { step } = this.#context
+    const child = programJob.with({ program: [], value: '', path: `${this.#path}/${name}`, doom })
+    if (doom === 'taken') return step.enqueue(name, child, { id: takenId })
+    if (doom === 'child' || doom === 'misuse') return step.call(name, child)
+    return this.#run({ name, workMs: 0 }, () => {
+      throw doom === 'permanent' ? new Declined('doomed') : new RangeError('doomed')
     })
+  }
+
+  #catch(name: string, error: unknown): void {
+    // A step can also fail because it has lost too many workers, which a redrive mends.
+    if (!(error instanceof StepFailed) || !error.message.includes('doomed')) throw error
+    const { errorType, message, cause } = error
+    this.#report('chose', name, `${errorType}: ${message}, caused by ${String(cause)}`)
+  }
+
+  async #run(one: Run, compute: (attempt: number) => string): Promise<string> {
+    const { name, sharedName = name, workMs, pauseMs = 0, stalls = false } = one
+    const { step, fencingToken } = this.#context
+    this.#report('ask', name)
+    if (pauseMs > 0) await this.#process.pause(pauseMs)
+    const answer = await step.run(sharedName, async ({ idempotencyKey, attemptNumber }) => {
+      this.#report('work', name, idempotencyKey)
+      await this.#process.work(workMs, stalls)
+      try {
+        return `${compute(attemptNumber)}@${fencingToken}`
+      } catch (error) {
+        this.#report('threw', name)
+        throw error
+      }
+    })
+    this.#report('saw', name, answer)
+    return answer.split('@')[0] ?? ''
   }
 }
