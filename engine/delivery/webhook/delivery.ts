@@ -23,6 +23,7 @@ import {
   contentTypeOf,
   classifyResponse,
   mayBeReadTimeout,
+  mayHidePromise,
   reportWithinMs,
   retryAfterMs,
   snoozeMs,
@@ -280,12 +281,17 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
 
   /**
    * Of a response with malformed headers, only a success counts (DELIVERY-8). A failure stays
-   * retryable, because the unread headers may say how to handle it.
+   * retryable, because the unread headers may say how to handle it. So does a 202 whose unread
+   * headers may promise a report, because its work may still fail.
    */
   private finishByError(error: Error): void {
     const wasSent = this.stage === 'SENT'
     const head = wasSent ? findPartialHead(error) : undefined
-    if (head !== undefined && classifyResponse(head.status, head.headers) === 'SUCCEEDED') {
+    if (
+      head !== undefined &&
+      classifyResponse(head.status, head.headers) === 'SUCCEEDED' &&
+      !mayHidePromise(head.status, head.headers, head.unread)
+    ) {
       this.status = head.status
       this.headers = head.headers
       this.abortResponse()

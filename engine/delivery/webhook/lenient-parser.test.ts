@@ -125,3 +125,23 @@ test('a promise to report later is not lost to a flaw in a later header', async 
   const { error } = await report(testExecutor(t), buildAttempt(server.url))
   assert.match(error, /the receiver wants to report later/)
 })
+
+test('a 202 completes only if its unread headers cannot promise a report', async (t) => {
+  const executor = testExecutor(t)
+  const send = async (rest: string): Promise<string> => {
+    const server = await rawServer(t, (socket) => socket.end(`HTTP/1.1 202${rest}`))
+    return (await report(executor, buildAttempt(server.url))).outcome
+  }
+  for (const rest of [
+    ' OK\r\nCache Control: no\r\nTask-Report-Within: 60\r\n\r\n',
+    ' OK\r\nTask-Report-Within : 60\r\n\r\n',
+    ' OK\ntask-report-within: 60\n\n',
+    ' OK\r\nCache Control: no\r\nTask-Rep',
+    ` OK\r\nx: ${'y'.repeat(70_000)}\r\nTask-Report-Within: 60\r\n\r\n`,
+  ]) {
+    assert.equal(await send(rest), 'BROKEN_OFF', JSON.stringify(rest.slice(0, 80)))
+  }
+  for (const [rest] of flaws.filter(([one]) => one.length < 1_000)) {
+    assert.equal(await send(rest), 'SUCCEEDED', JSON.stringify(rest))
+  }
+})

@@ -36,6 +36,8 @@ interface Parser {
 export interface PartialHead {
   readonly status: number
   readonly headers: AnswerHeaders
+  /** The text of the remaining headers, or undefined if not all of it is known. */
+  readonly unread: string | undefined
 }
 
 /**
@@ -85,7 +87,7 @@ function createError(this: Parser, errorNumber: number, rest: Buffer): Error {
   // Once it has seen a length, undici would report every flaw as a body of the wrong length.
   this.contentLength = -1
   const error = originalOf(this).createError.call(this, errorNumber, rest)
-  if (Object.values(headerErrors).includes(errorNumber)) recordPartialHead(this, error)
+  if (Object.values(headerErrors).includes(errorNumber)) recordPartialHead(this, error, rest)
   return error
 }
 
@@ -99,9 +101,13 @@ function trackHeader(this: Parser, byteCount: number): void {
   originalOf(this).trackHeader.call(this, byteCount)
 }
 
-function recordPartialHead({ llhttp, ptr, headers }: Parser, error: Error): void {
+function recordPartialHead({ llhttp, ptr, headers }: Parser, error: Error, rest?: Buffer): void {
   const status = llhttp?.llhttp_get_status_code(ptr) ?? 0
   // The last name may have no value yet.
   const pairs = headers.slice(0, headers.length - (headers.length % 2))
-  partialHeads.set(error, { status, headers: util.parseHeaders(pairs) })
+  const text = `${headers[pairs.length]?.toString('latin1') ?? ''}${rest?.toString('latin1') ?? ''}`
+  const end = text.search(/\n\r?\n/)
+  // After a space before a colon, the parser has discarded that header's name.
+  const unread = end === -1 || /^[ \t]*:/.test(text) ? undefined : text.slice(0, end)
+  partialHeads.set(error, { status, headers: util.parseHeaders(pairs), unread })
 }

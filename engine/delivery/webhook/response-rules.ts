@@ -120,6 +120,15 @@ export function reportWithinMs(status: number, headers: AnswerHeaders): number {
   return Math.min(Math.max(ms, 1_000), reportMsMax)
 }
 
+/**
+ * Returns whether a response with malformed headers may promise a report in those that were not
+ * parsed. `unread` is their text, if it is known.
+ */
+export function mayHidePromise(status: number, headers: AnswerHeaders, unread?: string): boolean {
+  if (status !== 202 || reportWithinMs(status, headers) !== 0) return false
+  return unread === undefined || /task-report-within/i.test(unread)
+}
+
 /** Returns the response's content type, truncated to the stored length. */
 export function contentTypeOf(headers: AnswerHeaders): string {
   return (firstHeaderValue(headers['content-type']) ?? '').slice(0, contentTypeCharsMax)
