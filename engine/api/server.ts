@@ -64,7 +64,7 @@ import { tracedMethod, withCallerTrace } from './request/caller-trace.ts'
 import type { CallContext, Proof } from './request/context.ts'
 import { withFieldLevels } from './request/field-levels.ts'
 import { withKnownNamespaces } from './request/known-namespace.ts'
-import { isLongPoll, LongPolls, reportRefusal } from './request/long-polls.ts'
+import { hasLongDeadline, LongPolls, reportRefusal } from './request/long-polls.ts'
 import { type Handler, type Handlers, serve } from './request/methods.ts'
 import {
   createCallContext,
@@ -342,7 +342,7 @@ export async function startPublicServer(node: ApiNode, options: Options): Promis
   })
   return {
     answer: (path, request, call) => {
-      const timeoutMs = isLongPoll(path) ? waitMaxMs : defaultDeadlineMs
+      const timeoutMs = hasLongDeadline(path) ? waitMaxMs : defaultDeadlineMs
       const handle = httpPolls.limit(path, findHandler(api, path))
       return handle(request as never, createCallContext(node.clock, timeoutMs, call))
     },
@@ -376,7 +376,7 @@ function listStreamedMethods(api: Api): Map<string, StreamedMethod> {
 }
 
 function findDeadlineMaxMs(path: string): number {
-  return isLongPoll(path) ? waitMaxMs : deadlineMaxMs
+  return hasLongDeadline(path) ? waitMaxMs : deadlineMaxMs
 }
 
 function findHandler({ unary: known }: Api, path: string): Handler {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { overloaded } from '#engine/kernel/errors'
+import { durationMs, toDuration, type WireTimestamp } from '#engine/kernel/wire-time'
 import { computeHttpConnectionsMax, divideCalls } from './call-capacity.ts'
 import { LongPolls } from './long-polls.ts'
 
@@ -37,6 +38,21 @@ test('each gRPC connection has its own limit, and an answer makes room', async (
   await Promise.all(held)
   await wait('a:1')
   assert.deepEqual(refusals, ['grpcWaitsMax'])
+})
+
+test('following a log counts as a wait, and news are returned beyond the limit', async () => {
+  const news = Promise.withResolvers<object>()
+  const polls = new LongPolls({ protocol: 'http', waitsMax: 1, longPollsMax: 2, onRefusal() {} })
+  const handle = polls.limit('TaskService/GetTaskLog', async (request: { wait: WireTimestamp }) =>
+    durationMs(request.wait) === 0 ? { cursor: '2.1.1', ended: false } : await news.promise,
+  )
+  const follow = (cursor: string) =>
+    handle({ cursor, wait: toDuration(3_000) } as never, { timeoutMs: 10_000 })
+  const [held, surplus, behind] = [follow('2.1.1'), follow('2.1.1'), follow('1.0.0')]
+  news.resolve({})
+  await assert.rejects(surplus, { code: 'OVERLOADED', metadata: { limit: 'httpWaitsMax' } })
+  assert.deepEqual(await behind, { cursor: '2.1.1', ended: false })
+  await held
 })
 
 test('a burst beyond the limit does not pile up behind a slow shard', async () => {

@@ -1,7 +1,7 @@
 // Admits the calls that a node holds open. Each takes a connection of the HTTP port, or a stream of
 // its gRPC connection, for up to minutes.
-//   POLL-1. Waits for tasks and operations leave room for the polls of workers, which produce what
-//       they wait for. Both leave room for probes and short calls.
+//   POLL-1. Waits for tasks, their logs and operations leave room for the polls of workers, which
+//       produce what they wait for. Both leave room for probes and short calls.
 //
 // A call beyond the limit is tried without waiting, and refused only if it would have had to wait.
 // So a client that retries still gets its result or its task, a little later.
@@ -28,7 +28,9 @@ interface LongPoll {
   /** The request's field that says how long to wait, and its default. */
   readonly field: string
   readonly defaultMs: number
-  readonly isPending: (response: never) => boolean
+  /** True if the call has the deadlines of a short one, which also limit its wait. */
+  readonly hasShortDeadline?: true
+  readonly isPending: (response: never, request: never) => boolean
 }
 
 const longPolls: Readonly<Record<string, LongPoll>> = {
@@ -44,6 +46,14 @@ const longPolls: Readonly<Record<string, LongPoll>> = {
     defaultMs: apiLimits.waitMsDefault,
     isPending: ({ operation }: ResponseOf<'WaitOperation'>) => !operation?.endTime,
   },
+  'TaskService/GetTaskLog': {
+    kind: 'waits',
+    field: 'wait',
+    defaultMs: 0,
+    hasShortDeadline: true,
+    isPending: ({ ended, cursor }: ResponseOf<'GetTaskLog'>, request: { cursor: string }) =>
+      ended !== true && cursor === request.cursor,
+  },
   'WorkerService/LeaseTasks': {
     kind: 'polls',
     field: 'wait',
@@ -52,7 +62,8 @@ const longPolls: Readonly<Record<string, LongPoll>> = {
   },
 }
 
-export const isLongPoll = (path: string): boolean => Object.hasOwn(longPolls, path)
+export const hasLongDeadline = (path: string): boolean =>
+  Object.hasOwn(longPolls, path) && !longPolls[path]?.hasShortDeadline
 
 /** Is told of each refusal. `limit` names the limit, as in the error's metadata. */
 export type OnRefusal = (limit: string, message: string) => void
@@ -114,7 +125,7 @@ export class LongPolls {
     this.#quickTryCounts[kind] += 1
     try {
       const response = await handle({ ...request, [field]: toDuration(0) } as never, call)
-      if (isPending(response as never)) throw this.#refuse(kind)
+      if (isPending(response as never, request as never)) throw this.#refuse(kind)
       return response
     } finally {
       this.#quickTryCounts[kind] -= 1
