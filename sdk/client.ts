@@ -341,7 +341,8 @@ export class SchedulerClient {
   async waitTask(taskId: string, options: WaitOptions = {}): Promise<Task> {
     const states = wireEnums('TASK_STATE_', options.states)
     const request = { ...this.calls.scope(options), taskId, states }
-    return await longPoll(`task ${taskId}`, options.timeoutMs ?? waitMsDefault, async (timeout) => {
+    const limits = { timeoutMs: options.timeoutMs ?? waitMsDefault, signal: options.signal }
+    return await longPoll(`task ${taskId}`, limits, async (timeout) => {
       const { task, timedOut } = await this.calls.call('WaitTask', { ...request, timeout }, options)
       return [taskOf(answered(task, 'WaitTask')), !timedOut]
     })

@@ -140,16 +140,29 @@ export async function* pages<Page>(fetch: (next: { pageToken?: string }) => Prom
 /** The maximum length of one long poll, which stays below the default timeout of an attempt. */
 const pollMsMax = 3_000
 
-/** Polls until the resource is ready, or rejects with DEADLINE_EXCEEDED after `timeoutMs`. */
+const refusedPauseMsMin = 1_000
+
+/**
+ * Polls until the resource is ready, or rejects with DEADLINE_EXCEEDED after `timeoutMs`. If no
+ * node has room for a poll, it keeps asking for that long too.
+ */
 export async function longPoll<T extends { readonly state: string }>(
   name: string,
-  timeoutMs: number,
+  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
   poll: (timeout: Span | null) => Promise<[resource: T, isReady: boolean]>,
 ): Promise<T> {
   const untilMs = monotonicMs() + timeoutMs
+  const waitOutRefusal = async (error: unknown): Promise<undefined> => {
+    if (!(error instanceof SchedulerError) || error.code !== 'OVERLOADED') throw error
+    const pauseMs = Math.max(error.retryAfterMs, refusedPauseMsMin)
+    if (monotonicMs() + pauseMs >= untilMs) throw error
+    await pause(pauseMs, { endsMs: untilMs, signal, requestId: '' }, false)
+  }
   for (;;) {
     const waitMs = Math.min(Math.max(0, untilMs - monotonicMs()), pollMsMax)
-    const [resource, isReady] = await poll(wireDuration(waitMs, 'timeoutMs'))
+    const answer = await poll(wireDuration(waitMs, 'timeoutMs')).catch(waitOutRefusal)
+    if (answer === undefined) continue
+    const [resource, isReady] = answer
     if (isReady) return resource
     if (monotonicMs() < untilMs) continue
     const message = `${name} is still ${resource.state}`

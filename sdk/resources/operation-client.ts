@@ -69,8 +69,8 @@ export class OperationClient {
     operationId: string,
     options: CallOptions & { readonly timeoutMs?: number } = {},
   ): Promise<ReturnedBegunOperation> {
-    const timeoutMs = options.timeoutMs ?? waitMsDefault
-    return await longPoll(`operation ${operationId}`, timeoutMs, async (timeout) => {
+    const limits = { timeoutMs: options.timeoutMs ?? waitMsDefault, signal: options.signal }
+    return await longPoll(`operation ${operationId}`, limits, async (timeout) => {
       const request = { operationId, timeout }
       const now = operationOf(
         await this.calls.fetch('WaitOperation', 'operation', request, options),

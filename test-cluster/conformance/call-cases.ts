@@ -1,7 +1,7 @@
 // Conformance cases for ordinary calls: values, errors, pages and waiting.
 
 import assert from 'node:assert/strict'
-import { SchedulerError } from '#engine/kernel/errors'
+import { overloaded, SchedulerError } from '#engine/kernel/errors'
 import { applyThen, cut, pass, refuse } from './script.ts'
 import type { Case } from './session.ts'
 
@@ -130,6 +130,18 @@ export const callCases: readonly Case[] = [
       await Promise.race([waited, s.script.waitForCalls('WaitTask', 3)])
       await s.admin.cancelTask('a')
       assert.equal((await waited).state, 'CANCELLED')
+    },
+  },
+  {
+    name: 'waiting: it outlasts refusals for longer than the deadline of one call',
+    client: { deadlineMs: 3_000 },
+    async run(s) {
+      const [namespace, taskId] = [s.namespace, 'a']
+      await s.admin.createTask({ namespace, taskId, worker: { handler: 'none' } })
+      await s.admin.cancelTask(taskId)
+      // Some clients add the three seconds of a poll to the call's deadline.
+      s.script.next('WaitTask', refuse(overloaded('httpWaitsMax', 'no room', 6_100)))
+      assert.equal((await s.ok('waitTask', { taskId, timeoutMs: 45_000 })).state, 'CANCELLED')
     },
   },
   {

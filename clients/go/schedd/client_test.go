@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -133,6 +134,33 @@ func TestServerThatIsNoNode(t *testing.T) {
 	contains(t, errorOf(client.Tasks.Create(t.Context(), Task{})).Error(), "302 Found, and not as a node")
 	// Without an id, the request would go to the collection.
 	check(t, client.Tasks.Delete(t.Context(), ""), ErrInvalidArgument)
+}
+
+func TestEndpointWithoutAHostIsThisMachine(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write([]byte(`{"task": {"taskId": "a"}}`))
+	}))
+	defer server.Close()
+	client := must(NewClient(Config{Endpoints: []string{strings.Replace(server.URL, "127.0.0.1", "", 1)}}))
+	check(t, errorOf(client.Tasks.Get(t.Context(), "a")), nil)
+}
+
+func TestWaitWithoutADeadlineOutlastsRefusals(t *testing.T) {
+	var hasRefused atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if hasRefused.Swap(true) {
+			_, _ = w.Write([]byte(`{"task": {"taskId": "a"}}`))
+			return
+		}
+		w.WriteHeader(http.StatusTooManyRequests)
+		_, _ = w.Write([]byte(`{"error": {"status": "RESOURCE_EXHAUSTED", "message": "no room", "details": [
+			{"@type": "type.googleapis.com/google.rpc.ErrorInfo", "reason": "OVERLOADED", "metadata": {"try_again": "yes"}},
+			{"@type": "type.googleapis.com/google.rpc.RetryInfo", "retryDelay": "3.1s"}]}}`))
+	}))
+	defer server.Close()
+	// The advised pause is longer than this timeout and one poll together.
+	client := must(NewClient(Config{Endpoints: []string{server.URL}, Timeout: 50 * time.Millisecond}))
+	check(t, errorOf(client.Tasks.Wait(context.Background(), "a")), nil)
 }
 
 func TestAnswerWithoutATaskIsNoCreation(t *testing.T) {

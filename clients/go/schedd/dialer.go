@@ -88,7 +88,8 @@ func dialOne(ctx context.Context, address string, results chan<- dialed, returne
 // turns.
 func (d *dialer) resolve(ctx context.Context, address string) (addresses []string, _ error) {
 	host, port, err := net.SplitHostPort(address)
-	if _, notIP := netip.ParseAddr(host); err != nil || notIP == nil {
+	// An empty host means this machine, as in "http://:7402".
+	if _, notIP := netip.ParseAddr(host); err != nil || notIP == nil || host == "" {
 		return []string{address}, err
 	}
 	found, err := net.DefaultResolver.LookupIPAddr(ctx, host)

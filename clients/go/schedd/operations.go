@@ -62,7 +62,11 @@ func (o Operations) Wait(ctx context.Context, id string) (*Operation, error) {
 	for {
 		r := o.newRequest(http.MethodGet, object{"timeout": waitPoll}).on(id, ":wait")
 		r.wait = waitPoll
-		operation, err := fetch[Operation](ctx, o.client, r, "operation")
+		var operation *Operation
+		err := retryRefusedWait(ctx, func() (err error) {
+			operation, err = fetch[Operation](ctx, o.client, r, "operation")
+			return err
+		})
 		if err != nil || !operation.EndTime.IsZero() {
 			return operation, err
 		}

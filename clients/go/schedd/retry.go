@@ -30,6 +30,20 @@ func (c *Client) call(ctx context.Context, r *request, answer any) error {
 	return nil
 }
 
+// retryRefusedWait repeats a long poll for which no node has room. If ctx has a deadline, the poll's
+// own retries have already lasted until then.
+func retryRefusedWait(ctx context.Context, poll func() error) error {
+	_, hasDeadline := ctx.Deadline()
+	for {
+		err, refusal := poll(), (*Error)(nil)
+		if hasDeadline || !errors.As(err, &refusal) || refusal.Code != ErrOverloaded {
+			return err
+		}
+		// If ctx ends meanwhile, the next poll reports that.
+		sleep(ctx, max(refusal.RetryAfter, backoffMax))
+	}
+}
+
 // retryThroughOutages repeats a call until it succeeds, fails permanently or ctx ends.
 func retryThroughOutages(ctx context.Context, call func() error) error {
 	for {

@@ -136,7 +136,7 @@ func (t Tasks) wait(ctx context.Context, id string, states []TaskState, check fu
 		fields := object{"timeout": waitPoll, "states": states}
 		r := t.client.newRequest(http.MethodGet, "tasks", fields).on(id, ":wait")
 		r.wait = waitPoll
-		err := t.client.call(ctx, r, &answer)
+		err := retryRefusedWait(ctx, func() error { return t.client.call(ctx, r, &answer) })
 		if err == nil {
 			err = check(&answer.Task)
 		}

@@ -21,6 +21,7 @@ T = TypeVar("T")
 
 # Long polls are kept short, because a silent node is only noticed when a poll times out.
 POLL_SECONDS_MAX = 3.0
+REFUSED_PAUSE_SECONDS_MIN = 1.0
 WAIT_MAX = timedelta(days=366)
 
 
@@ -89,9 +90,18 @@ class AsyncCalls:
             if not token:
                 return
 
-    async def poll(self, path: str, fields: Json, seconds: float) -> Json:
-        timeout = encode(timedelta, timedelta(milliseconds=round(seconds * 1000)), "timeout")
-        return await self.read(path, {**fields, "timeout": timeout}, wait=seconds)
+    async def poll(self, path: str, fields: Json, seconds: float, ends: float) -> Json:
+        """Makes one long poll. If no node has room for it, it keeps asking until `ends`."""
+        while True:
+            timeout = encode(timedelta, timedelta(milliseconds=round(seconds * 1000)), "timeout")
+            try:
+                return await self.read(path, {**fields, "timeout": timeout}, wait=seconds)
+            except SchedulerError as error:
+                pause = max(error.retry_after.total_seconds(), REFUSED_PAUSE_SECONDS_MIN)
+                if error.code != "OVERLOADED" or monotonic() + pause >= ends:
+                    raise
+            await sleep(pause)
+            seconds = _choose_poll_seconds(ends)
 
     async def _try(self, call: Call, retries: Retries) -> Json:
         endpoint = retries.endpoint
@@ -116,13 +126,17 @@ def new_request_id() -> str:
     return str(uuid.uuid4())
 
 
-def split_into_polls(timeout: timedelta) -> Iterator[float]:
-    """Yields the length of each long poll in seconds until `timeout` is over, at least once."""
+def split_into_polls(timeout: timedelta) -> Iterator[tuple[float, float]]:
+    """Yields each long poll's seconds and the wait's end, at least once, until that has come."""
     ends = monotonic() + check_duration("timeout", timeout, timedelta(), WAIT_MAX)
     while True:
-        yield min(max(ends - monotonic(), 0.001), POLL_SECONDS_MAX)
+        yield _choose_poll_seconds(ends), ends
         if monotonic() >= ends:
             return
+
+
+def _choose_poll_seconds(ends: float) -> float:
+    return min(max(ends - monotonic(), 0.001), POLL_SECONDS_MAX)
 
 
 def view(full: bool) -> str:

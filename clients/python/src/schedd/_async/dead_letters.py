@@ -136,8 +136,8 @@ class AsyncOperations:
         self, operation_id: str, *, timeout: timedelta = timedelta(seconds=30)
     ) -> Operation:
         """Waits until the operation has ended in any way, or raises `DEADLINE_EXCEEDED`."""
-        for seconds in split_into_polls(timeout):
-            answer = await self._calls.poll(f"{self._path(operation_id)}:wait", {}, seconds)
+        for seconds, ends in split_into_polls(timeout):
+            answer = await self._calls.poll(f"{self._path(operation_id)}:wait", {}, seconds, ends)
             operation = decode(Operation, answer.get("operation"))
             if operation.state not in ("PENDING", "RUNNING"):
                 return operation

@@ -102,8 +102,8 @@ class Tasks:
         Raises `DEADLINE_EXCEEDED` after `timeout`.
         """
         fields = {"states": encode(Sequence[TaskState], states, "states")}
-        for seconds in split_into_polls(timeout):
-            answer = self._calls.poll(f"{self._path(task_id)}:wait", fields, seconds)
+        for seconds, ends in split_into_polls(timeout):
+            answer = self._calls.poll(f"{self._path(task_id)}:wait", fields, seconds, ends)
             task = decode(Task, answer.get("task"))
             if not answer.get("timedOut"):
                 return task
