@@ -19,13 +19,16 @@ class LateAttributes(griffe.Extension):
 
     def on_class_members(self, *, node: ast.AST, cls: griffe.Class, **_: object) -> None:
         for statement in ast.walk(node):
-            match statement:
-                case (
-                    ast.Assign(targets=[ast.Attribute(ast.Name("self"), name)], value=source)
-                    | ast.AnnAssign(target=ast.Attribute(ast.Name("self"), name), annotation=source)
-                ) if name not in cls.members:
-                    value = griffe.safe_get_expression(source, parent=cls)
-                    cls.set_member(name, griffe.Attribute(name, value=value))
+            if isinstance(statement, ast.Assign):
+                target, source = statement.targets[0], statement.value
+            elif isinstance(statement, ast.AnnAssign):
+                target, source = statement.target, statement.annotation
+            else:
+                continue
+            is_own = isinstance(target, ast.Attribute) and ast.unparse(target.value) == "self"
+            if is_own and target.attr not in cls.members:
+                value = griffe.safe_get_expression(source, parent=cls)
+                cls.set_member(target.attr, griffe.Attribute(target.attr, value=value))
 
 
 def load(folder: str) -> griffe.Module:
