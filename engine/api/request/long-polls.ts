@@ -52,7 +52,7 @@ const longPolls: Readonly<Record<string, LongPoll>> = {
     defaultMs: 0,
     hasShortDeadline: true,
     isPending: ({ ended, cursor }: ResponseOf<'GetTaskLog'>, request: { cursor: string }) =>
-      ended !== true && cursor === request.cursor,
+      !ended && cursor === request.cursor,
   },
   'WorkerService/LeaseTasks': {
     kind: 'polls',
