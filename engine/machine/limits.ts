@@ -10,6 +10,8 @@ export const limits = {
    * after a clock was set back a little.
    */
   clockDifferenceMsMax: 5_000,
+  /** The longest time to report an accepted attempt. delivery/webhook/response-rules.ts sets it. */
+  reportMsMax: 7 * 86_400_000,
   /** A task lists at most this many of its original and its copies, including itself. */
   lineageTasksMax: 16,
   /** A task's record keeps this many of its newest attempts, and its first. All are counted. */

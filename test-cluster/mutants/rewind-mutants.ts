@@ -51,4 +51,12 @@ export const rewindMutants: readonly Mutant[] = [
     replace: '',
     effect: 'a schedule stays silent after a rewind',
   },
+  {
+    id: 'rewind-shuffles-ordering-key',
+    rule: 'REWIND-4',
+    file: 'engine/api/cluster/rewind-step.ts',
+    find: 'tasks.sort((a, b) => a.fireAtMs - b.fireAtMs || a.number - b.number)',
+    replace: '',
+    effect: 'the tasks of an ordering key run out of order after a rewind',
+  },
 ]

@@ -38,11 +38,14 @@ export function restoreHolder(state: QueueState, task: TaskRecord): void {
 
 /**
  * Returns whether another task with the same ordering key is in flight or comes first (ORDER-7).
+ * A grant is checked against the shard clock, even if that is ahead of `asOfMs`. A leader that
+ * judged otherwise would propose the refused grant again and again.
  */
-export function isOutOfTurn(state: QueueState, task: TaskRecord, clockMs: number): boolean {
+export function isOutOfTurn(state: QueueState, task: TaskRecord, asOfMs: number): boolean {
   if (task.definition.extra?.orderingKey === undefined) return false
   const turn = buildDueExtra(task)?.turn
   if (turn === undefined) return false
+  const clockMs = Math.max(asOfMs, state.clockMs)
   return state.leases.countAt(turn.among) > 0 || state.order.isBehind(turn, task.number, clockMs)
 }
 

@@ -333,7 +333,8 @@ export interface TaskRecord {
   /** The etag, which grows by one with every change of the task. */
   version: number
   definition: TaskDefinition
-  readonly createdAtMs: number
+  /** It changes only if a rewind moves a digest that a wrong clock has created. */
+  createdAtMs: number
   updatedAtMs: number
   /**
    * When the next attempt of a PENDING or RETRYING task is due. It is 0 in the other states, and

@@ -24,8 +24,10 @@ export function correctScheduleTimes(state: State, { key }: CorrectScheduleTimes
   if (schedule === undefined) return { ok: false, code: 'SCHEDULE_NOT_FOUND', version: 0 }
   const nowMs = presentMs(state)
   const life = lifeOf(schedule)
-  // A settled time in the future proves nothing, since an update sets one to skip a period.
-  const isAhead = schedule.lastNominalMs > nowMs || isInFuture(schedule.updatedAtMs, nowMs)
+  // A settled time in the future proves nothing alone, since an update sets one to skip a period.
+  const beganAhead = isInFuture(schedule.createdAtMs, nowMs) && isInFuture(life.settledMs, nowMs)
+  const isAhead =
+    beganAhead || schedule.lastNominalMs > nowMs || isInFuture(schedule.updatedAtMs, nowMs)
   const countsFromFuture = life.policy.followsRuns && isInFuture(life.lastEndMs, nowMs)
   if (!isAhead && !countsFromFuture) return ok(schedule.version, true)
   reviseSchedule(state, schedule, 0, (s) => {

@@ -14,6 +14,7 @@ import { dueAtMs, hasEnded, isSnoozed, isSuspended, withoutJitter } from '../tas
 import { notFound } from '../tasks/write-preconditions.ts'
 import {
   type ClockReadings,
+  findDelayStartMs,
   hasDoubtfulDelay,
   hasWrongDueTime,
   hasWrongRetryTime,
@@ -81,6 +82,8 @@ function correctWaits(
     changeTask(state, task, task.state, (t) => {
       const { steps, agesFromMs = 0 } = t.extra ?? {}
       const wasSnoozed = isSnoozed(t)
+      // A digest's delay counts from its creation, so a second correction would move it again.
+      if (isMoved && t.extra?.collected) t.createdAtMs = Math.min(t.createdAtMs, nowMs)
       t.definition = definition
       if (t.state === 'RETRYING') t.nextAttemptAtMs = Math.max(retryMs, dueAtMs(definition))
       else if (isMoved && t.nextAttemptAtMs > 0) t.nextAttemptAtMs = dueAtMs(definition)
@@ -104,14 +107,15 @@ function chooseDefinition(
   readings: ClockReadings,
   movesDelays: boolean,
 ): TaskRecord['definition'] {
-  const { definition, updatedAtMs } = task
+  const { definition } = task
   const { presentMs: nowMs } = readings
   if (hasWrongDueTime(task, readings)) {
     const atOnce = { ...definition, fireAtMs: nowMs }
     return task.state === 'PENDING' ? atOnce : withoutJitter(atOnce)
   }
   if (!movesDelays || !hasDoubtfulDelay(task, nowMs)) return definition
-  return { ...definition, fireAtMs: nowMs + Math.max(0, definition.fireAtMs - updatedAtMs) }
+  const delayMs = Math.max(0, definition.fireAtMs - findDelayStartMs(task))
+  return { ...definition, fireAtMs: nowMs + delayMs }
 }
 
 /** Nobody knows how much of a backoff has passed, so it begins again. */

@@ -68,10 +68,15 @@ export function isFutureRun({ origin }: TaskRecord, presentMs: number): boolean 
  * delay, that time is too late. If it gave a date, it is right. The record does not say which.
  */
 export function hasDoubtfulDelay(task: TaskRecord, presentMs: number): boolean {
-  const { state, createdAtMs, updatedAtMs, definition, origin } = task
+  const { state, createdAtMs, definition, origin } = task
   if (state !== 'PENDING' || origin !== undefined) return false
-  const isFromWrongClock = isInFuture(createdAtMs, presentMs) && isInFuture(updatedAtMs, presentMs)
+  const isFromWrongClock = isInFuture(Math.min(createdAtMs, findDelayStartMs(task)), presentMs)
   return isFromWrongClock && isInFuture(definition.fireAtMs, createdAtMs)
+}
+
+/** Any write may have named a new due time, but the events that a digest collects do not. */
+export function findDelayStartMs({ createdAtMs, updatedAtMs, extra }: TaskRecord): number {
+  return extra?.collected === undefined ? updatedAtMs : createdAtMs
 }
 
 /** Lists the sleeps that began under a wrong clock, and are in doubt in the same way. */
