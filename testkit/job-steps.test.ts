@@ -74,8 +74,10 @@ test("a dead letter has the stack of its step's permanent error", async (t) => {
   }
   const bill = job('bill', { retryOn: [], run: (_: void, { step }) => step.run('a', computeTotal) })
   const { client } = await working(t, bill)
-  const { lastError } = await client.waitTask((await bill.enqueue()).id)
-  assert.match(lastError?.stack ?? '', /^StepFailed.*TypeError: no lines\s+at computeTotal/s)
+  const handle = await bill.enqueue()
+  await assert.rejects(handle.result())
+  const error = (await client.getDeadLetter(handle.id)).attempts[0]?.error
+  assert.match(error?.stack ?? '', /^StepFailed.*TypeError: no lines\s+at computeTotal/s)
 })
 
 test('a rerun keeps the steps of a failed job, and only a new key drops them', async (t) => {

@@ -69,7 +69,7 @@ export class Member<Result = unknown> {
     planned.task.catch(() => {})
   }
 
-  /** This lets the SDK read the plan. Users get only the type of this class, without its statics. */
+  /** Lets the SDK read the plan. Users get only the type of this class, without its statics. */
   static planOf<Result>(member: Member<Result>): Planned<Result> {
     return member.planned
   }

@@ -72,8 +72,8 @@ export class StepJournal {
   }
 
   /**
-   * Numbers a repeated name, as in `page#2`. Branches that run side by side may reach their steps in
-   * another order after a deploy, and would then get each other's results, so they cannot share one.
+   * Numbers a repeated name, as in `page#2`. Branches that run side by side cannot share one,
+   * because they may reach it in another order after a deploy, and get each other's results.
    */
   #number(given: string, moment: Moment): string {
     const before = this.#uses.get(given)

@@ -56,7 +56,7 @@ export class StepOrder {
     return { turn: this.#turn, isAlone: this.#openCount === 1, isWait }
   }
 
-  /** Waits until the step may answer. A new outcome has no position, and follows all stored ones. */
+  /** Waits until the step may answer. A new outcome follows all stored ones. */
   awaitTurn(ticket: Ticket, storedPosition?: number): Promise<void> | undefined {
     const position = storedPosition ?? this.#nextPosition++
     ticket.position = position
@@ -120,7 +120,7 @@ export class StepOrder {
     this.#queue.pop()?.resume()
   }
 
-  /** A deploy has removed the missing step. Halving bounds the total wait if it has removed many. */
+  /** A deploy has removed the missing step. Halving bounds the total wait for many such steps. */
   #skipGap(): void {
     this.#gapTimer = undefined
     this.#patienceMs /= 2

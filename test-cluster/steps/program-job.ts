@@ -19,7 +19,7 @@ export const programJob = job('program', {
 
 export interface WorkerProcess {
   readonly report: (event: PassEvent) => void
-  /** Takes time inside a step. That is longer if the process is stalled, and for ever if it dies. */
+  /** Takes time inside a step. It takes longer in a stalled process, and for ever in a dead one. */
   readonly work: (ms: number, stalls: boolean) => Promise<void>
   /** Takes time outside of any step. */
   readonly pause: (ms: number) => Promise<void>
