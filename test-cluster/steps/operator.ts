@@ -33,7 +33,11 @@ export interface Pace extends Pick<Setting, 'workMsMax' | 'sleepsMs'> {
 
 const readJson = (bytes: Uint8Array = new Uint8Array(0)): unknown =>
   JSON.parse(Buffer.from(bytes).toString())
-const readInput = (task: Task): ProgramInput => readJson(task.payload) as ProgramInput
+/** The Go worker leaves out an empty program. */
+const readInput = (task: Task): ProgramInput => ({
+  program: [],
+  ...(readJson(task.payload) as Omit<ProgramInput, 'program'>),
+})
 const isDead = ({ state }: Task): boolean => state === 'TASK_STATE_FAILED'
 const retryPolicy = { maxAttempts: 4, minBackoff: { nanos: 2e8 }, maxBackoff: { nanos: 4e8 } }
 
@@ -153,7 +157,7 @@ export class Operator {
   #checkEnds(tasks: readonly Task[]): void {
     const byPath = Map.groupBy(tasks, (task) => readInput(task).path)
     for (const task of tasks) {
-      const { program = [], value, path } = readInput(task)
+      const { program, value, path } = readInput(task)
       if (task.state !== 'TASK_STATE_COMPLETED') {
         const isReplaced = task.taskId.startsWith('d-') && value !== this.#lastEdit
         assert.ok(task.parent || isReplaced || this.cancelled.has(task.taskId), describeTask(task))
