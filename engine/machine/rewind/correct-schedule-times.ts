@@ -19,15 +19,20 @@ import { changeSchedule, ok, type State, withdrawTask } from '../state.ts'
 import { isFutureRun } from '../tasks/wrong-times.ts'
 import { isInFuture, presentMs } from '../timers/present.ts'
 
+const zoneDifferenceMsMax = 26 * 3_600_000
+
 export function correctScheduleTimes(state: State, { key }: CorrectScheduleTimes): Outcome {
   const schedule = state.schedules.read(key)
   if (schedule === undefined) return { ok: false, code: 'SCHEDULE_NOT_FOUND', version: 0 }
   const nowMs = presentMs(state)
   const life = lifeOf(schedule)
-  // A settled time in the future proves nothing alone, since an update sets one to skip a period.
-  const beganAhead = isInFuture(schedule.createdAtMs, nowMs) && isInFuture(life.settledMs, nowMs)
-  const isAhead =
-    beganAhead || schedule.lastNominalMs > nowMs || isInFuture(schedule.updatedAtMs, nowMs)
+  const readings = [
+    schedule.updatedAtMs,
+    isSettledByMoveWest(life) ? 0 : life.settledMs,
+    life.pause?.atMs ?? 0,
+    life.pauses.at(-1)?.fromMs ?? 0,
+  ]
+  const isAhead = schedule.lastNominalMs > nowMs || readings.some((ms) => isInFuture(ms, nowMs))
   const countsFromFuture = life.policy.followsRuns && isInFuture(life.lastEndMs, nowMs)
   if (!isAhead && !countsFromFuture) return ok(schedule.version, true)
   reviseSchedule(state, schedule, 0, (s) => {
@@ -41,6 +46,16 @@ export function correctScheduleTimes(state: State, { key }: CorrectScheduleTimes
   startBufferedRuns(state, schedule)
   updateScheduleEnd(state, schedule)
   return ok(schedule.version)
+}
+
+/**
+ * After a move to a zone further west, a schedule rightly continues in the future, when the local
+ * time of its last occurrence has come again (SCHEDULE-17). Zones differ by whole minutes.
+ */
+function isSettledByMoveWest({ settledMs, lastOccurrence }: ScheduleLife): boolean {
+  if (lastOccurrence === undefined) return false
+  const shiftMs = settledMs - lastOccurrence.nominalMs
+  return shiftMs <= zoneDifferenceMsMax && shiftMs % 60_000 === 0
 }
 
 function forgetFuture(life: ScheduleLife, nowMs: number): ScheduleLife {

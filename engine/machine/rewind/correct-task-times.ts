@@ -5,11 +5,22 @@
 
 import type { CorrectTaskTimes, Outcome } from '../command.ts'
 import { editBarrier } from '../groups/barriers.ts'
+import { sweepChildren } from '../groups/cancel-descendants.ts'
+import { limits } from '../limits.ts'
 import { barrierOf, isBlocked, stageOf } from '../records/family-records.ts'
 import type { TaskRecord } from '../records/records.ts'
-import { addExtra, amendEnd, changeTask, ok, removeTask, type State } from '../state.ts'
+import {
+  addExtra,
+  amendEnd,
+  amendFamily,
+  changeTask,
+  ok,
+  removeTask,
+  type State,
+} from '../state.ts'
 import { wakeIfSooner } from '../steps/step-waits.ts'
 import { exclusiveKeyOf, reserve } from '../tasks/idempotency.ts'
+import { isRestored } from '../tasks/lost-period.ts'
 import { dueAtMs, hasEnded, isSnoozed, isSuspended, withoutJitter } from '../tasks/task-rules.ts'
 import { notFound } from '../tasks/write-preconditions.ts'
 import {
@@ -30,6 +41,7 @@ export function correctTaskTimes(state: State, command: CorrectTaskTimes): Outco
   const readings = { clockMs: command.rewoundFromMs, presentMs: presentMs(state) }
   const changes = [
     correctDedupeWindow(state, task),
+    correctFamilyTimers(state, task),
     hasEnded(task)
       ? correctEnd(state, task)
       : withdrawFutureRun(state, task) || correctWaits(state, task, readings, command.movesDelays),
@@ -45,6 +57,17 @@ function correctDedupeWindow(state: State, task: TaskRecord): boolean {
   if (!isInFuture(held.untilMs - wanted.windowMs, presentMs(state))) return false
   reserve(state, wanted, task.key)
   return true
+}
+
+/** The rest of a cancel, and the next look at a record that relatives need, use the shard clock. */
+function correctFamilyTimers(state: State, task: TaskRecord): boolean {
+  const { sweep, keptUntilMs = 0 } = task.extra?.family ?? {}
+  const renewedMs = presentMs(state) + limits.retentionRenewalMs
+  const isKeptTooLong = isInFuture(keptUntilMs, renewedMs)
+  const isSweepLate = isInFuture(sweep?.dueMs ?? 0, presentMs(state))
+  if (isKeptTooLong) amendFamily(state, task, { keptUntilMs: renewedMs })
+  if (isSweepLate) sweepChildren(state, task)
+  return isKeptTooLong || isSweepLate
 }
 
 /** A task's retention counts from its end, which was stamped with the shard clock. */
@@ -78,6 +101,9 @@ function correctWaits(
   const lateStage = isInFuture(barrierOf(task)?.sinceMs ?? 0, nowMs) ? stageOf(task) : undefined
   const isMoved = definition !== task.definition || retryMs !== task.nextAttemptAtMs
   const isAgeWrong = isInFuture(task.extra?.agesFromMs ?? 0, Math.max(nowMs, task.nextAttemptAtMs))
+  // The backup was made after the jump, so the old cluster may have run the task (RESTORED-1).
+  const isFromBackup = isRestored(state, task.number) && isInFuture(task.createdAtMs, nowMs)
+  if (isFromBackup && hasWrongDueTime(task, readings)) amendFamily(state, task, { isInDoubt: true })
   if (isMoved || isAgeWrong || sleeps.length > 0 || lateStage !== undefined) {
     changeTask(state, task, task.state, (t) => {
       const { steps, agesFromMs = 0 } = t.extra ?? {}

@@ -42,8 +42,10 @@ export function hasWrongDueTime(task: TaskRecord, { clockMs, presentMs }: ClockR
   const begunMs = task.state === 'PENDING' ? 0 : Math.max(updatedAtMs, lease?.grantedAtMs ?? 0)
   if (isInFuture(begunMs, presentMs) && !isInFuture(fireAtMs, begunMs)) return true
   if (isFutureRun(task, presentMs)) return false
-  // Before feature level 15, callbacks and the like are due at the shard clock's time.
-  if (fireAtMs === clockMs) return true
+  // Before feature level 15, a shard makes callbacks, runs and tasks that have waited for others
+  // due at its clock's time. For any other task, that is a date which a client happened to name.
+  const isMadeDue = task.extra?.cause ?? task.origin ?? task.extra?.family?.before
+  if (fireAtMs === clockMs && isMadeDue !== undefined) return true
   const isDueWhenWritten = (writtenMs: number): boolean =>
     isInFuture(writtenMs, presentMs) &&
     Math.abs(fireAtMs - writtenMs) <= limits.clockDifferenceMsMax

@@ -120,3 +120,62 @@ test('a schedule of the wrong clock runs, although it was paused since the corre
     await scene.awaitArrivals('new@', 1)
   })
 })
+
+test('an older schedule runs, although it was updated before and after the correction', async () => {
+  await playScene(lone, async (scene) => {
+    const spec = { intervals: [{ every: toDuration(60_000) }] }
+    const schedule = { scheduleId: 'old', spec, taskTemplate: webhookTo('app') }
+    const yearly = { cron: ['0 0 29 2 *'] }
+    await scene.call('CreateSchedule', { schedule: { ...schedule, spec: yearly } })
+    await jumpAhead(scene)
+    await scene.call('UpdateSchedule', { schedule, updateMask: { paths: ['spec'] } })
+    await setClock(scene, 0)
+    await scene.call('UpdateSchedule', { schedule, updateMask: { paths: ['task_template'] } })
+    await rewind(scene)
+    await scene.awaitArrivals('old@', 1)
+  })
+})
+
+test('a rewind does not repeat the run of a schedule that has moved west', async () => {
+  await playScene(lone, async (scene) => {
+    const at = new Date(scene.nowMs + 90_000)
+    const spec = { cron: [`${at.getUTCMinutes()} ${at.getUTCHours()} * * *`] }
+    const schedule = { scheduleId: 'daily', spec, taskTemplate: webhookTo('app') }
+    await scene.call('CreateSchedule', { schedule })
+    await scene.awaitArrivals('daily@', 1)
+    const moved = { ...schedule, spec: { ...spec, timeZone: 'America/Lima' } }
+    await scene.call('UpdateSchedule', { schedule: moved, updateMask: { paths: ['spec'] } })
+    assert.equal((await rewind(scene)).succeededCount, '0')
+  })
+})
+
+test('a task waits for its date, even if the shard clock has stopped exactly there', async () => {
+  await playScene(lone, async (scene) => {
+    await jumpAhead(scene)
+    await setClock(scene, 0)
+    // While a shard is ahead, it stamps the end of a task with its clock.
+    await scene.createTasks('stamped', 1)
+    await scene.pass(1)
+    const { task } = await scene.call('GetTask', { taskId: 'stamped-0' })
+    await scene.createTasks('dated', 1, { scheduleTime: task?.endTime ?? assert.fail('no end') })
+    await scene.pass(2)
+    await rewind(scene)
+    await scene.pass(2)
+    assert.deepEqual(scene.requests('dated'), [])
+  })
+})
+
+test('a pause that began under the wrong clock is corrected, although it was renewed', async () => {
+  await playScene(lone, async (scene) => {
+    const scheduleId = 'once'
+    const spec = { times: [toTimestamp(scene.nowMs + 2 * hourMs + 30_000)] }
+    const schedule = { scheduleId, spec, taskTemplate: webhookTo('app') }
+    await scene.call('CreateSchedule', { schedule })
+    await jumpAhead(scene)
+    await scene.call('PauseSchedule', { scheduleId })
+    await scene.pass(40)
+    await setClock(scene, 0)
+    await scene.call('PauseSchedule', { scheduleId, reason: 'still paused' })
+    assert.equal((await rewind(scene)).succeededCount, '2', 'the task and the schedule')
+  })
+})
