@@ -63,7 +63,7 @@ for (const method of ['RedriveDeadLetters', 'BulkRerunTasks'] as const) {
     const [counts, effects] = await repair(method)
     assert.equal(effects, 'card plain, ship')
     assert.match(counts ?? '', /^1, 1 CALLER_RUNS_AGAIN, [23] CALLER_MOVED_ON$/)
-    const [{ taskId = '' } = {}] = await client.getTaskSteps('fallback')
+    const taskId = (await client.getTaskSteps('fallback'))[0]?.taskId ?? ''
     assert.ok((await client.call('GetDeadLetter', { taskId })).deadLetter?.callerMovedOn)
     await client.retryTask(taskId)
     await client.waitTask(taskId)
@@ -88,7 +88,7 @@ test('STEP-11: with new keys only the caller runs, but a new policy reaches its 
   const { shop, client, repair } = await startShop(t, 'plain')
   const overrides = { attemptTimeout: { seconds: 77 } }
   assert.deepEqual(await repair('RedriveDeadLetters', { overrides }), ['2', ''])
-  const [{ taskId = '' } = {}] = await client.getTaskSteps('plain')
+  const taskId = (await client.getTaskSteps('plain'))[0]?.taskId ?? ''
   assert.equal((await client.call('GetTask', { taskId })).task?.attemptTimeout?.seconds, '77')
   shop.isDown = false
   assert.deepEqual(await repair('RedriveDeadLetters', { overrides: { newIdempotencyKey: true } }), [
