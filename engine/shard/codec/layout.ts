@@ -69,7 +69,7 @@ interface Presence extends Introduction {
   readonly bit?: number
 }
 
-type Optional<T> = Omit<Codec<T>, 'encode'> & {
+export type Optional<T> = Omit<Codec<T>, 'encode'> & {
   readonly encodePresent: Codec<T>['encode']
   readonly optional: Presence
 }

@@ -32,6 +32,7 @@ import {
   listOf,
   number,
   oneOf,
+  type Optional,
   optional,
   orNone,
   recordLayout,
@@ -43,7 +44,10 @@ export const overlap = oneOf(overlapPolicies, 'overlap policy')
 export const source = oneOf(runSources, 'run source')
 const skipReason = oneOf(['NONE', ...skipReasons], 'skip reason')
 
-export const listedTimes = optional(listOf(number), { since: 15, isDroppable: true })
+export const listedTimes: Optional<readonly number[]> = optional(listOf(number), {
+  since: 15,
+  isDroppable: true,
+})
 
 const run = recordLayout<RunOrigin>(7, {
   scheduleNumber: number,
