@@ -68,6 +68,7 @@ function forgetFuture(life: ScheduleLife, nowMs: number): ScheduleLife {
     ...life,
     settledMs: Math.min(life.settledMs, nowMs),
     lastEndMs: Math.min(life.lastEndMs, nowMs),
+    heldUntilMs: life.heldUntilMs && Math.min(life.heldUntilMs, nowMs),
     backlog: undefined,
     pinnedDays: undefined,
     // Runs that had not begun are taken back, and their times must run again (SCHEDULE-21).

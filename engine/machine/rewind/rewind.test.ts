@@ -5,7 +5,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Command } from '../command.ts'
 import { limits } from '../limits.ts'
+import { lifeOf } from '../records/schedule-records.ts'
 import { buildWriteTarget, child, once, plain, Shard } from '../testing/family-shard.ts'
+import { createPlainSchedule, fireOccurrence } from '../testing/plain-schedule.ts'
 
 const wrongMs = 500_000
 const rightMs = 2_000
@@ -61,4 +63,19 @@ test('a child that the wrong clock has kept for its parent is not kept longer fo
   rewind(shard)
   correct(shard, 'a')
   assert.equal(shard.task('a').extra?.family?.keptUntilMs, rightMs + limits.retentionRenewalMs)
+})
+
+test('a pause of the queue under the wrong clock does not hold the runs after a rewind', () => {
+  const shard = new Shard()
+  const key = 'n/s'
+  const fields = { key, spec: plain.spec, template: plain, requestHash: 0 }
+  shard.apply(createPlainSchedule({ ...fields, nextNominalMs: wrongMs }))
+  shard.advance(wrongMs)
+  const times = { nominalMs: wrongMs, fireAtMs: wrongMs, nextNominalMs: 2 * wrongMs }
+  const fired = fireOccurrence({ key, expectedVersion: 1, ...times })
+  assert.equal(shard.apply({ ...fired, step: { ...fired.step, isHeld: true } }), 'ok')
+  rewind(shard)
+  shard.apply({ type: 'CorrectScheduleTimes', key })
+  const schedule = shard.shell.machine.readSchedule(key) ?? assert.fail('the schedule is gone')
+  assert.equal(lifeOf(schedule).heldUntilMs, rightMs)
 })
