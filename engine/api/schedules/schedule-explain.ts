@@ -196,7 +196,8 @@ async function explainRecordedOccurrence(
   const waiting = lifeOf(read.schedule).buffer.find(({ nominalMs }) => nominalMs === atMs)
   if (waiting !== undefined) {
     if (waiting.awaitsRepairs === true) {
-      return buildExplanation('WAITING', 'it waits for a redriven or backfilled run to end', atMs)
+      const why = 'it waits for a redriven or backfilled run to end, or for a run that one delayed'
+      return buildExplanation('WAITING', why, atMs)
     }
     const why = waiting.isOwed === true ? 'to be caught up with' : 'by the overlap policy'
     return buildExplanation('WAITING', `it waits for a run to end, ${why}`, atMs)
@@ -222,7 +223,7 @@ async function explainBlockingRuns(
   if (policy.overlap === 'ALLOW_ALL' || runningCount < policy.concurrentRunsMax) return []
   const fate = {
     SKIP: (await wouldWaitForRepairs(context, read, call))
-      ? 'the newest occurrence waits for this repair'
+      ? 'the newest occurrence waits, because of a redrive or backfill'
       : 'later occurrences are skipped',
     BUFFER_ONE: 'later occurrences wait, and only the newest is kept',
     BUFFER_ALL: 'later occurrences wait',

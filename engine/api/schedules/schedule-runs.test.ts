@@ -289,8 +289,27 @@ test('under SKIP, the newest occurrence waits for a redriven run (SCHEDULE-20)',
   assert.equal(await tryLease(fixture, id(3)), false)
   await fixture.run(id(1), 'SUCCEEDED')
   assert.equal(await tryLease(fixture, id(3)), true)
+  // The repair has delayed the third run, so the fourth waits for it.
   await pass(1)
-  assert.equal(await states(), 'COMPLETED, SKIPPED OVERLAP, RUNNING, SKIPPED OVERLAP')
+  assert.equal(await states(), 'COMPLETED, SKIPPED OVERLAP, RUNNING, READY')
+})
+
+test('under SKIP, the delay of a repair is passed on only while it matters (SCHEDULE-20)', async (t) => {
+  for (const isTooLong of [false, true]) {
+    const { fixture, id, pass, failNext, redriveAll, states } = await setUp(t, 'SKIP')
+    await failNext(1)
+    await redriveAll()
+    for (const minute of [1, 2]) {
+      await pass(1)
+      await fixture.run(id(minute), 'SUCCEEDED')
+    }
+    // Either the third run ends in time, or it lasts for more than a whole period.
+    if (isTooLong) await pass(2)
+    await fixture.run(id(3), 'SUCCEEDED')
+    await pass(isTooLong ? 1 : 2)
+    const rest = `${isTooLong ? 'SKIPPED OVERLAP, ' : ''}READY, SKIPPED OVERLAP`
+    assert.equal(await states(), `COMPLETED, COMPLETED, COMPLETED, ${rest}`)
+  }
 })
 
 for (const [level, fate] of [

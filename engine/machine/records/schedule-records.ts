@@ -230,6 +230,8 @@ export interface ScheduleLife {
   readonly moveMsMax?: number | undefined
   /** The recent listed times whose runs have started, at most `runsListedMax` (SCHEDULE-21). */
   readonly startedTimes?: readonly number[] | undefined
+  /** The times of the runs that repairs have delayed (SCHEDULE-20). Some may have ended. */
+  readonly delayedRuns?: readonly number[] | undefined
 }
 
 /** A recurring definition. Its tasks are `<key>@<nominal time>` on the same shard. */

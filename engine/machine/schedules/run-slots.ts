@@ -5,7 +5,7 @@
 //       schedule's buffer, from which no overlap policy drops it.
 //   SCHEDULE-20. A redriven or backfilled run is a "repair" of one period, and must not cost
 //       another its run. So under SKIP, the newest occurrence that lacks a slot only because of
-//       repairs waits in the buffer.
+//       repairs waits in the buffer. Its run is late, and so counts as a repair too.
 
 import type { Outcome } from '../command.ts'
 import { stageOf } from '../records/family-records.ts'
@@ -41,11 +41,12 @@ export function hasFreeSlot({ runningCount, stopping, policy }: ScheduleLife): b
  * one free (SCHEDULE-20). `readRun` returns the task of an unfinished run.
  */
 export function areRepairsInTheWay(
-  { runs, runningCount, buffer, policy }: ScheduleLife,
+  { runs, runningCount, buffer, policy, delayedRuns }: ScheduleLife,
   readRun: (nominalMs: number) => TaskRecord | undefined,
 ): boolean {
   let otherCount = 0
   for (const nominalMs of runs) {
+    if (delayedRuns?.includes(nominalMs)) continue
     const task = readRun(nominalMs)
     if (!task?.extra?.redriveCount && task?.origin?.run?.source !== 'BACKFILL') otherCount += 1
     if (otherCount >= policy.concurrentRunsMax) return false
@@ -54,6 +55,18 @@ export function areRepairsInTheWay(
   if (runningCount > otherCount) return true
   // The slot is held by a cancelled run that is still stopping.
   return buffer.some((run) => run.isRedriven || run.awaitsRepairs || run.source === 'BACKFILL')
+}
+
+/**
+ * Returns the change that lists an occurrence which is about to wait for repairs. Short runs make
+ * up for the delay by themselves. But if a second occurrence meets a delayed run, that run has
+ * lasted a whole period and would overlap anyway. The list is then emptied, or SKIP would act like
+ * BUFFER_ONE for ever.
+ */
+export function listDelayedRun(life: ScheduleLife, nominalMs: number): Partial<ScheduleLife> {
+  const unfinished = life.delayedRuns?.filter((ms) => life.runs.includes(ms)) ?? []
+  const isTooLong = unfinished.length > 0 && life.buffer.some((run) => run.awaitsRepairs)
+  return { delayedRuns: isTooLong ? undefined : [...unfinished, nominalMs] }
 }
 
 /** Finds the schedule that created a run. A later schedule with the same id does not match. */

@@ -39,6 +39,7 @@ import {
   areRepairsInTheWay,
   updateScheduleLife,
   hasFreeSlot,
+  listDelayedRun,
   removeFromBuffer,
   scheduleOf,
   startRedrivenRun,
@@ -119,6 +120,7 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
     case 'SKIP': {
       if (!waitsForRepairs(state, schedule, offer))
         return skipOffer(state, schedule, offer, 'OVERLAP')
+      updateScheduleLife(state, schedule, listDelayedRun(life, nominalMs))
       const waiting = { ...run, awaitsRepairs: true }
       return buffer(state, schedule, { run: waiting, max: 1, reason: 'OVERLAP' })
     }

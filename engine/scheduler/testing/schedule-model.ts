@@ -46,6 +46,8 @@ export class ScheduleModel {
   /** Whether the schedule's queue is paused. */
   isHeld = false
   private heldUntilMs = 0
+  /** The occurrences that a repair has delayed. Their runs count as repairs. */
+  private delayed: number[] = []
   ownRuns = 0
   missed = 0
   failuresInRow = 0
@@ -155,7 +157,9 @@ export class ScheduleModel {
 
   /** Whether there are repairs, and the other runs alone would leave room. */
   private get areRepairsInTheWay(): boolean {
-    const others = this.runs.filter(({ isRepair }) => isRepair !== true)
+    const others = this.runs.filter(
+      ({ isRepair, nominalMs }) => isRepair !== true && !this.delayed.includes(nominalMs),
+    )
     const kinds = ['REDRIVEN', 'BACKFILL', 'AFTER_REPAIRS'] as const
     const hasRepairs =
       others.length < this.runs.length || kinds.some((kind) => this.waiting(kind).length > 0)
@@ -185,6 +189,9 @@ export class ScheduleModel {
         return
       case 'SKIP':
         if (run.isOwn && this.areRepairsInTheWay) {
+          const running = this.delayed.filter((ms) => this.runs.some((one) => one.nominalMs === ms))
+          const areTooLong = running.length > 0 && this.waiting('AFTER_REPAIRS').length > 0
+          this.delayed = areTooLong ? [] : [...running, run.nominalMs]
           this.addToBuffer({ ...run, kind: 'AFTER_REPAIRS' }, { max: 1, reason: 'OVERLAP' })
         } else this.skip(run.nominalMs, 'OVERLAP')
         return

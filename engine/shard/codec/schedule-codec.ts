@@ -174,7 +174,7 @@ const pinnedDays = recordLayout<PinnedDays>(3, {
   keptDay: number,
 })
 
-export const life = recordLayout<ScheduleLife>(32, {
+export const life = recordLayout<ScheduleLife>(33, {
   policy: shareRepeated(policy, compileEquality(Object.keys(policy.shape.fields))),
   skippedSpec: bytes,
   pause: orNone(recordLayout(4, { reason: text, by: text, atMs: number, untilMs: number })),
@@ -207,6 +207,7 @@ export const life = recordLayout<ScheduleLife>(32, {
   pinnedDays: optional(pinnedDays, { since: 14 }),
   moveMsMax: optional(number, { since: 15 }),
   startedTimes: optional(listOf(number), { since: 15 }),
+  delayedRuns: optional(listOf(number), { since: 15 }),
 })
 
 type Item<T extends StepItem['type']> = Omit<Extract<StepItem, { type: T }>, 'type'>

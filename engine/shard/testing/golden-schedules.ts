@@ -239,7 +239,7 @@ export function withFullLife(plain: ScheduleRecord): ScheduleRecord {
 /** Adds the state that repairs and moved runs leave behind. */
 export function withRepairs(schedule: ScheduleRecord): ScheduleRecord {
   const waiting = { ...movedRun, missedCount: 0, firstMissedMs: 0, awaitsRepairs: true }
-  const moves = { moveMsMax: 172_800_000, startedTimes: [at - 1] }
+  const moves = { moveMsMax: 172_800_000, startedTimes: [at - 1], delayedRuns: [at] }
   return { ...schedule, life: { ...(schedule.life as ScheduleLife), buffer: [waiting], ...moves } }
 }
 

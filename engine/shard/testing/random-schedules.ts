@@ -168,6 +168,7 @@ export function arbitraryLife(
     recoveredCount: maybe(natural),
     moveMsMax: maybe(natural),
     startedTimes: maybe(list(natural)),
+    delayedRuns: maybe(list(natural)),
   })
 }
 
