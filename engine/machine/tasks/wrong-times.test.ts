@@ -1,4 +1,4 @@
-// Lets a shard's clock run ahead before the upgrade is finalized, when there is no rewind. A failure
+// Lets a shard's clock run ahead before the upgrade is finalized, so without a rewind. A failure
 // means that a task starts before its date, that work which is due at once is stuck, or that a
 // replica of the last release would apply the same entries differently (PRESENT-1, PRESENT-2).
 
