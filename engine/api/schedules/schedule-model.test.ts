@@ -103,6 +103,12 @@ const actions: readonly (Action | readonly [number, (world: World) => Promise<vo
   [12, pass],
 ]
 
+/** The full mix hardly ever lets an occurrence meet a run that a repair has delayed. */
+const repairActions: typeof actions = [
+  ...runActions.filter(([, { name }]) => ['advanceRun', 'failRuns', 'redrive'].includes(name)),
+  [15, passPeriod],
+]
+
 async function pause({ prng, model, fixture }: World): Promise<void> {
   const { nowMs } = fixture
   const untilMs = prng.pick([0, nowMs + 50_000])
@@ -168,8 +174,16 @@ async function restart(world: World): Promise<void> {
   world.fixture = await world.fixture.restart({ flush })
 }
 
-async function pass({ prng, model, fixture }: World): Promise<void> {
-  await fixture.pass(prng.pick([1, 900, 5_000, 30_000, 61_000, 400_000, 4_000_000]))
+function pass(world: World): Promise<void> {
+  return passTime(world, world.prng.pick([1, 900, 5_000, 30_000, 61_000, 400_000, 4_000_000]))
+}
+
+function passPeriod(world: World): Promise<void> {
+  return passTime(world, world.model.everyMs)
+}
+
+async function passTime({ model, fixture }: World, durationMs: number): Promise<void> {
+  await fixture.pass(durationMs)
   for (const [nominalMs, { atMs }] of model.ends) {
     const isRemoved = ['COMPLETED', 'FAILED'].includes(model.outcomes.get(nominalMs) ?? '')
     if (isRemoved && atMs + retentionMs <= fixture.nowMs) model.forget(nominalMs)
@@ -259,15 +273,17 @@ async function listed(
   return told.toReversed()
 }
 
-async function play(t: TestContext, seed: number): Promise<void> {
+async function play(t: TestContext, seed: number, mix = actions): Promise<void> {
   const { fixture } = await startAtLevel(t)
   const prng = createPrng(seed)
-  const [policy, everyMs] = [policyOf(prng), everyMsOf(prng)]
+  const skipping = { overlap: 'SKIP', catchup: 'ONCE', runsMax: 0, pauseAfterFailures: 0 } as const
+  const policy = { ...policyOf(prng), ...(mix === repairActions && skipping) }
+  const everyMs = everyMsOf(prng)
   await fixture.schedules('CreateSchedule', { schedule: definitionOf(policy, everyMs) })
   const model = new ScheduleModel(policy, everyMs, fixture.nowMs)
   model.hasWorkers = true
   const world: World = { prng, model, fixture, backfilled: new Set() }
-  const weighted = actions.flatMap(([weight, act]) => Array.from({ length: weight }, () => act))
+  const weighted = mix.flatMap(([weight, act]) => Array.from({ length: weight }, () => act))
   const done: string[] = []
   try {
     for (let i = 0; i < actionsPerCase; i += 1) {
@@ -287,6 +303,8 @@ async function play(t: TestContext, seed: number): Promise<void> {
 
 for (const seed of listSeeds(3)) {
   test(`a schedule is what the model says, seed ${seed}`, (t) => play(t, seed))
+  test(`delays by repairs are what the model says, seed ${seed}`, (t) =>
+    play(t, seed, repairActions))
   test(`new times repeat or drop no period without a warning, seed ${seed}`, (t) =>
     playTimeChanges(t, seed))
   test(`backfills run each time once, however the calendar changes, seed ${seed}`, (t) =>
