@@ -127,6 +127,23 @@ test('a bulk redrive says what it leaves out, and why', async () => {
   assert.match((await run(['dlq', 'redrive', '--all'])).stderr, /out any that succeeded late/)
 })
 
+test('--skip-compensated reaches the node with a filter, and is refused with ids', async () => {
+  node.answers = {
+    CountTasks: { byState: [{ state: 'TASK_STATE_FAILED', count: 2 }] },
+    ListDeadLetters: { deadLetters: [{ task: task('a'), mayHaveCompensated: true }] },
+    RedriveDeadLetters: { operation },
+    BulkRerunTasks: { operation },
+    GetShardMap: { featureLevel: 15 },
+  }
+  assert.match((await run(['dlq', 'redrive', '--all'])).stderr, /warning: 1 that took steps/)
+  for (const words of ['dlq redrive', 'task rerun']) {
+    const line = [...words.split(' '), '--skip-compensated']
+    assert.equal((await run([...line, '--queue', 'mail'])).code, exitCodes.ok)
+    assert.partialDeepStrictEqual(node.calls.at(-1)?.request, { skipCompensated: true })
+    assert.equal((await run([...line, 'a'])).code, exitCodes.usage)
+  }
+})
+
 test('a dry run changes nothing, with ids as with a filter', async () => {
   node.answers = {
     GetTask: { task: task('a') },
