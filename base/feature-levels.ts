@@ -238,6 +238,8 @@ export const shardsSince = {
   skipCompensated: 15,
   /** Workers report the steps whose functions are running. */
   runningSteps: 15,
+  /** Workers number the outcomes of steps, so that they can send several at once (STEP-14). */
+  stepSequences: 15,
   /** Requests may set all fields of this build (engine/api/request/field-levels.ts). */
   allFields: latestLevel,
 } as const

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { application, type Job, job, NonRetryableError, Snooze } from '#sdk'
 import { memoryStore } from '#sdk/receiver'
+import { isInTime } from '../sdk/base/clock.ts'
 import { dayMs, startMs, startRecordingCluster } from './testing/recorded-cluster.ts'
 
 async function working(t: TestContext, ...jobs: Job[]) {
@@ -78,6 +79,32 @@ test("a dead letter has the stack of its step's permanent error", async (t) => {
   await assert.rejects(handle.result())
   const error = (await client.getDeadLetter(handle.id)).attempts[0]?.error
   assert.match(error?.stack ?? '', /^StepFailed.*TypeError: no lines\s+at computeTotal/s)
+})
+
+test('parallel steps are stored together, and the first to end stays the winner', async (t) => {
+  const winners: string[] = []
+  const names = ['a', 'b', 'c']
+  const ask = job('ask', {
+    async run(_: void, { step }) {
+      winners.push(await Promise.race(names.map((name) => step.run(name, () => name))))
+      await step.sleep('rest', '1m')
+    },
+  })
+  const { clock, client } = await working(t, ask)
+  // The network holds the first outcome back until the last one is stored.
+  const overtaken = Promise.withResolvers<void>()
+  const call = client.call.bind(client)
+  let wasOvertaken = false
+  t.mock.method(client, 'call', async (...[method, request, options]: Parameters<typeof call>) => {
+    const name = method === 'SaveStep' && (request as { readonly name: string }).name
+    if (name === 'a') wasOvertaken = await isInTime(overtaken.promise, 20_000)
+    const answer = await call(method, request, options)
+    if (name === 'c') overtaken.resolve()
+    return answer
+  })
+  await ask.enqueue()
+  await clock.advance('2m')
+  assert.deepEqual({ wasOvertaken, winners }, { wasOvertaken: true, winners: ['a', 'a'] })
 })
 
 test('a rerun keeps the steps of a failed job, and only a new key drops them', async (t) => {

@@ -75,7 +75,10 @@ export class StepRunner implements Steps {
     this.#journal = new StepJournal(assigned?.steps ?? [])
     this.#order = new StepOrder(this.#journal, grace)
     this.#flow = new StepFlow(this.#order, grace)
-    this.#store = new StepStore(job.client, context, () => this.#renewAttempts())
+    this.#store = new StepStore(job.client, context, {
+      acceptsSequence: assigned?.acceptsStepSequence === true,
+      onStored: () => this.#renewAttempts(),
+    })
   }
 
   /** Whether a step ends the attempt, and so has decided whether it is retried. */

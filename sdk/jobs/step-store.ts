@@ -13,25 +13,38 @@ import type { StepEnqueueOptions } from './step-types.ts'
 
 export type SavedStep = MessageInputs['SaveStepRequest'] & { readonly name: string }
 
+interface StoreOptions {
+  /** False until the upgrade to 0.11.0 is finalized. */
+  readonly acceptsSequence: boolean
+  readonly onStored: () => void
+}
+
+/** Sends a step with the number of its outcome, where 0 stands for none. */
+type Send<T> = (sequence: number) => Promise<T>
+
+const awaitNextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+
 export class StepStore {
   readonly #client: SchedulerClient
   readonly #context: JobContext
-  readonly #onStored: () => void
-  /** Settles when the last outcome that was sent has been stored or refused. */
-  #lastOutcome: Promise<unknown> | undefined
+  readonly #options: StoreOptions
+  #outcomeCount = 0
+  /** Resolves in the turn of the event loop after the last outcome has been answered. */
+  #lastOutcome: Promise<void> = Promise.resolve()
 
-  constructor(client: SchedulerClient, context: JobContext, onStored: () => void) {
+  constructor(client: SchedulerClient, context: JobContext, options: StoreOptions) {
     this.#client = client
     this.#context = context
-    this.#onStored = onStored
+    this.#options = options
   }
 
   async save(step: SavedStep): Promise<void> {
     const request = { ...this.#identify(), ...step }
-    const send = (): Promise<unknown> => this.#persist(() => this.#client.call('SaveStep', request))
+    const send: Send<unknown> = (sequence) =>
+      this.#persist(() => this.#client.call('SaveStep', { ...request, sequence }))
     const isOutcome = step.result !== undefined || step.failure?.permanent === true
-    await (isOutcome ? this.#sendInOrder(send) : send())
-    if (!step.uncaught) this.#onStored()
+    await (isOutcome ? this.#sendInOrder(send) : send(0))
+    if (!step.uncaught) this.#options.onStored()
   }
 
   /** Creates the task of an `enqueue`, which has `options`, or of a `call`. Returns its id. */
@@ -45,22 +58,29 @@ export class StepStore {
     const created = await tracedCreate(input, (trace) => {
       const task = withTrace(taskToWire(input), trace)
       const request = { ...this.#identify(), name, task, awaitsResult }
-      const send = (): Promise<{ readonly taskId: string }> =>
-        this.#persist(() => planned.queues().send(() => this.#client.call('EnqueueStep', request)))
-      return awaitsResult ? send() : this.#sendInOrder(send)
+      const send: Send<{ readonly taskId: string }> = (sequence) =>
+        this.#persist(() =>
+          planned.queues().send(() => this.#client.call('EnqueueStep', { ...request, sequence })),
+        )
+      return awaitsResult ? send(0) : this.#sendInOrder(send)
     })
-    this.#onStored()
+    this.#options.onStored()
     return created.taskId
   }
 
   /**
-   * Sends one outcome at a time. The answers to concurrent calls could arrive in another order than
-   * the cluster has stored them, and a replay would then show another winner (CLIENT-46).
+   * Answers in the order in which a replay will show the outcomes (CLIENT-46). Concurrent calls may
+   * overtake each other, so they are numbered. An older cluster gets one at a time instead.
    */
-  #sendInOrder<T>(send: () => Promise<T>): Promise<T> {
-    const sent = this.#lastOutcome?.then(send, send) ?? send()
-    this.#lastOutcome = sent
-    return sent
+  #sendInOrder<T>(send: Send<T>): Promise<T> {
+    const earlier = this.#lastOutcome
+    this.#outcomeCount += 1
+    const sent = this.#options.acceptsSequence
+      ? send(this.#outcomeCount)
+      : earlier.then(() => send(0))
+    const answered = Promise.allSettled([earlier, sent]).then(() => sent)
+    this.#lastOutcome = answered.then(awaitNextTurn, awaitNextTurn)
+    return answered
   }
 
   #identify() {

@@ -57,7 +57,7 @@ export interface HandlerTraits {
 
 export type Assigned = Pick<
   MessageOutputs['WorkerAssignment'],
-  'inputForm' | 'mayIgnoreFields' | 'steps' | 'stepScope'
+  'inputForm' | 'mayIgnoreFields' | 'steps' | 'stepScope' | 'acceptsStepSequence'
 > & {
   /** Tells the worker that a stored step has made this attempt count as the first. */
   readonly renewAttempts: () => void
@@ -247,11 +247,11 @@ export class WorkerAttempt {
   }
 
   private describeAssigned(): Assigned {
-    const { inputForm, mayIgnoreFields, steps, stepScope } = this.assignment
+    const { inputForm, mayIgnoreFields, steps, stepScope, acceptsStepSequence } = this.assignment
     const renewAttempts = (): void => {
       this.assignment = { ...this.assignment, lastAttempt: false }
     }
-    return { inputForm, mayIgnoreFields, steps, stepScope, renewAttempts }
+    return { inputForm, mayIgnoreFields, steps, stepScope, acceptsStepSequence, renewAttempts }
   }
 
   private createContext(send: Reporting['progress']): WorkerContext {

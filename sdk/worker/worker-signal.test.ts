@@ -33,6 +33,7 @@ async function runStopped(
     steps: [],
     stepScope: '',
     acceptsRunningSteps: false,
+    acceptsStepSequence: false,
   }
   const attempt = new WorkerAttempt(assignment, new AbortController().signal)
   const reporting = { started() {}, progress: () => true, overdue() {}, failed() {} }

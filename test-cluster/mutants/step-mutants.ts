@@ -68,6 +68,14 @@ export const stepMutants: readonly Mutant[] = [
     effect: 'a race has another winner in a later pass',
   },
   {
+    id: 'outcomes-stay-in-order-of-arrival',
+    rule: 'STEP-14',
+    file: 'engine/machine/steps/step-order.ts',
+    find: 'return at < 0 ? steps :',
+    replace: 'return true ? steps :',
+    effect: 'a race between two functions has another winner in a later pass',
+  },
+  {
     id: 'failing-step-stops-neighbours',
     rule: 'CLIENT-47',
     file: 'sdk/jobs/step-runner.ts',

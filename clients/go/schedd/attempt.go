@@ -45,6 +45,7 @@ type assignment struct {
 	Steps               []JobStep
 	StepScope           string
 	AcceptsRunningSteps bool
+	AcceptsStepSequence bool
 }
 
 // attempt runs one handler, keeps its lease alive and reports its outcome.
@@ -95,7 +96,10 @@ func (w *Worker) newAttempt(leased assignment, askedAt time.Time) *attempt {
 			starts:          &starts{},
 			inputForm:       leased.InputForm,
 			mayIgnoreFields: leased.MayIgnoreFields,
-			steps:           &steps{scope: leased.StepScope, assigned: leased.Steps, refusal: noStepsHere},
+			steps: &steps{
+				scope: leased.StepScope, assigned: leased.Steps, refusal: noStepsHere,
+				acceptsSequence: leased.AcceptsStepSequence,
+			},
 		},
 	}
 }

@@ -94,7 +94,7 @@ func (d *Definition[In, Out]) Call(ctx context.Context, caller *Job, name string
 			result, err = decodeStepResult[Out](name, stored.Result)
 			return err
 		}
-		_, err = d.createInStep(caller, name, true, input, options)
+		_, err = d.createInStep(caller, name, object{"awaitsResult": true}, input, options)
 		return cmp.Or(err, ErrSuspended)
 	})
 	return result, err
@@ -105,8 +105,8 @@ func (d *Definition[In, Out]) Call(ctx context.Context, caller *Job, name string
 func (d *Definition[In, Out]) EnqueueStep(ctx context.Context, caller *Job, name string, input In, options ...EnqueueOptions) (handle *JobHandle[Out], err error) {
 	err = caller.takeStep(ctx, name, StepKindEnqueue, func(t *ticket, name string, stored JobStep) (err error) {
 		if stored.State != StepStateCompleted {
-			err = caller.steps.store(t, func() (err error) {
-				stored.TaskID, err = d.createInStep(caller, name, false, input, options)
+			err = caller.steps.store(t, object{}, func(fields object) (err error) {
+				stored.TaskID, err = d.createInStep(caller, name, fields, input, options)
 				return err
 			})
 		}
@@ -165,7 +165,7 @@ func (j *Job) Parallel(ctx context.Context, branches ...func(ctx context.Context
 	return nil
 }
 
-func (d *Definition[In, Out]) createInStep(caller *Job, name string, awaitsResult bool, input In, options []EnqueueOptions) (id string, err error) {
+func (d *Definition[In, Out]) createInStep(caller *Job, name string, fields object, input In, options []EnqueueOptions) (id string, err error) {
 	task, err := d.Task(input, options...)
 	if err != nil {
 		return "", newStepError(name, invalidStepType, err.Error())
@@ -173,7 +173,8 @@ func (d *Definition[In, Out]) createInStep(caller *Job, name string, awaitsResul
 	if len(options) > 0 && options[0].RequestID != "" {
 		return "", newStepError(name, invalidStepType, "a step has a request id of its own; leave RequestID out")
 	}
-	return caller.sendStep(":enqueueStep", name, object{"task": &task, "awaitsResult": awaitsResult})
+	fields["task"] = &task
+	return caller.sendStep(":enqueueStep", name, fields)
 }
 
 // runAndSave runs a step's function, and returns its result as JSON once that is stored (CLIENT-41).
@@ -195,7 +196,7 @@ func runAndSave[Out any](ctx context.Context, job *Job, t *ticket, name string, 
 		if failure, isFailure := outcome.(object); isFailure && failure["permanent"] == false {
 			return job.saveStep(name, fields)
 		}
-		return s.store(t, func() error { return job.saveStep(name, fields) })
+		return s.store(t, fields, func(fields object) error { return job.saveStep(name, fields) })
 	}
 	// An errgroup cancels its other goroutines when one of them fails, which says nothing about this step.
 	isCancelled := err != nil && s.isOrdered() && s.watch.inner.Err() == nil && ctx.Err() == context.Canceled

@@ -39,8 +39,10 @@ type steps struct {
 	root    branch
 	busy    sync.WaitGroup
 	// grace is how long the handler may do other things than steps while one of its goroutines waits.
-	grace   time.Duration
-	storing sync.Mutex
+	grace time.Duration
+	// acceptsSequence is false for a cluster before 0.11.0. Each outcome then holds storing while it is sent.
+	acceptsSequence bool
+	storing         sync.Mutex
 
 	mutex     sync.Mutex
 	order     stepOrder

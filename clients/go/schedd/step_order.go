@@ -67,21 +67,31 @@ func (o *stepOrder) wakeFirst() {
 	}
 }
 
-// store calls send for one outcome at a time, since concurrent calls may be answered in any order.
-func (s *steps) store(t *ticket, send func() error) error {
+// store gives an outcome its place in the order, and calls send with the fields. It adds that place to
+// them, since concurrent calls may overtake each other. An older cluster gets one at a time instead.
+func (s *steps) store(t *ticket, fields object, send func(object) error) error {
 	if !s.isOrdered() {
-		return send()
+		return send(fields)
+	}
+	if s.acceptsSequence {
+		fields["sequence"] = s.placeLast(t) + 1
+		return send(fields)
 	}
 	s.storing.Lock()
 	defer s.storing.Unlock()
-	err := send()
+	defer s.placeLast(t)
+	return send(fields)
+}
+
+// placeLast puts the step behind all other outcomes, unless it has a position, and returns that.
+func (s *steps) placeLast(t *ticket) int {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if !slices.Contains(s.order.queue, t) {
 		s.order.enqueue(t, float64(len(s.assigned)+s.order.liveCount))
 		s.order.liveCount++
 	}
-	return err
+	return int(t.position)
 }
 
 func (s *steps) isOrdered() bool {

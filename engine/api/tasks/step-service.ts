@@ -76,7 +76,7 @@ export const stepMethods: Methods<'TaskService', TaskContext> = {
   async EnqueueStep(context, request, call) {
     const v = new Violations()
     const { job, token } = parseStepReference(context, v, request)
-    const { name, awaitsResult } = request
+    const { name, awaitsResult, sequence } = request
     const given = required(v, 'task', request.task)
     if (given.namespace && given.namespace !== job.namespace) {
       v.add('task.namespace', `has to be empty, or that of the job: ${job.namespace}`)
@@ -85,7 +85,7 @@ export const stepMethods: Methods<'TaskService', TaskContext> = {
     const blank = buildBlankStep(name, context.clock.wallMs())
     const step: StepReport = awaitsResult
       ? { ...blank, kind: 'CALL', state: 'WAITING', endedAtMs: 0 }
-      : { ...blank, kind: 'ENQUEUE' }
+      : { ...blank, kind: 'ENQUEUE', ...(sequence > 0 && { sequence }) }
     // An independent task is created before its step is stored, so check the step first.
     const { task } = await readTask(context, request, call)
     if (!mayStoreSteps(task, token))
@@ -141,6 +141,7 @@ function parseStepReference(
   request: RequestOf<'SaveStep'> | RequestOf<'EnqueueStep'>,
 ): { readonly job: Located; readonly token: number } {
   assertFeatureEnabled(context, 'steps', 'storing a step')
+  if (request.sequence > 0) assertFeatureEnabled(context, 'stepSequences', 'sequence')
   checkRequestId(v, request.requestId)
   const { name } = request
   if (name === '' || Buffer.byteLength(name) > nameBytesMax || !name.isWellFormed()) {
@@ -161,7 +162,7 @@ function buildBlankStep(name: string, nowMs: number): StepReport {
 }
 
 function parseStep(v: Violations, request: RequestOf<'SaveStep'>, nowMs: number): StepReport {
-  const { name, result, failure, sleep, sleepUntil } = request
+  const { name, result, failure, sleep, sleepUntil, sequence } = request
   const blank = buildBlankStep(name, nowMs)
   if (sleep || sleepUntil) {
     const endedAtMs = Math.max(nowMs, timestampMs(sleepUntil) ?? nowMs + (durationMs(sleep) ?? 0))
@@ -176,6 +177,7 @@ function parseStep(v: Violations, request: RequestOf<'SaveStep'>, nowMs: number)
     ...blank,
     startedAtMs: runMs > 0 && runMs < nowMs ? nowMs - runMs : nowMs,
     log: keepNewestLines(lines, limits.logLineCharsMax),
+    ...(sequence > 0 && { sequence }),
   }
   if (failure) {
     return {

@@ -53,6 +53,7 @@ export function buildAssignment(
     steps: steps.map((step) => stepToWire({ ...step, log: [] }, true)),
     stepScope: '',
     acceptsRunningSteps: false,
+    acceptsStepSequence: false,
     inputForm: '',
     mayIgnoreFields: false,
     mayLeaseNext: !mayHoldBackOthers(task, view),
@@ -90,6 +91,7 @@ export function adaptInput(
     Object.assign(assignment, {
       stepScope: formatStepScope(task, wire.metadata),
       acceptsRunningSteps: router.allows('runningSteps'),
+      acceptsStepSequence: router.allows('stepSequences'),
     })
   const inputForm = readFormOfTask(task)
   // An older leader would make a dead letter of a task that is given back for such a field.

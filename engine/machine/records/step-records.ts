@@ -26,6 +26,8 @@ export interface StepReport {
   /** The key of the task that the step has created, or ''. */
   readonly task: string
   readonly log: readonly LogLine[]
+  /** The worker's number for the outcome, which rises within its attempt (STEP-14). */
+  readonly sequence?: number | undefined
 }
 
 export interface StepRecord extends StepReport {
@@ -39,7 +41,7 @@ export interface StepRecord extends StepReport {
 }
 
 export interface Steps {
-  /** The steps in the order of their last changes. */
+  /** The steps in the order in which a replay shows their outcomes (step-order.ts). */
   readonly list: readonly StepRecord[]
   readonly resultBytes: number
   /** The approximate size of the whole list. */

@@ -85,6 +85,16 @@ test('STEP-8: a call that ends during an attempt follows the steps of that attem
   assert.equal(describeSteps(shard), 'own COMPLETED, offer COMPLETED')
 })
 
+test('STEP-14: outcomes that overtake each other keep the order of their own attempt', () => {
+  const shard = startJob()
+  const first = begin(shard)
+  for (const sequence of [3, 1, 2]) first('a'.repeat(sequence), { ...result(sequence), sequence })
+  suspend(shard)
+  const second = begin(shard)
+  for (const sequence of [2, 1]) second('b'.repeat(sequence), { ...result(sequence), sequence })
+  assert.equal(describeSteps(shard), 'a 1, aa 2, aaa 3, b 1, bb 2')
+})
+
 /** Returns the `save` of an attempt whose lease has expired. */
 function loseAttempt(shard: Shard): ReturnType<typeof begin> {
   const save = begin(shard)

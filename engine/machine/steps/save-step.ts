@@ -22,6 +22,7 @@ import { markIfMayHaveRunBeforeRestore } from '../tasks/lost-period.ts'
 import { hasEnded } from '../tasks/task-rules.ts'
 import { listFailingSteps } from './step-failures.ts'
 import { copyResult, findStep, hasRoomForResult, putSteps } from './step-list.ts'
+import { placeBySequence } from './step-order.ts'
 
 const stale: Outcome = { ok: false, code: 'STALE_LEASE', version: 0 }
 const storedLate: Outcome = { ...stale, stepFault: 'STORED_LATE' }
@@ -48,7 +49,8 @@ export function saveStep(state: State, { key, token, step, child }: SaveStep): O
   if (added?.ok === false) return added
   // The old cluster may have begun the same sleep earlier, and have gone past it (RESTORED-4).
   markIfMayHaveRunBeforeRestore(state, task)
-  const steps = putSteps(task.extra?.steps ?? noSteps, [{ ...mergeReport(before, step), token }])
+  const saved = { ...mergeReport(before, step), token }
+  const steps = placeBySequence(putSteps(task.extra?.steps ?? noSteps, [saved]))
   const renewed = countForgivenAttempts(task, steps, token)
   if (step.state === 'RETRYING') {
     const attemptsBefore = Math.min(renewed, task.extra?.attemptsBefore ?? 0)

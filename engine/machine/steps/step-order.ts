@@ -1,10 +1,12 @@
 // Keeps a job's outcomes in the order in which its handler sees them, which decides its races.
 //   STEP-8. An outcome that arises outside of the running attempt gets its place in the order at
 //       the next grant: after all that a handler has seen, and otherwise by its time.
+//   STEP-14. The outcomes of one attempt are in the order in which their worker has numbered them.
+//       It can therefore send many at once, and they share commits.
 //
-// Sleeps, calls and late results end in this way. A call of five seconds thus loses to a sleep of
-// two, however long its caller is held up. And a call that ends while a step's function runs cannot
-// beat that step in a replay, after it has lost to it in the first pass.
+// Sleeps, calls and late results end outside of an attempt. A call of five seconds thus loses to a
+// sleep of two, however long its caller is held up. And a call that ends while a step's function
+// runs cannot beat that step in a replay, after it has lost to it in the first pass.
 
 import { isRuleActive } from '../level.ts'
 import type { StepRecord, Steps } from '../records/step-records.ts'
@@ -18,6 +20,15 @@ export function markUnseen(state: State, step: StepRecord): StepRecord {
 export function unmarkUnseen(step: StepRecord): StepRecord {
   const { isUnseen: _, ...seen } = step
   return seen
+}
+
+/** Moves the step that was stored last in front of the outcomes that have overtaken it. */
+export function placeBySequence(steps: Steps): Steps {
+  const last = steps.list.at(-1)
+  if (last?.sequence === undefined) return steps
+  const { token, sequence } = last
+  const at = steps.list.findIndex((one) => one.token === token && (one.sequence ?? 0) > sequence)
+  return at < 0 ? steps : { ...steps, list: steps.list.slice(0, -1).toSpliced(at, 0, last) }
 }
 
 /** Gives the unseen outcomes their final places, because an attempt is about to get them. */

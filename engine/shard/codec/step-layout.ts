@@ -27,14 +27,17 @@ const reportFields = {
   log: listOf(logLine),
 }
 
-export const stepReport = layout<StepReport>(reportFields)
+const sequence = optional(number, { since: 15 })
 
-const stepRecord = recordLayout<StepRecord>(14, {
+export const stepReport = layout<StepReport>({ ...reportFields, sequence })
+
+const stepRecord = recordLayout<StepRecord>(15, {
   ...reportFields,
   token: number,
   attemptCount: number,
   stepCountAtChange: number,
   isUnseen: optional(flag, { since: 15, none: 0 }),
+  sequence,
 })
 
 export const steps = recordLayout<Steps>(7, {

@@ -442,6 +442,7 @@ const taskExtra = complete<TaskExtra>({
           attemptCount: natural,
           stepCountAtChange: natural,
           isUnseen: maybe(yes),
+          sequence: maybe(natural),
         }),
       ),
       resultBytes: natural,

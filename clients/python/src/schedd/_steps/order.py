@@ -17,7 +17,7 @@ SETTLE_SECONDS_MAX = 0.05
 
 
 class StepOrder:
-    def __init__(self, journal: StepJournal, grace_seconds: float) -> None:
+    def __init__(self, journal: StepJournal, grace_seconds: float, accepts_sequence: bool) -> None:
         self.lock = threading.RLock()
         self.grace_seconds = grace_seconds
         self.may_have_branches = False
@@ -25,6 +25,7 @@ class StepOrder:
         self.has_threads = False
         self.last_taker: object = None
         self._journal = journal
+        self._accepts_sequence = accepts_sequence
         self._turn = 0
         self._settled_turn = -1
         self._open_count = 0
@@ -70,7 +71,15 @@ class StepOrder:
                 self._wake_first()
 
     def store(self, ticket: Ticket, request: Request) -> Plan:
-        """Sends one outcome at a time, since concurrent calls may be answered in any order."""
+        """Sends an outcome with its place in the order, since calls may overtake each other."""
+        if not self._accepts_sequence:
+            return (yield from self._store_alone(ticket, request))
+        self._place_last(ticket)
+        fields = {**request.fields, "sequence": int(ticket.position) + 1}
+        return (yield Request(request.verb, fields))
+
+    def _store_alone(self, ticket: Ticket, request: Request) -> Plan:
+        """A cluster before 0.11.0 keeps the order only if it gets one outcome at a time."""
         self._storing.append(ticket)
         try:
             while self.may_pause(ticket):
@@ -81,12 +90,16 @@ class StepOrder:
             return (yield request)
         finally:
             with self.lock:
-                if ticket not in self._queue:
-                    self.enqueue(ticket, self._next_position)
-                    self._next_position += 1
+                self._place_last(ticket)
                 self._storing.remove(ticket)
                 if self._storing:
                     self._storing[0].signal.set()
+
+    def _place_last(self, ticket: Ticket) -> None:
+        with self.lock:
+            if ticket not in self._queue:
+                self.enqueue(ticket, self._next_position)
+                self._next_position += 1
 
     def await_replay(self, ticket: Ticket) -> Plan:
         """Waits until a new step may begin."""

@@ -53,7 +53,8 @@ class StepPlans:
         self._has_once = has_once
         self._journal = StepJournal(task._assignment.steps)
         timeout = task.record.attempt_timeout or timedelta.max
-        self.order = StepOrder(self._journal, min(GRACE_SECONDS_MAX, timeout.total_seconds() / 4))
+        grace_seconds = min(GRACE_SECONDS_MAX, timeout.total_seconds() / 4)
+        self.order = StepOrder(self._journal, grace_seconds, task._assignment.accepts_step_sequence)
         self.flow = StepFlow(self.order)
 
     def take(self, given: str, kind: str, ticket: Ticket, act: Act) -> Plan:

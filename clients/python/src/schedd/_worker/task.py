@@ -35,6 +35,7 @@ class Assignment:
     steps: Sequence[JobStep] = ()
     step_scope: str = ""
     accepts_running_steps: bool = False
+    accepts_step_sequence: bool = False
 
     @property
     def comparable_form(self) -> str:
