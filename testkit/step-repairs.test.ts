@@ -53,7 +53,7 @@ async function startShop(t: TestContext, ...ways: Way[]) {
     const counts = [succeededCount, ...told.map(({ count, code }) => `${count} ${code}`).sort()]
     return [counts.join(', '), shop.effects.splice(0).sort().join(', ')]
   }
-  return { shop, client, repair }
+  return { shop, client, clock, repair }
 }
 
 for (const method of ['RedriveDeadLetters', 'BulkRerunTasks'] as const) {
@@ -83,6 +83,18 @@ for (const method of ['RedriveDeadLetters', 'BulkRerunTasks'] as const) {
     ])
   })
 }
+
+test('the client passes skipCompensated on to a redrive and to a rerun', async (t) => {
+  const { client, clock } = await startShop(t, 'refund')
+  const options = { dryRun: true, skipCompensated: true }
+  const redrive = await client.queues.redriveAll({}, options)
+  const rerun = await client.operations.rerunTasks({}, options)
+  await clock.advance('1m')
+  for (const { operationId } of [redrive, rerun]) {
+    const { notes } = await client.operations.get(operationId)
+    assert.ok(notes.some(({ code }) => code === 'COMPENSATED'))
+  }
+})
 
 test('STEP-11: with new keys only the caller runs, but a new policy reaches its call', async (t) => {
   const { shop, client, repair } = await startShop(t, 'plain')

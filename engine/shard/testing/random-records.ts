@@ -157,6 +157,7 @@ const output = complete<AttemptOutput>({
 })
 
 const stepFields = {
+  sequence: maybe(natural),
   name: text,
   kind: fc.constantFrom(...stepKinds),
   state: fc.constantFrom(...stepStates),
@@ -442,7 +443,6 @@ const taskExtra = complete<TaskExtra>({
           attemptCount: natural,
           stepCountAtChange: natural,
           isUnseen: maybe(yes),
-          sequence: maybe(natural),
         }),
       ),
       resultBytes: natural,
