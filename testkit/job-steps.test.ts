@@ -4,9 +4,9 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { application, type Job, job, NonRetryableError, Snooze } from '#sdk'
 import { memoryStore } from '#sdk/receiver'
-import { isInTime } from '../sdk/base/clock.ts'
 import { dayMs, startMs, startRecordingCluster } from './testing/recorded-cluster.ts'
 
 async function working(t: TestContext, ...jobs: Job[]) {
@@ -92,14 +92,15 @@ test('parallel steps are stored together, and the first to end stays the winner'
   })
   const { clock, client } = await working(t, ask)
   // The network holds the first outcome back until the last one is stored.
-  const overtaken = Promise.withResolvers<void>()
+  const overtaken = Promise.withResolvers<boolean>()
   const call = client.call.bind(client)
   let wasOvertaken = false
   t.mock.method(client, 'call', async (...[method, request, options]: Parameters<typeof call>) => {
     const name = method === 'SaveStep' && (request as { readonly name: string }).name
-    if (name === 'a') wasOvertaken = await isInTime(overtaken.promise, 20_000)
+    if (name === 'a')
+      wasOvertaken = await Promise.race([overtaken.promise, sleep(20_000, false, { ref: false })])
     const answer = await call(method, request, options)
-    if (name === 'c') overtaken.resolve()
+    if (name === 'c') overtaken.resolve(true)
     return answer
   })
   await ask.enqueue()

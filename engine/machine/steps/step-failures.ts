@@ -46,8 +46,8 @@ export function listStepsToRedrive({ list, uncaught }: Steps): StepRecord[] {
 }
 
 /**
- * Returns whether the step has failed, and new steps have been stored since. Those may only have run
- * beside it, but the clocks of several nodes cannot safely tell that from a compensation.
+ * Returns whether the step has failed, and new steps have been stored since. Those may only have
+ * run beside it, but the clocks of several nodes cannot safely tell that from a compensation.
  */
 export function wasCaught({ list }: Steps, step: StepRecord): boolean {
   return step.state === 'FAILED' && step.isUnseen !== true && step.stepCountAtChange < list.length
