@@ -63,7 +63,7 @@ func (r *runningSteps) addTo(report *attemptProgress) *attemptProgress {
 		report = &attemptProgress{}
 	}
 	for _, start := range r.starts {
-		report.RunningSteps = append(report.RunningSteps, stepProgress{start.name, time.Since(start.at).Round(time.Second)})
+		report.RunningSteps = append(report.RunningSteps, stepProgress{start.name, time.Since(start.at).Round(time.Millisecond)})
 	}
 	return report
 }

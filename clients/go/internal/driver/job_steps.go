@@ -85,7 +85,11 @@ func (a stepAction) perform(ctx context.Context, job *schedd.Job) (string, error
 
 func (a stepAction) work(ctx context.Context, job, step *schedd.Job) (any, error) {
 	step.Log().Info(step.IdempotencyKey)
-	time.Sleep(time.Duration(a.Millis) * time.Millisecond)
+	select {
+	case <-time.After(time.Duration(a.Millis) * time.Millisecond):
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 	switch {
 	case a.How == "nested":
 		return nil, job.Sleep(ctx, "inner", 0)
