@@ -101,7 +101,16 @@ test("Python: the generated code imports beside Python's own sched, and calls a 
 test('Python: code from the last release calls a node', async (t) => {
   const project = await projectFor(t)
   if (project === undefined) return
-  const files = ['task_service', 'task', 'task_state', 'policy', 'target', 'group', 'warning']
+  const files = [
+    'task_service',
+    'task',
+    'task_state',
+    'policy',
+    'target',
+    'group',
+    'step',
+    'warning',
+  ]
   await project.run(`
     protoc --descriptor_set_in="$PROTO/baseline.binpb" --python_out=. --grpc_out=. \\
       --plugin=protoc-gen-grpc="$(command -v grpc_python_plugin)" \\
