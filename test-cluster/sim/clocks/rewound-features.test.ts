@@ -168,7 +168,7 @@ test('a task waits for its date, even if the shard clock has stopped exactly the
 test('a pause that began under the wrong clock is corrected, although it was renewed', async () => {
   await playScene(lone, async (scene) => {
     const scheduleId = 'once'
-    const spec = { times: [toTimestamp(scene.nowMs + 2 * hourMs + 30_000)] }
+    const spec = { times: [toTimestamp(scene.nowMs + 2 * hourMs + 30_000) ?? {}] }
     const schedule = { scheduleId, spec, taskTemplate: webhookTo('app') }
     await scene.call('CreateSchedule', { schedule })
     await jumpAhead(scene)
