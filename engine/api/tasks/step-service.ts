@@ -141,7 +141,7 @@ function parseStepReference(
   request: RequestOf<'SaveStep'> | RequestOf<'EnqueueStep'>,
 ): { readonly job: Located; readonly token: number } {
   assertFeatureEnabled(context, 'steps', 'storing a step')
-  if (request.sequence > 0) assertFeatureEnabled(context, 'stepSequences', 'sequence')
+  if (request.sequence > 0) assertSequencesAreKnown(context)
   checkRequestId(v, request.requestId)
   const { name } = request
   if (name === '' || Buffer.byteLength(name) > nameBytesMax || !name.isWellFormed()) {
@@ -152,6 +152,17 @@ function parseStepReference(
     v.add('lease_token', 'is required: the token of the assignment')
   }
   return { job: locateTask(context, v, request), token }
+}
+
+/**
+ * Workers send a sequence only if the node that assigned their task allows it, so this one is about
+ * to learn of that level. A final refusal would make them repeat the step's work.
+ */
+function assertSequencesAreKnown({ router }: TaskContext): void {
+  if (router.allows('stepSequences')) return
+  const cause = "this node has not heard from the cluster's leader that the upgrade is finalized"
+  const fix = 'try again, or leave it out unless the assignment has accepts_step_sequence'
+  throw new SchedulerError('NO_LEADER', `sequence is new in this version, and ${cause}; ${fix}`)
 }
 
 const noBytes = new Uint8Array(0)
