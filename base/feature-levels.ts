@@ -138,6 +138,8 @@ export const rulesSince = {
   stepsEndInOrder: 15,
   /** A step's result is stored although its lease has ended (STEP-9). */
   lateStepsAreStored: 15,
+  /** A sleep or a call that ends wakes its job, even during another step's backoff (STEP-15). */
+  waitsEndDuringBackoffs: 15,
   /** Once its maximum wait is over, no edit cancels a debounced job that waits (STEP-10). */
   debouncedJobsFinish: 15,
   /** A redrive records that the job had taken steps after its failure (STEP-12). */

@@ -7,9 +7,9 @@ export const groupMutants: readonly Mutant[] = [
     id: 'tally-counts-attempts',
     rule: 'GROUP-1',
     file: 'engine/machine/attempts/attempts.ts',
-    find: 'decision.atMs))\n  notifyFailure(state, task)',
+    find: 'dueAtMs(t.definition))\n  })\n  notifyFailure(state, task)',
     replace:
-      'decision.atMs))\n  notifyFailure(state, task)\n' +
+      'dueAtMs(t.definition))\n  })\n  notifyFailure(state, task)\n' +
       "if (task.extra?.family) state.ended.push({ ...task, state: 'FAILED' })",
     effect: 'a child that is retried counts as several, and its parent goes on without the others',
   },

@@ -41,6 +41,7 @@ import { markOthers } from '../tasks/lineage.ts'
 import type { AttemptOutcome } from '../records/states.ts'
 import { countedAttempts, dueAtMs, hasEnded } from '../tasks/task-rules.ts'
 import { isSpared } from '../steps/debounced-jobs.ts'
+import { beginBackoffs, listBackoffs } from '../steps/step-backoffs.ts'
 import { failExhaustedSteps } from '../steps/step-failures.ts'
 import { computeWakeMs } from '../steps/step-waits.ts'
 import { presentClockMs, presentMs } from '../timers/present.ts'
@@ -361,9 +362,12 @@ function release(
       addExtra(t, { unread: { count, token, error: attempt.error } })
     }
     if (next.resetsAttempts === true) addExtra(t, { attemptsBefore: t.attemptCount })
-    if (next.agesAnew === true) addExtra(t, { agesFromMs: next.notBeforeMs })
+    // A job with a failing step is still shown, and can be hurried, as one that awaits a retry.
+    const isFailing = next.awaitsSteps === true && listBackoffs(t.extra?.steps).length > 0
+    if (next.agesAnew === true)
+      addExtra(t, { agesFromMs: isFailing ? presentMs(state) : next.notBeforeMs })
     // A snooze that keeps the age stands in for a retry, for example after a refused connection.
-    if (next.agesAnew === true && isRuleActive(state, 'snoozesAreMarked')) {
+    if (next.agesAnew === true && !isFailing && isRuleActive(state, 'snoozesAreMarked')) {
       addExtra(t, { snoozeKind: next.awaitsSteps === true ? 'STEPS' : 'DELAY' })
     }
   })
@@ -508,7 +512,11 @@ function retryOrFail(
     endAttempt(state, task, attempt, { to: 'FAILED', reason: decision.reason })
     return
   }
-  changeTask(state, task, 'RETRYING', (t) => scheduleRetry(state, t, attempt, decision.atMs))
+  changeTask(state, task, 'RETRYING', (t) => {
+    scheduleRetry(state, t, attempt, decision.atMs)
+    if (beginBackoffs(state, t, attempt, decision.atMs))
+      t.nextAttemptAtMs = Math.max(computeWakeMs(state, t), dueAtMs(t.definition))
+  })
   notifyFailure(state, task)
 }
 

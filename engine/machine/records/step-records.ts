@@ -30,6 +30,13 @@ export interface StepReport {
   readonly sequence?: number | undefined
 }
 
+/** What the retry policy had reached when a step failed beside a sleep or a call (STEP-15). */
+export interface Backoff {
+  readonly untilMs: number
+  readonly attemptCount: number
+  readonly agesFromMs: number
+}
+
 export interface StepRecord extends StepReport {
   /** The lease token of the last attempt that reported on the step. */
   readonly token: number
@@ -38,6 +45,8 @@ export interface StepRecord extends StepReport {
   readonly stepCountAtChange: number
   /** True if the step has ended since the last grant, and no handler knows its outcome (STEP-8). */
   readonly isUnseen?: boolean | undefined
+  /** A RETRYING step has this until the grant of the attempt that may retry it. */
+  readonly backoff?: Backoff | undefined
 }
 
 export interface Steps {

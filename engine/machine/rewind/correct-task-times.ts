@@ -18,6 +18,7 @@ import {
   removeTask,
   type State,
 } from '../state.ts'
+import { restartWrongBackoffs } from '../steps/step-backoffs.ts'
 import { wakeIfSooner } from '../steps/step-waits.ts'
 import { exclusiveKeyOf, reserve } from '../tasks/idempotency.ts'
 import { isRestored } from '../tasks/lost-period.ts'
@@ -124,6 +125,7 @@ function correctWaits(
       addExtra(t, { steps: { ...steps, list } })
     })
   }
+  restartWrongBackoffs(state, task)
   wakeIfSooner(state, task)
   return task.version !== version
 }

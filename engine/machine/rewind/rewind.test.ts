@@ -55,6 +55,28 @@ test('an at-most-once task of the wrong clock stays in doubt after a restore and
   assert.equal(shard.grant('a'), 'OUTCOME_UNKNOWN')
 })
 
+test("a step's backoff under the wrong clock begins again after a rewind (STEP-15)", () => {
+  const shard = new Shard()
+  shard.advance(wrongMs)
+  const extra = { jitterMs: 0, callbacks: [], basicSpec: new Uint8Array(0), handler: 'job' }
+  const definition = { ...plain, retry: { ...plain.retry, maxAttempts: 2 }, extra }
+  shard.apply({ type: 'CreateTask', ...buildWriteTarget('job'), definition })
+  shard.grant('job', 'worker')
+  const { key, lease } = shard.task('job')
+  const blank = { result: new Uint8Array(0), error: '', errorType: '', task: '', log: [] }
+  for (const given of [
+    { name: 'nap', kind: 'SLEEP', state: 'WAITING', endedAtMs: 2 * wrongMs },
+    { name: 'mail', kind: 'RUN', state: 'RETRYING', endedAtMs: wrongMs },
+  ] as const) {
+    const step = { ...blank, ...given, startedAtMs: wrongMs }
+    shard.apply({ type: 'SaveStep', key, token: lease?.token ?? 0, step, child: undefined })
+  }
+  shard.run('job', 'FAILED_RETRYABLE', { backoffMs: 5_000 })
+  rewind(shard)
+  correct(shard, 'job')
+  assert.equal(shard.task('job').extra?.steps?.list.at(-1)?.backoff?.untilMs, rightMs + 5_000)
+})
+
 test('a child that the wrong clock has kept for its parent is not kept longer for that', () => {
   const shard = new Shard()
   shard.group([child('a', { definition: { ...plain, retentionMs: 1_000 } }), child('b')])

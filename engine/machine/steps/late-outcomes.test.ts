@@ -95,6 +95,80 @@ test('STEP-14: outcomes that overtake each other keep the order of their own att
   assert.equal(describeSteps(shard), 'a 1, aa 2, aaa 3, b 1, bb 2')
 })
 
+const hourMs = 3_600_000
+const failure = { state: 'RETRYING' } as const
+
+/** Fails the step `mail` beside a sleep, with an hour's backoff. */
+function failBesideSleep(policy: Partial<TaskDefinition['retry']>, level?: number): Shard {
+  const shard = new Shard(level)
+  const own = { ...definition, retry: { ...retry, ...policy } }
+  shard.apply({ type: 'CreateTask', ...buildWriteTarget('job'), definition: own })
+  const save = begin(shard)
+  save('nap', sleepUntil(hourMs / 2))
+  save('mail', failure)
+  shard.run('job', 'FAILED_RETRYABLE', { backoffMs: hourMs })
+  return shard
+}
+
+/** Begins the next attempt at its time, which has to be in this minute. */
+function beginAt(shard: Shard, minute: number): ReturnType<typeof begin> {
+  const { nextAttemptAtMs } = shard.task('job')
+  assert.equal(Math.floor(nextAttemptAtMs / 60_000), minute)
+  shard.advance(nextAttemptAtMs)
+  return begin(shard)
+}
+
+for (const [limit, policy] of [
+  ['attempts', { maxAttempts: 2, maxAgeMs: 0 }],
+  ['age', { maxAttempts: 0, maxAgeMs: 1.75 * hourMs }],
+] as const) {
+  test(`STEP-15: steps that fail in turn keep their own backoffs and ${limit}`, () => {
+    const shard = failBesideSleep(policy)
+    const early = beginAt(shard, 30)
+    assert.equal(describeSteps(shard), 'mail WAITING, nap COMPLETED')
+    early('ship', failure)
+    shard.run('job', 'FAILED_RETRYABLE', { backoffMs: 60_000 })
+    const next = beginAt(shard, 31)
+    assert.equal(describeSteps(shard), 'mail WAITING, nap COMPLETED, ship RETRYING')
+    next('ship')
+    suspend(shard)
+    assert.equal(shard.task('job').extra?.snoozeKind, undefined)
+    const retried = beginAt(shard, 60)
+    assert.equal(describeSteps(shard), 'mail RETRYING, nap COMPLETED, ship COMPLETED')
+    retried('mail', failure)
+    shard.run('job', 'FAILED_RETRYABLE', { backoffMs: hourMs })
+    assert.equal(describeSteps(shard), 'nap COMPLETED, ship COMPLETED, mail FAILED')
+  })
+}
+
+test('STEP-15: a new time for the job is also that of its failing step', () => {
+  const shard = failBesideSleep({})
+  shard.apply({ type: 'RescheduleTask', ...buildWriteTarget('job'), fireAtMs: 120_000 })
+  beginAt(shard, 2)
+  assert.equal(describeSteps(shard), 'nap WAITING, mail RETRYING')
+})
+
+test('STEP-15: a late result of the failing step wakes a job whose pass has missed it', () => {
+  const shard = startJob()
+  const late = loseAttempt(shard)
+  const save = begin(shard)
+  save('nap', sleepUntil(hourMs / 2))
+  save('rest', sleepUntil(9 * hourMs))
+  save('mail', failure)
+  shard.run('job', 'FAILED_RETRYABLE', { backoffMs: hourMs })
+  beginAt(shard, 30)
+  late('mail', result(1))
+  suspend(shard)
+  beginAt(shard, 30)
+  assert.equal(describeSteps(shard), 'rest WAITING, nap COMPLETED, mail 1')
+})
+
+test('below feature level 15, a sleep waits for the retry of its neighbour', () => {
+  const shard = failBesideSleep({}, 14)
+  beginAt(shard, 60)
+  assert.equal(describeSteps(shard), 'mail RETRYING, nap COMPLETED')
+})
+
 /** Returns the `save` of an attempt whose lease has expired. */
 function loseAttempt(shard: Shard): ReturnType<typeof begin> {
   const save = begin(shard)

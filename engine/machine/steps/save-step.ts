@@ -78,7 +78,9 @@ function saveLateResult(state: State, task: TaskRecord, token: number, step: Ste
   const lastToken = (task.lease ?? task.attempts.at(-1) ?? attempt).token
   const renewed = countForgivenAttempts(task, steps, lastToken)
   const attemptsBefore = Math.max(renewed, task.extra?.attemptsBefore ?? 0)
-  amendSteps(state, task, { steps, attemptsBefore })
+  // The end of the backoff would have woken the job, so the result has to (STEP-15).
+  const hasUnseenEnd = steps.hasUnseenEnd || before?.backoff !== undefined
+  amendSteps(state, task, { steps: { ...steps, hasUnseenEnd }, attemptsBefore })
   return true
 }
 

@@ -44,6 +44,7 @@ export function placeUnseenSteps(steps: Steps): Steps {
  */
 export function listGrantedSteps({ list }: Steps): StepRecord[] {
   return list.flatMap((step): StepRecord[] => {
+    if (step.backoff !== undefined) return [{ ...step, state: 'WAITING' }] // STEP-15
     if (step.isUnseen !== true) return [step]
     return step.kind === 'RUN' ? [] : [{ ...step, state: 'WAITING' }]
   })

@@ -14,6 +14,7 @@ import type { TaskRecord } from '../records/records.ts'
 import { invalidStepType, noSteps, type StepRecord, type Steps } from '../records/step-records.ts'
 import { addExtra, amendSteps, changeTask, type State } from '../state.ts'
 import { dueAtMs, hasEnded, isSuspended } from '../tasks/task-rules.ts'
+import { listBackoffs, resumeBackoffs } from './step-backoffs.ts'
 import { copyResult, hasRoomForResult, listWaitingSteps, putSteps } from './step-list.ts'
 import { markUnseen, placeUnseenSteps } from './step-order.ts'
 import { presentClockMs, presentMs } from '../timers/present.ts'
@@ -21,9 +22,11 @@ import { presentClockMs, presentMs } from '../timers/present.ts'
 /** Computes when the handler of a suspended job has to run next. */
 export function computeWakeMs(state: State, task: TaskRecord): number {
   const waiting = listWaitingSteps(task)
-  if (waiting.length === 0) return presentMs(state)
+  const backoffs = listBackoffs(task.extra?.steps)
+  if (waiting.length + backoffs.length === 0) return presentMs(state)
   const times = waiting.filter(({ kind }) => kind === 'SLEEP').map(({ endedAtMs }) => endedAtMs)
   const callCount = waiting.length - times.length
+  times.push(...backoffs.map(({ untilMs }) => untilMs))
   // Every task needs a timer (TASK-2), although the end of a call does not depend on this one.
   if (callCount > 0) times.push(presentMs(state) + limits.waitTimeoutMsDefault)
   if (task.extra?.steps?.hasUnseenEnd === true) {
@@ -38,9 +41,8 @@ export function computeWakeMs(state: State, task: TaskRecord): number {
 
 /** Prepares the steps for the attempt that is being granted. Call it inside `changeTask`. */
 export function resumeSteps(state: State, task: TaskRecord, before: Steps): void {
-  const steps = placeUnseenSteps(
-    endSleeps(state, before, presentClockMs(state), presentClockMs(state)),
-  )
+  const woken = endSleeps(state, before, presentClockMs(state), presentClockMs(state))
+  const steps = placeUnseenSteps(resumeBackoffs(state, task, woken))
   addExtra(task, { steps: { ...steps, hasUnseenEnd: false, uncaught: '' } })
 }
 
@@ -100,13 +102,18 @@ export function recheckSilentCalls(state: State, caller: TaskRecord): void {
 }
 
 export function wakeIfSooner(state: State, task: TaskRecord): void {
-  if (!isSuspended(task)) return
+  if (!isSuspended(task) && !awaitsRetryOfStep(task)) return
   const wakeMs = Math.max(computeWakeMs(state, task), dueAtMs(task.definition))
   if (wakeMs >= task.nextAttemptAtMs) return
   changeTask(state, task, task.state, (t) => {
     t.nextAttemptAtMs = wakeMs
-    addExtra(t, { agesFromMs: wakeMs })
+    if (isSuspended(t)) addExtra(t, { agesFromMs: wakeMs })
   })
+}
+
+function awaitsRetryOfStep({ state, extra }: TaskRecord): boolean {
+  const isRetry = state === 'RETRYING' && extra?.snoozeKind === undefined
+  return isRetry && listBackoffs(extra?.steps).length > 0
 }
 
 function describeCallEnd(state: State, steps: Steps, child: TaskRecord): Partial<StepRecord> {

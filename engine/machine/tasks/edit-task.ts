@@ -25,6 +25,7 @@ import {
   withInFlightAttempt,
   refuseIfStepsConflict,
 } from './write-preconditions.ts'
+import { cutBackoffsShort } from '../steps/step-backoffs.ts'
 import { skipNextSleep, wakeIfSooner } from '../steps/step-waits.ts'
 
 export function updateTask(state: State, command: UpdateTask): Outcome {
@@ -49,6 +50,7 @@ export function updateTask(state: State, command: UpdateTask): Outcome {
     // time applies to the next attempt.
     if (t.state === 'PENDING' || (t.state === 'RETRYING' && moved)) {
       t.nextAttemptAtMs = computeDueMsAfterEdit(state, definition)
+      cutBackoffsShort(t)
     }
   })
   // A new key has dropped the steps that the job was waiting for.
@@ -97,6 +99,7 @@ export function runTask(state: State, command: RunTask): Outcome {
     keepAge(state, t, definition)
     t.definition = definition
     if (command.endsSleep === true && isSuspended(t)) skipNextSleep(state, t)
+    cutBackoffsShort(t)
     t.nextAttemptAtMs = Math.min(t.nextAttemptAtMs, Math.max(atMs, fireAtMs))
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt: 0 })
   })
@@ -125,6 +128,7 @@ export function redefine(
     reviseTask(state, t, definition)
     t.requests = withRequest(t.requests, { hash, version: t.version + 1, attempt })
     if (resetsRetries) addExtra(t, { attemptsBefore: t.attemptCount, agesFromMs })
+    cutBackoffsShort(t)
     if (isWaiting(t)) t.nextAttemptAtMs = computeDueMsAfterEdit(state, definition)
   })
 }

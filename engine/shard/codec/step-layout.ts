@@ -31,13 +31,20 @@ const sequence = optional(number, { since: 15 })
 
 export const stepReport = layout<StepReport>({ ...reportFields, sequence })
 
-const stepRecord = recordLayout<StepRecord>(15, {
+const backoff = layout<NonNullable<StepRecord['backoff']>>({
+  untilMs: number,
+  attemptCount: number,
+  agesFromMs: number,
+})
+
+const stepRecord = recordLayout<StepRecord>(16, {
   ...reportFields,
   token: number,
   attemptCount: number,
   stepCountAtChange: number,
   isUnseen: optional(flag, { since: 15, none: 0 }),
   sequence,
+  backoff: optional(backoff, { since: 15 }),
 })
 
 export const steps = recordLayout<Steps>(7, {

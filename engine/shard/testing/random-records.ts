@@ -443,6 +443,9 @@ const taskExtra = complete<TaskExtra>({
           attemptCount: natural,
           stepCountAtChange: natural,
           isUnseen: maybe(yes),
+          backoff: maybe(
+            complete({ untilMs: natural, attemptCount: natural, agesFromMs: natural }),
+          ),
         }),
       ),
       resultBytes: natural,

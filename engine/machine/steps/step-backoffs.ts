@@ -1,0 +1,92 @@
+// Lets a job run while one of its steps waits out a backoff.
+//   STEP-15. A sleep or a call that ends during a neighbour's backoff wakes the job. The failing
+//       step keeps its retry time, its count of attempts and its age through that pass.
+//
+// A task has only one of each, so the step takes them along until its retry. Meanwhile workers get
+// it as WAITING, which halts its branch in every client that knows steps.
+
+import { isRuleActive } from '../level.ts'
+import type { AttemptRecord, TaskRecord } from '../records/records.ts'
+import type { Backoff, StepRecord, Steps } from '../records/step-records.ts'
+import { addExtra, changeTask, type State } from '../state.ts'
+import { ageBeginsMs, countedAttempts } from '../tasks/task-rules.ts'
+import { isInFuture, presentClockMs, presentMs } from '../timers/present.ts'
+import { listFailingSteps } from './step-failures.ts'
+
+export function listBackoffs(steps: Steps | undefined): Backoff[] {
+  return steps?.list.flatMap(({ backoff }) => backoff ?? []) ?? []
+}
+
+/**
+ * Gives the retry to the steps that have failed the attempt, if another branch may be able to go on
+ * before it. Returns whether it did. Call it inside `changeTask`.
+ */
+export function beginBackoffs(
+  state: State,
+  task: TaskRecord,
+  attempt: AttemptRecord,
+  untilMs: number,
+): boolean {
+  const steps = task.extra?.steps
+  if (steps === undefined || !isRuleActive(state, 'waitsEndDuringBackoffs')) return false
+  // After a timeout or a lost worker, the backoff is also meant for steps that stored nothing.
+  if (attempt.outcome !== 'FAILED_RETRYABLE' && attempt.outcome !== 'THROTTLED') return false
+  const failing = listFailingSteps(steps, attempt.token)
+  const hasWaits = steps.list.some((one) => one.state === 'WAITING' || one.backoff !== undefined)
+  if (failing.length === 0 || !(hasWaits || steps.hasUnseenEnd)) return false
+  const backoff = { untilMs, attemptCount: countedAttempts(task), agesFromMs: ageBeginsMs(task) }
+  const list = steps.list.map((step) => (failing.includes(step) ? { ...step, backoff } : step))
+  addExtra(task, { steps: { ...steps, list } })
+  return true
+}
+
+/**
+ * Decides whose attempts and age count for the attempt that is being granted: those of the steps
+ * that it retries, or new ones if it only continues after a wait. Call it inside `changeTask`.
+ */
+export function resumeBackoffs(state: State, task: TaskRecord, steps: Steps): Steps {
+  const backoffs = listBackoffs(steps)
+  const clockMs = presentClockMs(state)
+  const due = backoffs.filter(({ untilMs }) => untilMs <= clockMs)
+  if (due.length === 0) {
+    if (backoffs.length > 0 && steps.list.some(({ isUnseen }) => isUnseen === true))
+      addExtra(task, { attemptsBefore: task.attemptCount, agesFromMs: clockMs })
+    return steps
+  }
+  const usedCount = Math.max(...due.map(({ attemptCount }) => attemptCount))
+  addExtra(task, {
+    attemptsBefore: Math.max(0, task.attemptCount - usedCount),
+    agesFromMs: Math.min(...due.map(({ agesFromMs }) => agesFromMs)),
+  })
+  const list = steps.list.map((step): StepRecord => {
+    const { backoff, ...retried } = step
+    return backoff !== undefined && due.includes(backoff) ? retried : step
+  })
+  return { ...steps, list }
+}
+
+/** Begins the backoffs again that a wrong clock has timed, as a rewind does with a task's own. */
+export function restartWrongBackoffs(state: State, task: TaskRecord): void {
+  const steps = task.extra?.steps
+  const nowMs = presentMs(state)
+  if (steps === undefined) return
+  const list = steps.list.map((step): StepRecord => {
+    const { backoff, endedAtMs } = step
+    if (backoff === undefined || !isInFuture(endedAtMs, nowMs)) return step
+    const untilMs = nowMs + Math.max(0, backoff.untilMs - endedAtMs)
+    const agesFromMs = Math.min(backoff.agesFromMs, nowMs)
+    return { ...step, endedAtMs: nowMs, backoff: { ...backoff, untilMs, agesFromMs } }
+  })
+  if (list.some((step, at) => step !== steps.list[at]))
+    changeTask(state, task, task.state, (t) => addExtra(t, { steps: { ...steps, list } }))
+}
+
+/** Lets the next attempt retry all steps, because its time was set. Call it inside `changeTask`. */
+export function cutBackoffsShort(task: TaskRecord): void {
+  const steps = task.extra?.steps
+  if (steps === undefined || listBackoffs(steps).length === 0) return
+  const list = steps.list.map((step) =>
+    step.backoff === undefined ? step : { ...step, backoff: { ...step.backoff, untilMs: 0 } },
+  )
+  addExtra(task, { steps: { ...steps, list } })
+}
