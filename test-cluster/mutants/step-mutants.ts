@@ -84,6 +84,22 @@ export const stepMutants: readonly Mutant[] = [
     effect: 'a healthy branch waits for the retries of a failing one',
   },
   {
+    id: 'backoff-holds-up-waits',
+    rule: 'STEP-15',
+    file: 'engine/machine/steps/step-backoffs.ts',
+    find: 'if (failing.length === 0 || ',
+    replace: 'if (true || ',
+    effect: 'a branch whose sleep or call has ended waits for the retry of its neighbour',
+  },
+  {
+    id: 'ended-wait-retries-neighbour',
+    rule: 'STEP-15',
+    file: 'engine/machine/steps/step-order.ts',
+    find: 'if (step.backoff !== undefined) return',
+    replace: 'if (false) return',
+    effect: 'a failing step is retried whenever a sleep or a call beside it ends',
+  },
+  {
     id: 'redrive-repeats-unstorable-step',
     rule: 'STEP-13',
     file: 'engine/machine/steps/redrive-steps.ts',

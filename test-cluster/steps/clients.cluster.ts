@@ -129,6 +129,7 @@ async function play(t: TestContext, cluster: ProcessCluster, game: Game): Promis
   await operator.debounce()
   try {
     await operator.heal()
+    await operator.outwaitBackoff()
     steady.kill('SIGTERM')
     await once(steady, 'close')
   } finally {

@@ -56,6 +56,9 @@ export class StepLedger {
   readonly #seen: Set<string>
   readonly #passes = new Map<string, Pass>()
   readonly #lastWorkers = new Map<string, Pass>()
+  /** The steps whose functions have thrown, by their job's key. */
+  readonly #thrown = new Set<string>()
+  readonly #workCounts = new Map<string, number>()
   readonly #keys = new Map<string, Set<string>>()
   readonly #owners = new Map<string, string>()
   /** The keys that jobs have had, by path and task id. */
@@ -92,6 +95,7 @@ export class StepLedger {
     if (type === 'ask') pass.open.add(name)
     if (type === 'work') this.#beginWork(event, pass)
     if (type === 'threw') pass.worked.delete(name)
+    if (type === 'threw') this.#thrown.add(`${event.jobKey} ${name}`)
     if (type === 'threw' || type === 'saw' || type === 'left') pass.open.delete(name)
     if (type === 'saw' || type === 'chose') this.#compareAnswer(event)
     if (type === 'left') pass.left.push(`${name}.`)
@@ -102,16 +106,23 @@ export class StepLedger {
   checkUndisturbed(taskId: string, token: number): void {
     const pass = this.#passes.get(`${taskId} ${token}`)
     if (pass === undefined) return
-    const { path } = pass.first
+    const { path, jobKey } = pass.first
     pass.isUndisturbed = true
     // A result that cannot be stored lets no further step begin.
     const isCutShort = pass.hasEnded || [...pass.open].some(isUnstorable)
     for (const name of isCutShort ? [] : pass.open) {
       const isAbandoned = pass.left.some((prefix) => name.startsWith(prefix))
-      this.check(isAbandoned, `CLIENT-47: a neighbour has held up ${path} ${name}`)
+      // A step that has failed may be waiting out its backoff (STEP-15).
+      const mayWait = this.#thrown.has(`${jobKey} ${name}`)
+      this.check(isAbandoned || mayWait, `CLIENT-47: a neighbour has held up ${path} ${name}`)
     }
     for (const [name, { isUndisturbed }] of pass.repeated)
       this.check(!isUndisturbed, `CLIENT-48: ${path} ${name} runs again, but had not failed`)
+  }
+
+  /** Counts how often the step's function has begun. */
+  countWork(path: string, name: string): number {
+    return this.#workCounts.get(`${path} ${name}`) ?? 0
   }
 
   /** Lists the first events of all passes, oldest first. */
@@ -149,6 +160,7 @@ export class StepLedger {
 
   #beginWork({ path, name, jobKey, token, redriveCount, text: key }: PassEvent, pass: Pass): void {
     const [step, own] = [`${path} ${name}`, `${jobKey} ${name}`]
+    this.#workCounts.set(step, this.countWork(path, name) + 1)
     // A stalled worker cannot know what a later attempt has stored, but every other one must.
     const storedBy = this.confirmed.answers.get(own)?.token ?? Infinity
     this.check(token < storedBy, `STEP-1: the stored step ${step} runs again`)

@@ -60,6 +60,9 @@ export class ModelRun {
     }
     this.#startWorker()
     await this.#operator.heal()
+    // A worker of version 0 would postpone the job, which cannot be told from a fault.
+    for (const worker of this.#workers) if (worker.version === 0) worker.stop()
+    await this.#operator.outwaitBackoff()
   }
 
   readonly #faults = {

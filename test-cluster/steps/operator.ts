@@ -120,6 +120,41 @@ export class Operator {
     }
   }
 
+  /**
+   * Requires the branches of a job to go on during the long backoff of their neighbour, and that
+   * neighbour to wait until it is hurried (STEP-15). It needs a healthy cluster and worker.
+   */
+  async outwaitBackoff(): Promise<void> {
+    const taskId = 'backing-off'
+    const run = (name: string, failureCount = 0) =>
+      ({ type: 'run', name, failureCount, workMs: 0 }) as const
+    const nap = (name: string) => ({ type: 'sleep', name, ms: 1_500 }) as const
+    const branches: Program[] = [
+      [run('0.a0', 1)],
+      [nap('0.b0'), run('0.b1')],
+      [{ type: 'call', name: '0.c0', program: [nap('0'), nap('1')] }, run('0.c1')],
+    ]
+    const day = { seconds: 86_400 }
+    await this.enqueue(
+      { taskId, retryPolicy: { maxAttempts: 2, minBackoff: day, maxBackoff: day } },
+      [{ type: 'parallel', name: '0', tool: this.#prng.range(0, 6), branches }],
+    )
+    const count = (name: string): number => this.#ledger.countWork(taskId, name)
+    const lastMs = this.#stage.nowMs + 60_000
+    for (let isIdle = false; !isIdle; await this.#stage.pass(this.#pace.lookEverySeconds)) {
+      assert.ok(
+        this.#stage.nowMs < lastMs,
+        'STEP-15: a backoff holds up the neighbours of its step',
+      )
+      const haveRun = count('0.b1') > 0 && count('0.c1') > 0
+      const { task } = await this.#stage.call('GetTask', { taskId })
+      isIdle = haveRun && !task?.inFlightAttempt
+    }
+    assert.equal(count('0.a0'), 1, 'STEP-15: a step is retried before the end of its backoff')
+    await this.#stage.call('RunTask', { taskId })
+    await this.heal()
+  }
+
   async listTasks(view: 'VIEW_BASIC' | 'VIEW_FULL' = 'VIEW_BASIC'): Promise<Task[]> {
     const tasks: Task[] = []
     let pageToken = ''
