@@ -41,7 +41,7 @@ import { markOthers } from '../tasks/lineage.ts'
 import type { AttemptOutcome } from '../records/states.ts'
 import { countedAttempts, dueAtMs, hasEnded } from '../tasks/task-rules.ts'
 import { isSpared } from '../steps/debounced-jobs.ts'
-import { beginBackoffs, listBackoffs } from '../steps/step-backoffs.ts'
+import { adoptBackoffLimits, beginBackoffs, listBackoffs } from '../steps/step-backoffs.ts'
 import { failExhaustedSteps } from '../steps/step-failures.ts'
 import { computeWakeMs } from '../steps/step-waits.ts'
 import { presentClockMs, presentMs } from '../timers/present.ts'
@@ -334,7 +334,9 @@ function release(
   >,
 ): void {
   const goesOn = next.awaitsSteps === true && isSpared(state, task.extra?.sparedFromMs)
-  if (task.extra?.isReplaced === true && !goesOn) {
+  // A job with a failing step awaits a retry, so it is shown, hurried and replaced as such.
+  const isFailing = next.awaitsSteps === true && listBackoffs(task.extra?.steps).length > 0
+  if (task.extra?.isReplaced === true && (isFailing || !goesOn)) {
     endAttempt(state, task, attempt, replaced)
     return
   }
@@ -362,10 +364,9 @@ function release(
       addExtra(t, { unread: { count, token, error: attempt.error } })
     }
     if (next.resetsAttempts === true) addExtra(t, { attemptsBefore: t.attemptCount })
-    // A job with a failing step is still shown, and can be hurried, as one that awaits a retry.
-    const isFailing = next.awaitsSteps === true && listBackoffs(t.extra?.steps).length > 0
     if (next.agesAnew === true)
       addExtra(t, { agesFromMs: isFailing ? presentMs(state) : next.notBeforeMs })
+    if (isFailing) adoptBackoffLimits(state, t)
     // A snooze that keeps the age stands in for a retry, for example after a refused connection.
     if (next.agesAnew === true && !isFailing && isRuleActive(state, 'snoozesAreMarked')) {
       addExtra(t, { snoozeKind: next.awaitsSteps === true ? 'STEPS' : 'DELAY' })

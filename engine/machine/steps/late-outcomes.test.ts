@@ -163,6 +163,72 @@ test('STEP-15: a late result of the failing step wakes a job whose pass has miss
   assert.equal(describeSteps(shard), 'rest WAITING, nap COMPLETED, mail 1')
 })
 
+for (const ending of ['suspends', 'fails']) {
+  test(`STEP-15: a pass that ${ending} lets no retry start after its maximum age`, () => {
+    const shard = failBesideSleep({ maxAttempts: 0, maxAgeMs: 1.25 * hourMs })
+    const early = beginAt(shard, 30)
+    if (ending === 'suspends') suspend(shard)
+    else {
+      early('ship', failure)
+      shard.run('job', 'FAILED_RETRYABLE', { backoffMs: hourMs })
+    }
+    shard.advance(1.5 * hourMs)
+    assert.equal(shard.grant('job', 'worker'), 'MAX_AGE')
+  })
+}
+
+test('STEP-15: a lower limit on attempts still stops the retry after a pass', () => {
+  const shard = failBesideSleep({})
+  beginAt(shard, 30)
+  suspend(shard)
+  const lowered = { ...definition, retry: { ...retry, maxAttempts: 1 } }
+  shard.apply({ type: 'UpdateTask', ...buildWriteTarget('job'), definition: lowered })
+  shard.advance(hourMs + 1_000)
+  assert.equal(shard.grant('job', 'worker'), 'MAX_ATTEMPTS')
+})
+
+test('STEP-15: a pass that outlasts the maximum age leaves the failing step its retry', () => {
+  const shard = failBesideSleep({ maxAttempts: 0, maxAgeMs: 1.25 * hourMs })
+  const longer = { ...shard.task('job').definition, attemptTimeoutMs: 2 * hourMs }
+  shard.apply({ type: 'UpdateTask', ...buildWriteTarget('job'), definition: longer })
+  beginAt(shard, 30)
+  shard.advance(1.5 * hourMs)
+  suspend(shard)
+  beginAt(shard, 90)
+  assert.equal(describeSteps(shard), 'mail RETRYING, nap COMPLETED')
+})
+
+for (const [outcome, minute] of [
+  ['SNOOZED', 30],
+  ['TIMED_OUT', 40],
+  ['FAILED_RETRYABLE', 40],
+] as const) {
+  test(`STEP-15: a call's end cuts short no backoff of the whole job, after ${outcome}`, () => {
+    const shard = failBesideSleep({})
+    beginAt(shard, 30)('offer', call, child('offer'))
+    if (outcome === 'SNOOZED') suspend(shard)
+    else shard.run('job', outcome, { backoffMs: 600_000 })
+    shard.run('offer')
+    beginAt(shard, minute)
+  })
+}
+
+test('STEP-15: a debounced job does not retry a step after its successor', () => {
+  const shard = new Shard()
+  const reservation = { key: 'n/q\nk', windowMs: 0, onConflict: 'DEBOUNCE', maxWaitMs: 1 } as const
+  const edit = (id: string): string =>
+    shard.apply({ type: 'CreateTask', ...buildWriteTarget(id), definition, reservation })
+  edit('job')
+  const save = begin(shard)
+  save('nap', sleepUntil(hourMs / 2))
+  save('mail', failure)
+  shard.run('job', 'FAILED_RETRYABLE', { backoffMs: hourMs })
+  beginAt(shard, 30)
+  edit('successor')
+  suspend(shard)
+  assert.equal(shard.stateOf('job'), 'REPLACED')
+})
+
 test('below feature level 15, a sleep waits for the retry of its neighbour', () => {
   const shard = failBesideSleep({}, 14)
   beginAt(shard, 60)

@@ -37,7 +37,28 @@ export function beginBackoffs(
   const backoff = { untilMs, attemptCount: countedAttempts(task), agesFromMs: ageBeginsMs(task) }
   const list = steps.list.map((step) => (failing.includes(step) ? { ...step, backoff } : step))
   addExtra(task, { steps: { ...steps, list } })
+  adoptBackoffLimits(state, task)
   return true
+}
+
+/**
+ * Gives a job that waits with failing steps their highest count of attempts and their greatest age,
+ * because the task's own decide whether a retry may start (ATTEMPT-7). Call it inside `changeTask`.
+ */
+export function adoptBackoffLimits(state: State, task: TaskRecord): void {
+  const backoffs = listBackoffs(task.extra?.steps)
+  const { attemptsBefore, agesFromMs } = combineLimits(task, backoffs)
+  addExtra(task, { attemptsBefore })
+  // If the job's own work has held a retry up for that long, the job must not fail for it.
+  if (presentMs(state) < agesFromMs + task.definition.retry.maxAgeMs) addExtra(task, { agesFromMs })
+}
+
+function combineLimits(task: TaskRecord, backoffs: readonly Backoff[]) {
+  const usedCount = Math.max(...backoffs.map(({ attemptCount }) => attemptCount))
+  return {
+    attemptsBefore: Math.max(0, task.attemptCount - usedCount),
+    agesFromMs: Math.min(...backoffs.map(({ agesFromMs }) => agesFromMs)),
+  }
 }
 
 /**
@@ -53,11 +74,7 @@ export function resumeBackoffs(state: State, task: TaskRecord, steps: Steps): St
       addExtra(task, { attemptsBefore: task.attemptCount, agesFromMs: clockMs })
     return steps
   }
-  const usedCount = Math.max(...due.map(({ attemptCount }) => attemptCount))
-  addExtra(task, {
-    attemptsBefore: Math.max(0, task.attemptCount - usedCount),
-    agesFromMs: Math.min(...due.map(({ agesFromMs }) => agesFromMs)),
-  })
+  addExtra(task, combineLimits(task, due))
   const list = steps.list.map((step): StepRecord => {
     const { backoff, ...retried } = step
     return backoff !== undefined && due.includes(backoff) ? retried : step

@@ -111,9 +111,14 @@ export function wakeIfSooner(state: State, task: TaskRecord): void {
   })
 }
 
-function awaitsRetryOfStep({ state, extra }: TaskRecord): boolean {
-  const isRetry = state === 'RETRYING' && extra?.snoozeKind === undefined
-  return isRetry && listBackoffs(extra?.steps).length > 0
+/** This is false if the last pass has failed outside of a step, since the whole job then waits. */
+function awaitsRetryOfStep({ state, extra, attempts }: TaskRecord): boolean {
+  if (state !== 'RETRYING' || extra?.snoozeKind !== undefined) return false
+  const failedToken = attempts.at(-1)?.token ?? 0
+  const hasRunSince = (extra?.released?.token ?? 0) > failedToken
+  return (extra?.steps?.list ?? []).some(
+    ({ backoff, token }) => backoff !== undefined && (hasRunSince || token === failedToken),
+  )
 }
 
 function describeCallEnd(state: State, steps: Steps, child: TaskRecord): Partial<StepRecord> {
