@@ -213,6 +213,20 @@ for (const [outcome, minute] of [
   })
 }
 
+test('STEP-15: a backoff that a wrong clock has measured to its end is over', () => {
+  const shard = startJob()
+  shard.advance(hourMs)
+  const save = begin(shard)
+  save('nap', sleepUntil(9 * hourMs))
+  save('mail', { ...failure, endedAtMs: hourMs })
+  shard.run('job', 'FAILED_RETRYABLE', { backoffMs: 5_000 })
+  passTime(shard, 5_000)
+  const grant = { type: 'GrantLeases', sessionId: 1, start: true, keys: ['n/job'] } as const
+  shard.shell.apply(shard.shell.machine.appliedIndex + 1, { atMs: 2_000, commands: [grant] })
+  assert.equal(shard.stateOf('job'), 'RUNNING')
+  assert.equal(describeSteps(shard), 'nap WAITING, mail RETRYING')
+})
+
 test('STEP-15: a debounced job does not retry a step after its successor', () => {
   const shard = new Shard()
   const reservation = { key: 'n/q\nk', windowMs: 0, onConflict: 'DEBOUNCE', maxWaitMs: 1 } as const

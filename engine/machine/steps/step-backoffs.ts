@@ -68,7 +68,11 @@ function combineLimits(task: TaskRecord, backoffs: readonly Backoff[]) {
 export function resumeBackoffs(state: State, task: TaskRecord, steps: Steps): Steps {
   const backoffs = listBackoffs(steps)
   const clockMs = presentClockMs(state)
-  const due = backoffs.filter(({ untilMs }) => untilMs <= clockMs)
+  const due = steps.list.flatMap(({ backoff, endedAtMs }) => {
+    // A backoff that has begun by a wrong clock also ends by that clock (PRESENT-2).
+    const reachedMs = isInFuture(endedAtMs, presentMs(state)) ? state.clockMs : clockMs
+    return backoff !== undefined && backoff.untilMs <= reachedMs ? [backoff] : []
+  })
   if (due.length === 0) {
     if (backoffs.length > 0 && steps.list.some(({ isUnseen }) => isUnseen === true))
       addExtra(task, { attemptsBefore: task.attemptCount, agesFromMs: clockMs })
