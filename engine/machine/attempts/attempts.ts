@@ -19,7 +19,7 @@ import type {
   TouchLeases,
 } from '../command.ts'
 import { isInterruption, isLossExcused } from './interruptions.ts'
-import { isCompletedBy, isKnownDone, maySucceedLate } from './late-success.ts'
+import { hasUnknownOutcome, isCompletedBy, isKnownDone, maySucceedLate } from './late-success.ts'
 import { noSession } from './leases.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
@@ -41,7 +41,12 @@ import { markOthers } from '../tasks/lineage.ts'
 import type { AttemptOutcome } from '../records/states.ts'
 import { countedAttempts, dueAtMs, hasEnded } from '../tasks/task-rules.ts'
 import { isSpared } from '../steps/debounced-jobs.ts'
-import { adoptBackoffLimits, beginBackoffs, listBackoffs } from '../steps/step-backoffs.ts'
+import {
+  adoptBackoffLimits,
+  beginBackoffs,
+  fitRetryToBackoffs,
+  listBackoffs,
+} from '../steps/step-backoffs.ts'
 import { failExhaustedSteps } from '../steps/step-failures.ts'
 import { computeWakeMs } from '../steps/step-waits.ts'
 import { presentClockMs, presentMs } from '../timers/present.ts'
@@ -335,7 +340,8 @@ function release(
 ): void {
   const goesOn = next.awaitsSteps === true && isSpared(state, task.extra?.sparedFromMs)
   // A job with a failing step awaits a retry, so it is shown, hurried and replaced as such.
-  const isFailing = next.awaitsSteps === true && listBackoffs(task.extra?.steps).length > 0
+  const hasBackoffs = listBackoffs(task.extra?.steps).length > 0
+  const isFailing = next.awaitsSteps === true && hasBackoffs
   if (task.extra?.isReplaced === true && (isFailing || !goesOn)) {
     endAttempt(state, task, attempt, replaced)
     return
@@ -368,7 +374,9 @@ function release(
       addExtra(t, { agesFromMs: isFailing ? presentMs(state) : next.notBeforeMs })
     if (isFailing) adoptBackoffLimits(state, t)
     // A snooze that keeps the age stands in for a retry, for example after a refused connection.
-    if (next.agesAnew === true && !isFailing && isRuleActive(state, 'snoozesAreMarked')) {
+    // Beside a failing step it is marked too, because the end of a call would cut it short.
+    const isMarked = next.agesAnew === true || (outcome === 'SNOOZED' && hasBackoffs)
+    if (isMarked && !isFailing && isRuleActive(state, 'snoozesAreMarked')) {
       addExtra(t, { snoozeKind: next.awaitsSteps === true ? 'STEPS' : 'DELAY' })
     }
   })
@@ -513,9 +521,11 @@ function retryOrFail(
     endAttempt(state, task, attempt, { to: 'FAILED', reason: decision.reason })
     return
   }
+  const { atMs: plannedMs } = decision
+  const atMs = hasUnknownOutcome(attempt) ? fitRetryToBackoffs(state, task, plannedMs) : plannedMs
   changeTask(state, task, 'RETRYING', (t) => {
-    scheduleRetry(state, t, attempt, decision.atMs)
-    if (beginBackoffs(state, t, attempt, decision.atMs))
+    scheduleRetry(state, t, attempt, atMs)
+    if (beginBackoffs(state, t, attempt, atMs))
       t.nextAttemptAtMs = Math.max(computeWakeMs(state, t), dueAtMs(t.definition))
   })
   notifyFailure(state, task)

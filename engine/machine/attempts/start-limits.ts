@@ -9,6 +9,7 @@ import { limits } from '../limits.ts'
 import { isBlocked } from '../records/family-records.ts'
 import { type TaskDefinition, type TaskRecord, unsentKinds } from '../records/records.ts'
 import { addExtra, changeTask, markEnded, type State } from '../state.ts'
+import { computeAgeEndMs, listBackoffs } from '../steps/step-backoffs.ts'
 import {
   ageBeginsMs,
   countedAttempts,
@@ -29,12 +30,14 @@ export function computeLatestStartMs(task: TaskRecord, level: number): number {
     return startDeadlineMs > 0 ? dueAtMs(definition) + startDeadlineMs : Infinity
   }
   if (state !== 'RETRYING' || retry.maxAgeMs === 0) return Infinity
-  // A job that wakes up repeats nothing, so a backlog or an outage must not make it fail.
-  if (isSuspended(task)) return Infinity
   // A task that was only given back unsent is RETRYING, but still waits for its first attempt.
   const wasTried = task.attemptCount > 0 || (task.extra?.snoozeCount ?? 0) > 0
   if (!wasTried || level < rulesSince.retriesAreCheckedAtStart) return Infinity
-  const endMs = ageBeginsMs(task) + retry.maxAgeMs
+  // A job that wakes up repeats nothing, so a backlog or an outage must not make it fail.
+  const ownEndMs = isSuspended(task) ? Infinity : ageBeginsMs(task) + retry.maxAgeMs
+  // A failing step has its own age (STEP-15), unless the job itself has held it up for that long.
+  const stepEnds = listBackoffs(task.extra?.steps).map((backoff) => computeAgeEndMs(task, backoff))
+  const endMs = Math.min(ownEndMs, ...stepEnds.filter((ms) => ms >= task.nextAttemptAtMs))
   return Math.max(endMs, Math.min(task.nextAttemptAtMs, endMs) + limits.retryDispatchMs)
 }
 

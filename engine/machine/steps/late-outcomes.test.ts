@@ -163,11 +163,13 @@ test('STEP-15: a late result of the failing step wakes a job whose pass has miss
   assert.equal(describeSteps(shard), 'rest WAITING, nap COMPLETED, mail 1')
 })
 
-for (const ending of ['suspends', 'fails']) {
+for (const ending of ['suspends', 'fails', 'times out', 'is lost']) {
   test(`STEP-15: a pass that ${ending} lets no retry start after its maximum age`, () => {
     const shard = failBesideSleep({ maxAttempts: 0, maxAgeMs: 1.25 * hourMs })
     const early = beginAt(shard, 30)
     if (ending === 'suspends') suspend(shard)
+    else if (ending === 'times out') shard.run('job', 'TIMED_OUT', { backoffMs: 600_000 })
+    else if (ending === 'is lost') passTime(shard, 100_000)
     else {
       early('ship', failure)
       shard.run('job', 'FAILED_RETRYABLE', { backoffMs: hourMs })
@@ -176,6 +178,22 @@ for (const ending of ['suspends', 'fails']) {
     assert.equal(shard.grant('job', 'worker'), 'MAX_AGE')
   })
 }
+
+test('STEP-15: the backoff of a timeout does not push a retry past its maximum age', () => {
+  const shard = failBesideSleep({ maxAttempts: 0, maxAgeMs: 1.25 * hourMs })
+  beginAt(shard, 30)
+  shard.run('job', 'TIMED_OUT', { backoffMs: hourMs })
+  beginAt(shard, 60)
+  assert.equal(describeSteps(shard), 'mail RETRYING, nap COMPLETED')
+})
+
+test("STEP-15: a call's end cuts short no snooze that keeps the age", () => {
+  const shard = failBesideSleep({})
+  beginAt(shard, 30)('offer', call, child('offer'))
+  shard.run('job', 'SNOOZED', { backoffMs: 600_000 })
+  shard.run('offer')
+  beginAt(shard, 40)
+})
 
 test('STEP-15: a lower limit on attempts still stops the retry after a pass', () => {
   const shard = failBesideSleep({})

@@ -9,7 +9,7 @@ import { isRuleActive } from '../level.ts'
 import type { AttemptRecord, TaskRecord } from '../records/records.ts'
 import type { Backoff, StepRecord, Steps } from '../records/step-records.ts'
 import { addExtra, changeTask, type State } from '../state.ts'
-import { ageBeginsMs, countedAttempts } from '../tasks/task-rules.ts'
+import { ageBeginsMs, countedAttempts, dueAtMs } from '../tasks/task-rules.ts'
 import { isInFuture, presentClockMs, presentMs } from '../timers/present.ts'
 import { listFailingSteps } from './step-failures.ts'
 
@@ -51,6 +51,23 @@ export function adoptBackoffLimits(state: State, task: TaskRecord): void {
   addExtra(task, { attemptsBefore })
   // If the job's own work has held a retry up for that long, the job must not fail for it.
   if (presentMs(state) < agesFromMs + task.definition.retry.maxAgeMs) addExtra(task, { agesFromMs })
+}
+
+/** Computes the last moment at which the maximum age lets a failing step be retried. */
+export function computeAgeEndMs({ definition }: TaskRecord, { agesFromMs }: Backoff): number {
+  const { maxAgeMs } = definition.retry
+  return maxAgeMs === 0 ? Infinity : Math.max(agesFromMs, dueAtMs(definition)) + maxAgeMs
+}
+
+/**
+ * Returns the time of the retry after an unknown outcome. That is `atMs`, unless a failing step
+ * would be too old by then. In that case the job runs again when the step's backoff ends.
+ */
+export function fitRetryToBackoffs(state: State, task: TaskRecord, atMs: number): number {
+  const ends = listBackoffs(task.extra?.steps)
+    .filter((backoff) => computeAgeEndMs(task, backoff) < atMs)
+    .map(({ untilMs }) => Math.max(untilMs, presentClockMs(state), dueAtMs(task.definition)))
+  return Math.min(atMs, ...ends)
 }
 
 function combineLimits(task: TaskRecord, backoffs: readonly Backoff[]) {
