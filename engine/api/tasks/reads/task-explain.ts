@@ -230,7 +230,18 @@ function explainRetrying(task: TaskRecord): Explanation {
   }
   const why = describeRequestedWait(task) ?? 'the backoff of its retry policy'
   const message = `it waits for attempt ${attemptCount + 1}, after ${why}`
-  return buildExplanation('RETRY_BACKOFF', message, nextAttemptAtMs)
+  return explainStepBackoff(task) ?? buildExplanation('RETRY_BACKOFF', message, nextAttemptAtMs)
+}
+
+/** Explains the next retry of a step, if the job wakes before it for another branch (STEP-15). */
+function explainStepBackoff({ extra, nextAttemptAtMs }: TaskRecord): Explanation | undefined {
+  const [first] = (extra?.steps?.list ?? [])
+    .flatMap(({ name, backoff }) => (backoff === undefined ? [] : [{ name, ...backoff }]))
+    .sort((a, b) => a.untilMs - b.untilMs)
+  if (first === undefined || first.untilMs <= nextAttemptAtMs) return undefined
+  const retry = `its step ${JSON.stringify(first.name)} waits for its retry until then`
+  const message = `${retry}; another branch continues at ${iso(nextAttemptAtMs)}`
+  return buildExplanation('RETRY_BACKOFF', message, first.untilMs)
 }
 
 /** The maximum number of steps that an explanation names. */
