@@ -11,7 +11,7 @@ import { createPlainSchedule, fireOccurrence } from '../testing/plain-schedule.t
 
 const wrongMs = 500_000
 const rightMs = 2_000
-const names = [...'abcdefg']
+const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 
 function rewind({ shell }: Shard): void {
   const commands: Command[] = [{ type: 'RewindClock' }]

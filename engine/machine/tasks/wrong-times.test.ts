@@ -56,7 +56,7 @@ test('before finalizing, dates wait for the present, and callbacks and released 
   const [callback = '', ...others] = lead(rightMs)
   assert.deepEqual(others, ['released'])
   assert.equal(shard.task(callback).extra?.cause?.event, 'SUCCESS')
-  assert.deepEqual([callback, 'released'].map(shard.stateOf, shard), ['RUNNING', 'RUNNING'])
+  assert.deepEqual([shard.stateOf(callback), shard.stateOf('released')], ['RUNNING', 'RUNNING'])
   assert.ok(shard.task('retried').nextAttemptAtMs > wrongMs, 'a retry waits for the shard clock')
 
   assert.deepEqual(lead(dateMs - 1), [])
