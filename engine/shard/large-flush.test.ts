@@ -134,7 +134,7 @@ test('many large tasks are all counted, but a search reads only some and says so
   const namespace = 'default'
   const [flush, counter] = [() => driven.replica.flush(), new DueCounter(new FrozenClock())]
   const counted = await countTasks(source, { namespace, filter: {} }, flush, counter)
-  assert.deepEqual(counted, { byState: { READY: 100 }, lowerBound: false })
+  assert.deepEqual(counted, { byState: { READY: 100 }, snoozed: 0, lowerBound: false })
   const page = { namespace, filter: { queues: ['other'] }, after: '', scanMax: 1_000, limit: 10 }
   assert.equal(`default/${(await scanTasks(source, page)).next}`, taskKeys.toSorted()[32])
 })
