@@ -98,10 +98,17 @@ export function offerRun(state: State, schedule: ScheduleRecord, offer: Offer): 
   const fireAtMs = capJitterIfInDoubt(state, schedule, offer)
   noteMove(state, schedule, offer)
   const life = lifeOf(schedule)
+  const canCreate = canCreateRun(state, schedule, offer)
+  // Only a backfill replaces a record. Other runs that can be created need no second lookup.
+  const mayBeTaken = !canCreate || source === 'BACKFILL'
   // Whoever triggers a run is told that its id is taken. Any other occurrence needs a record.
-  if (source !== 'MANUAL' && isRunIdTaken(state, occurrenceKey(schedule.key, nominalMs)))
+  if (
+    mayBeTaken &&
+    source !== 'MANUAL' &&
+    isRunIdTaken(state, occurrenceKey(schedule.key, nominalMs))
+  )
     return skipOffer(state, schedule, offer, 'OVERLAP')
-  if (!canCreateRun(state, schedule, offer)) return 'EXISTS'
+  if (!canCreate) return 'EXISTS'
   if (isOwn(source) && isCoveredByOtherRuns(life, offer)) return 'EXISTS'
   if (life.buffer.some((run) => run.nominalMs === nominalMs)) return 'EXISTS'
   if (isOwn(source) && hasReachedRunsMax(life))
