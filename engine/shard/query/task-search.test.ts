@@ -442,7 +442,7 @@ test('few tasks among many are counted by creation time, and sorted by it', asyn
     { namespace: 'shop', filter, stale: false },
     10_000,
   )
-  assert.deepEqual(counted, { byState: { PENDING: 1 }, lowerBound: false })
+  assert.deepEqual(counted, { byState: { PENDING: 1 }, snoozed: 0, lowerBound: false })
   const prefixed = { idPrefix: 't1', createTime: { fromMs: startMs } }
   assert.deepEqual(
     await shard.local.queries.count({ namespace: 'shop', filter: prefixed, stale: false }, 10_000),
