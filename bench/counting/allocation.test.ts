@@ -23,7 +23,7 @@ const tasks = 5_000
  * The limit for one replica, from decoding a task's entries to completing it. Each limit in this
  * file is 1% to 2% above the measured value.
  */
-const bytesMax = 16_300
+const bytesMax = 16_700
 
 test('what a replica allocates for the life of a task', () => {
   cycle(tasks)

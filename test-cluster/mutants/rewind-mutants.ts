@@ -23,8 +23,8 @@ export const rewindMutants: readonly Mutant[] = [
     id: 'waits-count-from-shard-clock',
     rule: 'PRESENT-1',
     file: 'engine/machine/timers/present.ts',
-    find: 'return isAhead ? atMs : clockMs',
-    replace: 'return clockMs',
+    find: 'return isClockAhead(clocks) ? clocks.atMs : clocks.clockMs',
+    replace: 'return clocks.clockMs',
     effect: 'retries stall and new tasks expire on a shard whose clock has run ahead',
   },
   {

@@ -2,7 +2,7 @@
 
 import type { TaskRecord } from '../records/records.ts'
 import { addExtra, changeTask, type State } from '../state.ts'
-import { presentClockMs } from '../timers/present.ts'
+import { isClockAhead } from '../timers/present.ts'
 import { ageBeginsMs, hasEnded, withoutJitter } from './task-rules.ts'
 import { hasWrongDueTime } from './wrong-times.ts'
 
@@ -11,9 +11,11 @@ import { hasWrongDueTime } from './wrong-times.ts'
  * write, by which the wrong due time is recognised, and no retry may precede the due time.
  */
 export function correctDueTimeIfAhead(state: State, task: TaskRecord): void {
-  const { clockMs } = state
-  const presentMs = presentClockMs(state)
-  if (presentMs === clockMs || hasEnded(task)) return
+  if (isClockAhead(state) && !hasEnded(task)) correctDueTime(state, task)
+}
+
+function correctDueTime(state: State, task: TaskRecord): void {
+  const { clockMs, atMs: presentMs } = state
   if (!hasWrongDueTime(task, { clockMs, presentMs })) return
   changeTask(state, task, task.state, (t) => {
     // If it is the present clocks that are wrong, their correction must not make the task too old.

@@ -77,7 +77,7 @@ export function refuseExisting(task: TaskRecord, wanted: TaskDefinition): Outcom
 function insertNew(
   state: State,
   { key, definition, requestHash, reservation, rejoins }: CreateTask,
-  inherited: Pick<TaskExtra, 'sparedFromMs'> = {},
+  inherited?: Pick<TaskExtra, 'sparedFromMs'>,
 ): Outcome {
   const requests = withRequest([], { hash: requestHash, version: 1, attempt: 0 })
   const extra = reservation === undefined ? undefined : { ...plainTask, reservation, ...inherited }

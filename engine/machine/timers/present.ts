@@ -16,10 +16,13 @@ interface Clocks {
   readonly atMs: number
 }
 
+export function isClockAhead({ level, clockMs, atMs }: Clocks): boolean {
+  return isInFuture(clockMs, atMs) && level >= rulesSince.waitsCountFromPresent
+}
+
 /** Returns the shard clock or, if that has run ahead, the present. */
-export function presentClockMs({ level, clockMs, atMs }: Clocks): number {
-  const isAhead = isInFuture(clockMs, atMs) && level >= rulesSince.waitsCountFromPresent
-  return isAhead ? atMs : clockMs
+export function presentClockMs(clocks: Clocks): number {
+  return isClockAhead(clocks) ? clocks.atMs : clocks.clockMs
 }
 
 /**
