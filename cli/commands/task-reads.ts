@@ -33,7 +33,7 @@ const kindPollMs = 250
 const orders = { NEWEST: 'create_time desc', NEXT: 'next_attempt_time' } as const
 
 /** Gives snoozed tasks their own row, as the dashboard does. Its name works as a filter. */
-function splitSnoozed({ state, count, snoozedCount }: MessageOutputs['TaskStateCount']) {
+function splitSnoozed({ state, count, snoozedCount = '0' }: MessageOutputs['TaskStateCount']) {
   return [
     { state, count: Number(count) - Number(snoozedCount) },
     { state: snoozedWords.join(), count: Number(snoozedCount) },

@@ -306,9 +306,9 @@ test('counts, batches, results and explanations are of the records', async (t) =
   assert.deepEqual(await count({}), {
     count: '5',
     byState: [
-      { state: 'TASK_STATE_FAILED', count: '1', snoozedCount: '0' },
-      { state: 'TASK_STATE_PENDING', count: '3', snoozedCount: '0' },
-      { state: 'TASK_STATE_READY', count: '1', snoozedCount: '0' },
+      { state: 'TASK_STATE_FAILED', count: '1' },
+      { state: 'TASK_STATE_PENDING', count: '3' },
+      { state: 'TASK_STATE_READY', count: '1' },
     ],
     lowerBound: false,
   })

@@ -446,7 +446,7 @@ test('few tasks among many are counted by creation time, and sorted by it', asyn
   const prefixed = { idPrefix: 't1', createTime: { fromMs: startMs } }
   assert.deepEqual(
     await shard.local.queries.count({ namespace: 'shop', filter: prefixed, stale: false }, 10_000),
-    { byState: { PENDING: 11_111 }, lowerBound: false },
+    { byState: { PENDING: 11_111 }, snoozed: 0, lowerBound: false },
     'a range of ids is counted whole, however many other tasks were created since',
   )
   const dueSoon = { nextAttemptTime: { untilMs: laterMs } }

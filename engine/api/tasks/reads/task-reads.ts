@@ -158,7 +158,7 @@ export const taskReadMethods: Methods<'TaskService', TaskReadContext> = {
     const byState = states.map((state) => ({
       state: `TASK_STATE_${state}` as const,
       count: String(countOf(state)),
-      snoozedCount: String(state === 'RETRYING' ? snoozed : 0),
+      ...(state === 'RETRYING' && snoozed > 0 && { snoozedCount: String(snoozed) }),
     }))
     const count = states.reduce((sum, state) => sum + countOf(state), 0)
     return { count: String(count), byState, lowerBound: answers.some((each) => each.lowerBound) }
