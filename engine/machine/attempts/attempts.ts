@@ -51,6 +51,7 @@ import { failExhaustedSteps } from '../steps/step-failures.ts'
 import { computeWakeMs } from '../steps/step-waits.ts'
 import { presentClockMs, presentMs } from '../timers/present.ts'
 import { correctDueTimeIfAhead } from '../tasks/correct-due-time.ts'
+import { buildKilledResult, buildUnreportedResult, deriveJitter } from './unreported-results.ts'
 
 export function completeAttempts(state: State, command: CompleteAttempts): Outcome {
   const outcome = applyReports(state, command.sessionId, command.results, complete)
@@ -273,47 +274,6 @@ function handOver(state: State, task: TaskRecord, lease: Lease, result: AttemptR
   changeTask(state, task, 'RUNNING', (t) => {
     t.lease = { ...lease, sessionId: noSession, deadlineMs, startedAtMs }
   })
-}
-
-/** Builds the result of an attempt whose receiver accepted it and never reported back (LEASE-6). */
-function buildUnreportedResult(
-  state: State,
-  task: TaskRecord,
-  { token, startedAtMs }: Lease,
-): AttemptResult {
-  return {
-    task: task.number,
-    token,
-    outcome: 'TIMED_OUT',
-    status: 202,
-    error: 'outcome unknown: the receiver took it over, and did not report in time',
-    response: new Uint8Array(0),
-    startedAtMs: startedAtMs ?? 0,
-    endedAtMs: state.atMs,
-    retryAfterMs: 0,
-    jitter: deriveJitter(task),
-    details: { kind: 'TIMEOUT', errorType: '', contentType: '', truncated: false },
-  }
-}
-
-/** Builds the result of an attempt whose worker said that it is stopping, and then fell silent. */
-function buildKilledResult(state: State, task: TaskRecord, lease: Lease): AttemptResult {
-  return {
-    ...buildUnreportedResult(state, task, lease),
-    outcome: 'BROKEN_OFF',
-    status: 0,
-    error: 'outcome unknown: its worker fell silent while it was stopping, and was probably killed',
-    startedAtMs: lease.grantedAtMs,
-    details: { kind: 'LEASE_LOST', errorType: '', contentType: '', truncated: false },
-  }
-}
-
-/**
- * Derives a backoff jitter from the task's number. The state machine has no source of randomness,
- * but tasks that fail together must not all retry at the same moment.
- */
-function deriveJitter({ number }: TaskRecord): number {
-  return ((number % 65_536) * 40_503) % 65_536
 }
 
 function buildAttemptDetails(
