@@ -17,6 +17,7 @@ from schedd._jobs.annotations import resolve_annotations
 from schedd._jobs.codecs import Codec, TypeMismatch, build_codec
 from schedd._jobs.producer import JobCall
 from schedd._outcomes import AttemptAborted, NonRetryableError, Snooze, convert_error_to_outcome
+from schedd._raised import unwrap_frozen
 from schedd._steps.causes import rebuild_cause
 from schedd._steps.effects import Plan, Request, Work
 from schedd._steps.errors import InvalidStep, StepFailed, StepPending, find_failed_step
@@ -105,7 +106,10 @@ class StepPlans:
         try:
             with self._task._output.steps.track(name, lambda: self._task._stop.cause is not None):
                 value = yield Work(work, step)
-        except Exception as error:
+        except Exception as caught:
+            error = unwrap_frozen(caught)
+            if not isinstance(error, Exception):
+                raise
             raise (yield from self._save_failure(name, error, report)) from error
         # A function that has read the stop signal may have returned early (CLIENT-25).
         if self._task._stop.was_read:
