@@ -316,13 +316,13 @@ async function operations({ page, client, dialog }: FailuresFixture): Promise<vo
   await page.getByRole('link', { name: /^Dry runs/ }).click()
   await page.getByRole('row', { name: /Delete tasks.* dry run 8 would change/ }).waitFor()
   const listed = await client.call('ListOperations', {})
-  // Each confirmation of a retry has made a dry run, to look for jobs that have compensated.
+  // The shown command and each confirmation of a retry have made a dry run of a redrive.
   const kinds = listed.operations
     .filter(({ kind, dryRun }) => !(dryRun && kind === 'OPERATION_KIND_REDRIVE'))
     .map(({ kind }) => kind.replace('OPERATION_KIND_', ''))
   assert.deepEqual(
     kinds,
-    ['DELETE_TASKS', 'CANCEL_TASKS', 'RUN_TASKS', 'REDRIVE', 'REDRIVE'],
+    ['DELETE_TASKS', 'CANCEL_TASKS', 'RUN_TASKS', 'REDRIVE'],
     'the newest first',
   )
 }
