@@ -12,7 +12,7 @@ import {
   type RunOutcome,
   type ScheduleLife,
 } from '../records/schedule-records.ts'
-import { unlistJittered } from '../schedules/jittered-runs.ts'
+import { uncountRun } from '../schedules/jittered-runs.ts'
 import { scheduleOf } from '../schedules/run-slots.ts'
 import { reviseSchedule, startBufferedRuns, updateScheduleEnd } from '../schedules/schedule-runs.ts'
 import { changeSchedule, ok, type State, withdrawTask } from '../state.ts'
@@ -103,17 +103,6 @@ export function withdrawFutureRun(state: State, task: TaskRecord): boolean {
   if (schedule === undefined || task.origin === undefined) return false
   const { nominalMs } = task.origin
   withdrawTask(state, task)
-  changeSchedule(state, schedule, (s) => {
-    const life = lifeOf(s)
-    const { counts } = life
-    s.firedCount -= 1
-    s.life = {
-      ...life,
-      ...unlistJittered(life, nominalMs),
-      runs: life.runs.filter((ms) => ms !== nominalMs),
-      runningCount: life.runningCount - 1,
-      counts: { ...counts, runs: counts.runs - 1, ownRuns: counts.ownRuns - 1 },
-    }
-  })
+  changeSchedule(state, schedule, (s) => uncountRun(s, nominalMs))
   return true
 }

@@ -129,6 +129,20 @@ export function updateJitteredRuns(
   updateScheduleLife(state, schedule, { jittered, buffer })
 }
 
+/** Forgets that one of the schedule's own runs has started. Call it inside `changeSchedule`. */
+export function uncountRun(schedule: ScheduleRecord, nominalMs: number): void {
+  const life = lifeOf(schedule)
+  const { counts } = life
+  schedule.firedCount -= 1
+  schedule.life = {
+    ...life,
+    ...unlistJittered(life, nominalMs),
+    runs: life.runs.filter((ms) => ms !== nominalMs),
+    runningCount: life.runningCount - 1,
+    counts: { ...counts, runs: counts.runs - 1, ownRuns: counts.ownRuns - 1 },
+  }
+}
+
 /** Moves the waiting runs to the front of the buffer, as if they had never started. */
 export function withdrawJitteredRuns(state: State, schedule: ScheduleRecord): void {
   for (const entry of lifeOf(schedule).jittered?.toReversed() ?? []) {
@@ -145,18 +159,13 @@ export function withdrawJitteredRuns(state: State, schedule: ScheduleRecord): vo
     withdrawTask(state, task)
     changeSchedule(state, schedule, (s) => {
       const life = lifeOf(s)
-      const { counts } = life
-      s.firedCount -= 1
+      uncountRun(s, nominalMs)
       s.life = {
-        ...life,
-        ...unlistJittered(life, nominalMs),
+        ...lifeOf(s),
         buffer: [
           { ...run, ...edit, ...identity, ...(listedTimes && { listedTimes }) },
           ...life.buffer,
         ],
-        runs: life.runs.filter((ms) => ms !== nominalMs),
-        runningCount: life.runningCount - 1,
-        counts: { ...counts, runs: counts.runs - 1, ownRuns: counts.ownRuns - 1 },
       }
       // This was the last run that `runsMax` allows. If it is skipped, another must take its place.
       if (hasReachedRunsMax(life) && !hasReachedRunsMax(s.life)) {
