@@ -63,8 +63,9 @@ export class StepFlow {
     this.#order.endTurn(ticket)
     this.#busyCount -= 1
     this.#hasHaltedBranch ||= !hasAnswer
+    const mayEnd = this.#hasHaltedBranch || this.#isStopped || this.#finish !== undefined
     // The handler gets a turn first, in which it may ask for its next step.
-    if (this.#busyCount === 0) setImmediate(() => this.#endIfIdle())
+    if (mayEnd && this.#busyCount === 0) setImmediate(() => this.#endIfIdle())
     if (!hasAnswer || this.#isStopped) return await new Promise(() => {})
     this.#order.noteAnswer(ticket, outcome.status === 'rejected')
     if (outcome.status === 'rejected') throw outcome.reason

@@ -29,8 +29,8 @@ export class StepStore {
   readonly #context: JobContext
   readonly #options: StoreOptions
   #outcomeCount = 0
-  /** Resolves in the turn of the event loop after the last outcome has been answered. */
-  #lastOutcome: Promise<void> = Promise.resolve()
+  /** The answer to the newest outcome, for as long as it is outstanding. */
+  #lastAnswer: Promise<unknown> | undefined
 
   constructor(client: SchedulerClient, context: JobContext, options: StoreOptions) {
     this.#client = client
@@ -39,9 +39,8 @@ export class StepStore {
   }
 
   async save(step: SavedStep): Promise<void> {
-    const request = { ...this.#identify(), ...step }
     const send: Send<unknown> = (sequence) =>
-      this.#persist(() => this.#client.call('SaveStep', { ...request, sequence }))
+      this.#persist(() => this.#client.call('SaveStep', this.#buildRequest(sequence, step)))
     const isOutcome = step.result !== undefined || step.failure?.permanent === true
     await (isOutcome ? this.#sendInOrder(send) : send(0))
     if (!step.uncaught) this.#options.onStored()
@@ -57,11 +56,12 @@ export class StepStore {
     const awaitsResult = options === undefined
     const created = await tracedCreate(input, (trace) => {
       const task = withTrace(taskToWire(input), trace)
-      const request = { ...this.#identify(), name, task, awaitsResult }
-      const send: Send<{ readonly taskId: string }> = (sequence) =>
-        this.#persist(() =>
-          planned.queues().send(() => this.#client.call('EnqueueStep', { ...request, sequence })),
+      const send: Send<{ readonly taskId: string }> = (sequence) => {
+        const request = this.#buildRequest(sequence, { name, task, awaitsResult })
+        return this.#persist(() =>
+          planned.queues().send(() => this.#client.call('EnqueueStep', request)),
         )
+      }
       return awaitsResult ? send(0) : this.#sendInOrder(send)
     })
     this.#options.onStored()
@@ -72,20 +72,28 @@ export class StepStore {
    * Answers in the order in which a replay will show the outcomes (CLIENT-46). Concurrent calls may
    * overtake each other, so they are numbered. An older cluster gets one at a time instead.
    */
-  #sendInOrder<T>(send: Send<T>): Promise<T> {
-    const earlier = this.#lastOutcome
+  async #sendInOrder<T>(send: Send<T>): Promise<T> {
+    const { acceptsSequence } = this.#options
+    // The handler gets a turn of the event loop to react to each answer.
+    const earlier = this.#lastAnswer?.then(awaitNextTurn, awaitNextTurn)
     this.#outcomeCount += 1
-    const sent = this.#options.acceptsSequence
-      ? send(this.#outcomeCount)
-      : earlier.then(() => send(0))
-    const answered = Promise.allSettled([earlier, sent]).then(() => sent)
-    this.#lastOutcome = answered.then(awaitNextTurn, awaitNextTurn)
-    return answered
+    const sendNow = (): Promise<T> => send(acceptsSequence ? this.#outcomeCount : 0)
+    let answer: Promise<T>
+    if (earlier === undefined) answer = sendNow()
+    else if (acceptsSequence) answer = sendNow().finally(() => earlier)
+    else answer = earlier.then(sendNow)
+    this.#lastAnswer = answer
+    try {
+      return await answer
+    } finally {
+      if (this.#lastAnswer === answer) this.#lastAnswer = undefined
+    }
   }
 
-  #identify() {
-    const { task, fencingToken } = this.#context
-    return { namespace: task.namespace, taskId: task.taskId, leaseToken: String(fencingToken) }
+  #buildRequest<Fields extends object>(sequence: number, fields: Fields) {
+    const { namespace, taskId } = this.#context.task
+    const leaseToken = String(this.#context.fencingToken)
+    return { namespace, taskId, leaseToken, sequence, ...fields }
   }
 
   /** Giving up would repeat the step's work, so a call is repeated while the attempt lasts. */
