@@ -74,7 +74,7 @@ export interface NodeCallTable {
   /** Asks the node to steal an attempt that the caller cannot send. */
   offerLease: Call<LeaseOffer, OfferAnswer>
   /** Tells the node that the caller has delivered such an attempt. */
-  reached: Call<{ destination: string; node: NodeId }, void>
+  reached: Call<{ destination: string; node: NodeId; isTrial?: boolean }, void>
   /** Sends a message of an alert, after the caller has failed to. */
   notify: Call<{ channel: string; notification: Notification; options: SendOptions }, SendResult>
   /** Asks whether the node would relay an attempt whose lease cannot move. */
@@ -110,6 +110,10 @@ export interface LeaseOffer {
   readonly group: RaftGroupId
   readonly destination: string
   readonly lease: OfferedLease
+  /** Whether the attempt may wait for a connection. Nodes of 0.10.0 ignore this and `trialOf`. */
+  readonly mayQueue?: boolean | undefined
+  /** The node that wants to be told if this request is answered (DIVERT-7). */
+  readonly trialOf?: NodeId | undefined
 }
 
 export interface OfferAnswer {
@@ -117,6 +121,8 @@ export interface OfferAnswer {
   readonly outcome: 'TAKEN' | 'BUSY' | 'REFUSED'
   /** True if the node has lately delivered to this destination what others could not. */
   readonly isReached: boolean
+  /** True if the node is BUSY because all its connections to the host are in use. */
+  readonly lacksConnection?: boolean
 }
 
 export interface StateHashAnswer {

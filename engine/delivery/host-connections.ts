@@ -107,6 +107,13 @@ export class HostConnections {
     return { ownLimit, end }
   }
 
+  /** Counts the further attempts at a host that would not have to wait for a connection. */
+  countFree(name: string): number {
+    const host = this.hosts.get(name)
+    const limit = this.resolveOwnLimit(name, host) ?? this.options.limits().connectionsPerOrigin
+    return Math.max(0, limit - (host?.inFlight ?? 0))
+  }
+
   recordLeaders(name: string, topic: string, leaders: PartitionLeaders): void {
     if (this.leadersOf(name, topic) === leaders) return
     setBounded(this.leaders, `${name} ${topic}`, leaders, hostLimits.hostsMax)

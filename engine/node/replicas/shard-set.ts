@@ -117,6 +117,10 @@ export class ShardSet {
         node.startedMetadata?.isCurrent === true
           ? await this.stealer.takeOffered(raftGroup, lease)
           : 'REFUSED',
+      connections: this.limits.connections,
+      limits: this.limits.view,
+      refund: ({ group, task }, heldMs) =>
+        this.shards.get(group)?.limits.permits?.refundStart(task, heldMs),
       warn: node.warn,
       onFatal: node.onFatal,
     })

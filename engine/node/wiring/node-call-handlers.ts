@@ -106,7 +106,8 @@ export function nodeCallHandlers(node: Node): NodeCallHandlers {
     openRelay: () => shards.relays.open(),
     pollRelay: (poll) => shards.relays.poll(poll),
     offerLease: (offer) => shards.egress.answerOffer(offer),
-    reached: (news) => shards.egress.acceptHelper(news.destination, news.node),
+    reached: (news) =>
+      shards.egress.reachability.note(news.destination).acceptHelper(news.node, news.isTrial),
     notify: async (message) => {
       if (node.leaderWork === undefined) throw createNotServedError('the metadata group')
       // The channel may just have been changed.
@@ -156,7 +157,7 @@ function buildNodeReport(node: Node, { disk, stateBytes }: DiskUsage): NodeRepor
       fingerprints: fingerprintSettings(node.config),
       proof: node.leaderWork?.backups.proof,
     },
-    findings: [...findings, ...shards.egress.listFindings()],
+    findings: [...findings, ...shards.egress.reachability.listFindings()],
     warnings: findings.map(({ text }) => text),
     attempts: shards.executing.status(),
     writeP99Ms: health.disk.times.p99Ms(),

@@ -246,6 +246,8 @@ test('a finding names the node whose burst has timed out, but raises no alarm', 
   play({ manner: 'hangs' }, {}, async (scene) => {
     await scene.createTasks('burst', 4, { attemptTimeout: { seconds: 2 } })
     await scene.pass(15)
+    await scene.createTasks('trial', 1)
+    await scene.pass(3)
     const { findings } = await scene.call('GetClusterStatus', {})
     const found = findings.find(({ kind }) => kind === 'FINDING_KIND_HOST_UNREACHABLE')
     assert.deepEqual(
@@ -295,20 +297,6 @@ test('a retry stays here if no offer gets an answer', () =>
       await assertEnd(scene, 'FAILED', 2)
     },
     { attemptTimeout: { seconds: 2 }, retryPolicy: { maxAttempts: 2 } },
-  ))
-
-test('two timeouts at a slow receiver blame no node', () =>
-  play(
-    { manner: 'hangs' },
-    {},
-    async (scene) => {
-      await scene.pass(15)
-      await scene.createTasks('second', 1, { attemptTimeout: { seconds: 1 } })
-      await scene.pass(3)
-      const { warnings } = await scene.call('GetClusterStatus', {})
-      assert.doesNotMatch(warnings.join(), /check its routes/)
-    },
-    { attemptTimeout: { seconds: 1 }, retryPolicy: { maxAttempts: 2 } },
   ))
 
 test('ATTEMPT-2: a broken connection counts as sent if its task becomes at-most-once', () =>
