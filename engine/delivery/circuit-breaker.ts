@@ -352,6 +352,18 @@ export class CircuitBreakers {
     for (const blamed of this.blame(host, permit, nowMs, end)) blamed.recordFailure(failure, nowMs)
   }
 
+  /** Compares the counters with the permits that all of the node's shards have. */
+  audit(permits: readonly HostPermit[]): void {
+    const localCount = permits.filter((one) => !one.isFreed && !one.isElsewhere).length
+    assert(localCount === this.inFlight, 'DISPATCH-2: the node counts its attempts')
+    for (const [name, own] of Map.groupBy(permits, ({ host }) => host)) {
+      const { permitCount, inFlight } = this.hosts.get(name) ?? {}
+      const isRight =
+        permitCount === own.length && inFlight === own.filter((one) => !one.isFreed).length
+      assert(isRight, 'DISPATCH-2: a host counts its attempts', () => name)
+    }
+  }
+
   /** Returns the circuits that a failure counts against. */
   private blame(host: Host, permit: HostPermit, nowMs: number, end?: AttemptEnd): Circuit[] {
     if (end?.routes === undefined) return [host.circuit]

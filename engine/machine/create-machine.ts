@@ -369,6 +369,22 @@ class ShardMachine implements Machine {
     leader.putBackSchedule(this.#state, key)
   }
 
+  auditDue(isFull: boolean): void {
+    leader.audit(this.#state, isFull)
+  }
+
+  rebuildDue(): void {
+    leader.rebuild(this.#state)
+  }
+
+  countWaitLists(type: WaitListType): number {
+    return this.#state.ready.countWaitLists(type)
+  }
+
+  listHeld(waitList: string): string[] {
+    return this.#state.ready.listHeld(waitList)
+  }
+
   takeChanges(): ChangeSet {
     return behind.takeChanges(this.#state)
   }

@@ -290,6 +290,10 @@ export interface Machine {
   /** Takes up to `limit` schedules whose next occurrence is due by `clockMs`. */
   takeDueSchedules(limit: number, asOfMs?: number): ScheduleRecord[]
   putBackSchedule(key: string): void
+  auditDue(isFull: boolean): void
+  rebuildDue(): void
+  countWaitLists(type: WaitListType): number
+  listHeld(waitList: string): string[]
 
   // ---- Flushing changes to disk.
   takeChanges(): ChangeSet

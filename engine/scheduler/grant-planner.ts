@@ -4,6 +4,7 @@
 // reached, and `startedMs` is the monotonic time at which the step began.
 //   LEADER-2. An executor sees a task only after its grant is committed and applied here.
 
+import { assert } from '#base/assert'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import {
   contentBytes,
@@ -63,6 +64,8 @@ export class GrantPlanner {
   /** True if this step found ready tasks, but other shards had taken all executor slots. */
   isWaitingItsTurn = false
   #isPeak = false
+  /** The executor's slots that this shard has reserved for the entry that it is proposing. */
+  #slotCount = 0
   readonly #options: LeaderSchedulerOptions
   readonly #leader: Leader
   readonly #contender: Contender
@@ -169,6 +172,7 @@ export class GrantPlanner {
     const isContested = machine.readyCount > 0 && this.#localLanes.begin(startedMs)
     const wanted = isContested ? Infinity : machine.readyCount
     const slots = this.#options.slots.reserve(Math.min(grantsPerEntryMax, wanted))
+    this.#slotCount += slots
     this.isWaitingItsTurn = slots === 0
     if (slots === 0) return undefined
     const granted: TaskRecord[] = []
@@ -182,7 +186,7 @@ export class GrantPlanner {
     // Older versions stored timers without marking those of worker tasks. Such tasks are only
     // recognised when they are taken above, so route them now.
     this.#routeWorkerTasks(asOfMs)
-    this.#options.slots.release(slots - granted.length)
+    this.#releaseSlots(slots - granted.length)
     return mergePlans([this.#planExpiry(expired), this.#planLeases(granted, startedMs)])
   }
 
@@ -207,6 +211,31 @@ export class GrantPlanner {
     return this.#waitTimeouts.plan(asOfMs)
   }
 
+  audit(isFull: boolean): void {
+    const { limits, replica } = this.#options
+    assert(this.#slotCount === 0, 'DISPATCH-2: a pass uses or returns the slots that it reserves')
+    replica.machine.auditDue(isFull)
+    limits.audit(isFull)
+    for (const queues of this.#resources) queues.audit(replica.machine, isFull)
+  }
+
+  /** Makes all due tasks ready again, and counts anew, as the leader of a new term would. */
+  rebuild(): void {
+    const { limits, replica, clock, wakeAt } = this.#options
+    this.follow()
+    this.#releaseSlots(this.#slotCount)
+    limits.reset()
+    for (const queues of this.#resources) queues.returnLostPermits()
+    replica.machine.rebuildDue()
+    this.lead()
+    wakeAt(clock.wallMs() + 1)
+  }
+
+  #releaseSlots(count: number): void {
+    this.#slotCount -= count
+    this.#options.slots.release(count)
+  }
+
   #planExpiry(keys: readonly string[]): WorkPlan | undefined {
     if (keys.length === 0) return undefined
     return createPlan([{ type: 'ExpireTasks', keys }], (error) => {
@@ -217,14 +246,14 @@ export class GrantPlanner {
 
   #planLeases(tasks: readonly TaskRecord[], startedMs: number): WorkPlan | undefined {
     if (tasks.length === 0) return undefined
-    const { session, slots, replica } = this.#options
+    const { session, replica } = this.#options
     const { sessionId } = session
     const keys = tasks.map((task) => task.key)
     this.#leader.onGrant(startedMs)
     const grant = commandToFields({ type: 'GrantLeases', sessionId, start: true, keys })
     const settle: WorkPlan['settle'] = (error, [, outcome]) => {
       const { machine } = replica
-      slots.release(keys.length)
+      this.#releaseSlots(keys.length)
       if (error !== undefined || outcome?.ok !== true) {
         for (const key of keys) machine.putBackReady(key)
         return

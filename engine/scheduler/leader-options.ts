@@ -6,6 +6,7 @@ import type { Holds } from '#engine/catalog/holds'
 import type { Slots } from '#engine/kernel/load/dispatch-window'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { RaftGroupHandle } from '#raft/host'
+import type { AuditOptions } from './auditor.ts'
 import type { ClockQuorum } from './clock-quorum.ts'
 import type { ExecutorSession } from './executor-session.ts'
 import type { LaneTurns } from './limits/lane-turns.ts'
@@ -17,7 +18,7 @@ import type { ScheduleCache } from './schedules/schedule-times.ts'
 import type { WorkStealingSource } from './work-stealing.ts'
 import type { WorkerMatcher } from './worker-matcher.ts'
 
-export interface LeaderSchedulerOptions {
+export interface LeaderSchedulerOptions extends AuditOptions {
   readonly handle: RaftGroupHandle
   readonly replica: ShardReplica
   readonly proposer: Proposer

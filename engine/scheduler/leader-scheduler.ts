@@ -11,6 +11,7 @@
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Command, Machine } from '#machine'
+import { Auditor } from './auditor.ts'
 import { ClockAdvancer } from './clock-advancer.ts'
 import { GrantPlanner } from './grant-planner.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
@@ -52,6 +53,7 @@ export class LeaderScheduler {
   private readonly stalls: StallWatch
   private readonly advancer: ClockAdvancer
   private readonly grants: GrantPlanner
+  private readonly auditor: Auditor
   private readonly schedules: ScheduleDriver
 
   constructor(options: LeaderSchedulerOptions) {
@@ -69,6 +71,7 @@ export class LeaderScheduler {
         this.grantedAtMs = startedMs
       },
     })
+    this.auditor = new Auditor(this.grants, options)
     this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns, holds })
     options.replica.listen({
       applied: (_entry, summary) => {
@@ -156,7 +159,7 @@ export class LeaderScheduler {
       this.stuckFromMs = nowMs === undefined ? startedMs : Infinity
       // Callers that requested work still get an empty answer.
       plan?.settle(undefined, [])
-      return
+      return this.audit()
     }
     this.inFlight = plan
     this.stuckFromMs = Math.min(this.stuckFromMs, startedMs + stuckAfterMs)
@@ -170,10 +173,15 @@ export class LeaderScheduler {
       if (error !== undefined) this.stalls.noteFailure()
       plan.settle(error, outcomes)
       this.grants.settle()
+      this.audit()
       // An applied entry triggers the next step by itself. After an error, wait briefly, because an
       // immediate retry would be refused again.
       if (error !== undefined) this.options.wakeAt(this.options.clock.wallMs() + afterRefusalMs)
     })
+  }
+
+  private audit(): void {
+    if (this.active) this.auditor.afterPass(this.options.replica.machine.taskCount)
   }
 
   /** After a rewind, the times that this leader has noted on the shard clock are too late. */

@@ -1,6 +1,7 @@
 // Builds a leader scheduler for a single-replica shard. A test passes the parts that it examines.
 // The others are real too, but limit nothing. No timers are set, so the test calls `pump`.
 
+import assert from 'node:assert/strict'
 import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import { ClockQuorum } from '#engine/scheduler/clock-quorum'
 import type { LeaderSchedulerOptions } from '#engine/scheduler/leader-options'
@@ -55,6 +56,7 @@ export function buildSoloLeader(own: OwnParts): LeaderScheduler {
     clusterLevel: () => 0,
     stepGapMsMax: Infinity,
     warn: () => {},
+    onMismatch: (message) => assert.fail(message),
     wakeAt: () => {},
     ...own,
   })

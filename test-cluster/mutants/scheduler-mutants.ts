@@ -268,8 +268,8 @@ export const schedulerMutants: readonly Mutant[] = [
     id: 'slots-released-twice',
     rule: 'S-14',
     file: 'engine/scheduler/grant-planner.ts',
-    find: 'slots.release(keys.length)',
-    replace: 'slots.release(2 * keys.length)',
+    find: 'this.#releaseSlots(keys.length)',
+    replace: 'this.#releaseSlots(2 * keys.length)',
     effect: 'the executor takes more than it can do (Dapr 1.18.3)',
   },
   {

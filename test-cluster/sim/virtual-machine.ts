@@ -12,6 +12,7 @@ import type { NodeConfig } from '#engine/kernel/config'
 import type { NodeEnvironment } from '#engine/node/process/environment'
 import type { SchedNode } from '#engine/node/node'
 import type { NodeEvent } from '#engine/node/process/node-events'
+import { rebuildWarning } from '#engine/node/replicas/assemble-shard'
 import { openNode } from '#engine/node/open-node'
 import type { LogStore } from '#raft/host/ports'
 import type { DataDirectoryRequest } from '#storage'
@@ -79,6 +80,8 @@ export class VirtualMachine {
   utilization = 0
   /** True if another program has nearly filled the disk. */
   isDiskFull = false
+  /** A test that damages a leader's state collects the mismatches here. Others are violations. */
+  mismatches: string[] | undefined
   private hasProcessor = true
   startCount = 0
   /** The true times at which its processes ended. */
@@ -359,6 +362,7 @@ export class VirtualProcess {
     return {
       clock,
       random,
+      auditsFully: process.env['SCHEDD_SIM_AUDIT'] !== '0',
       ...(sim.location && { backups: sim.location.seenBy(this) }),
       ...(backlog && { backlogBudget: () => backlog }),
       ...(idleConnectionsMax !== undefined && { idleConnectionsMax: () => idleConnectionsMax }),
@@ -431,6 +435,11 @@ export class VirtualProcess {
     if (event.type === 'restart' || event.type === 'removed') {
       void this.stop().then(() => event.type === 'removed' || this.machine.startLater(0))
       return
+    }
+    if (event.type === 'warning' && event.message === rebuildWarning) {
+      const mismatch = `${this.machine.name}: ${JSON.stringify(event.fields)}`
+      if (this.machine.mismatches === undefined) this.sim.violated(mismatch)
+      else this.machine.mismatches.push(mismatch)
     }
     if (event.type !== 'fatal') return
     this.hasFailed = true

@@ -150,6 +150,11 @@ export class FairQueue {
     })
   }
 
+  listAll(): number[] {
+    const places = [...this.#queues.values()].flatMap(({ keys }) => [...keys.values()])
+    return places.flatMap((place) => this.#listIds(place, Infinity))
+  }
+
   checkInvariants(): void {
     for (const { keys, count, name } of this.#queues.values()) {
       const linked = [...keys.values()].flatMap((place) =>

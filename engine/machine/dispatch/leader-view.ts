@@ -9,6 +9,7 @@
 // `asOfMs` is the time that a majority of clocks has reached. It is earlier than the shard clock if
 // that has run ahead, and whatever is due only by the shard clock is then put aside (PRESENT-2).
 
+import { assert } from '#base/assert'
 import { isKnownStale } from '../timers/clock.ts'
 import type { DueRow } from '../machine.ts'
 import { enqueueInOrder, holdForTurn, isOutOfTurn } from './ordering-waits.ts'
@@ -29,7 +30,7 @@ import {
 import type { TimingWheel } from '../timers/timing-wheel.ts'
 import type { ReadyLanes } from './ready.ts'
 import { agedShareOneIn } from './turns.ts'
-import { buildApartGroupName } from './wait-list.ts'
+import { buildApartGroupName, orderWaitList } from './wait-list.ts'
 import { qualifyQueue } from '../qualified-name.ts'
 import { computeEarliestStartMs } from '../tasks/wrong-times.ts'
 
@@ -321,4 +322,36 @@ function restoreScheduleTimer(state: State, schedule: ScheduleRecord): void {
 function isDue(schedule: ScheduleRecord, asOfMs: number): boolean {
   const dueMs = scheduleDueMs(schedule)
   return dueMs > 0 && dueMs <= asOfMs
+}
+
+export function audit(state: State, isFull: boolean): void {
+  state.ready.audit()
+  if (!isFull) return
+  state.ready.checkInvariants()
+  const [lost] = listLostTasks(state)
+  assert(lost === undefined, 'DISPATCH-1: a due task is queued', () => lost?.key)
+  for (const key of state.ready.listHeld(orderWaitList)) {
+    const task = state.tasks.readMemory(key)
+    const isBlocked = task === undefined || isOutOfTurn(state, task, state.order.lastDueMs)
+    assert(
+      isBlocked,
+      'DISPATCH-3: a task waits for its ordering key only behind another',
+      () => key,
+    )
+  }
+}
+
+export function rebuild(state: State): void {
+  for (const key of state.ready.reset()) putBackReady(state, key)
+  for (const task of listLostTasks(state)) restoreTaskTimer(state, task)
+}
+
+/** Lists the due tasks that are in no wheel or lane. It sees only the records in memory. */
+function listLostTasks({ tasks, timers, ready, clockMs }: State): TaskRecord[] {
+  const untilMs = Math.min(clockMs, timers.loadedUntilMs - 1)
+  const unqueued = tasks.inMemory().filter((task) => isReady(task, untilMs) && !ready.has(task.key))
+  if (unqueued.length === 0) return []
+  const rows = [...timers.fire.rows(), ...timers.aheadOfPresent.rows()]
+  const timed = new Set(rows.map(({ key }) => key))
+  return unqueued.filter((task) => !timed.has(task.key) && !timers.mayBeOnDisk(timerOfTask(task)))
 }

@@ -51,6 +51,9 @@ export class ReadyLanes {
   readonly #namesByType: Partial<Record<WaitListType, Set<string>>> = {}
   /** The `home` lane of each held key. */
   readonly #homes = new NumberColumn()
+  #heldCount = 0
+  /** A key that was held without being taken first. The next audit reports it. */
+  #strayKey: string | undefined
   /** Called with the id of each key that leaves a wait list. */
   onUnhold: (id: number) => void = () => {}
   /** Called for each task's timer that is taken from the timing wheel. */
@@ -132,9 +135,12 @@ export class ReadyLanes {
 
   /** Moves a taken key to the wait list `name`. */
   hold(key: string, name: string, { lane, share, home = lane, isFirst }: QueuePosition): void {
-    const origin = this.#taken.get(key)
-    assert(origin !== undefined, 'READY-1: only a taken key is held', () => key)
-    this.#taken.delete(key)
+    const origin = this.releasedFrom(key)
+    if (!this.#taken.delete(key)) {
+      this.#strayKey = key
+      this.leave(key)
+    }
+    this.#heldCount += 1
     let waitList = this.#waitLists.get(name)
     if (waitList === undefined) {
       waitList = new Lanes(name, this.storage)
@@ -167,6 +173,14 @@ export class ReadyLanes {
   /** The non-empty wait lists, optionally only those of one type. */
   waitLists(type?: WaitListType): string[] {
     return [...(type === undefined ? this.#waitLists.keys() : this.#namesOf(type))]
+  }
+
+  countWaitLists(type: WaitListType): number {
+    return this.#namesOf(type).size
+  }
+
+  listHeld(waitList: string): string[] {
+    return (this.#waitLists.get(waitList)?.listAll() ?? []).map((id) => this.ids.keyOf(id))
   }
 
   #namesOf(type: WaitListType): Set<string> {
@@ -249,6 +263,27 @@ export class ReadyLanes {
     this.leave(key)
   }
 
+  /** Moves all held keys to the front of their ready lanes, and returns the taken keys. */
+  reset(): string[] {
+    for (const waitList of this.#waitLists.values()) {
+      for (const id of waitList.listAll().reverse()) {
+        const [key, home] = [this.ids.keyOf(id), this.#homes.get(id)]
+        const { name, weight, queue } = this.#remove(id)
+        this.add(key, home, { among: parseQueueOfGroup(queue.name), key: name, weight }, true)
+      }
+    }
+    this.size = this.#lanes.size
+    this.#heldCount = 0
+    this.#strayKey = undefined
+    return [...this.#taken.keys()].reverse()
+  }
+
+  audit(): void {
+    assert(this.#strayKey === undefined, 'READY-1: only a taken key is held', () => this.#strayKey)
+    assert(this.#taken.size === 0, 'DISPATCH-1: a pass leases or returns the tasks that it takes')
+    assert(this.size + this.#heldCount === this.ids.size, 'DISPATCH-1: a key is ready or held')
+  }
+
   checkInvariants(): void {
     this.#lanes.checkInvariants()
     assert(this.#lanes.size === this.size, 'the lanes count their keys')
@@ -280,6 +315,7 @@ export class ReadyLanes {
     this.ids.delete(id)
     if (lane.waitList === '') this.size -= 1
     else {
+      this.#heldCount -= 1
       if (lane.size === 0 && this.heldCount(lane.waitList) === 0) {
         this.#waitLists.delete(lane.waitList)
         this.#namesOf(waitListTypeOf(lane.waitList)).delete(lane.waitList)
@@ -315,6 +351,10 @@ class Lanes {
       if ((this.#queues[lane]?.size ?? 0) > 0) lanes.push(lane)
     }
     return lanes
+  }
+
+  listAll(): number[] {
+    return this.#queues.flatMap((queue) => queue?.listAll() ?? [])
   }
 
   queue(lane: number): FairQueue {

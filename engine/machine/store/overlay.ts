@@ -307,7 +307,9 @@ export class Overlay<
 
   /** Returns every record in memory, for invariant checks. */
   inMemory(): R[] {
-    return [...this.#slots.values()].flatMap(({ record }) => record ?? [])
+    const records: R[] = []
+    for (const { record } of this.#slots.values()) if (record !== undefined) records.push(record)
+    return records
   }
 
   checkInvariants(): void {

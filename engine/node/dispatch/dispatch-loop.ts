@@ -33,6 +33,8 @@ export class DispatchLoop {
   /** Runs of schedules have a window of their own, or a backlog of tasks would hold them up. */
   readonly scheduleWindow: DispatchWindow
   readonly producerWait: ProducerWait
+  /** How often an audit has made one of this node's leaders rebuild its state. */
+  rebuildCount = 0
   readonly #node: Node
   readonly #shards: Shards
   #isWakeScheduled = false

@@ -471,6 +471,8 @@ function sourceOf(
   readonly source: WorkStealingSource
   readonly order: (nodeId: number, count: number) => Promise<number | string>
 } {
+  // The real scheduler must rest, or its audit would miss the tasks that the test has taken.
+  replica.bind(handle, () => {})
   const source = new WorkStealingSource({
     handle,
     machine: () => replica.machine,

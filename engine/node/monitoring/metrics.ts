@@ -114,6 +114,11 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
     'Attempts that peers took because this node could not send them, or had timed out',
     shards.egress.movedCount,
   )
+  page.counter(
+    'schedd_dispatch_rebuilds_total',
+    'Times that a leader found a mismatch in its accounts and rebuilt them, which is a bug',
+    shards.dispatch.rebuildCount,
+  )
   page.gauge('schedd_cluster_paused', '1 while the cluster is paused', Number(pause !== null))
   page.gauge(
     'schedd_cluster_shards',

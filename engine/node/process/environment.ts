@@ -62,6 +62,8 @@ export interface NodeEnvironment {
    * connect directly.
    */
   readonly route?: Route
+  /** Whether leaders check every waiting task after a pass, instead of only their counters. */
+  readonly auditsFully?: boolean
   /** Records tracing spans. If it is absent, tracing is off. */
   readonly tracer?: TaskTracer | undefined
   /**

@@ -28,6 +28,9 @@ import type { SlowStart } from '../dispatch/slow-start.ts'
 import type { DispatchLoop } from '../dispatch/dispatch-loop.ts'
 import type { LeaseUpkeep, RunningShard } from './lease-upkeep.ts'
 
+export const rebuildWarning =
+  'a leader has miscounted its due tasks, and sorts them again: please report this bug'
+
 /** The parts that exist once for all shards of a node. */
 interface SharedParts {
   readonly node: NodeContext
@@ -82,7 +85,7 @@ export function assembleShard(
   const proposer = createProposer(shared, handle, replica)
   const session = shared.executing.sessionWith(raftGroup)
   const limits = shared.limits.createShardLimits(raftGroup, replica, proposer, pump)
-  const { hosts, keys } = shared.limits.createResourceQueues()
+  const { hosts, keys } = shared.limits.createResourceQueues(raftGroup)
   const sources = createWorkSources(shared, handle, replica, { pump, wakeAt, limits, keys })
   const scheduler = new LeaderScheduler({
     ...sources,
@@ -107,6 +110,11 @@ export function assembleShard(
     schedules: shared.schedules,
     allowsOwedRuns: () => node.allows('owedRuns'),
     warn: node.warn,
+    auditNode: node.environment.auditsFully === true ? () => shared.limits.audit() : undefined,
+    onMismatch: (mismatch) => {
+      dispatch.rebuildCount += 1
+      node.warn(rebuildWarning, { shard: raftGroup, mismatch })
+    },
     wakeAt,
   })
   replica.bind(handle, () => scheduler.active && pump())

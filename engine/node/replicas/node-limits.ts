@@ -2,7 +2,7 @@
 // the connections to hosts, and the circuit breakers. Each shard's access to them is created here.
 
 import type { RaftGroupId } from '#base/brand'
-import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
+import { CircuitBreakers, type HostPermit } from '#engine/delivery/circuit-breaker'
 import { HostConnections } from '#engine/delivery/host-connections'
 import type { Proposer } from '#engine/scheduler/proposer'
 import { BucketStore } from '#engine/scheduler/limits/bucket-store'
@@ -31,6 +31,8 @@ export class NodeLimits {
     perHostMax: Infinity,
   })
   readonly #hostTurns = new Map<string, LaneTurns>()
+  /** The permits that each shard has from the two kinds of breakers. */
+  readonly #permits = new Map<RaftGroupId, Record<'hosts' | 'keys', ReadonlySet<HostPermit>>>()
   readonly #options: NodeContext
   readonly #shards: ShardCallbacks
 
@@ -94,10 +96,13 @@ export class NodeLimits {
   }
 
   /** Creates the queues in which one shard's tasks wait for hosts and for concurrency keys. */
-  createResourceQueues(): { readonly hosts: ResourceQueues; readonly keys: ResourceQueues } {
+  createResourceQueues(raftGroup: RaftGroupId): {
+    readonly hosts: ResourceQueues
+    readonly keys: ResourceQueues
+  } {
     const monotonicMs = (): number => this.#options.clock.monotonicMs()
     const options = { monotonicMs, onRoom: this.#shards.onRoom }
-    return {
+    const queues = {
       hosts: new ResourceQueues({
         ...options,
         breakers: this.hostBreakers,
@@ -106,6 +111,14 @@ export class NodeLimits {
       }),
       keys: new ResourceQueues({ ...options, breakers: this.#keyBreakers, of: concurrencyKeys }),
     }
+    this.#permits.set(raftGroup, { hosts: queues.hosts.outstanding, keys: queues.keys.outstanding })
+    return queues
+  }
+
+  audit(): void {
+    const shards = [...this.#permits.values()]
+    this.hostBreakers.audit(shards.flatMap(({ hosts }) => [...hosts]))
+    this.#keyBreakers.audit(shards.flatMap(({ keys }) => [...keys]))
   }
 
   createWaitReasons(

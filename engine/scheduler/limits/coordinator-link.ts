@@ -73,6 +73,11 @@ export class CoordinatorLink<D extends Demand> {
     this.uses = options.uses
   }
 
+  /** Whether an answer or a heartbeat will lead to another report. */
+  get isAwake(): boolean {
+    return this.isSending || this.#heartbeat !== undefined
+  }
+
   stop(): void {
     this.#isStopped = true
     this.#heartbeat?.cancel()

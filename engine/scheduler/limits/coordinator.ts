@@ -4,6 +4,7 @@
 //   LIMIT-3. A new coordinator gives out no slot until every shard has reported its attempts, or
 //       has missed `missedHeartbeatsMax` heartbeats.
 
+import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import type { Clock, Timer } from '#base/clock'
 import { AllowanceClient, type AllowanceRoutes } from './allowance-client.ts'
@@ -112,6 +113,16 @@ export class Coordinator {
     const { clock } = this.#options
     if (this.#refill === undefined || clock.expect === undefined) return
     clock.expect(clock.wallMs() + Math.max(1, this.#refill.atMs - clock.monotonicMs()))
+  }
+
+  audit(isFull: boolean): void {
+    this.#ledger.audit()
+    const refillAtMs = this.#refill?.atMs ?? Infinity
+    assert(refillAtMs <= this.#ledger.nextRefillMs, 'DISPATCH-3: a timer awaits the next token')
+    if (!isFull) return
+    const accounts = [...this.#accounts.values()]
+    this.#ledger.auditScopes([this.#queue, ...accounts].flatMap((holder) => holder.listUses()))
+    for (const account of accounts) account.audit()
   }
 
   /** Tells the shards whose unspent permits may hold up a more urgent task (LIMIT-37). */

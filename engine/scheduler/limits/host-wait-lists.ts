@@ -2,6 +2,7 @@
 // until an attempt to that host ends, or until time may have made room.
 //   LIMIT-36. A step visits only the wait lists that are awake, so blocked hosts do not slow it.
 
+import { assert } from '#base/assert'
 import { Heap, type HeapItem } from '#base/heap'
 import type { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import type { Machine, TaskRecord } from '#machine'
@@ -80,6 +81,15 @@ export class HostWaitLists {
       else if (this.#releaseFrom(list, machine, limit, nowMs)) inMs = retryMs
     }
     return Math.min(inMs, this.#nextWakeMs - nowMs)
+  }
+
+  audit(waitLists: readonly string[]): void {
+    const count = this.#awake.size + this.#asleep.size
+    assert(count === this.#lists.size, 'DISPATCH-3: a wait list is awake or has a timer')
+    for (const name of waitLists) {
+      const wakeAtMs = this.#lists.get(name)?.wakeAtMs ?? Infinity
+      assert(wakeAtMs < Infinity, 'DISPATCH-3: a wait list of a host wakes up', () => name)
+    }
   }
 
   get #nextWakeMs(): number {

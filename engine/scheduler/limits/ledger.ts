@@ -5,6 +5,7 @@
 //   LIMIT-40. A blocked scope is not looked at until a token is due, a slot is freed or a limit
 //       changes. An unused scope leaves memory even if its stored bucket has yet to fill.
 
+import { assert } from '#base/assert'
 import type { Clock } from '#base/clock'
 import { Heap, type HeapItem } from '#base/heap'
 import type { AllowanceClient } from './allowance-client.ts'
@@ -63,6 +64,8 @@ export class Ledger {
   readonly #refills = new Heap<Balance>((a, b) => a.refillAtMs - b.refillAtMs)
   /** The stored buckets that have got tokens back, or another limit, since they were written. */
   readonly #changed = new Set<LimitScope>()
+  /** A scope that has got back more than it gave out. The next audit reports it. */
+  #overpaid: LimitScope | undefined
   #sweepCursor: Iterator<Balance, undefined> | undefined
 
   constructor(options: LedgerOptions) {
@@ -127,6 +130,7 @@ export class Ledger {
       balance.bucket.refill(limit, this.#options.clock.monotonicMs(), balance.unspent)
     balance.used += change.used
     balance.unspent += change.unspent
+    if (balance.used < 0 || balance.unspent < 0) this.#overpaid = scope
     this.allowances?.track(scope)
     if (balance.wait?.kind === 'concurrency') this.#wake(balance)
   }
@@ -216,6 +220,24 @@ export class Ledger {
     const balance = this.#balanceOf(scope)
     balance.bucket.resumeRamp(rampMs, nowMs)
     this.#wake(balance)
+  }
+
+  isWaiting(scope: LimitScope, waiter: Waiter): boolean {
+    return this.#balances.get(scope)?.wait?.waiters.has(waiter) === true
+  }
+
+  audit(): void {
+    assert(this.#overpaid === undefined, 'DISPATCH-2: a permit returns once', () => this.#overpaid)
+  }
+
+  auditScopes(uses: readonly (readonly [LimitScope, number])[]): void {
+    const sums = new Map<LimitScope, number>()
+    for (const [scope, count] of uses) sums.set(scope, (sums.get(scope) ?? 0) + count)
+    for (const { scope, used, wait, heapIndex } of this.#balances.values()) {
+      assert(used === (sums.get(scope) ?? 0), 'DISPATCH-2: a used slot has a holder', () => scope)
+      const needsRefill = wait?.kind === 'rate' && this.allowances === undefined
+      assert(!needsRefill || heapIndex >= 0, 'DISPATCH-3: an empty bucket refills', () => scope)
+    }
   }
 
   #check({ scope, used, unspent, bucket }: Balance): LimitKind | undefined {

@@ -6,6 +6,7 @@
 //       nothing of another, unless other tasks keep both full in turn. Its set may then keep one
 //       unit for a short time, since it would otherwise never find both free.
 
+import { assert } from '#base/assert'
 import type { Clock } from '#base/clock'
 import { Turns } from '#machine'
 import { type Line, LineSet } from '../waiting/line-set.ts'
@@ -191,6 +192,20 @@ export class PermitQueue {
       line.owner.grant(line)
       if (lineSet.scopes.length === 0) this.#setAsideRestOfKey(line)
     }
+  }
+
+  listUses(): (readonly [LimitScope, number])[] {
+    return Array.from(this.#kept.values(), ({ scope }) => [scope, 1])
+  }
+
+  auditLine(line: QueuedLine): void {
+    const { lineSet, owner, keyScope = '' } = line
+    const willWake =
+      line.countInSet === 0
+        ? owner.waiters.has(line) || this.#ledger.isWaiting(keyScope, line)
+        : this.#open.has(lineSet) ||
+          lineSet.scopes.some((scope) => this.#ledger.isWaiting(scope, lineSet))
+    assert(willWake, 'DISPATCH-3: a blocked line waits for one of its limits', () => line.scopes)
   }
 
   /**

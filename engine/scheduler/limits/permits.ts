@@ -9,6 +9,7 @@
 // without a free worker take nothing from a limit. If the line is refused, it queues too, and then
 // offers workers only as many tasks as it has permits.
 
+import { assert } from '#base/assert'
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, type Timer, waitAtMost } from '#base/clock'
 import { isWaiting, type Machine, namespaceOf, type TaskRecord, waitListKey } from '#machine'
@@ -46,6 +47,8 @@ const turnMsMax = 5_000
 export interface PermitsOptions {
   readonly shard: RaftGroupId
   readonly term: number
+  /** The reports are numbered from here. */
+  readonly firstSequence: number
   readonly view: LimitView
   readonly clock: Clock
   readonly machine: Machine
@@ -230,6 +233,36 @@ export class Permits {
 
   listWaits(queue?: string): WaitCount[] {
     return this.#waits.list(queue)
+  }
+
+  audit(isFull: boolean): void {
+    const { size } = this.#unspent
+    assert(this.#planned.length === 0, 'DISPATCH-2: a spent permit ends with its entry')
+    assert(size === 0 || this.#expiry !== undefined, 'DISPATCH-3: unspent permits expire')
+    let [unspentCount, demandCount] = [0, 0]
+    for (const link of this.#links.values()) {
+      unspentCount += link.unspentCount
+      demandCount += link.demands.size
+      const willReport = link.demands.size === 0 || link.isAwake || this.#isReportPlanned
+      assert(willReport, 'DISPATCH-3: a shard with waiting lines keeps reporting')
+      if (isFull) link.uses.audit([...this.#unspent].filter(({ demand }) => demand.link === link))
+    }
+    assert(unspentCount === size, 'DISPATCH-2: each unspent permit is reported')
+    assert(demandCount === this.#demands.size, 'DISPATCH-3: each waiting line has a coordinator')
+    if (!isFull) return
+    const offered = [...this.#demands.values()].flatMap((demand) => demand.offered)
+    assert(
+      offered.length + this.#byTask.size === size,
+      'DISPATCH-2: a task or a line has each permit',
+    )
+  }
+
+  auditLine(line: TaskLine): void {
+    if (line.handler !== undefined && line.offeredMax === Infinity) return
+    const demand = this.#demands.get(line)
+    const isReported =
+      demand?.isQueued === true && (!demand.hasChanged || demand.link.changed.has(demand))
+    assert(isReported, 'DISPATCH-3: the coordinator hears of a limited line', () => line.name)
   }
 
   // ---- reports and answers
@@ -446,11 +479,18 @@ export class Permits {
   #linkTo(home: RaftGroupId): Link {
     const known = this.#links.get(home)
     if (known !== undefined) return known
-    const { shard, term, clock, view, machine, send } = this.#options
+    const { shard, term, clock, view, machine, send, firstSequence } = this.#options
     const link: Link = new CoordinatorLink({
       clock,
       uses: new ScopeUses(view, machine),
-      send: (report) => send(home, { ...report, shard, term, clockMs: machine.clockMs }),
+      send: (report) =>
+        send(home, {
+          ...report,
+          sequence: firstSequence + report.sequence,
+          shard,
+          term,
+          clockMs: machine.clockMs,
+        }),
       onAnswer: (answer) => this.#takeAnswer(link, answer),
       wake: () => this.planReports(),
     })

@@ -12,6 +12,7 @@
 //   LIMIT-31. A prompt success on this node makes room at its host at once, before its
 //       result is committed. Otherwise slow commits would leave the host's connections idle.
 
+import { assert } from '#base/assert'
 import { SlotMap } from '#base/slot-map'
 import type {
   AttemptEnd,
@@ -112,6 +113,9 @@ export class ResourceQueues {
   /** The permits of grants that are planned or proposed, keyed by task key. */
   private readonly planned = new SlotMap<string, Permit>()
   private readonly leased = new SlotMap<string, LeasedPermit>()
+  /** All permits that the breakers have given to this shard, whether or not a task has them. */
+  readonly outstanding: Set<HostPermit> = new Set()
+  private hasReturnedTwice = false
   /** The keys of the tasks in `leased` whose leases have changed since the last step. */
   private changedKeys: string[] = []
   /** The machines that report those changes. A replaced one must not be kept in memory. */
@@ -203,7 +207,7 @@ export class ResourceQueues {
     for (const { key, permit, task, token } of ended) {
       if (machine.leaseTokenOf(task) === token) {
         // The receiver has responded and continues asynchronously (LIMIT-12).
-        this.breakers.leave(permit, 'ANSWERED', nowMs)
+        this.leave(permit, 'ANSWERED', nowMs)
         continue
       }
       const record = machine.readTask(key)
@@ -216,7 +220,7 @@ export class ResourceQueues {
       const isReplacedRun = record?.origin !== undefined && record.extra?.isReplaced === true
       const wasAborted = isReplacedRun && signal === 'SILENT'
       const end = record && attempt && this.describeEnd(permit.host, record, attempt, signal)
-      this.breakers.leave(permit, wasAborted ? 'NONE' : signal, nowMs, end)
+      this.leave(permit, wasAborted ? 'NONE' : signal, nowMs, end)
       if (record && attempt && signal === 'ANSWERED')
         this.noteResponse(permit.host, record, attempt, nowMs)
     }
@@ -319,7 +323,41 @@ export class ResourceQueues {
 
   private drop({ key, permit }: Permit): void {
     if (this.leased.get(key)?.permit === permit) this.leased.delete(key)
-    this.breakers.leave(permit, 'NONE', this.monotonicMs())
+    this.leave(permit, 'NONE', this.monotonicMs())
+  }
+
+  private leave(permit: HostPermit, signal: HostSignal, nowMs: number, end?: AttemptEnd): void {
+    if (this.outstanding.delete(permit)) this.breakers.leave(permit, signal, nowMs, end)
+    else this.hasReturnedTwice = true
+  }
+
+  audit(machine: Machine, isFull: boolean): void {
+    const { leased, lists, of } = this
+    assert(!this.hasReturnedTwice, 'DISPATCH-2: a connection is returned once')
+    assert(leased.size === this.outstanding.size, 'DISPATCH-2: a lease holds each used connection')
+    assert(
+      machine.countWaitLists(of.type) <= (lists?.size ?? 0),
+      'DISPATCH-3: hosts know who waits',
+    )
+    lists?.audit(isFull ? machine.waitLists(of.type) : [])
+    if (!isFull) return
+    const changed = new Set(this.changedKeys)
+    const tokens = new Map(Array.from(machine.leases(), ({ key, token }) => [key, token]))
+    for (const { key, token } of leased.values()) {
+      const willEnd = tokens.get(key) === token || changed.has(key)
+      assert(willEnd, 'DISPATCH-2: the end of a lease frees its connection', () => key)
+    }
+  }
+
+  /** Frees the connections that no attempt holds. Call it after `follow`. */
+  returnLostPermits(): void {
+    for (const one of this.leased.filter(({ permit }) => !this.outstanding.has(permit)))
+      this.drop(one)
+    const lost = new Set(this.outstanding)
+    for (const { permit } of this.leased.values()) lost.delete(permit)
+    for (const permit of lost) this.leave(permit, 'NONE', this.monotonicMs())
+    this.changedKeys = [...this.leased.keys()]
+    this.hasReturnedTwice = false
   }
 
   /** Whether this step has used up its budget for moving tasks to wait lists. */
@@ -409,8 +447,9 @@ export class ResourceQueues {
     if (host === '') return
     const route = this.findRoute(task, host)
     const permit = this.breakers.enter(host, this.monotonicMs(), route)
-    if (permit !== undefined)
-      this.planned.set(task.key, { key: task.key, permit, task: task.number })
+    if (permit === undefined) return
+    this.outstanding.add(permit)
+    this.planned.set(task.key, { key: task.key, permit, task: task.number })
   }
 
   /** Keeps a running task's permit for the new lease that the planned entry grants (STEAL-6). */
@@ -436,7 +475,7 @@ export class ResourceQueues {
   settleGrants(machine: Machine): void {
     for (const { key, permit, task } of this.planned.values()) {
       const token = machine.leaseTokenOf(task)
-      if (token === undefined) this.breakers.leave(permit, 'NONE', this.monotonicMs())
+      if (token === undefined) this.leave(permit, 'NONE', this.monotonicMs())
       else this.leased.set(key, { key, permit, task, token })
     }
     this.planned.clear()

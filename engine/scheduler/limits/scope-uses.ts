@@ -3,6 +3,7 @@
 //   LIMIT-35. A report looks only at the scopes in which a lease or a permit has come or gone, so
 //       its cost does not depend on how many keys wait or run.
 
+import { assert } from '#base/assert'
 import type { Machine } from '#machine'
 import type { LimitScope, LimitView } from './limit-view.ts'
 import type { ScopeUse } from './permit-calls.ts'
@@ -78,6 +79,18 @@ export class ScopeUses {
     }
     this.#touched.clear()
     return changes
+  }
+
+  audit(permits: readonly { readonly scopes: readonly LimitScope[] }[]): void {
+    const { unspent, planned } = this.#permits
+    const byScope = Map.groupBy(
+      permits.flatMap(({ scopes }) => scopes),
+      (scope) => scope,
+    )
+    assert(planned.size === 0 && unspent.size === byScope.size, 'DISPATCH-2: only permits count')
+    for (const [scope, { length }] of byScope) {
+      assert(unspent.get(scope) === length, 'DISPATCH-2: a scope counts its permits', () => scope)
+    }
   }
 
   /** The leases are counted and not the spent permits, since an earlier leader granted some. */

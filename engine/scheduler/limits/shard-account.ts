@@ -142,6 +142,18 @@ export class ShardAccount implements LineOwner {
     for (const scope of this.#uses.keys()) this.#setUse(scope, unused)
   }
 
+  /** Lists the slots that the shard has reported, or has yet to fetch. */
+  listUses(): (readonly [LimitScope, number])[] {
+    const granted = [...this.#grants.values()].flatMap(({ scopes, count }) =>
+      scopes.map((scope) => [scope, count] as const),
+    )
+    return [...granted, ...Array.from(this.#uses, ([scope, { used }]) => [scope, used] as const)]
+  }
+
+  audit(): void {
+    for (const line of this.#lines.values()) this.#queue.auditLine(line)
+  }
+
   #setUse(scope: LimitScope, { used, unspent }: ScopeUse): void {
     const before = this.#uses.get(scope) ?? unused
     if (used === 0) this.#uses.delete(scope)

@@ -87,6 +87,7 @@ export class ShardLimits {
   readonly view: LimitView
   readonly #options: ShardLimitsOptions
   #leadership: Leadership | undefined
+  #firstSequence = 0
 
   constructor(options: ShardLimitsOptions) {
     const { view, machine, agingMsOf } = options
@@ -119,6 +120,19 @@ export class ShardLimits {
     this.#leadership?.permits.stop()
     this.#leadership?.coordinator?.stop()
     this.#leadership = undefined
+  }
+
+  audit(isFull: boolean): void {
+    this.waiting.audit(isFull, (line) => this.permits?.auditLine(line))
+    this.permits?.audit(isFull)
+    this.#leadership?.coordinator?.audit(isFull)
+  }
+
+  /** Prepares to lead again within the same term. Call it after `follow`. */
+  reset(): void {
+    this.waiting.reset()
+    // Coordinators ignore a report unless its number is the highest of its term.
+    this.#firstSequence += 2 ** 32
   }
 
   /** Called when the catalog has changed, since a limit may have been raised. */
@@ -217,6 +231,7 @@ export class ShardLimits {
       homeOf,
       machine: machine(),
       waiting: this.waiting,
+      firstSequence: this.#firstSequence,
       send: (home, report) => call(home, 'permits', report, permitLimits.timeoutMs),
     })
     const allowances = new AllowanceServer(view, clock)

@@ -3,12 +3,14 @@
 // (line-set.ts), so that the leader can describe and choose them without reading their records.
 // Only a line is an object. Its tasks are rows of columns, under their ids in the machine.
 
+import { assert } from '#base/assert'
 import { noId, NumberColumn, setElement } from '#base/compact/columns'
 import { SortedSets } from '#base/compact/sorted-sets'
 import { hostOfTask } from '#engine/shard/task-host'
 import {
   buildDueExtra,
   contentBytes,
+  isTooLateToStart,
   type Machine,
   namespaceOf,
   qualifyQueue,
@@ -150,7 +152,7 @@ export class WaitingTasks {
   /** A scope that has this many lines gets no further one (BACKLOG-2). */
   linesPerScopeMax: number = Infinity
   readonly #options: WaitingTasksOptions
-  readonly #columns = new TaskColumns()
+  #columns = new TaskColumns()
   readonly #reserved = new Map<number, WaitingTask>()
   readonly #lineCounts = new Map<string, number>()
   readonly #lines = new Map<string, TaskLine>()
@@ -278,6 +280,49 @@ export class WaitingTasks {
     line.memberCount -= 1
     if (line.isEmpty) this.#dropLine(line)
     this.update(line)
+  }
+
+  /** Forgets all lines, without relying on their contents. */
+  reset(): void {
+    for (const map of [this.#reserved, this.#lineCounts, this.#lines, this.#lineSets]) map.clear()
+    this.#columns = new TaskColumns()
+    this.#machine = undefined
+  }
+
+  /** `auditLine` checks that a line which needs permits has asked for them. */
+  audit(isFull: boolean, auditLine: (line: TaskLine) => void): void {
+    const machine = this.#options.machine()
+    const listCount = machine.countWaitLists('work') + machine.countWaitLists('limit')
+    assert(listCount > 0 || this.#lines.size === 0, 'DISPATCH-1: a line lies within a wait list')
+    if (!isFull) return
+    const keys = [...machine.waitLists('work'), ...machine.waitLists('limit')].flatMap((list) =>
+      machine.listHeld(list),
+    )
+    const byLine = Map.groupBy(keys, (key) => this.find(key)?.line)
+    for (const key of byLine.get(undefined) ?? []) {
+      // A job that has missed its start leaves its line first, and its wait list when it expires.
+      const task = machine.peekTask(key)
+      const hasDeadline = task === undefined || isTooLateToStart(task, Infinity, machine.level)
+      assert(
+        hasDeadline,
+        'DISPATCH-1: a task that needs a worker or a permit is in a line',
+        () => key,
+      )
+    }
+    let reservedCount = 0
+    for (const line of this.#lines.values()) {
+      const { name, memberCount, tasks, handler, offeredMax, countInSet } = line
+      assert(
+        byLine.get(line)?.length === memberCount,
+        'DISPATCH-1: a line counts its tasks',
+        () => name,
+      )
+      const offeredCount = handler === undefined ? 0 : Math.min(tasks.size, offeredMax)
+      assert(countInSet === offeredCount, 'DISPATCH-3: a job is offered to workers', () => name)
+      reservedCount += memberCount - tasks.size
+      auditLine(line)
+    }
+    assert(reservedCount === this.#reserved.size, 'DISPATCH-1: a job is in its line or reserved')
   }
 
   #addLine(name: string, task: TaskRecord): TaskLine {
