@@ -12,6 +12,7 @@ import type {
 } from './attempt.ts'
 
 export class AttemptRouter implements Executor {
+  readonly handshakes: Executor['handshakes']
   private readonly webhooks: Executor<StoredWebhookAttempt>
   private readonly messages: Executor<MessageAttempt>
 
@@ -19,6 +20,7 @@ export class AttemptRouter implements Executor {
     readonly webhooks: Executor<StoredWebhookAttempt>
     readonly messages: Executor<MessageAttempt>
   }) {
+    this.handshakes = to.webhooks.handshakes
     this.webhooks = to.webhooks
     this.messages = to.messages
   }

@@ -3,6 +3,7 @@
 // to and from other nodes (node/dispatch/relay-desk.ts), so their names are a wire format.
 
 import type { AttemptResult, ResultDetails } from '#machine'
+import type { HandshakeBacklog } from './handshake-backlog.ts'
 import type { LeaseDeadline } from './lease-deadline.ts'
 import type { PartitionLeaders } from './partitions.ts'
 
@@ -29,6 +30,8 @@ export interface AttemptBase {
   readonly timeoutMs: number
   /** True if the task would be retried after an unknown outcome of this attempt (REUSE-1). */
   readonly isRepeatable?: boolean
+  /** True if a stale connection has already cost the task an attempt (REUSE-5). */
+  readonly needsNewConnection?: boolean
   /**
    * The deadline after which the lease may have expired, so that the attempt must no longer be
    * sent. `mayBeSent` checks it (LEADER-3). If it is absent, there is no deadline.
@@ -195,6 +198,8 @@ export interface Executor<Carried extends AttemptBase = Attempt> {
   readonly inFlight: number
   /** The number of attempts that may be started now. */
   readonly room: number
+  /** If this is absent, no task waits for a TLS handshake before it is leased. */
+  readonly handshakes?: HandshakeBacklog | undefined
   /** Runs the attempt; `done` is called exactly once, later. Never throws. */
   start(attempt: Carried, done: (report: AttemptReport) => void): RunningAttempt
   /**

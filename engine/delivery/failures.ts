@@ -1,7 +1,7 @@
 // Classifies network errors and words them for operators. Each message starts with "never sent" or
 // "outcome unknown", to show whether the receiver may have processed the request.
 
-import type { FailureKind } from '#machine'
+import type { FailureKind, ResultDetails } from '#machine'
 import type { AttemptReport } from './attempt.ts'
 
 type Outcome = AttemptReport['outcome']
@@ -35,6 +35,18 @@ export function classifyNetworkError(
   const when = status === undefined ? 'before its answer' : `after the status ${status}`
   const why = `outcome unknown: ${explainUnanswered(place, code, cause)} ${when}`
   return { outcome, kind: outcome === 'TIMED_OUT' ? 'TIMEOUT' : 'CONNECT', error: why }
+}
+
+/** The error type of an attempt whose connection had been idle, and closed at once (REUSE-5). */
+export const staleConnectionType = 'StaleConnection'
+
+/** Takes an attempt's report or record. */
+export function isStaleConnection(end: { readonly details?: ResultDetails | undefined }): boolean {
+  return end.details?.errorType === staleConnectionType && end.details.kind === 'CONNECT'
+}
+
+export function isConnectionClosed(error: Error): boolean {
+  return ['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE'].includes(codeOf(error))
 }
 
 /** Describes a failure to connect, for requests that are not task attempts. */

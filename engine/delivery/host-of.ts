@@ -2,6 +2,7 @@
 
 import type { AttemptRecord, FailureKind } from '#machine'
 import type { HostSignal } from './circuit-breaker.ts'
+import { isStaleConnection } from './failures.ts'
 
 /**
  * `attempt` is the stored attempt, after the retry rules have been applied. It is undefined if the
@@ -17,7 +18,7 @@ export function toHostSignal(attempt: AttemptRecord | undefined): HostSignal {
       return 'THROTTLED'
     case 'TIMED_OUT':
     case 'BROKEN_OFF':
-      return 'SILENT'
+      return isStaleConnection(attempt) ? 'NONE' : 'SILENT'
     case 'FAILED_RETRYABLE':
     case 'FAILED_PERMANENT':
       return failureKindToSignal(attempt.details?.kind ?? 'NONE')

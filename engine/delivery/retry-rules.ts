@@ -4,6 +4,7 @@
 
 import type { FailureKind } from '#machine'
 import type { AttemptReport } from './attempt.ts'
+import { isStaleConnection } from './failures.ts'
 
 export type RetryAction = 'RETRY' | 'FAIL' | 'THROTTLE' | 'DISABLE_TARGET' | 'SUCCEED'
 
@@ -99,6 +100,7 @@ function toSnoozed(report: AttemptReport, backoffMs: number): AttemptReport {
 
 function applyDefaultRules(report: AttemptReport): AttemptReport {
   const { outcome, status } = report
+  if (isStaleConnection(report)) return { ...report, backoffMs: 0 }
   if (outcome === 'FAILED_RETRYABLE' && throttling.includes(status)) {
     return { ...report, outcome: 'THROTTLED' }
   }

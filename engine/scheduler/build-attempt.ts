@@ -3,6 +3,7 @@
 
 import { isUtf8 } from 'node:buffer'
 import type { Attempt, MessageDestination } from '#engine/delivery/attempt'
+import { isStaleConnection } from '#engine/delivery/failures'
 import type { LeaseDeadline } from '#engine/delivery/lease-deadline'
 import { type AttemptRules, mayEndUnanswered } from '#engine/delivery/retry-rules'
 import { buildStoredRequest } from '#engine/delivery/webhook/stored-request'
@@ -67,6 +68,7 @@ export function buildAttempt(
         (maxAttempts === 0 || base.attempt < base.maxAttempts) &&
         hasTimeForRetry(task, lease.deadlineMs) &&
         !(context.rules && mayEndUnanswered(context.rules)),
+      needsNewConnection: task.attempts.some(isStaleConnection),
       webhook: buildStoredRequest(target, { body, contentType, trace }),
     })
   }

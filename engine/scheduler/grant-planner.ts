@@ -20,6 +20,7 @@ import { LaneFiller } from './lane-filler.ts'
 import type { Contender } from './limits/lane-turns.ts'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
 import { ArchiveWait } from './limits/archive-wait.ts'
+import { HandshakeWaits } from './limits/handshake-waits.ts'
 import type { ResourceQueues } from './limits/resource-queues.ts'
 import { pauseCondition, StartConditions } from './limits/start-conditions.ts'
 import { SlotLanes } from './limits/slot-lanes.ts'
@@ -77,6 +78,7 @@ export class GrantPlanner {
   readonly #conditions: StartConditions
   readonly #archiveWait: ArchiveWait
   readonly #overflow: Overflow
+  readonly #handshakes: HandshakeWaits | undefined
   readonly #waitTimeouts: WaitTimeouts
   /** The resources that attempts occupy: hosts and concurrency keys. */
   readonly #resources: readonly ResourceQueues[]
@@ -100,11 +102,14 @@ export class GrantPlanner {
     const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
     this.#archiveWait = new ArchiveWait({ archive, appliedIndex, wakeIn })
     this.#overflow = new Overflow(machine, limits.waiting)
+    this.#handshakes =
+      options.handshakes && new HandshakeWaits(options.handshakes, this.#contender, wakeIn)
     this.#conditions = new StartConditions([
       pauseCondition(holds),
       this.#archiveWait,
       this.#overflow,
       ...this.#resources.map((queues) => queues.condition(machine)),
+      ...(this.#handshakes ? [this.#handshakes] : []),
       limits.condition,
     ])
   }
@@ -123,6 +128,7 @@ export class GrantPlanner {
     this.#backlog.end()
     const { limits, session } = this.#options
     limits.follow()
+    this.#handshakes?.follow()
     for (const queues of this.#resources) queues.follow(session)
   }
 
@@ -136,12 +142,14 @@ export class GrantPlanner {
     const { machine } = this.#options.replica
     for (const queues of this.#resources) queues.begin(machine, this.#backlog.readsMax)
     this.#options.limits.begin(term)
+    this.#handshakes?.begin(this.#options.clock.monotonicMs())
     this.isWaitingItsTurn = false
   }
 
   /** Must be called once the plan of a proposed entry has been settled. */
   settle(): void {
     this.#options.limits.permits?.settle()
+    this.#handshakes?.settleGrants()
     for (const queues of this.#resources) queues.settleGrants(this.#options.replica.machine)
   }
 
@@ -160,7 +168,9 @@ export class GrantPlanner {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
       this.#lanes.fill(machine.clockMs)
       const mayRelease =
-        this.#resources.some((one) => one.hasWaitLists) || this.#archiveWait.isInUse
+        this.#resources.some((one) => one.hasWaitLists) ||
+        this.#archiveWait.isInUse ||
+        (this.#handshakes?.waitingCount ?? 0) > 0
       if (machine.readyCount === 0 && !mayRelease) return undefined
     }
     this.#archiveWait.expire(asOfMs)
@@ -275,7 +285,10 @@ export class GrantPlanner {
     const joinsLine =
       isWaitList(waitList, 'limit') && replica.machine.releasedFrom(task.key) !== waitList
     const overflow = joinsLine ? this.#overflow.divert(task) : undefined
-    limits.hold(task, overflow ?? waitList, () => hosts.describeOpenBreaker(waitList) === '')
+    const needsHandshake = isWaitList(waitList, 'handshake')
+    const lacksConnection = (): boolean =>
+      needsHandshake || hosts.describeOpenBreaker(waitList) === ''
+    limits.hold(task, overflow ?? waitList, lacksConnection)
     this.#leader.advancer.noteHeld(task)
   }
 
@@ -367,6 +380,7 @@ export class GrantPlanner {
     if (holds.nextEndMs !== Number.POSITIVE_INFINITY && machine.waitLists('pause').length > 0) {
       this.#options.wakeAt(holds.nextEndMs)
     }
+    this.#handshakes?.release(holdsPerStepMax)
     const tryInMs = Math.min(...this.#resources.map((one) => one.release(machine, holdsPerStepMax)))
     if (tryInMs !== Number.POSITIVE_INFINITY)
       this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))

@@ -9,6 +9,7 @@ import type { RaftGroupHandle } from '#raft/host'
 import type { AuditOptions } from './auditor.ts'
 import type { ClockQuorum } from './clock-quorum.ts'
 import type { ExecutorSession } from './executor-session.ts'
+import type { NodeHandshakes } from './limits/handshake-waits.ts'
 import type { LaneTurns } from './limits/lane-turns.ts'
 import type { ShardArchive } from './limits/archive-wait.ts'
 import type { ShardLimits } from './limits/shard-limits.ts'
@@ -52,6 +53,8 @@ export interface LeaderSchedulerOptions extends AuditOptions {
    * example with HTTP 429.
    */
   readonly keys: ResourceQueues
+  /** If this is absent, no task waits for a TLS handshake before it is leased. */
+  readonly handshakes?: NodeHandshakes | undefined
   /** The log archive of continuous backup. */
   readonly archive: ShardArchive
   /** Returns how long a task in this queue must wait for its priority to rise by one. */

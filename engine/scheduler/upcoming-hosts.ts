@@ -89,7 +89,7 @@ export class UpcomingHosts {
   noteStart(task: TaskRecord): void {
     const host = this.#hosts.size === 0 ? undefined : this.#hosts.get(hostOfTask(task))
     if (!host?.tasks.some(({ key }) => key === task.key)) return
-    // If more attempts waited for the connection, the pool would open one for each.
+    // If more attempts waited for the connection, the pool would open another.
     let room = this.#isOverBudget ? reuseLimits.waitsMax - 1 : 0
     host.tasks = host.tasks.filter(({ machine, key }) => {
       const hasMoved = room > 0 && machine.moveReadyToFront(key)

@@ -4,6 +4,8 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import { staleConnectionType } from '#engine/delivery/failures'
+import { queuedHostsMax } from '#engine/delivery/handshake-backlog'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import {
   connectionRefused,
@@ -187,17 +189,85 @@ for (const { name, hostOf, connections = null } of bursts) {
     }))
 }
 
-test('congested handshakes hold tasks back, but the node reports all its slots (REUSE-8)', () =>
-  playScene({ ...stealing, nodes: 1 }, async (scene) => {
-    scene.isCongested = true
-    await scene.createTasks('t', 1)
-    await scene.pass(2)
-    assert.equal(scene.requests().length, 0)
-    assert.equal((await scene.call('GetNode', { nodeId: 1 })).node?.attemptSlots, slots)
-    scene.isCongested = false
-    await scene.pass(0.3)
-    assert.equal(scene.requests().length, 1, 'no attempt has to end first')
+/** Sixteen shards share a node that needs 20 s to connect to 1,000 hosts. */
+const coldStart: SceneOptions = { nodes: 1, handshakeMs: 20, webhook: { concurrency: 2_048 } }
+const queueMs = 20 * queuedHostsMax
+const toColdHost = (at: number) => webhookTo(`h${at % 1_000}`)
+
+for (const limits of [
+  {},
+  { defaultKeyLimit: { maxConcurrentDispatches: 8 } },
+  { rateLimit: { maxConcurrentDispatches: 900 } },
+]) {
+  test(`handshakes hold up only the tasks that need one: ${JSON.stringify(limits)} (REUSE-8)`, () =>
+    playScene(coldStart, async (scene) => {
+      await scene.call('CreateQueue', { queue: { queueId: 'q', ...limits } })
+      await scene.createTasks('first', 1)
+      const fromMs = scene.nowMs
+      await scene.createTasks('cold', 2_000, (at) => ({
+        ...toColdHost(at),
+        queue: 'q',
+        concurrencyKey: `k${at % 1_000}`,
+      }))
+      await scene.pass(2)
+      const inFlight = scene.cluster.machines[0]?.process?.node?.executor.inFlight ?? Infinity
+      assert.ok(inFlight <= 2 * queuedHostsMax, `${inFlight} attempts hold slots`)
+      const laterMs = scene.nowMs
+      await scene.createTasks('warm', 1)
+      await scene.createTasks('urgent', 1, { ...webhookTo('urgent'), queue: 'q', priority: 9 })
+      await scene.createTasks('other', 1, webhookTo('other'))
+      const cold = await scene.awaitArrivals('cold', 2_000)
+      for (const [name, delayMsMax] of Object.entries({
+        warm: 200,
+        urgent: queueMs + 500,
+        other: 2 * queueMs,
+      })) {
+        const delayMs = (scene.requests(name)[0]?.fromMs ?? Infinity) - laterMs
+        assert.ok(delayMs < delayMsMax, `${name} took ${delayMs} ms`)
+      }
+      assert.ok(scene.nowMs - fromMs < 22_000, `the cold start took ${scene.nowMs - fromMs} ms`)
+      if ('rateLimit' in limits) return
+      for (const [url, [one, two]] of Map.groupBy(cold, ({ url }) => url))
+        assert.ok(one && two && two.fromMs - one.fromMs < 500, `${url} waited although it was warm`)
+    }))
+}
+
+test('tasks that wait for a handshake obey a pause and a cancel, and outlast failovers (REUSE-8)', () =>
+  playScene({ ...coldStart, nodes: 3, handshakeMs: 50 }, async (scene) => {
+    await scene.createTasks('t', 1_000, toColdHost)
+    await scene.pass(0.5)
+    await scene.createTasks('cancelled', 1)
+    await scene.call('CancelTask', { taskId: 'cancelled-0' })
+    await scene.call('PauseQueue', { queueId: 'default' })
+    await scene.pass(25)
+    assert.ok(scene.requests().length < 4 * queuedHostsMax)
+    await scene.call('ResumeQueue', { queueId: 'default' })
+    await scene.createTasks('t2', 600, (at) => webhookTo(`late${at}`))
+    await scene.killEachNode()
+    await scene.awaitArrivals('t', 1_600)
+    assert.deepEqual(scene.requests('cancelled'), [])
   }))
+
+test('stale connections are retried at once on the same node, and open no breaker (REUSE-5)', () => {
+  const seen = new Set<string>()
+  const details = {
+    kind: 'CONNECT',
+    errorType: staleConnectionType,
+    contentType: '',
+    truncated: false,
+  } as const
+  const answer: SceneOptions['answer'] = (url) =>
+    seen.size < seen.add(url).size ? { outcome: 'BROKEN_OFF', status: 0, details } : {}
+  return playScene({ answer }, async (scene) => {
+    await scene.pass(10)
+    await scene.createTasks('t', 60, (at) => webhookTo('app', `${at}`))
+    await scene.createTasks('once', 1, { deliveryGuarantee: 'DELIVERY_GUARANTEE_AT_MOST_ONCE' })
+    await scene.pass(0.4)
+    assert.deepEqual([scene.requests('t').length, scene.requests('once').length], [120, 1])
+    for (const [one, two] of Map.groupBy(scene.requests('t'), ({ url }) => url).values())
+      assert.deepEqual([two?.attempt, two?.node], [2, one?.node])
+  })
+})
 
 for (const connectAhead of [true, false]) {
   const options = { nodes: 1, shards: 1, idleConnectionsMax: 1_000, webhook: { connectAhead } }

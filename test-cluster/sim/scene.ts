@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { defined } from '#base/assert'
 import type { Clock } from '#base/clock'
 import type { AttemptReport, Executor, WebhookLimits } from '#engine/delivery/attempt'
+import { HandshakeBacklog } from '#engine/delivery/handshake-backlog'
 import { MetricsPage } from '#engine/node/monitoring/metrics-page'
 import { addQueueMetrics } from '#engine/node/monitoring/metrics-queues'
 import { apiCodec, type MessageInputs, type MessageOutputs } from '#proto'
@@ -43,6 +44,8 @@ export interface SceneAnswer extends Partial<AttemptReport> {
 export interface SceneOptions extends Settings {
   readonly nodes?: number
   readonly shards?: number
+  /** A node opens one host's first connection in this time. By default every host is warm. */
+  readonly handshakeMs?: number
   readonly answer?: (url: string, node: number) => SceneAnswer
 }
 
@@ -84,8 +87,6 @@ export class Scene {
   readonly cluster: VirtualCluster
   readonly deaths: { readonly node: number; readonly atMs: number }[] = []
   readonly urlsConnectedAhead: string[] = []
-  /** While this is set, no executor has room, as if many hosts waited for a handshake. */
-  isCongested = false
   readonly #requests: SceneRequest[] = []
   readonly #options: SceneOptions
   #callCount = 0
@@ -211,6 +212,22 @@ export class Scene {
     const node = this.cluster.machines.find((one) => one.process?.executorClock === clock)?.id ?? 0
     const pools = new Map<string, { max: number; busy: number; waiting: (() => void)[] }>()
     let inFlight = 0
+    const { handshakeMs } = this.#options
+    const handshakes = handshakeMs === undefined ? undefined : new HandshakeBacklog()
+    let connectedMs = 0
+    const connecting = new Set<string>()
+    const connect = (origin: string, refill: () => void): void => {
+      connecting.add(origin)
+      handshakes?.applyReport({ queuedCount: connecting.size, changes: [] }, 0)
+      const nowMs = clock.monotonicMs()
+      connectedMs = Math.max(connectedMs, nowMs) + (handshakeMs ?? 0)
+      clock.after(connectedMs - nowMs, () => {
+        connecting.delete(origin)
+        const changes = [[origin, true]] as const
+        handshakes?.applyReport({ queuedCount: connecting.size, changes }, clock.monotonicMs())
+        refill()
+      })
+    }
     const start: Executor['start'] = (started, done) => {
       const { taskId, attempt, token, scheduledMs, timeoutMs, webhook } = started
       const url = webhook?.url ?? `broker://${started.message?.connection}/${taskId}`
@@ -250,18 +267,20 @@ export class Scene {
         }
         clock.after(tookMs, () => finish?.(manner))
       })
-      refill()
+      const origin = url.split('/', 3).join('/')
+      if (!handshakes?.needsHandshake(origin, true, 0)) refill()
+      else if (!connecting.has(origin)) connect(origin, refill)
       return { cut: () => void clock.after(1, () => finish?.('losesAnswer')) }
     }
-    const countRoom = (): number => (this.isCongested ? 0 : limits.concurrency - inFlight)
     return {
       get inFlight() {
         return inFlight
       },
       get room() {
-        return countRoom()
+        return limits.concurrency - inFlight
       },
       start,
+      handshakes,
       connectAhead: (all) => this.urlsConnectedAhead.push(...all.map(({ webhook }) => webhook.url)),
       stop: async () => {},
     }

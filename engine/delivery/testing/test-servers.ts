@@ -54,7 +54,7 @@ export function rawServer(
 export async function listen(
   t: TestContext,
   server: Server,
-  options: { readonly scheme?: string; readonly host?: string } = {},
+  options: { readonly scheme?: string; readonly host?: string; readonly port?: number } = {},
 ): Promise<TestServer> {
   const host = options.host ?? '127.0.0.1'
   const sockets = new Set<Socket>()
@@ -70,7 +70,7 @@ export async function listen(
       waiting = []
     })
   })
-  await new Promise<void>((resolve) => server.listen(0, host, resolve))
+  await new Promise<void>((resolve) => server.listen(options.port ?? 0, host, resolve))
   const { port } = server.address() as AddressInfo
   t.after(async () => {
     for (const socket of sockets) socket.destroy()

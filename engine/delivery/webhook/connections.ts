@@ -13,9 +13,12 @@
 //       for that, it is given back, and does not count.
 //   REUSE-4. A connection is retired once its address is no longer among those of its host. An aged
 //       connection is not used before that has been checked.
+//   REUSE-10. One address has at most `earlyPerAddressMax` unused connections that were opened
+//       ahead, however many names lead to it.
 
 import type { Clock } from '#base/clock'
 import type { ExpectedWebhook } from '../attempt.ts'
+import type { PoolReport } from '../handshake-backlog.ts'
 import type { Resolve } from '../names/resolver.ts'
 import { Connection } from './connection.ts'
 import type { Connector } from './connector.ts'
@@ -24,7 +27,6 @@ import type { Destination } from './destination.ts'
 import { HandshakeQueue } from './handshake-queue.ts'
 import { Origin } from './origin.ts'
 import { reuseLimits, type ReusePolicy } from './reuse-policy.ts'
-import { SocketTable } from './socket-table.ts'
 
 /** An origin whose attempts wait for time to pass is served again at this interval. */
 const revisitMs = 50
@@ -32,6 +34,8 @@ const revisitMs = 50
 const closingMs = 100
 /** An early handshake that has not started after this time comes too late for its peak. */
 const earlyWaitMsMax = 15_000
+/** Each may hold one of Apache's 150 workers until its first request, and every node opens them. */
+export const earlyPerAddressMax = 4
 
 interface PoolUser {
   readonly attempt: ExpectedWebhook
@@ -46,6 +50,8 @@ interface Options {
   readonly clock: Clock
   readonly perOriginMax: number
   readonly idleMax: number
+  /** Called when `takeReport` has news. Without it, no changes are collected. */
+  readonly onChange: (() => void) | undefined
 }
 
 export class Connections {
@@ -54,9 +60,15 @@ export class Connections {
   /** The idle connections, in the order in which they became idle. */
   private readonly idle = new Map<Connection, Origin>()
   private readonly handshakes = new HandshakeQueue()
-  private readonly socketTable = new SocketTable()
+  /** The origins that have a handshake in that queue. */
+  private readonly queued = new Set<Origin>()
+  private readonly changes: [origin: string, isWarm: boolean][] = []
+  /** The addresses that each unused early connection counts against, and those counts. */
+  private readonly earlyAddresses = new Map<Connection, readonly string[]>()
+  private readonly earlyCounts = new Map<string, number>()
   private readonly toRevisit = new Set<Origin>()
   private openCount = 0
+  private isStopped = false
   perOriginMax: number
 
   constructor(options: Options) {
@@ -72,8 +84,11 @@ export class Connections {
     return this.openCount
   }
 
-  get isCongested(): boolean {
-    return this.handshakes.isCongested
+  takeReport(): PoolReport {
+    // Warm hosts are never held back, so they could keep the cold ones out for ever if they counted.
+    let queuedCount = 0
+    for (const { keptCount } of this.queued) if (keptCount === 0) queuedCount += 1
+    return { queuedCount, changes: this.changes.splice(0) }
   }
 
   get originCount(): number {
@@ -90,9 +105,10 @@ export class Connections {
       origin = new Origin(name, delivery.destination, nowMs)
       this.origins.set(name, origin)
     }
-    if (origin.isSecure && origin.isCold(nowMs)) policy.recordColdOrigin(name, nowMs)
+    if (origin.isSecure && origin.lacksTrustedConnection(nowMs))
+      policy.recordColdOrigin(name, nowMs)
     origin.enqueue(delivery, nowMs)
-    if (origin.queueLength > origin.idle.length) origin.waitCount += 1
+    if (origin.queueLength > origin.idle.length) origin.allowance += 1 / reuseLimits.waitsMax
     this.resize(origin, delivery.attempt.connectionsMax)
     this.serve(origin, nowMs)
   }
@@ -109,15 +125,24 @@ export class Connections {
     const isNeeded = (): boolean => this.origins.get(name)?.isUnusedSince(expiringBeforeMs) ?? true
     if (!isNeeded() || this.handshakes.earlyCount >= idleMax) return
     policy.recordColdOrigin(name, askedMs)
+    const isUseful = (nowMs = clock.monotonicMs()): boolean =>
+      !this.isStopped &&
+      nowMs - askedMs < earlyWaitMsMax &&
+      this.openCount < idleMax &&
+      isNeeded() &&
+      policy.allowsAged(name, user.attempt, nowMs)
     this.handshakes.addEarly(() => {
-      const nowMs = clock.monotonicMs()
-      const isUseful =
-        nowMs - askedMs < earlyWaitMsMax &&
-        this.openCount < idleMax &&
-        isNeeded() &&
-        policy.allowsAged(name, user.attempt, nowMs)
-      if (isUseful) this.openEarly(new Origin(name, user.destination, nowMs), nowMs)
-      return isUseful
+      if (!isUseful()) return false
+      const origin = new Origin(name, user.destination, clock.monotonicMs())
+      const { host } = user.destination
+      if (!origin.hasHostName) this.openEarly(origin, [host.replaceAll(/[[\]]/g, '')])
+      else {
+        this.options.resolve?.(host, (error, found) => {
+          const addresses = found.map(({ address }) => address)
+          if (error === null && isUseful()) this.openEarly(origin, addresses)
+        })
+      }
+      return true
     })
   }
 
@@ -144,7 +169,7 @@ export class Connections {
 
   /** Closes all connections; their attempts fail. */
   stop(): void {
-    this.handshakes.cancelEarly()
+    this.isStopped = true
     this.options.connector.stop()
     for (const origin of this.origins.values()) {
       for (const connection of origin.connections) this.close(origin, connection)
@@ -175,16 +200,14 @@ export class Connections {
     for (let next: Delivery | undefined = origin.first; next; next = origin.first) {
       const connection = origin.idle.at(-1)
       if (connection === undefined) break
-      if (connection.isAged(nowMs)) {
-        if (
-          !connection.mayAge ||
-          !this.options.policy.allowsAged(origin.name, next.attempt, nowMs)
-        ) {
-          this.close(origin, connection)
-          continue
-        }
-        if (origin.isCheckingAddresses) return
-      } else if (this.mayBeClosing(origin, connection, next, nowMs)) {
+      if (!this.mayCarry(origin, connection, next, nowMs)) {
+        this.close(origin, connection)
+        // If this attempt waited for a turn, it would close each connection that became free.
+        if (next.attempt.needsNewConnection) this.open(origin)
+        continue
+      }
+      if (origin.isCheckingAddresses && connection.isAged(nowMs)) return
+      if (this.mayBeClosing(origin, connection, next, nowMs)) {
         this.revisit(origin)
         break
       }
@@ -193,6 +216,18 @@ export class Connections {
       this.reuse(origin, connection, next, nowMs)
     }
     this.grow(origin, nowMs)
+  }
+
+  private mayCarry(
+    origin: Origin,
+    idle: Connection,
+    { attempt }: Delivery,
+    nowMs: number,
+  ): boolean {
+    const { policy } = this.options
+    if (attempt.needsNewConnection) return false
+    if (idle.isAged(nowMs)) return idle.mayAge && policy.allowsAged(origin.name, attempt, nowMs)
+    return policy.allowsIdle(attempt, nowMs - idle.idleSinceMs, nowMs)
   }
 
   /**
@@ -212,10 +247,9 @@ export class Connections {
     origin.remove(next)
     const spare = origin.handshakes.length > origin.queueLength && origin.handshakes.pop()
     if (spare) this.handshakes.cancel(spare)
-    const idleMs = connection.computeRiskyIdleMs(nowMs)
-    const needsTest = origin.isSecure && this.options.policy.needsTest(next.attempt, idleMs, nowMs)
-    if (needsTest) origin.usableFromMs = nowMs + connection.testMs
-    connection.send(next, nowMs, needsTest)
+    if (spare) this.updateQueued(origin)
+    this.releaseAddresses(connection)
+    connection.send(next, nowMs)
   }
 
   /** Opens connections for the waiting attempts, or queues their handshakes. */
@@ -234,17 +268,14 @@ export class Connections {
   private prefersWaiting(origin: Origin, nowMs: number): boolean {
     const { first } = origin
     if (!origin.isSecure || origin.plannedCount === 0 || first === undefined) return false
-    if (origin.needsParallelism) return false
+    if (origin.plannedCount + 1 <= origin.allowance) return false
     // Attempts leave the queue in order, so one that may not wait ends the wait of those ahead.
     for (let one: Delivery | undefined = first; one; one = one.next) {
+      if (one.attempt.needsNewConnection) return false
       if (!this.options.policy.maySaveHandshake(one.attempt, nowMs)) return false
     }
-    // The wait for the first handshake's turn says nothing about the host.
-    const waitedMs =
-      origin.connections.size === 0 ? 0 : nowMs - Math.max(first.queuedMs, origin.usableFromMs)
-    origin.needsParallelism =
-      waitedMs >= reuseLimits.patienceMs || origin.waitCount > reuseLimits.waitsMax
-    return !origin.needsParallelism
+    origin.raiseAllowanceIfSlow(nowMs)
+    return origin.plannedCount + 1 > origin.allowance
   }
 
   private revisit(origin: Origin): void {
@@ -267,6 +298,7 @@ export class Connections {
   private queueHandshake(origin: Origin): void {
     const handshake = (): boolean => {
       origin.handshakes.shift()
+      this.updateQueued(origin)
       if (origin.handshakes[0] !== undefined) this.handshakes.add(origin.handshakes[0])
       const hasOpened = this.open(origin)
       this.forgetIfUnused(origin)
@@ -274,6 +306,19 @@ export class Connections {
     }
     origin.handshakes.push(handshake)
     if (origin.handshakes.length === 1) this.handshakes.add(handshake)
+    this.updateQueued(origin)
+  }
+
+  private updateQueued(origin: Origin): void {
+    if (origin.handshakes.length > 0) this.queued.add(origin)
+    else this.queued.delete(origin)
+    this.options.onChange?.()
+  }
+
+  private reportWarmth({ isSecure, destination }: Origin, isWarm: boolean): void {
+    if (!isSecure || this.options.onChange === undefined) return
+    this.changes.push([destination.origin, isWarm])
+    this.options.onChange()
   }
 
   /** Opens a connection for the first waiting attempt, and returns whether it did. */
@@ -289,62 +334,64 @@ export class Connections {
   }
 
   /** Gives an origin one new connection in place of its idle ones. A failure is not reported. */
-  private openEarly(origin: Origin, nowMs: number): void {
+  private openEarly(origin: Origin, addresses: readonly string[]): void {
+    // The connector may choose any of the addresses, so all must have room (REUSE-10).
+    const countAt = (address: string): number => this.earlyCounts.get(address) ?? 0
+    if (addresses.some((address) => countAt(address) >= earlyPerAddressMax)) return
     const old = this.origins.get(origin.name)
     if (old) for (const idle of old.connections) this.close(old, idle)
     this.origins.set(origin.name, origin)
-    const connection = this.addConnection(origin, true, nowMs)
+    const connection = this.addConnection(origin, true, this.options.clock.monotonicMs())
+    this.earlyAddresses.set(connection, addresses)
+    for (const address of addresses) this.earlyCounts.set(address, countAt(address) + 1)
     connection.openEarly((isOpen) => {
       if (isOpen && !connection.isRetired) this.keepIdle(origin, connection)
       else this.replace(origin, connection)
     })
   }
 
+  private releaseAddresses(connection: Connection): void {
+    for (const address of this.earlyAddresses.get(connection) ?? []) {
+      const count = this.earlyCounts.get(address) ?? 0
+      if (count > 1) this.earlyCounts.set(address, count - 1)
+      else this.earlyCounts.delete(address)
+    }
+    this.earlyAddresses.delete(connection)
+  }
+
   private addConnection(origin: Origin, mayAge: boolean, nowMs: number): Connection {
-    const { connector, clock } = this.options
     const connection: Connection = new Connection({
-      clock,
-      connector,
-      socketTable: this.socketTable,
+      connector: this.options.connector,
       destination: origin.destination,
       mayAge,
       onSettled: (delivery, clean) => this.settle(origin, connection, delivery, clean),
-      onUnsent: (delivery) => this.requeue(origin, connection, delivery),
       onDisconnect: () => {
         if (this.idle.has(connection)) this.replace(origin, connection)
       },
     })
     origin.connections.add(connection)
-    origin.usableFromMs = nowMs
+    origin.grownMs = nowMs
     this.openCount += 1
     return connection
-  }
-
-  /**
-   * Takes an attempt back after a failed test (REUSE-5). The origin's other idle connections were
-   * probably dropped too, and testing them one by one would use up the attempt's wait.
-   */
-  private requeue(origin: Origin, tested: Connection, delivery: Delivery): void {
-    const nowMs = this.options.clock.monotonicMs()
-    if (!delivery.isReported) origin.enqueue(delivery, nowMs)
-    const suspects = origin.idle.filter(
-      (idle) => idle.computeRiskyIdleMs(nowMs) >= reuseLimits.testedIdleMs,
-    )
-    for (const connection of [tested, ...suspects]) this.close(origin, connection)
-    this.serve(origin, nowMs)
   }
 
   private settle(origin: Origin, connection: Connection, ended: Delivery, clean: boolean): void {
     const { clock, policy } = this.options
     const nowMs = clock.monotonicMs()
     if (connection.wasAged && ended.wasLost) policy.recordAgedLoss(origin.name, nowMs)
-    else if (connection.wasAged && clean) policy.recordAgedAnswer()
+    // The host's other idle connections were probably dropped too, and each would cost an attempt.
+    if (ended.wasStale) for (const idle of origin.idle.slice()) this.close(origin, idle)
+    if (clean) origin.requestMs = nowMs - ended.sentMs
     const isExcess = origin.connections.size > this.limitOf(origin)
-    if (!clean || connection.isClosed || connection.isRetired || isExcess) {
+    if (!clean || ended.announcesClose || connection.isClosed || connection.isRetired || isExcess) {
       // Defer this, so that the client is not destroyed from inside its own callback and repeated
       // failures do not recurse.
       queueMicrotask(() => this.replace(origin, connection))
-    } else if (origin.first !== undefined && connection.responseCount > 1) {
+    } else if (
+      origin.first &&
+      !origin.first.attempt.needsNewConnection &&
+      connection.responseCount > 1
+    ) {
       this.reuse(origin, connection, origin.first, nowMs)
     } else {
       this.keepIdle(origin, connection, ended.announcesIdleTimeout)
@@ -353,6 +400,7 @@ export class Connections {
 
   private keepIdle(origin: Origin, connection: Connection, hasAnnouncedTimeout = false): void {
     const nowMs = this.options.clock.monotonicMs()
+    if (!connection.wasKept && ++origin.keptCount === 1) this.reportWarmth(origin, true)
     connection.becomeIdle(hasAnnouncedTimeout, nowMs)
     origin.idle.push(connection)
     this.idle.set(connection, origin)
@@ -362,7 +410,7 @@ export class Connections {
 
   /** Closes a connection that has ended. The attempts that waited for it get their own. */
   private replace(origin: Origin, connection: Connection): void {
-    if (origin.first !== undefined) origin.needsParallelism = true
+    if (origin.first !== undefined) origin.allowance = Infinity
     this.close(origin, connection)
     this.serve(origin)
   }
@@ -405,6 +453,8 @@ export class Connections {
     if (this.idle.delete(connection)) origin.idle.splice(origin.idle.indexOf(connection), 1)
     origin.connections.delete(connection)
     this.openCount -= 1
+    this.releaseAddresses(connection)
+    if (connection.wasKept && --origin.keptCount === 0) this.reportWarmth(origin, false)
     connection.close()
     this.forgetIfUnused(origin)
   }

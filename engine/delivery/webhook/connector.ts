@@ -4,14 +4,16 @@
 //   EGRESS-2. The remote address is checked again after connecting, before a byte is sent.
 
 import { connect as connectSocket, isIP, type LookupFunction, type Socket } from 'node:net'
-import { createSecureContext } from 'node:tls'
+import { createSecureContext, type TLSSocket } from 'node:tls'
 import { buildConnector } from 'undici'
+import { systemClock } from '#base/clock'
 import { memoized } from '#engine/kernel/caches'
 import { type AddressGuard, AddressRefused } from '../address-guard.ts'
 import { countNetworkEvent } from '../network-counters.ts'
 import { type Resolve, toSocketLookup } from '../names/resolver.ts'
 import type { ClientCertificate } from './destination.ts'
 import { makeParserLenient } from './lenient-parser.ts'
+import { TlsSessions } from './tls-sessions.ts'
 
 /** Timeout for connecting, DNS and TLS included, whatever the attempt's own timeout. */
 export const connectTimeoutMs = 10_000
@@ -42,17 +44,37 @@ export function createConnector(options: {
   readonly route?: Route | undefined
 }): Connector {
   const { guard } = options
+  const sessions = new TlsSessions()
   const buildTlsConnector = (certificate?: ClientCertificate): buildConnector.connector => {
     const ca = certificate?.ca || options.certificateAuthority
-    return buildConnector({
-      timeout: connectTimeoutMs,
-      // Without HTTP/2 a connection carries one attempt at a time, so a reset affects only that
-      // attempt.
-      allowH2: false,
-      // All connections share the context, because building one takes 1 ms, or 20 ms with a
-      // bundle of authorities.
-      secureContext: createSecureContext({ ca, cert: certificate?.cert, key: certificate?.key }),
+    // All connections share the context, because building one takes 1 ms, or 20 ms with a bundle
+    // of authorities.
+    const secureContext = createSecureContext({
+      ca,
+      cert: certificate?.cert,
+      key: certificate?.key,
     })
+    // Without HTTP/2 a connection carries one attempt at a time, so a reset affects only that one.
+    const settings = {
+      secureContext,
+      allowH2: false,
+      timeout: connectTimeoutMs,
+      maxCachedSessions: 0,
+    }
+    return (target, callback) => {
+      // A credential gets a new id when its certificate or its authorities change (REUSE-9).
+      const key = `${target.hostname} ${target.port} ${certificate?.id}`
+      const nowMs = systemClock.monotonicMs()
+      const offered = sessions.find(key, nowMs)
+      buildConnector({ ...settings, session: offered?.bytes })(target, (...result) => {
+        const socket = result[1] as TLSSocket | null
+        const verifiedMs = offered && socket?.isSessionReused() ? offered.verifiedMs : nowMs
+        // Some servers abort the handshake if they cannot resume, so the retry offers nothing.
+        if (!socket) sessions.delete(key)
+        else socket.on('session', (bytes) => sessions.save(key, { bytes, verifiedMs }))
+        callback(...result)
+      })
+    }
   }
   /** Sockets not yet handed to the HTTP client, including those in the TLS handshake. */
   const opening = new Set<Socket>()

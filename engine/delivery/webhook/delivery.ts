@@ -4,13 +4,16 @@
 //   DELIVERY-8. Once a status is received, it decides the outcome even if reading the body fails.
 //       So does a 2xx status whose headers are malformed. Finished work is not repeated just
 //       because the rest of its response could not be read.
+//   REUSE-5. If a connection that was idle closes right after our write, the attempt counts, but
+//       neither host nor node is blamed. The retry starts at once. It and the task's later attempts
+//       get new connections, so a request that crashes its receiver is retried with a backoff.
 
 import type { Dispatcher } from 'undici'
 import { assert, AssertionFailure, defined } from '#base/assert'
 import type { Clock } from '#base/clock'
 import type { FailureKind, ResultDetails } from '#machine'
 import type { AttemptReport, WebhookAttempt } from '../attempt.ts'
-import { classifyNetworkError } from '../failures.ts'
+import { classifyNetworkError, isConnectionClosed, staleConnectionType } from '../failures.ts'
 import type { InFlightAttempt } from '../in-flight.ts'
 import { mayBeSent } from '../lease-deadline.ts'
 import { setHeader } from './authentication.ts'
@@ -45,6 +48,8 @@ export interface DeliveryOwner {
 
 /** The connection that carries a delivery's request. */
 export interface Carrier {
+  /** Whether the socket was opened ahead, or was idle after a response, before this request. */
+  readonly history: 'EARLY' | 'IDLE' | 'ACTIVE'
   /**
    * Called once when the request has ended, which may be long after the report. `clean` says
    * whether the connection can be reused.
@@ -66,6 +71,8 @@ const cutOff = new Error('cut off')
  * ended during the request, the request would be repeated.
  */
 export const connectionWaitMsMax = 5_000
+/** A connection that closes later than this was probably open when the request arrived. */
+const staleWithinMs = 1_000
 
 export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   readonly attempt: WebhookAttempt
@@ -77,10 +84,11 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   previous: Delivery | undefined
   next: Delivery | undefined
   queuedMs = 0
-  /** Whether the request's first word went ahead to test the connection (REUSE-5). */
-  followsTest = false
+  sentMs = Infinity
   /** Whether the request was sent, and got no response or one that suggests it was not read. */
   wasLost = false
+  /** Whether the receiver had probably dropped the connection before the request (REUSE-5). */
+  wasStale = false
   /**
    * The current deadline on the monotonic clock. It first limits the wait for a connection, and
    * then the request.
@@ -165,6 +173,10 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     return /timeout=\d/.test(String(this.headers['keep-alive']))
   }
 
+  get announcesClose(): boolean {
+    return this.headers['connection'] === 'close'
+  }
+
   expire(): void {
     const { place } = this.destination
     const { timeoutMs } = this.attempt
@@ -223,7 +235,8 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
       controller.abort(cutOff)
       return
     }
-    if (!mayBeSent(this.attempt, this.owner.clock.monotonicMs())) {
+    const nowMs = this.owner.clock.monotonicMs()
+    if (!mayBeSent(this.attempt, nowMs)) {
       const error = 'never sent: its session was not renewed in time'
       this.finish('NOT_SENT', { error, kind: 'NONE', waitMs: 0 })
       controller.abort(cutOff)
@@ -231,6 +244,7 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     }
     this.controller = controller
     this.stage = 'SENT'
+    this.sentMs = nowMs
   }
 
   onResponseStart(
@@ -300,6 +314,9 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
     this.wasLost = wasSent && head === undefined
     const { place } = this.destination
     const failure = classifyNetworkError(error, { place, wasSent, status: head?.status })
+    const isPrompt = this.owner.clock.monotonicMs() - this.sentMs <= staleWithinMs
+    this.wasStale =
+      this.wasLost && isPrompt && this.carrier?.history !== 'ACTIVE' && isConnectionClosed(error)
     this.finish(failure.outcome, { ...failure, waitMs: 0 })
   }
 
@@ -314,15 +331,14 @@ export class Delivery implements Dispatcher.DispatchHandler, InFlightAttempt {
   private buildDetails(kind: FailureKind): ResultDetails {
     const contentType = this.receivedBytes > 0 ? contentTypeOf(this.headers) : ''
     const truncated = this.isCut || this.receivedBytes > this.response.length
-    return { kind, errorType: '', contentType, truncated }
+    return { kind, errorType: this.wasStale ? staleConnectionType : '', contentType, truncated }
   }
 
   private finishByStatus(): void {
     const { status, headers } = this
-    // Connecting ahead and testing use up some of the time that a server allows for a request. A
+    // Connecting ahead uses up some of the time that a server allows for the first request. A
     // valid task must not become a dead letter because of that.
-    this.wasLost =
-      this.followsTest && this.attempt.isRepeatable === true && mayBeReadTimeout(status, headers)
+    this.wasLost = this.carrier?.history === 'EARLY' && mayBeReadTimeout(status, headers)
     const outcome = this.wasLost ? 'FAILED_RETRYABLE' : classifyResponse(status, headers)
     const withinMs = reportWithinMs(status, headers)
     if (withinMs !== 0) this.finishAccepted(withinMs)

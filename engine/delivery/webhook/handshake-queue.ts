@@ -4,14 +4,9 @@
 // A timer starts a few at a time. It cannot fire before the thread has handled its sockets, so the
 // pace follows the CPU. A limit on unfinished handshakes would let silent hosts block the others.
 // Larger steps would slow the open connections, which are served only between two of them.
-//   REUSE-8. While `waitingMax` hosts wait for a handshake, the node leases no more tasks. They
-//       would only be given back, and then miss the connection that their host's other tasks use.
 
 export const handshakeLimits = {
   burst: 64,
-  waitingMax: 192,
-  /** After a congestion, the executor's slots return at about the pace of handshakes. */
-  slotsPerMs: 0.3,
   perTick: 4,
   tickMs: 3,
   earlyPerTick: 2,
@@ -26,10 +21,6 @@ export class HandshakeQueue {
   readonly #early = new Set<Handshake>()
   /** The timer runs whenever tokens are missing. */
   #tokens: number = handshakeLimits.burst
-
-  get isCongested(): boolean {
-    return this.#waiting.size >= handshakeLimits.waitingMax
-  }
 
   /** Returns whether a handshake may start now, and counts it if so. */
   tryStart(): boolean {
@@ -57,10 +48,6 @@ export class HandshakeQueue {
 
   get earlyCount(): number {
     return this.#early.size
-  }
-
-  cancelEarly(): void {
-    this.#early.clear()
   }
 
   readonly #startEarly = (): void => {

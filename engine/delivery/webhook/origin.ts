@@ -7,6 +7,7 @@ import type { Connection } from './connection.ts'
 import type { Delivery } from './delivery.ts'
 import type { Destination } from './destination.ts'
 import type { Handshake } from './handshake-queue.ts'
+import { reuseLimits } from './reuse-policy.ts'
 
 export class Origin {
   readonly name: string
@@ -23,15 +24,17 @@ export class Origin {
   /** The handshakes that wait for their turn, oldest first. */
   readonly handshakes: Handshake[] = []
   ownLimit: number | undefined
-  /** When the newest connection began to open, or when the test of an aged one ends. */
-  usableFromMs = -Infinity
+  /** The number of connections that were kept for reuse. The origin is warm if it has any. */
+  keptCount = 0
+  /** When the newest connection began to open, or the origin was last allowed more. */
+  grownMs = -Infinity
   readonly addresses = new AddressHistory()
   addressesCheckedMs: number
   isCheckingAddresses = false
-  /** How many attempts have waited for a busy connection instead of opening another. */
-  waitCount = 0
-  /** It is set once the host has proved too slow or too busy for attempts to share a connection. */
-  needsParallelism = false
+  /** On a crowded node, attempts share this many connections. It may be a fraction. */
+  allowance = 1
+  /** How long the last answered request took. */
+  requestMs = 0
   queueLength = 0
   first: Delivery | undefined
   #last: Delivery | undefined
@@ -50,7 +53,7 @@ export class Origin {
   }
 
   /** Returns whether the origin has no connections, or only aged ones. */
-  isCold(nowMs: number): boolean {
+  lacksTrustedConnection(nowMs: number): boolean {
     return this.plannedCount === this.idle.length && (this.idle.at(-1)?.isAged(nowMs) ?? true)
   }
 
@@ -61,6 +64,22 @@ export class Origin {
       this.plannedCount === this.idle.length &&
       this.idle.every(({ idleSinceMs }) => idleSinceMs <= sinceMs)
     )
+  }
+
+  /**
+   * Once an attempt has waited for `patienceMs`, allows enough connections to empty the queue in as
+   * much time again. A slow handshake adds only one: it usually means that this node lacks CPU.
+   */
+  raiseAllowanceIfSlow(nowMs: number): void {
+    const { patienceMs } = reuseLimits
+    // The wait for a handshake's turn says nothing about the host.
+    if (this.first === undefined || this.handshakes.length > 0) return
+    if (nowMs - Math.max(this.first.queuedMs, this.grownMs) < patienceMs) return
+    let { requestMs } = this
+    for (const { sentMs } of this.connections) requestMs = Math.max(requestMs, nowMs - sentMs)
+    const needed = Math.ceil((this.queueLength * requestMs) / patienceMs)
+    this.allowance = Math.max(this.allowance, this.plannedCount + Math.max(1, needed))
+    this.grownMs = nowMs
   }
 
   enqueue(delivery: Delivery, nowMs: number): void {

@@ -4,19 +4,18 @@
 // receiver has announced a timeout. A node is "crowded" while it calls so many HTTPS hosts that
 // handshakes would limit its rate. The caller passes in the time.
 //   REUSE-1. An aged connection carries an attempt only on a crowded node, and only if the task
-//       would be retried after an unknown outcome. The system must be able to test it (REUSE-5).
+//       would be retried after an unknown outcome. On such a node, other attempts take no
+//       connection that was idle for `safeIdleMs`.
 //   REUSE-2. If an aged connection loses a request, its origin's aged connections are not used for
-//       a day. If that is common, the cause is probably our own network, so none are used.
+//       a day. Other origins are not affected.
 
 import { setBounded } from '#engine/kernel/caches'
 import type { ExpectedWebhook } from '../attempt.ts'
-import { hasSocketTable } from './socket-table.ts'
+import { safeIdleMs } from '../handshake-backlog.ts'
 
 export const reuseLimits = {
   /** Many servers close a connection after five idle seconds. */
   trustedIdleMs: 4_000,
-  /** A crowded thread can lag by seconds, so it tests connections before they are aged. */
-  testedIdleMs: 2_000,
   /** Load balancers commonly close one after 60. */
   agedIdleMsMax: 54_000,
   /** A node becomes crowded if so many hosts lack a trusted connection within `trustedIdleMs`. */
@@ -24,13 +23,10 @@ export const reuseLimits = {
   crowdedMs: 60_000,
   /** An attempt waits this long for a busy connection before its host gets more of them. */
   patienceMs: 1_000,
-  /** A host also gets more connections once so many of its attempts have had to wait. */
+  /** A host also gets one more connection for every so many attempts that have had to wait. */
   waitsMax: 16,
   distrustMs: 86_400_000,
   distrustedMax: 32_768,
-  /** So many origins may lose a request, and one more for every `answersPerLoss` answers. */
-  lossesMax: 8,
-  answersPerLoss: 100,
 } as const
 
 export class ReusePolicy {
@@ -39,8 +35,6 @@ export class ReusePolicy {
   #coldFromMs = -Infinity
   #crowdedUntilMs = -Infinity
   readonly #distrustedUntilMs = new Map<string, number>()
-  #allDistrustedUntilMs = -Infinity
-  #lossBalance = 0
 
   constructor(crowdHostsMin: number = reuseLimits.crowdHostsMin) {
     this.#crowdHostsMin = crowdHostsMin
@@ -61,44 +55,23 @@ export class ReusePolicy {
   }
 
   /** Returns whether the attempt may wait for a busy connection, or take an aged one (REUSE-1). */
-  maySaveHandshake(attempt: ExpectedWebhook, nowMs: number): boolean {
-    return attempt.isRepeatable === true && this.#mayDelay(attempt, nowMs)
+  maySaveHandshake({ isRepeatable, timeoutMs }: ExpectedWebhook, nowMs: number): boolean {
+    // An attempt waits for a connection no longer than its timeout, so that must not be short.
+    const canWait = timeoutMs >= 2 * reuseLimits.patienceMs
+    return isRepeatable === true && canWait && nowMs < this.#crowdedUntilMs
   }
 
-  /** Returns whether to test a connection (REUSE-5). It is true for all aged ones that are used. */
-  needsTest(attempt: ExpectedWebhook, idleMs: number, nowMs: number): boolean {
-    return idleMs >= reuseLimits.testedIdleMs && this.#mayDelay(attempt, nowMs)
+  allowsIdle({ isRepeatable }: ExpectedWebhook, idleMs: number, nowMs: number): boolean {
+    return isRepeatable === true || idleMs < safeIdleMs || nowMs >= this.#crowdedUntilMs
   }
 
   allowsAged(origin: string, attempt: ExpectedWebhook, nowMs: number): boolean {
-    return (
-      hasSocketTable &&
-      this.maySaveHandshake(attempt, nowMs) &&
-      nowMs >= this.#allDistrustedUntilMs &&
-      !this.#isDistrusted(origin, nowMs)
-    )
-  }
-
-  recordAgedAnswer(): void {
-    this.#lossBalance = Math.max(0, this.#lossBalance - 1 / reuseLimits.answersPerLoss)
+    const isTrusted = nowMs >= (this.#distrustedUntilMs.get(origin) ?? -Infinity)
+    return isTrusted && this.maySaveHandshake(attempt, nowMs)
   }
 
   recordAgedLoss(origin: string, nowMs: number): void {
-    if (this.#isDistrusted(origin, nowMs)) return
-    const untilMs = nowMs + reuseLimits.distrustMs
-    setBounded(this.#distrustedUntilMs, origin, untilMs, reuseLimits.distrustedMax)
-    this.#lossBalance += 1
-    if (this.#lossBalance <= reuseLimits.lossesMax) return
-    this.#lossBalance = 0
-    this.#allDistrustedUntilMs = untilMs
-  }
-
-  /** An attempt waits for a connection no longer than its timeout, so that must not be short. */
-  #mayDelay({ timeoutMs }: ExpectedWebhook, nowMs: number): boolean {
-    return nowMs < this.#crowdedUntilMs && timeoutMs >= 2 * reuseLimits.patienceMs
-  }
-
-  #isDistrusted(origin: string, nowMs: number): boolean {
-    return nowMs < (this.#distrustedUntilMs.get(origin) ?? -Infinity)
+    const { distrustMs, distrustedMax } = reuseLimits
+    setBounded(this.#distrustedUntilMs, origin, nowMs + distrustMs, distrustedMax)
   }
 }

@@ -7,15 +7,20 @@ import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { createServer } from 'node:tls'
+import { createServer, type TLSSocket } from 'node:tls'
+import { Client } from 'undici'
 import { systemClock } from '#base/clock'
+import { createReloadingGuard } from '../address-guard.ts'
 import type { AttemptBase } from '../attempt.ts'
 import { readNetworkCount } from '../network-counters.ts'
 import { buildAttempt, listen, report, testExecutor, until } from '../testing/test-servers.ts'
 import { AddressHistory, rotationGraceMs } from './address-history.ts'
+import { earlyPerAddressMax } from './connections.ts'
+import { type Connector, createConnector } from './connector.ts'
 import { handshakeLimits } from './handshake-queue.ts'
 import { computeIdleBudget } from './idle-budget.ts'
 import { reuseLimits, ReusePolicy } from './reuse-policy.ts'
+import { sessionLimits, TlsSessions } from './tls-sessions.ts'
 import type { WebhookExecutorOptions } from './webhook.ts'
 
 const read = (name: string): string =>
@@ -28,7 +33,7 @@ async function setUp(t: TestContext, options: Partial<WebhookExecutorOptions> = 
   const scene = {
     nowMs: 0,
     address: '127.0.0.1',
-    isDnsSlow: false,
+    lastLookup: '',
     /** The socket of each request that has arrived. */
     requests: [] as Socket[],
     sockets: [] as Socket[],
@@ -46,8 +51,6 @@ async function setUp(t: TestContext, options: Partial<WebhookExecutorOptions> = 
       .on('data', (chunk) => {
         if (scene.dropped.includes(socket)) return void socket.destroy()
         text += String(chunk)
-        // The rest of a long body stays unread, so TCP acknowledges nothing that follows it.
-        if (text.includes('\r\n\r\nlong')) return void socket.pause().write(ok())
         if (!text.endsWith('\r\n\r\n')) return
         assert.match(text, /^POST \/ HTTP\/1\.1\r\n/)
         text = ''
@@ -64,11 +67,9 @@ async function setUp(t: TestContext, options: Partial<WebhookExecutorOptions> = 
     certificateAuthority: keys.cert,
     allowNetworks: ['127.0.0.1/32'],
     clock: { ...systemClock, monotonicMs: () => scene.nowMs },
-    resolve: (_, resolved) => {
-      const answer = (): void => resolved(null, [{ address: scene.address, family: 4 }])
-      // A slow lookup outlasts the test of an aged connection.
-      if (scene.isDnsSlow) setTimeout(answer, 250)
-      else process.nextTick(answer)
+    resolve: (name, resolved) => {
+      scene.lastLookup = name
+      process.nextTick(resolved, null, [{ address: scene.address, family: 4 }])
     },
     ...options,
   })
@@ -107,53 +108,71 @@ test("a crowded node sends a host's few tasks on one connection, also after a pa
   assert.deepEqual([accepted(), readNetworkCount('tlsConnection') - countBefore], [1, 1])
 })
 
-test('a slow host gets its connections after a second, and a busy one at once', async (t) => {
+test('a slow host gets its connections after a second, and a busy one earns them', async (t) => {
   const { scene, executor, send } = await setUp(t)
   scene.answer = () => {}
   void send(5)
+  await until(() => scene.requests.length === 1)
   assert.equal(executor.connectionCount, 1)
   scene.nowMs += reuseLimits.patienceMs
   await until(() => scene.requests.length === 5)
   const busy = await setUp(t)
-  void busy.send(100)
-  assert.equal(busy.executor.connectionCount, 64)
+  void busy.send(6 * reuseLimits.waitsMax)
+  assert.equal(busy.executor.connectionCount, 1 + 6)
 })
 
-test('an attempt that cannot be repeated neither waits nor takes an aged connection (REUSE-1)', async (t) => {
-  const { scene, send, accepted } = await setUp(t)
-  await send()
-  scene.muted = [...scene.requests]
-  scene.nowMs += 7_000
-  assert.equal(await send(3, { isRepeatable: false }), 'ok')
-  assert.equal(accepted(), 1 + 3)
+test('an attempt that cannot be repeated avoids idle connections on a crowded node (REUSE-1)', async (t) => {
+  for (const crowdHostsMin of [1, Infinity]) {
+    const { scene, send, accepted } = await setUp(t, { crowdHostsMin })
+    scene.answer = (socket) => socket.write(ok('keep-alive: timeout=30\r\n'))
+    await send()
+    scene.nowMs += crowdHostsMin === 1 ? 2_000 : 7_000
+    assert.equal(await send(1, { isRepeatable: false }), 'ok')
+    assert.equal(accepted(), crowdHostsMin === 1 ? 2 : 1)
+  }
 })
 
-test('an announced idle timeout is trusted for every attempt', async (t) => {
-  const { scene, send, accepted } = await setUp(t)
-  scene.answer = (socket) => socket.write(ok('keep-alive: timeout=30\r\n'))
-  await send()
-  scene.nowMs += 7_000
-  assert.deepEqual([await send(1, { isRepeatable: false }), accepted()], ['ok', 1])
+test('only an idle connection that closes at once is stale, and its like are closed (REUSE-5)', async (t) => {
+  for (const [needsNewConnection, afterMs, errorType, openCount] of [
+    [false, 1_000, 'StaleConnection', 0],
+    [false, 1_001, '', 1],
+    [true, 0, '', 1],
+  ] as const) {
+    const { scene, executor, send, url } = await setUp(t, { crowdHostsMin: Infinity })
+    await send(2)
+    scene.answer = (socket) => socket.destroy() && (scene.nowMs += afterMs)
+    const webhook = { body: new Uint8Array(0) }
+    const ended = await report(executor, buildAttempt(url, { needsNewConnection, webhook }))
+    assert.deepEqual([ended.outcome, ended.details?.errorType], ['BROKEN_OFF', errorType])
+    await until(() => executor.connectionCount === openCount)
+  }
 })
 
-test('an aged connection that was dropped costs no attempt (REUSE-5)', async (t) => {
-  const { scene, send, accepted } = await setUp(t)
-  await send()
-  scene.dropped = [...scene.requests]
-  scene.nowMs += 7_000
-  assert.deepEqual([await send(3), scene.requests.length, accepted()], ['ok', 4, 2])
-  scene.dropped = [...scene.requests]
-  scene.nowMs += 3_000
-  assert.equal(await send(1, { isRepeatable: false }), 'ok')
+test('a session is resumed only for its own name and credential (REUSE-9)', async (t) => {
+  const { scene, url } = await setUp(t)
+  const connector = createConnector({
+    guard: createReloadingGuard(() => ['127.0.0.1/32']),
+    resolve: (_, resolved) =>
+      process.nextTick(resolved, null, [{ address: scene.address, family: 4 }]),
+    certificateAuthority: keys.cert,
+  })
+  const resumes = async (connect: Connector['connect'], origin = url): Promise<unknown> => {
+    const client = new Client(origin, { connect })
+    await client.request({ method: 'POST', path: '/' }).finally(() => client.destroy())
+    return (scene.requests.at(-1) as TLSSocket).isSessionReused()
+  }
+  const credentials = [1, 2].map((id) => connector.connectAs({ ...keys, id, ca: '' }))
+  for (const connect of [connector.connect, ...credentials])
+    assert.deepEqual([await resumes(connect), await resumes(connect)], [false, true])
+  await assert.rejects(resumes(connector.connect, url.replace('receiver', 'other')), /altnames/)
 })
 
-test('an aged connection that swallows data costs no attempt (REUSE-5)', async (t) => {
-  const { scene, executor, send, accepted, url } = await setUp(t)
-  const webhook = { body: Buffer.alloc(8 << 20, 'long') }
-  await report(executor, buildAttempt(url, { isRepeatable: true, webhook }))
-  scene.nowMs += 7_000
-  assert.equal(executor.connectionCount, 1)
-  assert.deepEqual([await send(), accepted()], ['ok', 2])
+test('sessions are bounded in size and age', () => {
+  const sessions = new TlsSessions()
+  const session = { bytes: Buffer.alloc(sessionLimits.bytesMax / 2), verifiedMs: 0 }
+  for (const key of 'abac') sessions.save(key, session)
+  const list = (nowMs: number) => ['a', 'b', 'c'].filter((key) => sessions.find(key, nowMs))
+  assert.deepEqual([list(0), list(sessionLimits.verifiedMsMax)], [['a', 'c'], []])
 })
 
 test('a connection that is opened ahead stays silent until its attempts start (REUSE-6)', async (t) => {
@@ -165,23 +184,14 @@ test('a connection that is opened ahead stays silent until its attempts start (R
 })
 
 test('a receiver that gives up on an early connection costs no attempt', async (t) => {
-  for (const how of ['408', 'dropped', 2_990, 9_990, 'muted']) {
-    const { scene, send, accepted, connectAhead } = await setUp(t)
-    const socket = await connectAhead()
-    if (how === '408') socket.write('HTTP/1.1 408 Timeout\r\ncontent-length: 0\r\n\r\n')
-    else if (how === 'dropped') scene.dropped = [socket]
-    else scene.muted = [socket]
-    if (typeof how === 'number') {
-      scene.nowMs = how
-      // The other socket stays open, and the node stops waiting for its deadline.
-      if (how === 9_990) socket.once('data', () => setTimeout(() => socket.destroy(), 400))
-    }
-    const result = await send(1, { isRepeatable: how !== 'muted' })
-    assert.deepEqual([result, accepted()], ['ok', 2], String(how))
-  }
+  const { executor, send, accepted, connectAhead } = await setUp(t)
+  const socket = await connectAhead()
+  socket.write('HTTP/1.1 408 Timeout\r\ncontent-length: 0\r\n\r\n')
+  await until(() => executor.connectionCount === 0)
+  assert.deepEqual([await send(), accepted()], ['ok', 2])
 })
 
-test('a 400 that our own slowness may have caused is retried once (REUSE-5)', async (t) => {
+test('a 400 that our own slowness may have caused is retried once', async (t) => {
   for (const [headers, outcome] of [
     ['connection: close', /^FAILED_RETRYABLE/],
     ['connection: keep-alive', /^FAILED_PERMANENT/],
@@ -204,20 +214,25 @@ test('a connection that would expire before the next peak is replaced ahead of i
   assert.deepEqual([await send(), accepted(), executor.connectionCount], ['ok', 2, 1])
 })
 
-test('connecting ahead keeps to the guard and the budget (EGRESS-1, DELIVERY-4)', async (t) => {
-  const lookups: (() => void)[] = []
-  const { executor, accepted, url } = await setUp(t, {
-    allowNetworks: [],
-    idleConnectionsMax: 2,
-    resolve: (_, resolved) =>
-      lookups.push(() => resolved(null, [{ address: '127.0.0.1', family: 4 }])),
-  })
-  const urls = ['a', 'b', 'c'].map((name) => url.replace('receiver', name))
-  executor.connectAhead(urls.map((one) => buildAttempt(one, { isRepeatable: true })))
-  await until(() => lookups.length > 0)
-  for (const answer of lookups) answer()
-  await until(() => executor.originCount === 0)
-  assert.deepEqual([lookups.length, accepted()], [2, 0])
+test('connecting ahead keeps to the budget, and to a few for each address (DELIVERY-4, REUSE-10)', async (t) => {
+  for (const idleConnectionsMax of [2, 100]) {
+    const { scene, executor, send, url } = await setUp(t, { idleConnectionsMax })
+    const limit = Math.min(idleConnectionsMax, earlyPerAddressMax)
+    const pools = 'abcdefgh'.split('').map((namespace) => ({ namespace, connectionsMax: 1 }))
+    const expected = pools.map((pool) => buildAttempt(url, { ...pool, isRepeatable: true }))
+    executor.connectAhead(expected)
+    await until(() => scene.sockets.length >= limit)
+    assert.equal(executor.connectionCount, limit)
+    if (limit === idleConnectionsMax) continue
+    await send(1, pools[0])
+    // The connection that was used has given up its place. The last lookup shows the queue's end.
+    executor.connectAhead([
+      ...expected,
+      buildAttempt(url.replace('receiver', 'last'), { isRepeatable: true }),
+    ])
+    await until(() => scene.lastLookup === 'last.example')
+    assert.equal(executor.connectionCount, limit + 1)
+  }
 })
 
 test('only an address that has come back before may be missing for a while (REUSE-4)', () => {
@@ -234,17 +249,6 @@ test('only an address that has come back before may be missing for a while (REUS
   assert.deepEqual(later, ['c', 'a', 'c', ''])
 })
 
-test('an attempt that ends during the test is not sent (DELIVERY-2)', async (t) => {
-  const { scene, executor, send } = await setUp(t)
-  await send()
-  scene.nowMs += 7_000
-  const sent = send()
-  scene.nowMs += 5_000
-  assert.match(await sent, /^NOT_SENT/)
-  await until(() => executor.originCount === 0)
-  assert.equal(scene.requests.length, 1)
-})
-
 test('a loss on an aged connection is reported as unknown, and changes the policy (REUSE-2)', async (t) => {
   const { scene, executor, send } = await setUp(t)
   await send()
@@ -258,7 +262,7 @@ test('a loss on an aged connection is reported as unknown, and changes the polic
   assert.equal(await send(), 'ok')
 })
 
-test('only a crowded node takes a risk, and not after many losses (REUSE-1, REUSE-2)', () => {
+test('only a crowded node takes a risk, whatever other hosts lose (REUSE-1, REUSE-2)', () => {
   const policy = new ReusePolicy()
   const allows = (nowMs: number): boolean =>
     policy.allowsAged('a', buildAttempt('', { isRepeatable: true }), nowMs)
@@ -266,10 +270,8 @@ test('only a crowded node takes a risk, and not after many losses (REUSE-1, REUS
   assert.equal(allows(100_000), false)
   for (let n = 0; n < reuseLimits.crowdHostsMin; n++) policy.recordColdOrigin(`host ${n}`, 200_000)
   assert.deepEqual([allows(200_000), allows(200_000 + reuseLimits.crowdedMs)], [true, false])
-  for (let n = 0; n < 100; n++) policy.recordAgedLoss('one bad host', 200_000)
+  for (let n = 0; n < 100; n++) policy.recordAgedLoss(`host ${n}`, 200_000)
   assert.equal(allows(200_000), true)
-  for (let n = 0; n < reuseLimits.lossesMax; n++) policy.recordAgedLoss(`host ${n}`, 200_000)
-  assert.equal(allows(200_000), false)
 })
 
 test('a receiver that closes every connection loses nothing, whether it says so or not', async (t) => {
@@ -293,7 +295,6 @@ test('a changed record reaches aged and busy connections, and passes the guard (
     const { scene, send } = await setUp(t)
     let result = await send()
     scene.address = '127.0.0.2'
-    scene.isDnsSlow = stepMs > reuseLimits.trustedIdleMs
     while (result === 'ok' && scene.requests.length <= oldMax) {
       scene.nowMs += stepMs
       result = await send()
@@ -317,16 +318,6 @@ test('a deleted name ends its connections, and a failure of DNS does not (REUSE-
   code = 'ENOTFOUND'
   scene.nowMs += 7_000
   assert.match(await send(), /never sent: the name .* does not exist/)
-})
-
-test('an attempt does not test one dropped connection after another (REUSE-5)', async (t) => {
-  const { scene, send } = await setUp(t)
-  await send(reuseLimits.waitsMax + 1)
-  scene.dropped = [...new Set(scene.requests)]
-  // Each test takes a second, as with a distant host.
-  for (const socket of scene.dropped) socket.on('data', () => (scene.nowMs += 1_000))
-  scene.nowMs += 7_000
-  assert.deepEqual([await send(), scene.nowMs], ['ok', 8_000])
 })
 
 test('an attempt that may not wait is not held up behind one that may', async (t) => {
@@ -366,7 +357,7 @@ test('hosts take turns at handshakes, however many one of them needs', async (t)
       if (name === 'other.example') openBefore = executor.connectionCount
     },
   })
-  void send(handshakeLimits.burst + 50, { connectionsMax: 1_000 })
+  void send(handshakeLimits.burst + 50, { connectionsMax: 1_000, isRepeatable: false })
   void report(executor, buildAttempt('https://other.example/'))
   await until(() => openBefore > 0)
   assert.ok(openBefore <= handshakeLimits.burst + handshakeLimits.perTick, `${openBefore}`)

@@ -17,6 +17,7 @@ import type {
   WebhookAttempt,
   WebhookLimits,
 } from '../attempt.ts'
+import type { PoolReport } from '../handshake-backlog.ts'
 import type { LeaseDeadline } from '../lease-deadline.ts'
 import { buildStoredRequest } from './stored-request.ts'
 
@@ -46,6 +47,8 @@ export interface ToThread {
    * to the time of a majority of nodes.
    */
   readonly wallZeroMs: number
+  /** Asks for a message even if no attempt ends, because cold hosts hold places until then. */
+  readonly wantsPoolReport: boolean
   /** New limits, which take effect after these orders. */
   readonly limits?: WebhookLimits
   /** The webhooks to connect ahead for. */
@@ -57,8 +60,9 @@ export interface ToThread {
 export interface FromThread {
   /** Packed {@link ReportFields}. */
   readonly reports: Uint8Array
-  /** Whether the thread wants no new attempts (REUSE-8). If so, another message follows soon. */
-  readonly isCongested: boolean
+  readonly pool: PoolReport
+  /** The newest attempt that the pool has seen. */
+  readonly lastRun: number
   /** True in the last message, after every attempt has been reported. */
   readonly isStopped: boolean
 }
@@ -101,6 +105,7 @@ export type StartFields = [
   connectionsMax: number | null,
   renewedKey: string | null,
   isRepeatable: boolean,
+  needsNewConnection: boolean,
 ]
 
 export type Order = CutFields | StartFields
@@ -113,7 +118,7 @@ export type ReportFields = [
   endedAtMs: number,
   error: string,
   response: Uint8Array,
-  details: [kind: FailureKind, contentType: string, truncated: boolean] | null,
+  details: [kind: FailureKind, errorType: string, contentType: string, truncated: boolean] | null,
   retryAfterMs: number,
   backoffMs: number | null,
   snoozeMs: number | null,
@@ -158,6 +163,7 @@ export function toStartFields(
     attempt.connectionsMax ?? null,
     attempt.renewedKey ?? null,
     attempt.isRepeatable === true,
+    attempt.needsNewConnection === true,
   ]
 }
 
@@ -175,6 +181,7 @@ export function fromStartFields(f: StartFields, trust: LeaseDeadline | undefined
     awaited: f[15] ?? undefined,
     timeoutMs: f[10],
     isRepeatable: f[18],
+    needsNewConnection: f[19],
     trust,
     connectionsMax: f[16] ?? undefined,
     webhook: buildStoredRequest(readWebhookTarget(f[11]), {
@@ -195,7 +202,9 @@ export function toReportFields(run: number, report: AttemptReport): ReportFields
     report.endedAtMs,
     report.error,
     report.response,
-    details === undefined ? null : [details.kind, details.contentType, details.truncated],
+    details === undefined
+      ? null
+      : [details.kind, details.errorType, details.contentType, details.truncated],
     report.retryAfterMs,
     report.backoffMs ?? null,
     report.snoozeMs ?? null,
@@ -217,8 +226,8 @@ export function fromReportFields(f: ReportFields): AttemptReport {
     retryAfterMs,
   }
   if (details !== null) {
-    const [kind, contentType, truncated] = details
-    report.details = { kind, errorType: '', contentType, truncated }
+    const [kind, errorType, contentType, truncated] = details
+    report.details = { kind, errorType, contentType, truncated }
   }
   if (f[9] !== null) report.backoffMs = f[9]
   if (f[10] !== null) report.snoozeMs = f[10]

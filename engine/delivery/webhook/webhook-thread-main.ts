@@ -62,12 +62,14 @@ const executor = createWebhookExecutor({
   ...settings,
   clock: { ...clock, wallMs },
   secrets,
+  onPoolChange: emitSoon,
   reportTokens: new ReportTokens({
     derive: () => reportKey,
     deriveAll: () => (reportKey === undefined ? [] : [reportKey]),
   }),
 })
 let reports: ReportFields[] = []
+let lastRun = 0
 /**
  * While other attempts are running, reports are batched for this long, because each message wakes
  * the main thread.
@@ -87,7 +89,7 @@ port.on('message', (message: ToThread) => {
     if (order.length === 2) running.get(order[0])?.cut(order[1])
     else start(order)
   }
-  if (executor.isCongested) gathering ??= setTimeout(emitReports, gatherMs, false)
+  if (message.wantsPoolReport) emitSoon()
   if (message.limits !== undefined) executor.configure(message.limits)
   if (message.expected !== undefined) executor.connectAhead(message.expected)
   if (stopWithinMs !== undefined) void stop(stopWithinMs)
@@ -109,13 +111,14 @@ function lowerThreadPriority(): void {
 
 function start(fields: StartFields): void {
   const [run] = fields
+  lastRun = run
   running.set(
     run,
     executor.start(fromStartFields(fields, deadlineOf(fields)), (report) => {
       running.delete(run)
       reports.push(toReportFields(run, report))
       if (running.size === 0) emitReports(false)
-      else gathering ??= setTimeout(emitReports, gatherMs, false)
+      else emitSoon()
     }),
   )
 }
@@ -127,13 +130,21 @@ function deadlineOf([, number, run]: StartFields): LeaseDeadline | undefined {
   return { session, run }
 }
 
+function emitSoon(): void {
+  gathering ??= setTimeout(emitReports, gatherMs, false)
+}
+
 function emitReports(isStopped: boolean): void {
   clearTimeout(gathering)
-  const isCongested = !isStopped && executor.isCongested
-  gathering = isCongested ? setTimeout(emitReports, gatherMs, false) : undefined
+  gathering = undefined
   const packed = pack(reports)
   reports = []
-  const message: FromThread = { reports: packed, isCongested, isStopped }
+  const message: FromThread = {
+    reports: packed,
+    pool: executor.takePoolReport(),
+    lastRun,
+    isStopped,
+  }
   port.postMessage(message, [packed.buffer])
 }
 

@@ -14,6 +14,7 @@ import { parseSigningKey, type SigningKey } from '#engine/catalog/secrets/signin
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { splitSpec } from '#engine/shard/codec/spec-parts'
 import type { AttemptReport, StoredWebhookAttempt, WebhookAttempt } from '../attempt.ts'
+import { queuedHostsMax } from '../handshake-backlog.ts'
 import { SessionDeadline } from '../lease-deadline.ts'
 import {
   buildAttempt as plainAttemptOn,
@@ -102,33 +103,25 @@ test('an attempt arrives as it is, and its report comes back whole', async (t) =
   assert.ok(told.endedAtMs >= told.startedAtMs && told.startedAtMs > 1_600_000_000_000)
 })
 
-test('there is no room while many hosts wait for a handshake (REUSE-8)', async (t) => {
+test('the main thread knows how many cold hosts wait for a handshake (REUSE-8)', async (t) => {
   const silent = createServer((socket) => socket.on('error', () => {}))
   const { url } = await listen(t, silent, { scheme: 'https' })
-  const thread = startThread(t, { concurrency: 100_000 })
-  // The excess must be worked off within the five seconds that an attempt waits for a connection.
-  const count = handshakeLimits.burst + handshakeLimits.waitingMax + 40
+  const thread = startThread(t, { concurrency: 1_000 })
+  const count = handshakeLimits.burst + queuedHostsMax + 40
   // With a limit of its own, each namespace has its own pool.
-  for (let n = 0; n < count; n++) {
-    thread.start(
-      attemptOn(url, { namespace: `n${n}`, connectionsMax: 1, timeoutMs: 9_000 }),
-      () => {},
-    )
-  }
-  const room = await new Promise((resolve) => {
-    thread.start(attemptOn(url), () => resolve(thread.room)).cut('it only fetches a report')
+  for (let n = 0; n < count; n++)
+    thread.start(attemptOn(url, { namespace: `n${n}`, connectionsMax: 1 }), () => {})
+  assert.equal(thread.handshakes.room, queuedHostsMax - 1)
+  const rooms = await new Promise((resolve) => {
+    const done = (): void => resolve([thread.handshakes.room, thread.room])
+    thread.start(attemptOn(url), done).cut('it only fetches a report')
   })
-  assert.equal(room, 0)
+  assert.deepEqual(rooms, [0, 1_000 - count])
   // A busy wait would starve the thread, which has a lower priority.
-  while (thread.room === 0) await pause(5)
-  assert.equal(thread.inFlight, count, 'the room returns although no attempt has ended')
-  const firstRoom = thread.room
-  assert.ok(firstRoom < 50_000, 'it returns gradually')
-  while (thread.room <= firstRoom) await pause(5)
-  assert.equal(thread.inFlight, count, 'it grows although no attempt has ended')
+  while (thread.handshakes.room < queuedHostsMax) await pause(5)
+  assert.ok(thread.inFlight > 0, 'the room returns although silent hosts hold their attempts')
 })
 
-// If this broke, receivers would reject the signatures of a node whose system clock has jumped.
 test("signatures and timestamps use the node's clock, even after it is corrected", async (t) => {
   const server = await receiver(t)
   let offMs = 0

@@ -17,9 +17,10 @@ import type {
   StoredWebhookAttempt,
   WebhookLimits,
 } from '../attempt.ts'
+import { HandshakeBacklog } from '../handshake-backlog.ts'
 import type { SessionDeadline } from '../lease-deadline.ts'
 import { describeCrash, type Warn } from '../thread-crash.ts'
-import { handshakeLimits } from './handshake-queue.ts'
+import { createDestinationParser } from './destination.ts'
 import {
   type FromThread,
   type Order,
@@ -45,6 +46,7 @@ export interface WebhookThreadOptions extends WebhookLimits {
 type Done = (report: AttemptReport) => void
 
 export class WebhookThread implements Executor<StoredWebhookAttempt> {
+  readonly handshakes = new HandshakeBacklog()
   private readonly options: WebhookThreadOptions
   private limits: WebhookLimits
   private readonly clock: Clock
@@ -53,8 +55,9 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   private running = new SlotMap<number, Done>()
   private lastRun = 0
   private hasConnectedAhead = false
-  private isCongested = false
-  private congestionEnd = { atMs: -Infinity, inFlight: 0 }
+  private readonly parseUrl = createDestinationParser()
+  /** The origins of the attempts that need a handshake and that the pool has not seen, by run. */
+  private readonly coldRuns = new Map<number, string>()
   private orders: Order[] = []
   /** The last attempt that was added to the unsent orders. */
   private previous: StoredWebhookAttempt | undefined
@@ -92,7 +95,6 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     const worker = new Worker(file, { workerData, name: 'webhooks' })
     const runsBefore = this.lastRun
     this.hasConnectedAhead = false
-    this.isCongested = false
     let cause: unknown
     worker.on('message', this.receive)
     worker.on('error', (error: unknown) => {
@@ -124,6 +126,8 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     this.updates = new SecretSender(this.options.secrets)
     this.deadlines = []
     this.deadlineNumbers.clear()
+    this.releaseColdRuns(Infinity)
+    this.handshakes.forgetPool()
     if (this.state === 'RUNS') this.worker = this.startWorker()
     else this.ended.resolve()
     const report = this.buildReport('BROKEN_OFF', `outcome unknown: ${what} (${error})`)
@@ -136,12 +140,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
   }
 
   get room(): number {
-    if (this.state !== 'RUNS' || this.isCongested) return 0
-    // The news of the next congestion would come only after all slots had been filled again.
-    const { atMs, inFlight } = this.congestionEnd
-    const regained = Math.floor((this.clock.monotonicMs() - atMs) * handshakeLimits.slotsPerMs)
-    const slots = Math.min(this.limits.concurrency, inFlight + handshakeLimits.burst + regained)
-    return Math.max(0, slots - this.running.size)
+    return this.state === 'RUNS' ? Math.max(0, this.limits.concurrency - this.running.size) : 0
   }
 
   start(attempt: StoredWebhookAttempt, done: Done): RunningAttempt {
@@ -151,6 +150,7 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
       return { cut: () => {} }
     }
     this.running.set(run, done)
+    this.reserveHandshake(run, attempt)
     if (!usesSameSecrets(attempt, this.previous))
       this.secrets.push(...this.updates.collectUpdates(attempt))
     this.previous = attempt
@@ -161,6 +161,28 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
       cut: (why) => {
         if (this.running.has(run)) this.queueOrder([run, why])
       },
+    }
+  }
+
+  private reserveHandshake(
+    run: number,
+    { webhook, isRepeatable = false }: StoredWebhookAttempt,
+  ): void {
+    if (webhook.url.startsWith('http:')) return
+    const { origin } = this.parseUrl(webhook.url)
+    const nowMs = this.clock.monotonicMs()
+    if (this.handshakes.needsHandshake(origin, isRepeatable, nowMs)) {
+      this.handshakes.reserve(origin)
+      this.coldRuns.set(run, origin)
+    }
+    this.handshakes.recordUse(origin, nowMs)
+  }
+
+  private releaseColdRuns(lastRun: number): void {
+    for (const [run, origin] of this.coldRuns) {
+      if (run > lastRun) return
+      this.coldRuns.delete(run)
+      this.handshakes.release(origin)
     }
   }
 
@@ -207,14 +229,14 @@ export class WebhookThread implements Executor<StoredWebhookAttempt> {
     this.deadlines = []
     this.secrets = []
     const wallZeroMs = this.clock.wallMs() - this.clock.monotonicMs()
-    const message: ToThread = { orders, deadlines, secrets, wallZeroMs, ...more }
+    const wantsPoolReport = this.coldRuns.size > 0
+    const message: ToThread = { orders, deadlines, secrets, wallZeroMs, wantsPoolReport, ...more }
     this.worker.postMessage(message, [orders.buffer])
   }
 
-  private readonly receive = ({ reports, isCongested, isStopped }: FromThread): void => {
-    if (this.isCongested && !isCongested)
-      this.congestionEnd = { atMs: this.clock.monotonicMs(), inFlight: this.running.size }
-    this.isCongested = isCongested
+  private readonly receive = ({ reports, pool, lastRun, isStopped }: FromThread): void => {
+    this.releaseColdRuns(lastRun)
+    this.handshakes.applyReport(pool, this.clock.monotonicMs())
     for (const fields of unpack<ReportFields>(reports)) {
       const [run] = fields
       const done = this.running.get(run)

@@ -10,6 +10,7 @@ import type {
   WebhookAttempt,
   WebhookLimits,
 } from '../attempt.ts'
+import type { PoolReport } from '../handshake-backlog.ts'
 import { InFlightAttempts } from '../in-flight.ts'
 import { createMachineResolver, createResolver, type Resolve } from '../names/resolver.ts'
 import { Connections } from './connections.ts'
@@ -36,6 +37,8 @@ export interface WebhookExecutorOptions extends WebhookLimits, PreparerOptions {
   /** CA certificates in PEM that replace the system's. */
   readonly certificateAuthority?: string
   readonly route?: Route
+  /** Called when `takePoolReport` has news. */
+  readonly onPoolChange?: () => void
 }
 
 const idleConnectionsDefault = 2_048
@@ -83,6 +86,7 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
       resolve: isRouted ? undefined : resolve,
       policy: new ReusePolicy(isRouted ? Infinity : options.crowdHostsMin),
       clock,
+      onChange: options.onPoolChange,
       perOriginMax: options.connectionsPerOrigin,
       idleMax: options.idleConnectionsMax ?? idleConnectionsDefault,
       connector,
@@ -97,9 +101,8 @@ export class WebhookExecutor implements Executor<WebhookAttempt>, DeliveryOwner 
     return this.underWay.room
   }
 
-  /** Whether so many hosts wait for a handshake that no more tasks should start (REUSE-8). */
-  get isCongested(): boolean {
-    return this.connections.isCongested
+  takePoolReport(): PoolReport {
+    return this.connections.takeReport()
   }
 
   get connectionCount(): number {

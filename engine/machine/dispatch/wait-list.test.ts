@@ -19,6 +19,7 @@ const lists: { readonly [T in WaitList['type']]: readonly (WaitList & { type: T 
   work: ['', 'send'].map((handler) => ({ type: 'work', queue: 'n/q', handler, priority: 9 })),
   overflow: [{ type: 'overflow', scope: 'n/q' }],
   order: [{ type: 'order' }],
+  handshake: [{ type: 'handshake' }],
   archive: [{ type: 'archive', untilMs: 1_800_000_000_250 }],
 }
 

@@ -15,6 +15,8 @@ export type WaitList =
   | WorkerWaitList
   /** An earlier task with the same ordering key has not ended. */
   | { readonly type: 'order' }
+  /** The task's host has no connection, and the node's queue of handshakes is full (REUSE-8). */
+  | { readonly type: 'handshake' }
   /** The node has no memory for more lines of one queue, handler and priority (BACKLOG-2). */
   | { readonly type: 'overflow'; readonly scope: string }
   /** A change of the task has not been written to the backup's log archive yet (ARCHIVE-11). */
@@ -45,12 +47,14 @@ const prefixes: Readonly<Record<Exclude<WaitListType, 'pause'>, string>> = {
   throttle: 'throttle|',
   work: 'work|',
   order: 'order|',
+  handshake: 'handshake|',
   overflow: 'overflow|',
   archive: 'archive|',
 }
 const prefixedTypes = Object.keys(prefixes) as (keyof typeof prefixes)[]
 
 export const orderWaitList: string = prefixes.order
+export const handshakeWaitList: string = prefixes.handshake
 
 export function waitListKey(list: WaitList): string {
   switch (list.type) {
@@ -65,6 +69,7 @@ export function waitListKey(list: WaitList): string {
     case 'work':
       return `${prefixes.work}${list.queue}/${list.handler}/${list.priority}`
     case 'order':
+    case 'handshake':
       return prefixes[list.type]
     case 'archive':
       return prefixes.archive + list.untilMs
@@ -98,6 +103,7 @@ export function parseWaitList(key: string): WaitList {
       return { type, queue: rest.slice(0, queueEnd), handler, priority }
     }
     case 'order':
+    case 'handshake':
       return { type }
     case 'archive':
       return { type, untilMs: Number(rest) }

@@ -18,6 +18,7 @@ import type { NodeId, RaftGroupId } from '#base/brand'
 import { type Clock, pause, waitAtMost } from '#base/clock'
 import type { LeaseOffer, NodeCalls, OfferAnswer } from '#engine/cluster/node-calls'
 import type { AttemptReport, RunningAttempt } from '#engine/delivery/attempt'
+import { isStaleConnection } from '#engine/delivery/failures'
 import type { HostConnections } from '#engine/delivery/host-connections'
 import { setBounded } from '#engine/kernel/caches'
 import { SchedulerError } from '#engine/kernel/errors'
@@ -27,6 +28,7 @@ import type { OfferedLease } from '#engine/scheduler/steal-calls'
 import { wouldEndIfReleased } from '#engine/scheduler/work-stealing'
 import { hostOfTask } from '#engine/shard/task-host'
 import { isUndelivered } from '#engine/shard/task-output'
+import type { AttemptRecord } from '#machine'
 import { idOf } from '#machine'
 import { LateMoves } from './late-moves.ts'
 import { type Destination, type Helper, Reachability } from './reachability.ts'
@@ -398,6 +400,7 @@ function hasFailedUnsent({ outcome, details }: AttemptReport): boolean {
   return outcome === 'FAILED_RETRYABLE' && isUndelivered(details?.kind)
 }
 
-function isUnanswered(end: { readonly outcome: string; readonly status: number } | undefined) {
+function isUnanswered(end: AttemptReport | AttemptRecord | undefined): boolean {
+  if (end !== undefined && isStaleConnection(end)) return false
   return (end?.outcome === 'TIMED_OUT' || end?.outcome === 'BROKEN_OFF') && end.status === 0
 }

@@ -95,7 +95,6 @@ export class NodeExecutor {
     return Math.min(executor.room, slowStart.room(clock.monotonicMs())) - this.reserved
   }
 
-  /** Counts the slots that are usable now. Congested handshakes reduce them (REUSE-8). */
   get concurrency(): number {
     return this.options.executor.room + this.options.executor.inFlight
   }

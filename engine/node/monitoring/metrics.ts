@@ -21,6 +21,7 @@ import { MetricsPage, type Sample } from './metrics-page.ts'
 import { addQueueMetrics } from './metrics-queues.ts'
 import { createProblemMetrics } from './metrics-problems.ts'
 import { addRaftMetrics } from './metrics-raft.ts'
+import { handshakeWaitList } from '#machine'
 import type { SchedNode } from '../node.ts'
 
 export interface MetricsSources {
@@ -104,7 +105,7 @@ function addDispatch(page: MetricsPage, node: SchedNode): void {
   const sum = (read: (machine: (typeof machines)[number]) => number): number =>
     machines.reduce((total, machine) => total + read(machine), 0)
   const tasks = sum(({ taskCount }) => taskCount)
-  const ready = sum(({ readyCount }) => readyCount)
+  const ready = sum((machine) => machine.readyCount + machine.heldCount(handshakeWaitList))
   const leases = sum(({ leaseCount }) => leaseCount)
   const own = sum((machine) => machine.leasesOf(node.sessionId).length)
   const { running, forOthers, slots } = shards.executing.status()

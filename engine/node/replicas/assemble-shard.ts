@@ -103,6 +103,7 @@ export function assembleShard(
     limits,
     hosts,
     keys,
+    handshakes: shared.limits.handshakes,
     archive: node.archiver.ofRaftGroup(raftGroup),
     agingMsOf: shared.agingMsOf,
     clusterLevel: node.level,

@@ -6,6 +6,7 @@ import { CircuitBreakers, type HostPermit } from '#engine/delivery/circuit-break
 import { HostConnections } from '#engine/delivery/host-connections'
 import type { Proposer } from '#engine/scheduler/proposer'
 import { BucketStore } from '#engine/scheduler/limits/bucket-store'
+import type { NodeHandshakes } from '#engine/scheduler/limits/handshake-waits'
 import type { LaneTurns } from '#engine/scheduler/limits/lane-turns'
 import { LimitView } from '#engine/scheduler/limits/limit-view'
 import { ShardLimits } from '#engine/scheduler/limits/shard-limits'
@@ -57,6 +58,11 @@ export class NodeLimits {
         return options.config.webhook.connectionsPerOrigin
       },
     })
+  }
+
+  get handshakes(): NodeHandshakes | undefined {
+    const backlog = this.#options.executor.handshakes
+    return backlog && { backlog, turns: this.#hostTurns }
   }
 
   countOpenBreakers(): number {

@@ -14,6 +14,7 @@ import { LaneTurns } from '#engine/scheduler/limits/lane-turns'
 import type { LocalShard } from '#engine/scheduler/local-shard'
 import type { Prefetcher } from '#engine/scheduler/prefetcher'
 import { ScheduleCache, createTimeSources } from '#engine/scheduler/schedules/schedule-times'
+import { queuedHostsMax } from '#engine/delivery/handshake-backlog'
 import { UpcomingHosts } from '#engine/scheduler/upcoming-hosts'
 import { type BacklogBudget, unlimitedBudget } from '#engine/shard/backlog-budget'
 import { FlushScheduler } from '#engine/shard/flush-scheduler'
@@ -152,7 +153,12 @@ export class ShardSet {
       isLedHere: (raftGroup) => this.locals.get(raftGroup)?.handle.isLeader === true,
       isSettled: (raftGroup) => this.shards.get(raftGroup)?.scheduler.isSettled !== false,
       isBusy: () =>
-        node.stopping || node.isDrained() || node.health.aside.isAside || this.waitingCount() > 0,
+        node.stopping ||
+        node.isDrained() ||
+        node.health.aside.isAside ||
+        this.waitingCount() > 0 ||
+        // Stolen tasks do not pass this node's wait list for handshakes.
+        (node.executor.handshakes?.room ?? Infinity) < queuedHostsMax / 2,
       newest: (raftGroup, task) => this.leases.readLatestTask(raftGroup, task),
       onFatal: node.onFatal,
     })

@@ -66,6 +66,7 @@ export function toLimitReason({ type, kind }: Pick<WaitCount, 'type' | 'kind'>):
 
 /**
  * Returns undefined for the tasks that wait for permits, whose reasons differ from line to line.
+ * It does so too for those that only wait for the node's own capacity.
  */
 export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason | undefined {
   const list = parseWaitList(waitList)
@@ -88,6 +89,7 @@ export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason
     }
     case 'limit':
     case 'overflow':
+    case 'handshake':
       return undefined
   }
 }
