@@ -69,6 +69,7 @@ const comparableWithVersions = [
   'midnight',
   'burst',
   'ingest',
+  'cold-hosts',
   'limited-keys',
   'steady',
   'sustained',
@@ -94,9 +95,10 @@ is also a name: ${sceneNames.join(', ')}
 
   --nodes 3|1        nodes of the cluster (default 3)
   --tasks N          instead of what the scenario says
-  --realistic        midnight, steady, sustained: a secured cluster calls customers' HTTPS hosts
+  --realistic        midnight, steady, sustained, cold-hosts: a secured cluster calls HTTPS hosts
     --hosts N              their number (default 3,000), of which 2 % are slow, failing or dead
     --dead N               how many of their names get no answer
+    --shared N             how many of them share ten addresses
     --hosts-only           plain tasks go evenly to hosts that answer at once, unless --dead
     --client-certificates  the hosts require one
     --close-connections    the hosts close each connection after one request
@@ -216,13 +218,23 @@ function parseCustomers(
   names: readonly string[],
 ): Customers | undefined {
   if (values.realistic !== true) {
-    const own = ['hosts', 'dead', 'hosts-only', 'client-certificates', 'close-connections']
+    const own = [
+      'hosts',
+      'dead',
+      'shared',
+      'hosts-only',
+      'client-certificates',
+      'close-connections',
+    ]
     const given = own.find((option) => option in values)
     if (given !== undefined) throw new UsageError(`--${given}: goes with --realistic`)
     return undefined
   }
-  if (names.length === 0 || names.some((name) => !/^(midnight|steady|sustained)$/.test(name))) {
-    throw new UsageError('--realistic: name midnight, steady or sustained')
+  if (
+    names.length === 0 ||
+    names.some((name) => !/^(midnight|steady|sustained|cold-hosts)$/.test(name))
+  ) {
+    throw new UsageError('--realistic: name midnight, steady, sustained or cold-hosts')
   }
   if (values.peers || values.peer.some((id) => !/^(bullmq|schedd)-/.test(id))) {
     throw new UsageError('--realistic: of the peers, only BullMQ runs it; try --peer bullmq-always')
@@ -234,6 +246,7 @@ function parseCustomers(
   const customers = {
     hostCount,
     sickCounts: { slow: each, failing: each, dead },
+    sharedCount: values.shared === undefined ? 0 : parsePositiveInteger('--shared', values.shared),
     hostsOnly,
     clientCertificates: values['client-certificates'] === true,
     closeConnections: values['close-connections'] === true,
@@ -254,6 +267,7 @@ function parseOptions(args: readonly string[]) {
         realistic: { type: 'boolean' },
         hosts: { type: 'string' },
         dead: { type: 'string' },
+        shared: { type: 'string' },
         'hosts-only': { type: 'boolean' },
         'client-certificates': { type: 'boolean' },
         'close-connections': { type: 'boolean' },

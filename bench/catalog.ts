@@ -6,6 +6,7 @@ import { agedSplit } from './aged/split.ts'
 import { sceneScenarios } from './everyday/scenes.ts'
 import type { ComparedScenario, Scenario } from './scenario.ts'
 import { burst } from './scenarios/burst.ts'
+import { coldHosts } from './scenarios/cold-hosts.ts'
 import { failover } from './scenarios/failover.ts'
 import { growth } from './scenarios/growth.ts'
 import { ingest } from './scenarios/ingest.ts'
@@ -21,6 +22,7 @@ export const scenarios: readonly Scenario[] = [
   midnight,
   steady,
   sustained,
+  coldHosts,
   limitedKeys,
   blockedKeys,
   ...sceneScenarios,

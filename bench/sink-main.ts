@@ -68,8 +68,10 @@ function control(request: ReceivedRequest, put: (answer: Answer) => void): boole
     case '/latest': {
       const fromMs = Number(parameters.get('from'))
       let dispatchDelayMs = 0
-      for (const { scheduledMs, wallMs } of receiver.arrivals) {
-        if (scheduledMs >= fromMs) dispatchDelayMs = Math.max(dispatchDelayMs, wallMs - scheduledMs)
+      const idPart = parameters.get('id') ?? ''
+      for (const { taskId, scheduledMs, wallMs } of receiver.arrivals) {
+        if (scheduledMs >= fromMs && taskId.includes(idPart))
+          dispatchDelayMs = Math.max(dispatchDelayMs, wallMs - scheduledMs)
       }
       json({ dispatchDelayMs })
       return true

@@ -85,8 +85,8 @@ export class Sink {
   /**
    * Returns the longest delay in milliseconds among the tasks that were due at or after `fromMs`.
    */
-  async fetchMaxDelay(fromMs: number): Promise<number> {
-    const { dispatchDelayMs } = (await this.ask(`latest?from=${fromMs}`)) as {
+  async fetchMaxDelay(fromMs: number, idPart = ''): Promise<number> {
+    const { dispatchDelayMs } = (await this.ask(`latest?from=${fromMs}&id=${idPart}`)) as {
       dispatchDelayMs: number
     }
     return dispatchDelayMs

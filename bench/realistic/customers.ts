@@ -8,6 +8,8 @@ export interface Customers {
   /** The number of hosts. It includes the slow, failing and dead ones. */
   readonly hostCount: number
   readonly sickCounts: Readonly<Record<'slow' | 'failing' | 'dead', number>>
+  /** So many hosts share a few addresses, as the customers of a hosting company do. */
+  readonly sharedCount: number
   /** Plain tasks go evenly to hosts that answer at once, so that only DNS and TLS are measured. */
   readonly hostsOnly: boolean
   readonly clientCertificates: boolean

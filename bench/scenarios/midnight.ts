@@ -11,7 +11,7 @@ import { Lab, pause } from '../lab.ts'
 import { watchLeadership } from '../leadership.ts'
 import { awaitPostponedWork } from '../postponed-work.ts'
 import { type Caller, listLatencies, Probe, restCaller } from '../probe.ts'
-import { countConnections } from '../realistic/hosts.ts'
+import { countConnections, describeHandshakes } from '../realistic/hosts.ts'
 import { register } from '../registration.ts'
 import {
   type ComparedScenario,
@@ -131,6 +131,7 @@ async function describeHosts({ sink }: Subject, scene: MidnightSetup): Promise<F
   return [
     { name: 'connections for each host', value: opened / (all - sickCounts.dead), unit: '' },
     { name: 'healthy tasks that lost an attempt', value: await sink.countRetried(), unit: '' },
+    ...describeHandshakes(),
   ]
 }
 
