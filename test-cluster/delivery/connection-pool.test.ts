@@ -32,7 +32,7 @@ const leaf = makeNodeCertificate(folder, subject)
 const keys = { cert: readFileSync(leaf.certificateFile), key: readFileSync(leaf.keyFile) }
 rmSync(folder, { recursive: true })
 
-/** One server plays all hosts, on both addresses. A request's path says whether it meets trouble. */
+/** One server plays all hosts, on both addresses. A request's path says if it meets trouble. */
 async function startHosts(t: TestContext) {
   const hosts = {
     nowMs: 0,

@@ -85,7 +85,7 @@ export class Connections {
   }
 
   takeReport(): PoolReport {
-    // Warm hosts are never held back, so they could keep the cold ones out for ever if they counted.
+    // Warm hosts are never held back, so they could keep cold ones out for ever if they counted.
     let queuedCount = 0
     for (const { keptCount } of this.queued) if (keptCount === 0) queuedCount += 1
     return { queuedCount, changes: this.changes.splice(0) }

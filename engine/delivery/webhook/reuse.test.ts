@@ -158,7 +158,7 @@ test('a session is resumed only for its own name and credential (REUSE-9)', asyn
   })
   const resumes = async (connect: Connector['connect'], origin = url): Promise<unknown> => {
     const client = new Client(origin, { connect })
-    await client.request({ method: 'POST', path: '/' }).finally(() => client.destroy())
+    await client.request({ method: 'POST', path: '/' }).finally(() => void client.destroy())
     return (scene.requests.at(-1) as TLSSocket).isSessionReused()
   }
   const credentials = [1, 2].map((id) => connector.connectAs({ ...keys, id, ca: '' }))
