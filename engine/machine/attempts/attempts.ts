@@ -19,7 +19,7 @@ import type {
   TouchLeases,
 } from '../command.ts'
 import { isInterruption, isLossExcused } from './interruptions.ts'
-import { hasUnknownOutcome, isCompletedBy, isKnownDone, maySucceedLate } from './late-success.ts'
+import { isCompletedBy, isKnownDone, maySucceedLate } from './late-success.ts'
 import { noSession } from './leases.ts'
 import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
@@ -481,8 +481,7 @@ function retryOrFail(
     endAttempt(state, task, attempt, { to: 'FAILED', reason: decision.reason })
     return
   }
-  const { atMs: plannedMs } = decision
-  const atMs = hasUnknownOutcome(attempt) ? fitRetryToBackoffs(state, task, plannedMs) : plannedMs
+  const atMs = fitRetryToBackoffs(state, task, attempt, decision.atMs)
   changeTask(state, task, 'RETRYING', (t) => {
     scheduleRetry(state, t, attempt, atMs)
     if (beginBackoffs(state, t, attempt, atMs))

@@ -9,7 +9,7 @@ import { limits } from '../limits.ts'
 import { isBlocked } from '../records/family-records.ts'
 import { type TaskDefinition, type TaskRecord, unsentKinds } from '../records/records.ts'
 import { addExtra, changeTask, markEnded, type State } from '../state.ts'
-import { computeAgeEndMs, listBackoffs } from '../steps/step-backoffs.ts'
+import { computeLatestStepRetryMs, listBackoffs } from '../steps/step-backoffs.ts'
 import {
   ageBeginsMs,
   countedAttempts,
@@ -35,9 +35,8 @@ export function computeLatestStartMs(task: TaskRecord, level: number): number {
   if (!wasTried || level < rulesSince.retriesAreCheckedAtStart) return Infinity
   // A job that wakes up repeats nothing, so a backlog or an outage must not make it fail.
   const ownEndMs = isSuspended(task) ? Infinity : ageBeginsMs(task) + retry.maxAgeMs
-  // A failing step has its own age (STEP-15), unless the job itself has held it up for that long.
-  const stepEnds = listBackoffs(task.extra?.steps).map((backoff) => computeAgeEndMs(task, backoff))
-  const endMs = Math.min(ownEndMs, ...stepEnds.filter((ms) => ms >= task.nextAttemptAtMs))
+  // A failing step has its own age (STEP-15).
+  const endMs = Math.min(ownEndMs, computeLatestStepRetryMs(task))
   return Math.max(endMs, Math.min(task.nextAttemptAtMs, endMs) + limits.retryDispatchMs)
 }
 
@@ -86,7 +85,10 @@ export function failIfSentOnce(state: State, task: TaskRecord): boolean {
  */
 export function failIfOutOfAttempts(state: State, task: TaskRecord): boolean {
   const { maxAttempts } = task.definition.retry
-  if (maxAttempts === 0 || countedAttempts(task) < maxAttempts) return false
+  // After a neighbour's timeout, the task's own count is not that of a failing step (STEP-15).
+  const stepCounts = listBackoffs(task.extra?.steps).map(({ attemptCount }) => attemptCount)
+  const usedCount = Math.max(countedAttempts(task), ...stepCounts)
+  if (maxAttempts === 0 || usedCount < maxAttempts) return false
   if (!isRuleActive(state, 'attemptsAreCheckedAtStart')) return false
   changeTask(state, task, 'FAILED', (t) => {
     markEnded(state, t, 'MAX_ATTEMPTS')

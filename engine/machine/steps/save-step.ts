@@ -23,6 +23,7 @@ import { hasEnded } from '../tasks/task-rules.ts'
 import { listFailingSteps } from './step-failures.ts'
 import { copyResult, findStep, hasRoomForResult, putSteps } from './step-list.ts'
 import { placeBySequence } from './step-order.ts'
+import { announceUnseenEnd } from './step-waits.ts'
 
 const stale: Outcome = { ok: false, code: 'STALE_LEASE', version: 0 }
 const storedLate: Outcome = { ...stale, stepFault: 'STORED_LATE' }
@@ -73,14 +74,15 @@ function saveLateResult(state: State, task: TaskRecord, token: number, step: Ste
   const before = findStep(task, step.name)
   if (before !== undefined && before.state !== 'RETRYING') return false
   if (findStepFault(task, step) !== undefined) return false
+  // The end of the backoff would have woken the job, so the result has to (STEP-15). This comes
+  // first, because a job without a step's backoff looks as if all its branches had to wait.
+  if (before?.backoff !== undefined) announceUnseenEnd(state, task, task.extra?.steps ?? noSteps)
   const late = { ...mergeReport(before, step), token, isUnseen: true }
   const steps = putSteps(task.extra?.steps ?? noSteps, [late])
   const lastToken = (task.lease ?? task.attempts.at(-1) ?? attempt).token
   const renewed = countForgivenAttempts(task, steps, lastToken)
   const attemptsBefore = Math.max(renewed, task.extra?.attemptsBefore ?? 0)
-  // The end of the backoff would have woken the job, so the result has to (STEP-15).
-  const hasUnseenEnd = steps.hasUnseenEnd || before?.backoff !== undefined
-  amendSteps(state, task, { steps: { ...steps, hasUnseenEnd }, attemptsBefore })
+  amendSteps(state, task, { steps, attemptsBefore })
   return true
 }
 

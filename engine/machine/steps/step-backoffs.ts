@@ -5,6 +5,7 @@
 // A task has only one of each, so the step takes them along until its retry. Meanwhile workers get
 // it as WAITING, which halts its branch in every client that knows steps.
 
+import { hasUnknownOutcome } from '../attempts/late-success.ts'
 import { isRuleActive } from '../level.ts'
 import type { AttemptRecord, TaskRecord } from '../records/records.ts'
 import type { Backoff, StepRecord, Steps } from '../records/step-records.ts'
@@ -15,6 +16,12 @@ import { listFailingSteps } from './step-failures.ts'
 
 export function listBackoffs(steps: Steps | undefined): Backoff[] {
   return steps?.list.flatMap(({ backoff }) => backoff ?? []) ?? []
+}
+
+/** Lists the steps to which the attempt's backoff belongs. If there is none, it is the job's. */
+function listStepsAtFault(steps: Steps, attempt: AttemptRecord): StepRecord[] {
+  // After a timeout or a lost worker, the backoff is also meant for steps that stored nothing.
+  return hasUnknownOutcome(attempt) ? [] : listFailingSteps(steps, attempt.token)
 }
 
 /**
@@ -29,9 +36,7 @@ export function beginBackoffs(
 ): boolean {
   const steps = task.extra?.steps
   if (steps === undefined || !isRuleActive(state, 'waitsEndDuringBackoffs')) return false
-  // After a timeout or a lost worker, the backoff is also meant for steps that stored nothing.
-  if (attempt.outcome !== 'FAILED_RETRYABLE' && attempt.outcome !== 'THROTTLED') return false
-  const failing = listFailingSteps(steps, attempt.token)
+  const failing = listStepsAtFault(steps, attempt)
   const hasWaits = steps.list.some((one) => one.state === 'WAITING' || one.backoff !== undefined)
   if (failing.length === 0 || !(hasWaits || steps.hasUnseenEnd)) return false
   const backoff = { untilMs, attemptCount: countedAttempts(task), agesFromMs: ageBeginsMs(task) }
@@ -43,7 +48,7 @@ export function beginBackoffs(
 
 /**
  * Gives a job that waits with failing steps their highest count of attempts and their greatest age,
- * because the task's own decide whether a retry may start (ATTEMPT-7). Call it inside `changeTask`.
+ * because operators are shown the task's own. Call it inside `changeTask`.
  */
 export function adoptBackoffLimits(state: State, task: TaskRecord): void {
   const backoffs = listBackoffs(task.extra?.steps)
@@ -53,18 +58,42 @@ export function adoptBackoffLimits(state: State, task: TaskRecord): void {
   if (presentMs(state) < agesFromMs + task.definition.retry.maxAgeMs) addExtra(task, { agesFromMs })
 }
 
-/** Computes the last moment at which the maximum age lets a failing step be retried. */
-export function computeAgeEndMs({ definition }: TaskRecord, { agesFromMs }: Backoff): number {
+/**
+ * Computes the last moment at which the failing steps' ages let a waiting job start (ATTEMPT-7).
+ * A step does not count if its retry was planned in time, and a long pass, a snooze or a new due
+ * time has since carried the job past its age. The job would otherwise be certain to fail.
+ */
+export function computeLatestStepRetryMs(task: TaskRecord): number {
+  // If a client moves the job into the past, only its age still shows how long it was put off.
+  const heldUntilMs = Math.max(task.nextAttemptAtMs, ageBeginsMs(task))
+  const ends = listBackoffs(task.extra?.steps).map((backoff) => {
+    const endMs = computeAgeEndMs(task, backoff)
+    // A backoff outlasts the age only if an update has lowered the maximum.
+    return backoff.untilMs <= endMs && endMs < heldUntilMs ? Infinity : endMs
+  })
+  return Math.min(...ends)
+}
+
+function computeAgeEndMs({ definition }: TaskRecord, { agesFromMs }: Backoff): number {
   const { maxAgeMs } = definition.retry
   return maxAgeMs === 0 ? Infinity : Math.max(agesFromMs, dueAtMs(definition)) + maxAgeMs
 }
 
 /**
- * Returns the time of the retry after an unknown outcome. That is `atMs`, unless a failing step
- * would be too old by then. In that case the job runs again when the step's backoff ends.
+ * Returns the time of an attempt's retry. That is `atMs`, unless the whole job would wait until a
+ * failing step is too old. In that case the job runs again when the step's backoff ends. A wait
+ * that the handler has asked for is never shortened.
  */
-export function fitRetryToBackoffs(state: State, task: TaskRecord, atMs: number): number {
-  const ends = listBackoffs(task.extra?.steps)
+export function fitRetryToBackoffs(
+  state: State,
+  task: TaskRecord,
+  attempt: AttemptRecord,
+  atMs: number,
+): number {
+  const steps = task.extra?.steps
+  if (steps === undefined || listStepsAtFault(steps, attempt).length > 0) return atMs
+  if ((attempt.details?.retryAfterMs ?? 0) > 0) return atMs
+  const ends = listBackoffs(steps)
     .filter((backoff) => computeAgeEndMs(task, backoff) < atMs)
     .map(({ untilMs }) => Math.max(untilMs, presentClockMs(state), dueAtMs(task.definition)))
   return Math.min(atMs, ...ends)

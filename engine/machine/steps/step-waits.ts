@@ -79,9 +79,13 @@ export function reportEndToCaller(state: State, child: TaskRecord): void {
   if (caller === undefined || step === undefined) return
   const before = caller.extra?.steps ?? noSteps
   const ended = { ...step, ...describeCallEnd(state, before, child), endedAtMs: child.endedAtMs }
-  const steps = putSteps(before, [markUnseen(state, ended)])
-  amendSteps(state, caller, { steps: { ...steps, hasUnseenEnd: true } })
-  wakeIfSooner(state, caller)
+  announceUnseenEnd(state, caller, putSteps(before, [markUnseen(state, ended)]))
+}
+
+/** Stores the steps and wakes the job. If it is running, another pass will follow. */
+export function announceUnseenEnd(state: State, task: TaskRecord, steps: Steps): void {
+  amendSteps(state, task, { steps: { ...steps, hasUnseenEnd: true } })
+  wakeIfSooner(state, task)
 }
 
 /** Catches up with the calls that ended while their job was cancelled or failed (STEP-5). */

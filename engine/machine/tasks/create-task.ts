@@ -206,7 +206,9 @@ function insertSuccessor(
     command.reservation && computeSparedFromMs(state, holder, command.reservation)
   const isOverdue = isSpared(state, sparedFromMs)
   const spared = sparedFromMs === undefined ? {} : { sparedFromMs }
-  const goesOn = isOverdue && isSuspended(holder)
+  // A job is also suspended when one step has failed for good, although others await a retry.
+  const isFailing = holder.extra?.steps?.list.some((step) => step.state === 'RETRYING') === true
+  const goesOn = isOverdue && isSuspended(holder) && !isFailing
   // A retry of the old content must not arrive after the new task.
   if (isEditable || (holder.state === 'RETRYING' && !goesOn)) {
     cancelNow(state, holder, { hash: 0, reason: '', end: 'REPLACED' })
