@@ -26,6 +26,7 @@ test('jobs in the dashboard', async (t) => {
   await t.test('a failed group names its real counts and first error', () => failedGroup(shown))
   await t.test('a stalled group says why', () => stalledGroups(shown))
   await t.test('a sleeping job shows its steps', () => sleepingJob(shown))
+  await t.test('a retry can leave out the jobs that have compensated', () => compensatedJob(shown))
   await t.test('a page that cannot be loaded offers a reload', () => missingScript(shown))
 })
 
@@ -83,6 +84,38 @@ async function sleepingJob({ page, client }: DashboardFixture): Promise<void> {
   } finally {
     await worker.stop()
   }
+}
+
+async function compensatedJob({ page, client }: DashboardFixture): Promise<void> {
+  const order = job('order', {
+    async run(refunds: boolean, { step }) {
+      try {
+        await step.run('ship', () => Promise.reject(new NonRetryableError('out of stock')))
+      } finally {
+        if (refunds) await step.run('refund', () => {})
+      }
+    },
+  })
+  const app = application({ name: 'orders', jobs: [order], client })
+  await using _ = await app.start({ log() {}, onHandlerError() {} })
+  for (const id of ['refunded', 'paid']) {
+    await order.enqueue(id === 'refunded', { id })
+    await client.waitTask(id)
+  }
+  await page.goto('/#/default/dead-letters?target=order')
+  await page.getByRole('row', { name: /refunded.*may have compensated/ }).waitFor()
+  await page.getByRole('button', { name: 'Retry all' }).click()
+  const form = page.getByRole('dialog')
+  await form.getByLabel('Leave out the jobs that may have compensated').check()
+  await form.locator('.command code', { hasText: '--skip-compensated' }).waitFor()
+  await form.getByRole('button', { name: /^Retry/ }).click()
+  await eventually('the redrive has retried the paid order, and has ended', async () => {
+    const { redriveCount } = await client.getTask('paid')
+    const { operations } = await client.call('ListOperations', {})
+    const hasEnded = operations.every(({ endTime }) => endTime)
+    return (redriveCount === 1 && hasEnded) || `${redriveCount} redrives`
+  })
+  assert.equal((await client.getTask('refunded')).redriveCount, 0)
 }
 
 async function run(shown: DashboardFixture): Promise<void> {
