@@ -23,7 +23,7 @@ export const stepMutants: readonly Mutant[] = [
     id: 'ended-call-wakes-nobody',
     rule: 'STEP-5',
     file: 'engine/machine/steps/step-waits.ts',
-    find: '  wakeIfSooner(state, caller)',
+    find: '  wakeIfSooner(state, task)',
     replace: '',
     effect: 'a job waits a month for a call that has ended',
   },
@@ -98,6 +98,14 @@ export const stepMutants: readonly Mutant[] = [
     find: 'if (step.backoff !== undefined) return',
     replace: 'if (false) return',
     effect: 'a failing step is retried whenever a sleep or a call beside it ends',
+  },
+  {
+    id: 'neighbour-renews-step-age',
+    rule: 'STEP-15',
+    file: 'engine/machine/attempts/start-limits.ts',
+    find: 'Math.min(ownEndMs, computeLatestStepRetryMs(task))',
+    replace: 'ownEndMs',
+    effect: "a step is retried after its maximum age, because a neighbour's pass has timed out",
   },
   {
     id: 'redrive-repeats-unstorable-step',
