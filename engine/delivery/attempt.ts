@@ -1,6 +1,6 @@
 // The interface between the scheduler and the executors that send webhooks and broker messages. It
 // defines the attempts that the scheduler starts and the reports that it gets back. Both travel
-// to and from other nodes (node/dispatch/relay-desk.ts), so their names are a wire format.
+// to and from other nodes (node/executor/relay-desk.ts), so their names are a wire format.
 
 import type { AttemptResult, ResultDetails } from '#machine'
 import type { HandshakeBacklog } from './handshake-backlog.ts'

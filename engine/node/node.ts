@@ -61,7 +61,7 @@ import { Scrubber } from './health/scrub.ts'
 import { type NodeParts, ShardSet } from './replicas/shard-set.ts'
 import { SpaceReclaimer } from './replicas/space-reclaimer.ts'
 import { connectPeers } from './wiring/transport-wiring.ts'
-import { WakeupScheduler } from './dispatch/wakeup-scheduler.ts'
+import { WakeupScheduler } from '#engine/dispatch/pass/wakeup-scheduler'
 
 const refreshTimeoutMs = 3_000
 

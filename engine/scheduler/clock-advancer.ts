@@ -12,10 +12,10 @@ import { RemovalBudget } from '#engine/kernel/load/removal-budget'
 import type { EntrySummary } from '#engine/shard/entry-summary'
 import type { TaskRecord } from '#machine'
 import { trackAdvance, type ClockJumpTracker, withReading } from './clock-jumps.ts'
-import { clockLagMaxMs } from './executor-session.ts'
+import { clockLagMaxMs } from '#engine/dispatch/executors/executor-session'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
 import type { StallWatch } from './stall-watch.ts'
-import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
+import { mergePlans, createPlan, type WorkPlan } from '#engine/dispatch/pass/work-plan'
 
 /**
  * The minimum time between two clock advances. It limits the rate of log entries, and adds up to

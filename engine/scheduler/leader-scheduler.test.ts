@@ -8,7 +8,7 @@ import { nextTurn, soloNode, until } from '#engine/testing/solo-raft-group'
 import { propose } from '#engine/testing/solo-matcher'
 import { anyDefinition } from '#engine/testing/solo-shard'
 import { plainDefinition } from '#machine'
-import { clockLagMaxMs } from './executor-session.ts'
+import { clockLagMaxMs } from '#engine/dispatch/executors/executor-session'
 import {
   create,
   type Fixture,

@@ -11,15 +11,15 @@
 
 import { type NodeId, nodeOf } from '#base/brand'
 import type { Command, Machine } from '#machine'
-import { Auditor } from './auditor.ts'
+import { Auditor } from '#engine/dispatch/pass/auditor'
 import { ClockAdvancer } from './clock-advancer.ts'
-import { GrantPlanner } from './grant-planner.ts'
+import { GrantPlanner } from '#engine/dispatch/grant-planner'
 import type { LeaderSchedulerOptions } from './leader-options.ts'
 import { planLevel } from './level-plan.ts'
 import { ScheduleDriver, scheduleDriverLimits } from './schedules/schedule-driver.ts'
 import { StallWatch } from './stall-watch.ts'
-import { isWorkerSession } from './work-calls.ts'
-import { mergePlans, createPlan, type WorkPlan } from './work-plan.ts'
+import { isWorkerSession } from '#engine/dispatch/workers/work-calls'
+import { mergePlans, createPlan, type WorkPlan } from '#engine/dispatch/pass/work-plan'
 
 /** How long the scheduler waits for its entry to be applied. */
 const entryTimeoutMs = 5_000

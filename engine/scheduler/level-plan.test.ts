@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { latestLevel, type Machine } from '#machine'
 import { planLevel } from './level-plan.ts'
-import { createPlan } from './work-plan.ts'
+import { createPlan } from '#engine/dispatch/pass/work-plan'
 
 const raiseTo = (level: number): unknown => createPlan([{ type: 'RaiseLevel', level }]).commands
 

@@ -4,7 +4,7 @@
 
 import { latestLevel, shardsSince } from '#base/feature-levels'
 import type { Machine } from '#machine'
-import { createPlan, type WorkPlan } from './work-plan.ts'
+import { createPlan, type WorkPlan } from '#engine/dispatch/pass/work-plan'
 
 export function planLevel(machine: Machine, clusterLevel: () => number): WorkPlan | undefined {
   if (machine.level >= latestLevel) return undefined

@@ -12,9 +12,9 @@ import { readTaskViews } from '#engine/shard/task-view'
 import { TaskWaits } from '#engine/shard/task-waits'
 import { readTaskOrBufferedRun, type RecordReader } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
-import type { ShardLimits } from './limits/shard-limits.ts'
+import type { ShardLimits } from '#engine/dispatch/permits/shard-limits'
 import type { Proposer } from './proposer.ts'
-import { findHoldWithDetails, findHold, type WaitReasons } from './reports/task-hold.ts'
+import { findHoldWithDetails, findHold, type WaitReasons } from './reports/wait-reason.ts'
 import type {
   AnswerOf,
   ReadRequest,
@@ -23,7 +23,7 @@ import type {
   WriteAnswer,
   WriteRequest,
 } from './shard-calls.ts'
-import type { StealAnswer, StealRequest } from './steal-calls.ts'
+import type { StealAnswer, StealRequest } from '#engine/dispatch/executors/steal-calls'
 import type {
   AwaitWorkAnswer,
   AwaitWorkRequest,
@@ -31,9 +31,9 @@ import type {
   LeaseWorkRequest,
   TouchWorkAnswer,
   TouchWorkRequest,
-} from './work-calls.ts'
-import type { WorkStealingSource } from './work-stealing.ts'
-import type { WorkerMatcher } from './worker-matcher.ts'
+} from '#engine/dispatch/workers/work-calls'
+import type { WorkStealingSource } from '#engine/dispatch/executors/work-stealing'
+import type { WorkerMatcher } from '#engine/dispatch/workers/worker-matcher'
 import { buildReadError, ReadGate } from './read-gate.ts'
 import { ShardQueries, type ShardQueriesOptions } from './shard-queries.ts'
 

@@ -7,7 +7,7 @@ import { commandToFields } from '#engine/shard/codec/command-codec'
 import { soloRaftGroup, soloNode, until } from '#engine/testing/solo-raft-group'
 import { anyDefinition, startSoloShard } from '#engine/testing/solo-shard'
 import { buildSoloLeader } from '#engine/testing/solo-leader'
-import { ExecutorSession } from './executor-session.ts'
+import { ExecutorSession } from '#engine/dispatch/executors/executor-session'
 
 const taskCount = 10_000
 

@@ -14,14 +14,14 @@ import type { EventsRequest, FoundEvents } from '#engine/shard/read-events'
 import type { TaskWait } from '#engine/shard/task-waits'
 import type { Outcome, ScheduleRecord, TaskRecord } from '#machine'
 import type { ForecastQuery, ShardForecast } from './forecast/shard-forecast.ts'
-import type { LimitCalls } from './limits/shard-limits.ts'
-import type { ReceiverStats } from './limits/receiver-stats.ts'
+import type { LimitCalls } from '#engine/dispatch/permits/shard-limits'
+import type { ReceiverStats } from '#engine/dispatch/hosts/receiver-stats'
 import type { QueueKeys, QueueKeysQuery } from '#engine/shard/stats/queue-keys'
 import type { QueueStatsQuery, ShardQueueStats } from './reports/queue-stats.ts'
 import type { RetainedRequest, RetainedTasks } from '#engine/shard/stats/retained-tasks'
 import type { ConditionsQuery, ShardConditions } from './reports/shard-conditions.ts'
-import type { TaskHold } from './reports/task-hold.ts'
-import type { StealAnswer, StealRequest } from './steal-calls.ts'
+import type { TaskHold } from './reports/wait-reason.ts'
+import type { StealAnswer, StealRequest } from '#engine/dispatch/executors/steal-calls'
 import type {
   AwaitWorkAnswer,
   AwaitWorkRequest,
@@ -29,7 +29,7 @@ import type {
   LeaseWorkRequest,
   TouchWorkAnswer,
   TouchWorkRequest,
-} from './work-calls.ts'
+} from '#engine/dispatch/workers/work-calls'
 
 export interface Call<Request, Answer> {
   readonly request: Request

@@ -26,7 +26,7 @@ import {
   type ShardForecast,
   ShardForecaster,
 } from './forecast/shard-forecast.ts'
-import type { LimitView } from './limits/limit-view.ts'
+import type { LimitView } from '#engine/dispatch/limits/limit-view'
 import type { TimeSources } from './schedules/schedule-times.ts'
 import { countQueueKeys, type QueueKeys } from '#engine/shard/stats/queue-keys'
 import { computeShardQueueStats, type ShardQueueStats } from './reports/queue-stats.ts'
@@ -45,7 +45,7 @@ import {
   receiversWithLimits,
   type HoldReason,
   type WaitReasons,
-} from './reports/task-hold.ts'
+} from './reports/wait-reason.ts'
 import type {
   AnswerOf,
   DeadLetterAnswer,
@@ -54,7 +54,7 @@ import type {
   ListRequest,
   RequestOf,
 } from './shard-calls.ts'
-import type { WorkerMatcher } from './worker-matcher.ts'
+import type { WorkerMatcher } from '#engine/dispatch/workers/worker-matcher'
 import type { ReadGate } from './read-gate.ts'
 
 export interface DueNow {

@@ -6,7 +6,7 @@
 //   REUSE-7. To join others of its host, a task passes only tasks with its own due time, priority
 //       and fairness key.
 
-import type { Holds } from '#engine/catalog/holds'
+import type { Holds } from '#engine/catalog/active-pauses'
 import type { ExpectedWebhook } from '#engine/delivery/attempt'
 import type { HostConnections } from '#engine/delivery/host-connections'
 import { reuseLimits } from '#engine/delivery/webhook/reuse-policy'
@@ -21,7 +21,7 @@ import {
   type TaskDefinition,
   type TaskRecord,
 } from '#machine'
-import type { TargetGuard } from './executor-session.ts'
+import type { TargetGuard } from '#engine/dispatch/executors/executor-session'
 import { prefetchLimits } from './prefetcher.ts'
 
 /** A node can open about so many connections between two rounds of the prefetcher. */

@@ -2,10 +2,10 @@
 // to pull workers. Nothing is executed, and the tests make the workers' calls themselves.
 
 import type { TestContext } from 'node:test'
-import { ExecutorSession } from '#engine/scheduler/executor-session'
+import { ExecutorSession } from '#engine/dispatch/executors/executor-session'
 import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { LocalShard } from '#engine/scheduler/local-shard'
-import { WorkerMatcher } from '#engine/scheduler/worker-matcher'
+import { WorkerMatcher } from '#engine/dispatch/workers/worker-matcher'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import { encodeSpec } from '#engine/shard/codec/task-spec'
 import { type Command, plainDefinition, type TaskDefinition } from '#machine'

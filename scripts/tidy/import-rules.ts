@@ -22,6 +22,7 @@ export const engineLayers: readonly string[] = [
   'engine/catalog/',
   'engine/shard/',
   'engine/delivery/',
+  'engine/dispatch/',
   'engine/scheduler/',
   'engine/cluster/',
   'engine/api/',

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import type { AttemptReport } from '#engine/delivery/attempt'
-import { snoozeIfUnsent } from '#engine/scheduler/retry-policy'
+import { snoozeIfUnsent } from '#engine/dispatch/executors/retry-policy'
 import type { TaskRecord } from '#machine'
 
 const verdicts = {

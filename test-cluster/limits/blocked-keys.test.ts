@@ -4,9 +4,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Ledger } from '#engine/scheduler/limits/ledger'
-import { LineDemand } from '#engine/scheduler/limits/line-demand'
-import { findHome } from '#engine/scheduler/limits/shard-limits'
+import { Ledger } from '#engine/dispatch/coordinator/ledger'
+import { LineDemand } from '#engine/dispatch/permits/line-demand'
+import { findHome } from '#engine/dispatch/permits/shard-limits'
 import { apiCodec } from '#proto'
 import { LimitRig } from './limit-rig.ts'
 

@@ -4,10 +4,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { refusal } from '#engine/scheduler/limits/coordinator'
-import { CoordinatorLink } from '#engine/scheduler/limits/coordinator-link'
-import { ScopeUses } from '#engine/scheduler/limits/scope-uses'
-import { findHome } from '#engine/scheduler/limits/shard-limits'
+import { refusal } from '#engine/dispatch/coordinator/coordinator'
+import { CoordinatorLink } from '#engine/dispatch/permits/coordinator-link'
+import { ScopeUses } from '#engine/dispatch/permits/scope-uses'
+import { findHome } from '#engine/dispatch/permits/shard-limits'
 import { listSeeds } from '#seeds'
 import { type Limit, LimitRig } from './limit-rig.ts'
 

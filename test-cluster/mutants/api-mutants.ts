@@ -100,7 +100,7 @@ export const apiMutants: readonly Mutant[] = [
   {
     id: 'timeouts-outrun-results',
     rule: 'LEASE-4',
-    file: 'engine/scheduler/attempt-timeouts.ts',
+    file: 'engine/dispatch/workers/attempt-timeouts.ts',
     find: 'lease.token <= token ? notBeforeMs : 0',
     replace: '0',
     effect: 'a failover times out attempts that had ended in time, and they run twice',

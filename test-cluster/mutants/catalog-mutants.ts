@@ -55,7 +55,7 @@ export const catalogMutants: readonly Mutant[] = [
   {
     id: 'pause-of-key-ignored',
     rule: 'pauses',
-    file: 'engine/catalog/holds.ts',
+    file: 'engine/catalog/active-pauses.ts',
     find: 'return scopes.has(ofKey) ? ofKey : undefined',
     replace: 'return undefined',
     effect: 'tasks of a concurrency key that is paused are sent',
@@ -63,7 +63,7 @@ export const catalogMutants: readonly Mutant[] = [
   {
     id: 'pause-of-queue-ignored',
     rule: 'pauses',
-    file: 'engine/catalog/holds.ts',
+    file: 'engine/catalog/active-pauses.ts',
     find: '    if (scopes.has(scope)) return scope\n',
     replace: '',
     effect: 'tasks of a queue that is paused are sent',
@@ -71,7 +71,7 @@ export const catalogMutants: readonly Mutant[] = [
   {
     id: 'pause-of-namespace-ignored',
     rule: 'pauses',
-    file: 'engine/catalog/holds.ts',
+    file: 'engine/catalog/active-pauses.ts',
     find: '    if (scopes.has(namespace)) return namespace\n',
     replace: '',
     effect: 'tasks of a namespace that is paused are sent',
@@ -79,7 +79,7 @@ export const catalogMutants: readonly Mutant[] = [
   {
     id: 'pause-never-ends',
     rule: 'S-10',
-    file: 'engine/catalog/holds.ts',
+    file: 'engine/catalog/active-pauses.ts',
     find: 'if (table.generation === this.generation && !hasEnded) return this.scopes',
     replace: 'if (table.generation === this.generation) return this.scopes',
     effect: 'a pause with an end does not end',
@@ -87,7 +87,7 @@ export const catalogMutants: readonly Mutant[] = [
   {
     id: 'paused-queue-granted',
     rule: 'pauses',
-    file: 'engine/catalog/holds.ts',
+    file: 'engine/catalog/active-pauses.ts',
     find: '    if (scopes.has(scope)) return scope\n',
     replace: '',
     effect: 'tasks of a paused queue are sent',

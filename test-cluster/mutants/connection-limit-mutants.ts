@@ -6,7 +6,7 @@ export const connectionLimitMutants: readonly Mutant[] = [
   {
     id: 'own-limit-not-sent',
     rule: 'DELIVERY-3',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find: 'executor.start(limited,',
     replace: 'executor.start(attempt,',
     effect: "the pool never learns of a host's limit",
@@ -70,7 +70,7 @@ export const connectionLimitMutants: readonly Mutant[] = [
   {
     id: 'auto-taken-as-fixed',
     rule: 'LIMIT-17',
-    file: 'engine/scheduler/limits/limit-view.ts',
+    file: 'engine/dispatch/limits/limit-view.ts',
     find: 'isAdaptive: connections.adaptive',
     replace: 'isAdaptive: false',
     effect: 'a receiver gets the ceiling at once',
@@ -78,7 +78,7 @@ export const connectionLimitMutants: readonly Mutant[] = [
   {
     id: 'auto-hears-no-answers',
     rule: 'LIMIT-17',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find: 'ticket?.end(judged)',
     replace: '',
     effect: 'an adaptive limit never moves',

@@ -14,7 +14,7 @@ export const contentMutants: readonly Mutant[] = [
   {
     id: 'revision-keeps-deduplication-id',
     rule: 'CONTENT-2',
-    file: 'engine/scheduler/build-attempt.ts',
+    file: 'engine/dispatch/executors/build-attempt.ts',
     find: 'const revision = task.extra?.revision',
     replace: 'const revision = undefined as { index: number } | undefined',
     effect: 'a broker drops a corrected message as a repeat',

@@ -65,6 +65,7 @@ const order: readonly { readonly of: RegExp; readonly tests: readonly string[] }
  */
 const later: readonly string[] = [
   'engine/shard/*.test.ts',
+  'engine/dispatch/**/*.test.ts',
   'engine/scheduler/**/*.test.ts',
   'engine/{node,shard,api,delivery,catalog,cluster}/**/*.test.ts',
   'bench/counting/*.test.ts',

@@ -78,7 +78,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'refused-success-dropped',
     rule: 'LEASE-9',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find: 'this.results.push(markSuccessAsLate(result))',
     replace: '',
     effect: 'a node forgets a success whose lease has ended',
@@ -86,7 +86,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'late-success-after-regrant',
     rule: 'LEASE-9',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find: 'taken.map(markSuccessAsLate)',
     replace: 'taken',
     effect: 'a leader grants a task again while it holds its success',
@@ -94,7 +94,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'late-success-unvouched',
     rule: 'LEASE-9',
-    file: 'engine/scheduler/worker-updates.ts',
+    file: 'engine/dispatch/workers/worker-updates.ts',
     find: 'report.acceptsLate === true',
     replace: 'true',
     effect: 'a handler of a released client that gave up completes its task',
@@ -110,7 +110,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'retry-beside-handler',
     rule: 'LEASE-10',
-    file: 'engine/scheduler/worker-matcher.ts',
+    file: 'engine/dispatch/workers/worker-matcher.ts',
     find: "task?.lease?.overrun === 'ALLOWED'",
     replace: 'false',
     effect: 'a retry runs beside the handler that has timed out',

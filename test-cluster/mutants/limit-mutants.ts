@@ -6,7 +6,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'shares-of-others-forgotten',
     rule: 'LIMIT-2',
-    file: 'engine/scheduler/limits/allowance-server.ts',
+    file: 'engine/dispatch/old-peers/allowance-server.ts',
     find: '      if (id !== shard) others += Math.max(share, used)\n',
     replace: '',
     effect: 'each shard may have as much in flight as the whole queue',
@@ -14,7 +14,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'new-bank-gives-at-once',
     rule: 'LIMIT-3',
-    file: 'engine/scheduler/limits/allowance-server.ts',
+    file: 'engine/dispatch/old-peers/allowance-server.ts',
     find: '    if (nowMs - this.createdMs < validMs + graceMs) return requester.used\n',
     replace: '',
     effect: 'after a failover of the home, shares of two banks stand together',
@@ -22,7 +22,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'rate-begins-anew',
     rule: 'LIMIT-14',
-    file: 'engine/scheduler/limits/ledger.ts',
+    file: 'engine/dispatch/coordinator/ledger.ts',
     find: 'balance.bucket.resumeRamp(rampMs, nowMs)',
     replace: '',
     effect: 'a queue has a tenth of its rate whenever its home is handed over',
@@ -30,7 +30,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'tokens-saved-up',
     rule: 'LIMIT-20',
-    file: 'engine/scheduler/limits/allowance-server.ts',
+    file: 'engine/dispatch/old-peers/allowance-server.ts',
     find: 'Math.max(0, part - unspent)',
     replace: 'part',
     effect: 'a limited queue sends its backlog at once when a busy node has free slots again',
@@ -38,7 +38,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'tokens-not-taken',
     rule: 'LIMIT-4',
-    file: 'engine/scheduler/limits/ledger.ts',
+    file: 'engine/dispatch/coordinator/ledger.ts',
     find: 'this.#addTokens(this.#balanceOf(scope), -1)',
     replace: '',
     effect: 'one token starts any number of tasks',
@@ -46,7 +46,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'rest-stays-with-one',
     rule: 'LIMIT-2',
-    file: 'engine/scheduler/limits/allowance-server.ts',
+    file: 'engine/dispatch/old-peers/allowance-server.ts',
     find: 'const rank = (at + rotation) % demands.length',
     replace: 'const rank = at',
     effect: 'under a limit below the number of shards, some shards never start anything',
@@ -54,7 +54,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'coordinator-gives-at-once',
     rule: 'LIMIT-3',
-    file: 'engine/scheduler/limits/coordinator.ts',
+    file: 'engine/dispatch/coordinator/coordinator.ts',
     find: '  #isComplete = false',
     replace: '  #isComplete = true',
     effect: 'a new coordinator gives away the slots of attempts that it has not heard of yet',
@@ -62,7 +62,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'first-places-only',
     rule: 'LIMIT-4',
-    file: 'engine/scheduler/limits/allowance-client.ts',
+    file: 'engine/dispatch/old-peers/allowance-client.ts',
     find: '        this.balances.delete(scope)\n        this.balances.set(scope, balance)\n',
     replace: '',
     effect: 'of many limited keys those that came last never start anything',
@@ -70,7 +70,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'planned-leases-not-counted',
     rule: 'LIMIT-2',
-    file: 'engine/scheduler/limits/scope-uses.ts',
+    file: 'engine/dispatch/permits/scope-uses.ts',
     find: ' + (this.#permits.planned.get(scope) ?? 0)',
     replace: '',
     effect: 'a slot is given away again while its lease is being committed',
@@ -78,7 +78,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'outdated-report-accepted',
     rule: 'LIMIT-2',
-    file: 'engine/scheduler/limits/shard-account.ts',
+    file: 'engine/dispatch/coordinator/shard-account.ts',
     find: 'if ((term - last.term || sequence - last.sequence) <= 0) return false',
     replace: '',
     effect: 'a late report frees the slots of attempts that began after it',
@@ -86,7 +86,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'deposed-coordinator-obeyed',
     rule: 'LIMIT-5',
-    file: 'engine/scheduler/limits/coordinator-link.ts',
+    file: 'engine/dispatch/permits/coordinator-link.ts',
     find: ' && answer.term >= this.#coordinatorTerm',
     replace: '',
     effect: 'two coordinators hand out the same slots',
@@ -94,7 +94,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'permits-saved-up',
     rule: 'LIMIT-20',
-    file: 'engine/scheduler/limits/token-bucket.ts',
+    file: 'engine/dispatch/limits/token-bucket.ts',
     find: 'capacityOf(limit) - stuck',
     replace: 'capacityOf(limit)',
     effect: 'a busy node collects permits, and later spends them all at once',
@@ -102,7 +102,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'empty-bucket-swept',
     rule: 'LIMIT-1',
-    file: 'engine/scheduler/limits/token-bucket.ts',
+    file: 'engine/dispatch/limits/token-bucket.ts',
     find: ' && this.tokens >= capacityOf(limit)',
     replace: '',
     effect: 'a key with a low rate gets a new token whenever many other keys appear',
@@ -110,7 +110,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'permit-takes-one-scope',
     rule: 'LIMIT-21',
-    file: 'engine/scheduler/limits/permit-queue.ts',
+    file: 'engine/dispatch/coordinator/permit-queue.ts',
     find: 'of line.scopes) ledger.take',
     replace: 'of line.scopes.slice(0, 1)) ledger.take',
     effect: 'a task with several limits keeps only the first',
@@ -126,7 +126,7 @@ export const limitMutants: readonly Mutant[] = [
   {
     id: 'poll-session-not-announced',
     rule: 'WORKER-6',
-    file: 'engine/scheduler/work-announcer.ts',
+    file: 'engine/dispatch/workers/work-announcer.ts',
     find: 'one.queue === name && one.nodeId !== nodeId',
     replace: 'false',
     effect: 'a poll that is retried at another node abandons the leases of its first try',

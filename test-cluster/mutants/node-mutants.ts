@@ -54,7 +54,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'scheduler-runs-alone',
     rule: 'cost',
-    file: 'engine/node/dispatch/wakeup-scheduler.ts',
+    file: 'engine/dispatch/pass/wakeup-scheduler.ts',
     find: 'this.nextMs - this.clock.monotonicMs()',
     replace: '0',
     effect: 'at a steady rate each task pays for log writes of its own',
@@ -78,7 +78,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'same-shard-first',
     rule: 'PEAK-4',
-    file: 'engine/node/dispatch/wakeup-scheduler.ts',
+    file: 'engine/dispatch/pass/wakeup-scheduler.ts',
     find: 'a.grantedAtMs - b.grantedAtMs',
     replace: 'b.grantedAtMs - a.grantedAtMs',
     effect: 'one shard takes every batch of a burst',
@@ -223,7 +223,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'stolen-trusted-from-answer',
     rule: 'STEAL-3',
-    file: 'engine/node/dispatch/work-stealer.ts',
+    file: 'engine/node/executor/work-stealer.ts',
     find: 'session.recordRenewal(askedAtMs)',
     replace: 'session.recordRenewal(clock.monotonicMs())',
     effect: "an attempt is sent under a lease that is another one's by then",
@@ -231,7 +231,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'lost-answer-forgotten',
     rule: 'STEAL-2',
-    file: 'engine/node/dispatch/work-stealer.ts',
+    file: 'engine/node/executor/work-stealer.ts',
     find: "if (error.tryAgain === 'sameRequestId') this.needsLeaseCheck.add(raftGroup)",
     replace: "if (error.tryAgain === 'sameRequestId') this.needsLeaseCheck.delete(raftGroup)",
     effect: 'a task whose grant was confirmed too late ends as lost, though nobody began it',
@@ -239,7 +239,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'late-answer-begun',
     rule: 'STEAL-2',
-    file: 'engine/node/dispatch/work-stealer.ts',
+    file: 'engine/node/executor/work-stealer.ts',
     find: 'if (session.settledCount === settledCount ||',
     replace: 'if (session.settledCount >= settledCount ||',
     effect: 'what a node gave back when it led is sent all the same: twice',
@@ -247,7 +247,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'others-before-own',
     rule: 'STEAL-4',
-    file: 'engine/node/dispatch/work-stealer.ts',
+    file: 'engine/node/executor/work-stealer.ts',
     find: 'if (isBusy()) return 0',
     replace: '',
     effect: 'the tasks of its own shards wait for those of others',
@@ -255,7 +255,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'result-elsewhere-forgotten',
     rule: 'STEAL-1',
-    file: 'engine/node/dispatch/node-executor.ts',
+    file: 'engine/node/executor/node-executor.ts',
     find: 'session.settleReport(report, undefined)',
     replace: 'session.settleReport(report, [])',
     effect: 'what ran while its leader died is run again',
@@ -271,7 +271,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'offered-lease-used',
     rule: 'DIVERT-3',
-    file: 'engine/node/dispatch/egress-failover.ts',
+    file: 'engine/node/executor/egress-failover.ts',
     find: 'answer === undefined ||',
     replace: 'answer !== undefined &&',
     effect: 'a node sends a request that a peer sends too',
@@ -279,7 +279,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'older-peer-not-asked',
     rule: 'DIVERT-4',
-    file: 'engine/node/dispatch/egress-failover.ts',
+    file: 'engine/node/executor/egress-failover.ts',
     find: 'isOptional && known.helper',
     replace: 'known.helper',
     effect: 'a firewall causes dead letters during an upgrade',
@@ -287,7 +287,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'one-timeout-diverts-all',
     rule: 'DIVERT-2',
-    file: 'engine/node/dispatch/reachability.ts',
+    file: 'engine/node/executor/reachability.ts',
     find: 'if (!this.hasFailed) return',
     replace: '',
     effect: 'a healthy node gives all its requests away',
@@ -295,7 +295,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'full-peer-takes-lease',
     rule: 'DIVERT-5',
-    file: 'engine/node/dispatch/egress-failover.ts',
+    file: 'engine/node/executor/egress-failover.ts',
     find: 'countFree(host) <= incoming',
     replace: 'countFree(host) < 0',
     effect: 'a retry waits behind a long job while its own node is idle',
@@ -303,7 +303,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'late-moves-burst',
     rule: 'DIVERT-6',
-    file: 'engine/node/dispatch/late-moves.ts',
+    file: 'engine/node/executor/late-moves.ts',
     find: 'intervalMs > 0 &&',
     replace: 'intervalMs < 0 &&',
     effect: 'a host gets eight seconds of its rate at once',
@@ -311,7 +311,7 @@ export const nodeMutants: readonly Mutant[] = [
   {
     id: 'blamed-without-trial',
     rule: 'DIVERT-7',
-    file: 'engine/node/dispatch/reachability.ts',
+    file: 'engine/node/executor/reachability.ts',
     find: 'helper.hasPassedTrial === true',
     replace: 'true',
     effect: 'a slow receiver gets a healthy node blamed',

@@ -6,7 +6,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'gates-take-as-they-open',
     rule: 'LEADER-9',
-    file: 'engine/scheduler/limits/start-conditions.ts',
+    file: 'engine/dispatch/pass/start-conditions.ts',
     find: '      const waitList = condition.waitListFor(task, asOfMs)\n',
     replace:
       '      const waitList = condition.waitListFor(task, asOfMs)\n' +
@@ -16,7 +16,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'dead-host-waited-for',
     rule: 'LIMIT-11',
-    file: 'engine/scheduler/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
     find: 'const startMs = computeLatestStartMs(task, level)',
     replace: 'const startMs = Infinity',
     effect: 'a task that is of no use any more waits on for a host that is dead',
@@ -24,7 +24,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'slow-host-given-up',
     rule: 'LIMIT-11',
-    file: 'engine/scheduler/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
     find: '(trouble && isTooOld(task, asOfMs))',
     replace: 'isTooOld(task, asOfMs)',
     effect: 'tasks end unsent although their host answers, one after the other',
@@ -32,7 +32,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'old-before-the-wait',
     rule: 'LIMIT-11',
-    file: 'engine/scheduler/wait-timeouts.ts',
+    file: 'engine/dispatch/wait-lists/wait-timeouts.ts',
     find: 'ageMs >= asOfMs ? ageMs : asOfMs + retry.maxAgeMs',
     replace: 'ageMs',
     effect: 'after a long pause, a host that is away for a moment ends all that waited',
@@ -40,7 +40,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'turns-passed-at-a-host',
     rule: 'LIMIT-15',
-    file: 'engine/scheduler/limits/resource-queues.ts',
+    file: 'engine/dispatch/hosts/resource-queues.ts',
     find: 'if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined',
     replace: 'if (hasRoom) return undefined',
     effect: 'a tenant with many tasks gets three times its share at a busy host',
@@ -72,7 +72,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'shard-keeps-its-host',
     rule: 'TURN-6',
-    file: 'engine/scheduler/limits/lane-turns.ts',
+    file: 'engine/dispatch/slots/lane-turns.ts',
     find: 'nowMs - sinceMs >= patienceMs',
     replace: 'false',
     effect: 'one shard keeps all connections to a host until its backlog is gone',
@@ -80,7 +80,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'new-tasks-behind-backlog',
     rule: 'LEADER-30',
-    file: 'engine/scheduler/inherited-backlog.ts',
+    file: 'engine/dispatch/inherited-backlog.ts',
     find: '!kinds.has(kind)',
     replace: 'false',
     effect: 'after a failover, new tasks wait until the whole backlog has been read',
@@ -88,7 +88,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'taken-over-fills-the-host',
     rule: 'LIMIT-12',
-    file: 'engine/scheduler/limits/resource-queues.ts',
+    file: 'engine/dispatch/hosts/resource-queues.ts',
     find: ' || machine.isTakenOver(task)',
     replace: '',
     effect: 'a receiver that reports hours later gets a few dozen tasks, and then no more',
@@ -96,7 +96,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'success-holds-its-host',
     rule: 'LIMIT-31',
-    file: 'engine/scheduler/limits/resource-queues.ts',
+    file: 'engine/dispatch/hosts/resource-queues.ts',
     find: 'leased?.token === token',
     replace: 'leased?.token === -1',
     effect: 'with slow commits, tasks wait for a host whose connections are idle',
@@ -104,7 +104,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'blocked-hosts-are-polled',
     rule: 'LIMIT-36',
-    file: 'engine/scheduler/limits/host-wait-lists.ts',
+    file: 'engine/dispatch/hosts/host-wait-lists.ts',
     find: 'free < 1 && releasedCount === 0',
     replace: 'free < 0 && releasedCount === 0',
     effect: 'each step costs more with every host that has no room',
@@ -112,7 +112,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'permits-expire-before-their-turn',
     rule: 'LIMIT-37',
-    file: 'engine/scheduler/limits/permits.ts',
+    file: 'engine/dispatch/permits/permits.ts',
     find: 'nowMs >= renewableUntilMs',
     replace: 'nowMs >= 0',
     effect: 'a busy node spends its time on asking for the same permits again',
@@ -120,7 +120,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'key-deaf-to-throttling',
     rule: 'LIMIT-13',
-    file: 'engine/scheduler/limits/resource-queues.ts',
+    file: 'engine/dispatch/hosts/resource-queues.ts',
     find: "return signal === 'SILENT' ? 'NONE' : signal",
     replace: "return signal === 'SILENT' || signal === 'THROTTLED' ? 'NONE' : signal",
     effect: 'a customer whose key asks for less is sent as much as before',
@@ -128,7 +128,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'paused-schedule-fires',
     rule: 'S-03',
-    file: 'engine/scheduler/schedules/schedule-steps.ts',
+    file: 'engine/scheduler/schedules/occurrence-plan.ts',
     find: 'return pauses.some(({ fromMs, untilMs }) => timeMs >= fromMs && timeMs < untilMs)',
     replace: 'return false',
     effect: 'what fell into a pause fires when it is over',
@@ -137,7 +137,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'grace-ignored',
     rule: 'S-01',
-    file: 'engine/scheduler/schedules/schedule-steps.ts',
+    file: 'engine/scheduler/schedules/occurrence-plan.ts',
     find: 'const missedUntilMs = nowMs - this.life.policy.graceMs',
     replace: 'const missedUntilMs = nowMs + 1',
     effect: 'an occurrence that is met a second late counts as missed, and is skipped',
@@ -145,7 +145,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'catchup-unbounded',
     rule: 'SCHEDULE-6',
-    file: 'engine/scheduler/schedules/schedule-steps.ts',
+    file: 'engine/scheduler/schedules/occurrence-plan.ts',
     find: 'return this.findStartOfNewest(windowFromMs, missedUntilMs, count) ?? otherwiseMs',
     replace: 'return windowFromMs',
     effect: 'after an outage more is caught up with than the schedule allows: a burst',
@@ -194,7 +194,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'next-from-now',
     rule: 'S-01',
-    file: 'engine/scheduler/schedules/schedule-steps.ts',
+    file: 'engine/scheduler/schedules/occurrence-plan.ts',
     find:
       'this.settledMs = Math.max(this.settledMs, timeMs)\n' +
       '      timeMs = this.findNextTime(timeMs)',
@@ -222,7 +222,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'cancelled-by-token-alone',
     rule: 'S-11',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find: '    running.isRevoked = true\n',
     replace:
       '    for (const one of this.running.values()) {\n' +
@@ -243,7 +243,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'dropped-grant-forgotten',
     rule: 'S-17',
-    file: 'engine/scheduler/grant-planner.ts',
+    file: 'engine/dispatch/grant-planner.ts',
     find: 'for (const key of keys) machine.putBackReady(key)',
     replace: 'if (error === undefined) for (const key of keys) machine.putBackReady(key)',
     effect: 'a task whose grant was dropped never fires',
@@ -267,7 +267,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'slots-released-twice',
     rule: 'S-14',
-    file: 'engine/scheduler/grant-planner.ts',
+    file: 'engine/dispatch/grant-planner.ts',
     find: 'this.#releaseSlots(keys.length)',
     replace: 'this.#releaseSlots(2 * keys.length)',
     effect: 'the executor takes more than it can do (Dapr 1.18.3)',
@@ -277,7 +277,7 @@ export const schedulerMutants: readonly Mutant[] = [
     // whose grant was refused has no unused lease of this session, so it would not start there.
     id: 'foreign-lease-started',
     rule: 'LEADER-2, S-06',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find: 'if (lease === undefined || lease.sessionId !== this.sessionId) return',
     replace: 'if (lease === undefined) return',
     effect: 'an attempt starts that was granted to another executor',
@@ -309,7 +309,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'trust-outlives-session',
     rule: 'LEADER-3',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find: 'const trustMs = (this.ttlMs - clockLagMaxMs) * 0.89',
     replace: 'const trustMs = this.ttlMs * 2',
     effect: 'an executor sends after its lease was given to another one',
@@ -317,7 +317,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'trust-from-answer',
     rule: 'LEADER-3',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find:
       'if (report.renews && outcomes.at(-1)?.ok === true) ' +
       'this.recordRenewal(report.atMonotonicMs)',
@@ -329,7 +329,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'starts-without-trust',
     rule: 'LEADER-3',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find: 'if (!this.trust.isHeld(this.options.clock.monotonicMs())) {',
     replace: 'if (this.options.clock.monotonicMs() < 0) {',
     effect: 'a node that stood still starts what was given to another one',
@@ -337,7 +337,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'result-not-told-again',
     rule: 'S-17',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find: `    this.results = [...report.results, ...this.results]
 `,
     replace: '',
@@ -346,7 +346,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'other-run-forgotten',
     rule: 'S-07',
-    file: 'engine/scheduler/executor-session.ts',
+    file: 'engine/dispatch/executors/executor-session.ts',
     find: 'if (this.running.get(number) === running) this.running.delete(number)',
     replace: 'this.running.delete(number)',
     effect: 'the report of a lost run ends the new one',
@@ -379,7 +379,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'standing-leases-hidden',
     rule: 'STEAL-2',
-    file: 'engine/scheduler/work-stealing.ts',
+    file: 'engine/dispatch/executors/work-stealing.ts',
     find: 'isInDoubt ? this.options.machine()',
     replace: 'isInDoubt && ttlMs === 0 ? this.options.machine()',
     effect: 'a task whose grant was told too late waits until its lease ends, and may be given up',
@@ -387,7 +387,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'stolen-while-there-is-room',
     rule: 'LEADER-8',
-    file: 'engine/scheduler/work-stealing.ts',
+    file: 'engine/dispatch/executors/work-stealing.ts',
     find: 'const ready = this.options.isFull() ? this.options.machine().readyCount : 0',
     replace: 'const ready = this.options.machine().readyCount',
     effect: 'tasks take the long way though their leader has room',
@@ -395,7 +395,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'dead-order-granted',
     rule: 'STEAL-2',
-    file: 'engine/scheduler/call-queue.ts',
+    file: 'engine/dispatch/pass/call-queue.ts',
     find: 'for (const { reject } of this.takeAll())',
     replace: 'for (const { call: { reject } } of this.waiting)',
     effect: 'tasks are granted to a node that does not wait for them any more',
@@ -403,7 +403,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'late-occurrence-lost',
     rule: 'SCHEDULE-6',
-    file: 'engine/scheduler/schedules/schedule-steps.ts',
+    file: 'engine/scheduler/schedules/occurrence-plan.ts',
     find: '    const isDue = timeMs !== 0 && timeMs <= nowMs\n',
     replace:
       '    if (timeMs !== 0 && timeMs < nowMs - 1_500) timeMs = this.findNextTime(nowMs - ' +
@@ -414,7 +414,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'result-of-before-counts',
     rule: 'LEADER-7',
-    file: 'engine/scheduler/worker-updates.ts',
+    file: 'engine/dispatch/workers/worker-updates.ts',
     find: 'lease?.token === token && isWorkerSession(',
     replace: 'lease !== undefined && isWorkerSession(',
     effect: 'the late result of a worker that lost its lease ends the attempt of another one',
@@ -422,7 +422,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'batch-reported-as-one',
     rule: 'LEADER-7',
-    file: 'engine/scheduler/worker-updates.ts',
+    file: 'engine/dispatch/workers/worker-updates.ts',
     find: 'const sent = result === undefined ? []',
     replace: 'const sent = result === undefined || reported !== results[0] ? []',
     effect: 'of the results that a worker reports together only the first counts',
@@ -430,7 +430,7 @@ export const schedulerMutants: readonly Mutant[] = [
   {
     id: 'given-back-forgotten',
     rule: 'LEADER-7',
-    file: 'engine/scheduler/worker-updates.ts',
+    file: 'engine/dispatch/workers/worker-updates.ts',
     find: '  if (released?.token === token) return released.outcome === report.outcome\n',
     replace: '',
     effect: 'a worker that gives a task back, and hears no answer, is told that it lost it',

@@ -14,7 +14,7 @@ export const stallMutants: readonly Mutant[] = [
   {
     id: 'lost-report-blocks-renewal',
     rule: 'STEAL-5',
-    file: 'engine/node/dispatch/node-executor.ts',
+    file: 'engine/node/executor/node-executor.ts',
     find: 'sentMs < answerWaitMsMax',
     replace: 'sentMs < Infinity',
     effect: 'two lost reports end the session of a healthy node, and its successes are repeated',

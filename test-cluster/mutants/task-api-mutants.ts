@@ -56,7 +56,7 @@ export const taskApiMutants: readonly Mutant[] = [
   {
     id: 'unreadable-fails-at-once',
     rule: 'JOB-4',
-    file: 'engine/scheduler/unreadable-tasks.ts',
+    file: 'engine/dispatch/workers/unreadable-tasks.ts',
     find: 'others.some((one) => !versions.has(one))',
     replace: '!versions.has(own)',
     effect: 'an old worker makes a dead letter of a payload that the new version could read',
@@ -64,7 +64,7 @@ export const taskApiMutants: readonly Mutant[] = [
   {
     id: 'unreadable-forgets-refusals',
     rule: 'JOB-4',
-    file: 'engine/scheduler/unreadable-tasks.ts',
+    file: 'engine/dispatch/workers/unreadable-tasks.ts',
     find: '    versions.set(own, canIgnoreFields)\n',
     replace: '    versions.clear()\n    versions.set(own, canIgnoreFields)\n',
     effect: 'a payload that no version can read is passed between them for a day',

@@ -11,7 +11,7 @@ import type { Calendar } from '#engine/catalog/calendar-record'
 import type { Router } from '#engine/cluster/router'
 import type { BackgroundJob, BackgroundScheduler } from '#engine/kernel/background/scheduler'
 import type { ShardCalls } from '#engine/scheduler/shard-calls'
-import { planAgain, type PlannedStep } from '#engine/scheduler/schedules/schedule-steps'
+import { planAgain, type PlannedStep } from '#engine/scheduler/schedules/occurrence-plan'
 import {
   createCalendarLookup,
   compileScheduleTimes,

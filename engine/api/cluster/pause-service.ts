@@ -1,6 +1,6 @@
 // Pauses and resumes all dispatching in the cluster. PauseCluster responds once the nodes have
-// confirmed that they start no more attempts (node/dispatch/pause-barrier.ts). catalog/holds.ts is
-// what holds the tasks back.
+// confirmed that they start no more attempts (node/executor/pause-barrier.ts).
+// catalog/active-pauses.ts is what holds the tasks back.
 
 import {
   type ClusterPause,

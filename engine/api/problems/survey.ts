@@ -1,9 +1,10 @@
 // A survey is the raw data behind the problem list: the statistics of all shards, summed by queue
 // and by receiver, and the connected workers. Other files decide what counts as a problem.
 
+import type { UnreadableCount } from '#engine/dispatch/workers/unreadable-tasks'
 import type { RaftGroupId } from '#base/brand'
 import { SchedulerError } from '#engine/kernel/errors'
-import { joinReceivers, type ReceiverStats } from '#engine/scheduler/limits/receiver-stats'
+import { joinReceivers, type ReceiverStats } from '#engine/dispatch/hosts/receiver-stats'
 import type { FailureSample } from '#engine/shard/stats/failure-samples'
 import type { Missed } from '#engine/shard/stats/missed-tally'
 import type {
@@ -15,9 +16,8 @@ import type {
   ConditionsQuery,
   QueueDetails,
   ShardConditions,
-  UnreadableCount,
 } from '#engine/scheduler/reports/shard-conditions'
-import type { HoldReason } from '#engine/scheduler/reports/task-hold'
+import type { HoldReason } from '#engine/scheduler/reports/wait-reason'
 import { joinKey, type QualifiedName, splitKey } from '#machine'
 import type { ShardContext } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'

@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { Holds } from '#engine/catalog/holds'
+import { Holds } from '#engine/catalog/active-pauses'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageOutputs } from '#proto'

@@ -6,7 +6,7 @@ import { isPaused } from '#engine/catalog/queue-record'
 import { SchedulerError } from '#engine/kernel/errors'
 import { toTimestamp } from '#engine/kernel/wire-time'
 import { combineQueueStats, type QueueNumbers } from '#engine/scheduler/reports/queue-stats'
-import { hostReasons } from '#engine/scheduler/reports/task-hold'
+import { hostReasons } from '#engine/scheduler/reports/wait-reason'
 import { idOf, type QualifiedName } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type {

@@ -3,7 +3,7 @@
 import { afterWrite, SchedulerError } from '#engine/kernel/errors'
 import { Violations } from '#engine/kernel/violations'
 import { timestampMs, type WireTimestamp } from '#engine/kernel/wire-time'
-import { planStep, type StepBounds } from '#engine/scheduler/schedules/schedule-steps'
+import { planStep, type StepBounds } from '#engine/scheduler/schedules/occurrence-plan'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import { taskToWire } from '#engine/shard/task-output'
 import {

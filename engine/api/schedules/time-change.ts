@@ -7,7 +7,7 @@
 //       response has a warning that names the run.
 
 import { comparePeriods, type Evaluator } from '#engine/schedule/index'
-import { planStep } from '#engine/scheduler/schedules/schedule-steps'
+import { planStep } from '#engine/scheduler/schedules/occurrence-plan'
 import type { ScheduleTimes } from '#engine/scheduler/schedules/schedule-times'
 import {
   idOf,

@@ -5,7 +5,7 @@
 import type { TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { createPrng } from '#base/prng'
-import { Holds } from '#engine/catalog/holds'
+import { Holds } from '#engine/catalog/active-pauses'
 import { decodeOperation, type OperationMessage } from '#engine/catalog/operation-record'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'

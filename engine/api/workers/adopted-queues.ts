@@ -9,7 +9,7 @@ import { listDeclarations, outlineOf, revisionLabel } from '#engine/catalog/decl
 import { applicationLabel } from '#engine/catalog/job-record'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import type { ResourceView } from '#engine/catalog/resource-view'
-import type { Interest } from '#engine/scheduler/work-calls'
+import type { Interest } from '#engine/dispatch/workers/work-calls'
 import { joinKey } from '#machine'
 import type { ServingWorker } from './worker-versions.ts'
 

@@ -5,7 +5,7 @@
 
 import type { RaftGroupId } from '#base/brand'
 import type { Output } from '#engine/kernel/wire-types'
-import type { HeldTask, Interest } from '#engine/scheduler/work-calls'
+import type { HeldTask, Interest } from '#engine/dispatch/workers/work-calls'
 import { joinKey } from '#machine'
 import { DoubtfulLeases } from './doubtful-leases.ts'
 

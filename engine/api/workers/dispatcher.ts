@@ -11,7 +11,7 @@ import {
   tasksPerLeaseMax,
   type WorkOrder,
   type WorkPick,
-} from '#engine/scheduler/work-calls'
+} from '#engine/dispatch/workers/work-calls'
 import type { TaskRecord } from '#machine'
 import { linkLimits, type ShardLink, toInterestKey } from './shard-link.ts'
 import { type KnownOffer, nameOffer } from './shard-offers.ts'

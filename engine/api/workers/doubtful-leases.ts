@@ -7,7 +7,7 @@
 // worker, the node judges by the reason for its doubt about the shard.
 
 import type { RaftGroupId } from '#base/brand'
-import type { HeldTask } from '#engine/scheduler/work-calls'
+import type { HeldTask } from '#engine/dispatch/workers/work-calls'
 
 type Doubt =
   /** The answer to a grant or a release was lost. The worker runs no such lease. */

@@ -5,7 +5,7 @@
 import type { RaftGroupId } from '#base/brand'
 import type { Clock } from '#base/clock'
 import type { AttemptReport } from '#engine/delivery/attempt'
-import type { AwaitWorkAnswer, HeldTask, Stop } from '#engine/scheduler/work-calls'
+import type { AwaitWorkAnswer, HeldTask, Stop } from '#engine/dispatch/workers/work-calls'
 import { idOf } from '#machine'
 import { ConnectedWorker, type WorkerLease } from './connected-worker.ts'
 import { ShardLink } from './shard-link.ts'

@@ -3,7 +3,7 @@
 // since a worker can send its calls to several nodes.
 
 import type { Clock } from '#base/clock'
-import type { HeldTask } from '#engine/scheduler/work-calls'
+import type { HeldTask } from '#engine/dispatch/workers/work-calls'
 import { joinKey } from '#machine'
 
 /** A worker is listed this long after its last poll or lease has ended. */

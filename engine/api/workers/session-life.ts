@@ -2,7 +2,7 @@
 // on a shard. The session must outlive the TTL, so that no lease expires while the worker still
 // trusts it (WORKER-3). The margin allows for clock drift and for a lagging shard clock.
 
-import { clockLagMaxMs } from '#engine/scheduler/executor-session'
+import { clockLagMaxMs } from '#engine/dispatch/executors/executor-session'
 
 export const sessionLifeMs = (ttlMs: number): number => Math.ceil(ttlMs * 1.25) + 2 * clockLagMaxMs
 

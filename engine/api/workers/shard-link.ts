@@ -24,7 +24,7 @@ import type {
   TouchWorkRequest,
   WorkMark,
   WorkOrder,
-} from '#engine/scheduler/work-calls'
+} from '#engine/dispatch/workers/work-calls'
 import { joinKey, logBytes, type TaskRecord } from '#machine'
 import { ShardOffers } from './shard-offers.ts'
 

@@ -1,7 +1,7 @@
 // A gateway's copy of what one shard has announced: its offers for each interest, and the worker
 // sessions that hold its leases. Announcements arrive with polls and with leases, in any order.
 
-import type { Announcement, Offer, WorkMark } from '#engine/scheduler/work-calls'
+import type { Announcement, Offer, WorkMark } from '#engine/dispatch/workers/work-calls'
 import { apiLimits } from '#proto'
 
 export interface KnownOffer extends Offer {

@@ -3,7 +3,7 @@
 //   STEP-6. A task with stored steps is assigned only to a worker that replays them. It waits for
 //       such a worker for any length of time, and uses up no attempt.
 
-import { unreadableLimits } from '#engine/scheduler/unreadable-tasks'
+import { unreadableLimits } from '#engine/dispatch/workers/unreadable-tasks'
 import type { TaskRecord } from '#machine'
 import type { ShardLink } from './shard-link.ts'
 import { buildNotStartedReport } from './worker-reports.ts'

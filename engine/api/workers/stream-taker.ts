@@ -3,7 +3,7 @@
 import type { Clock } from '#base/clock'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import type { Router } from '#engine/cluster/router'
-import type { WorkOrder, WorkPick } from '#engine/scheduler/work-calls'
+import type { WorkOrder, WorkPick } from '#engine/dispatch/workers/work-calls'
 import type { TaskTracer } from '#engine/shard/task-tracer'
 import type { TaskRecord } from '#machine'
 import { adaptInput, buildAssignment, type InputOptions } from './assignment.ts'

@@ -6,7 +6,7 @@
 
 import type { Clock, Timer } from '#base/clock'
 import { SchedulerError } from '#engine/kernel/errors'
-import type { WorkOrder, WorkPick } from '#engine/scheduler/work-calls'
+import type { WorkOrder, WorkPick } from '#engine/dispatch/workers/work-calls'
 import { apiLimits } from '#proto'
 import type { Leases, Taker } from './dispatcher.ts'
 import { linkLimits } from './shard-link.ts'

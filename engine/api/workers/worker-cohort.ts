@@ -1,7 +1,7 @@
 // The workers at one gateway that take the same tasks. A cohort remembers whose turn it is, and
 // chooses the offer that its next free slot goes to (machine/dispatch/turns.ts).
 
-import type { Interest } from '#engine/scheduler/work-calls'
+import type { Interest } from '#engine/dispatch/workers/work-calls'
 import { Turns } from '#machine'
 import { type ShardLink, toInterestKey } from './shard-link.ts'
 import { type KnownOffer, nameOffer } from './shard-offers.ts'

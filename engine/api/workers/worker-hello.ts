@@ -3,7 +3,7 @@
 import type { ResourceView } from '#engine/catalog/resource-view'
 import { hash53 } from '#engine/kernel/hash'
 import { Violations } from '#engine/kernel/violations'
-import { type HeldTask, workerSessionsFrom } from '#engine/scheduler/work-calls'
+import { type HeldTask, workerSessionsFrom } from '#engine/dispatch/workers/work-calls'
 import { joinKey } from '#machine'
 import { apiLimits, type MessageOutputs, namePatterns } from '#proto'
 import { checkLabels } from '../request/label-input.ts'

@@ -3,7 +3,7 @@
 // the worker its lease.
 
 import { durationMs } from '#engine/kernel/wire-time'
-import type { HeldTask, TouchedTask } from '#engine/scheduler/work-calls'
+import type { HeldTask, TouchedTask } from '#engine/dispatch/workers/work-calls'
 import { type AttemptOutput, cutText, limits, type LogLine, keepNewestLines } from '#machine'
 import type { MessageOutputs } from '#proto'
 import type { WorkerGateway } from './gateway.ts'

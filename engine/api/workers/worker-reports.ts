@@ -4,7 +4,7 @@
 import type { AttemptReport } from '#engine/delivery/attempt'
 import type { Violations } from '#engine/kernel/violations'
 import { durationMs, timestampMs } from '#engine/kernel/wire-time'
-import { buildTimeoutReport } from '#engine/scheduler/attempt-timeouts'
+import { buildTimeoutReport } from '#engine/dispatch/workers/attempt-timeouts'
 import { restartedWorkerError } from '#machine'
 import { apiLimits } from '#proto'
 import type { RequestOf } from '../request/methods.ts'

@@ -7,7 +7,7 @@
 
 import type { RaftGroupId } from '#base/brand'
 import { type Clock, waitAtMost } from '#base/clock'
-import type { HeldTask } from '#engine/scheduler/work-calls'
+import type { HeldTask } from '#engine/dispatch/workers/work-calls'
 import { idOf } from '#machine'
 import type { ConnectedWorker, WorkerLease } from './connected-worker.ts'
 import { sessionLifeMs } from './session-life.ts'

@@ -2,7 +2,7 @@
 // gauges of the tasks in the shards that this node leads.
 
 import { nextTurn } from '#base/clock'
-import { Holds } from '#engine/catalog/holds'
+import { Holds } from '#engine/catalog/active-pauses'
 import { ResourceView } from '#engine/catalog/resource-view'
 import type { DueNow } from '#engine/scheduler/shard-queries'
 import {

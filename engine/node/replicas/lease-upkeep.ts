@@ -3,18 +3,18 @@
 
 import type { RaftGroupId, NodeId } from '#base/brand'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
-import type { ExecutorSession } from '#engine/scheduler/executor-session'
+import type { ExecutorSession } from '#engine/dispatch/executors/executor-session'
 import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
-import type { ShardLimits } from '#engine/scheduler/limits/shard-limits'
+import type { ShardLimits } from '#engine/dispatch/permits/shard-limits'
 import type { LocalShard } from '#engine/scheduler/local-shard'
-import { isWorkerSession } from '#engine/scheduler/work-calls'
-import type { WorkStealingSource } from '#engine/scheduler/work-stealing'
-import type { WorkerMatcher } from '#engine/scheduler/worker-matcher'
+import { isWorkerSession } from '#engine/dispatch/workers/work-calls'
+import type { WorkStealingSource } from '#engine/dispatch/executors/work-stealing'
+import type { WorkerMatcher } from '#engine/dispatch/workers/worker-matcher'
 import type { RevokedLease, TaskRecord } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { NodeContext } from './node-context.ts'
-import type { NodeExecutor } from '../dispatch/node-executor.ts'
-import type { WorkStealer } from '../dispatch/work-stealer.ts'
+import type { NodeExecutor } from '../executor/node-executor.ts'
+import type { WorkStealer } from '../executor/work-stealer.ts'
 
 /** The interval at which the node looks for leases that it holds without a running attempt. */
 const sweepIntervalMs = 2_000

@@ -28,7 +28,7 @@ import type { NodeEnvironment } from '../process/environment.ts'
 import type { Leaderships } from './leaderships.ts'
 import type { NodeEvent } from '../process/node-events.ts'
 import type { Scrubber } from '../health/scrub.ts'
-import type { WakeupScheduler } from '../dispatch/wakeup-scheduler.ts'
+import type { WakeupScheduler } from '#engine/dispatch/pass/wakeup-scheduler'
 
 export interface NodeContext {
   readonly self: NodeId

@@ -10,8 +10,8 @@ import {
   type TaskState,
   parseWorkerWaitLists,
 } from '#machine'
-import { type HostDelay, mergeHostDelays } from '../limits/host-delays.ts'
-import { type HoldReason, toHoldReason, toLimitReason, type WaitReasons } from './task-hold.ts'
+import { type HostDelay, mergeHostDelays } from '#engine/dispatch/hosts/host-delays'
+import { type HoldReason, toHoldReason, toLimitReason, type WaitReasons } from './wait-reason.ts'
 
 export interface QueueStatsQuery {
   readonly namespace: string

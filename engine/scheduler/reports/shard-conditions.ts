@@ -5,6 +5,7 @@
 //   PROBLEM-2. A response is built from counters, from state that the leader tracks in memory, and
 //       from a bounded number of reads. It says where it is incomplete.
 
+import type { UnreadableCount } from '#engine/dispatch/workers/unreadable-tasks'
 import { type Clock, nextTurn } from '#base/clock'
 import type { DueCounter } from '#engine/shard/query/due-counter'
 import type { TaskSource } from '#engine/shard/query/task-scan'
@@ -23,7 +24,7 @@ import {
   siblingKey,
   parseWorkerWaitLists,
 } from '#machine'
-import type { ReceiverStats } from '../limits/receiver-stats.ts'
+import type { ReceiverStats } from '#engine/dispatch/hosts/receiver-stats'
 import { FailureSamples, type QueueSamples } from '#engine/shard/stats/failure-samples'
 import { type Missed, MissedTally } from '#engine/shard/stats/missed-tally'
 import { limitedBy } from './queue-stats.ts'
@@ -33,7 +34,7 @@ import {
   type ScheduleGroup,
   ScheduleTroubles,
 } from '#engine/shard/stats/schedule-troubles'
-import type { HoldReason, WaitReasons } from './task-hold.ts'
+import type { HoldReason, WaitReasons } from './wait-reason.ts'
 
 export const conditionLimits = {
   /** How long each request waits for a new leader's first scan of its schedules and missed runs. */
@@ -100,17 +101,6 @@ export interface QueueDetails extends QueueSamples {
   readonly limitedBy: readonly HoldReason[]
   /** The number of due tasks that wait for a worker, for each handler. */
   readonly handlers: readonly (readonly [handler: string, count: number])[]
-}
-
-/** The tasks of one job that wait for a worker which can read them. */
-export interface UnreadableCount {
-  /** The queue as `namespace/queue`. */
-  readonly queue: string
-  readonly handler: string
-  readonly count: number
-  readonly sinceMs: number
-  /** Names a field that a worker would ignore, or is ''. Nodes before 0.9.0 omit this. */
-  readonly reason?: string
 }
 
 interface ConditionSource extends TaskSource {

@@ -6,7 +6,7 @@
 
 import { memoized } from '#engine/kernel/caches'
 import type { ScheduleLife, ScheduleRecord } from '#machine'
-import { type PlannedStep, planStep } from './schedule-steps.ts'
+import { type PlannedStep, planStep } from './occurrence-plan.ts'
 import type { ScheduleCache } from './schedule-times.ts'
 
 /**

@@ -1,16 +1,16 @@
 // Plans the leader's commands for due schedules. The usual command is a "step", which starts or
-// skips occurrences and sets the next time (schedule-steps.ts). Others end a timed pause, or remove
-// an ended schedule after its retention.
+// skips occurrences and sets the next time (occurrence-plan.ts). Others end a timed pause, or
+// remove an ended schedule after its retention.
 //   SCHEDULE-8. A schedule that cannot be evaluated on this node does not affect other schedules.
 //       It is logged, set aside for a while and retried.
 
 import type { Clock } from '#base/clock'
-import type { Holds } from '#engine/catalog/holds'
+import type { Holds } from '#engine/catalog/active-pauses'
 import { setBounded } from '#engine/kernel/caches'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { lifeOf, type Machine, type ScheduleRecord } from '#machine'
 import { preparedStepsOf } from './prepared-steps.ts'
-import { type PlannedStep, planStep, type StepBounds, stepLimits } from './schedule-steps.ts'
+import { type PlannedStep, planStep, type StepBounds, stepLimits } from './occurrence-plan.ts'
 import type { ScheduleCache } from './schedule-times.ts'
 
 export const scheduleDriverLimits = {

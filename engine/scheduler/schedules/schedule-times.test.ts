@@ -8,7 +8,7 @@ import { anyDefinition } from '#engine/testing/solo-shard'
 import { catchupModes, freshLife, type ScheduleRecord } from '#machine'
 import { apiCodec } from '#proto'
 import { PreparedSteps } from './prepared-steps.ts'
-import { planStep } from './schedule-steps.ts'
+import { planStep } from './occurrence-plan.ts'
 import { compileScheduleTimes, plainSources, ScheduleCache } from './schedule-times.ts'
 
 const midnightMs = Date.UTC(2026, 0, 1)

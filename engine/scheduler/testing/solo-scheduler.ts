@@ -11,7 +11,7 @@ import { anyDefinition, type SoloShard, startSoloShard } from '#engine/testing/s
 import { buildSoloLeader } from '#engine/testing/solo-leader'
 import { createSoloLimits } from '#engine/testing/solo-limits'
 import { apiCodec, type MessageInputs } from '#proto'
-import { ExecutorSession } from '../executor-session.ts'
+import { ExecutorSession } from '#engine/dispatch/executors/executor-session'
 import type { LeaderSchedulerOptions } from '../leader-options.ts'
 import type { LeaderScheduler } from '../leader-scheduler.ts'
 

@@ -7,13 +7,13 @@ import { isPaused } from '#engine/catalog/queue-record'
 import type { ConnectionUse } from '#engine/delivery/host-connections'
 import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
-import type { HostDelay } from '#engine/scheduler/limits/host-delays'
+import type { HostDelay } from '#engine/dispatch/hosts/host-delays'
 import {
   type HoldReason,
   hostReasons,
   type TaskAhead,
   type TaskHold,
-} from '#engine/scheduler/reports/task-hold'
+} from '#engine/scheduler/reports/wait-reason'
 import { executorName, visibleState } from '#engine/shard/task-output'
 import {
   isContentInDoubt,

@@ -1,0 +1,183 @@
+// What a coordinator knows of one shard: its use of each scope, its waiting lines, and the permits
+// that it has not fetched yet.
+
+import type { Ledger, Waiter } from './ledger.ts'
+import type { LimitScope } from '../limits/limit-view.ts'
+import {
+  type Blocker,
+  type LineReport,
+  type PermitAnswer,
+  type PermitGrant,
+  type PermitReport,
+  permitLimits,
+  type ScopeUse,
+} from '../limits/permit-calls.ts'
+import type { LineOwner, PermitQueue, QueuedLine } from './permit-queue.ts'
+
+const unused: ScopeUse = { used: 0, unspent: 0 }
+
+export class ShardAccount implements LineOwner {
+  readonly waiters: Set<Waiter> = new Set()
+  /** True until the shard has made its first report, or has been given up. */
+  isUnknown = true
+  /** True if the shard has been asked for a report since its last one. */
+  isCalled = false
+  /** The heartbeats that the shard has missed while the coordinator was waiting for one. */
+  missedCount = 0
+  readonly #ledger: Ledger
+  readonly #queue: PermitQueue
+  readonly #uses = new Map<LimitScope, ScopeUse>()
+  readonly #lines = new Map<number, QueuedLine>()
+  readonly #grants = new Map<number, PermitGrant>()
+  readonly #urgentKeys = new Map<LimitScope, number>()
+  #dismissed: number[] = []
+  #unspentCount = 0
+  #last = { term: 0, sequence: 0 }
+  #needsFullReport = true
+
+  constructor(ledger: Ledger, queue: PermitQueue) {
+    this.#ledger = ledger
+    this.#queue = queue
+  }
+
+  get isFull(): boolean {
+    return this.#unspentCount >= permitLimits.unspentMax
+  }
+
+  get hasNews(): boolean {
+    return this.#grants.size > 0 || this.#dismissed.length > 0
+  }
+
+  /** True if the coordinator expects heartbeats from the shard. */
+  get isActive(): boolean {
+    return this.isUnknown || this.hasNews || this.#uses.size > 0 || this.#lines.size > 0
+  }
+
+  grant({ id, scopes, count }: QueuedLine): void {
+    this.#grants.set(id, { id, scopes, count: (this.#grants.get(id)?.count ?? 0) + 1 })
+    this.#unspentCount += 1
+    if (count === 0) this.#lines.delete(id)
+  }
+
+  dismiss({ id }: QueuedLine): void {
+    this.#lines.delete(id)
+    this.#dismissed.push(id)
+  }
+
+  /** The shard need not be called for this, because it renews permits only after an answer. */
+  noteUrgentKey(scope: LimitScope, priority: number): void {
+    const mayHoldPermit = this.#grants.size > 0 || (this.#uses.get(scope) ?? unused).unspent > 0
+    if (mayHoldPermit && priority > (this.#urgentKeys.get(scope) ?? 0))
+      this.#urgentKeys.set(scope, priority)
+  }
+
+  /** Takes in a report. Returns false if it is outdated, or if an earlier one is missing. */
+  accept(report: PermitReport): boolean {
+    const { term, sequence, isFull } = report
+    const last = this.#last
+    if ((term - last.term || sequence - last.sequence) <= 0) return false
+    const isNext = term === last.term && sequence === last.sequence + 1 && !this.#needsFullReport
+    if (!isFull && !isNext) return false
+    if (isFull) this.forget()
+    this.#last = { term, sequence }
+    this.#needsFullReport = false
+    this.isCalled = false
+    this.missedCount = 0
+    this.#unspentCount = report.unspentCount
+    for (const { count } of this.#grants.values()) this.#unspentCount += count
+    for (const [scope, rampMs] of report.ramps) this.#ledger.resumeRamp(scope, rampMs)
+    for (const [scope, use] of report.uses) this.#setUse(scope, use)
+    for (const [scope, count] of report.refunds) this.#ledger.refund(scope, count)
+    for (const target of report.unclaimed) this.#queue.dismiss(target)
+    for (const line of report.lines) this.#setLine(line)
+    if (this.#unspentCount <= permitLimits.unspentMax / 2) {
+      for (const waiter of this.waiters) waiter.wake()
+      this.waiters.clear()
+    }
+    return true
+  }
+
+  /** Hands over the permits. From now on they count as a part of the shard's own use. */
+  buildAnswer({ lines }: PermitReport): Omit<PermitAnswer, 'term'> {
+    const grants = [...this.#grants.values()]
+    for (const { scopes, count } of grants) {
+      for (const scope of scopes) {
+        const { used, unspent } = this.#uses.get(scope) ?? unused
+        this.#uses.set(scope, { used: used + count, unspent: unspent + count })
+      }
+    }
+    this.#grants.clear()
+    const blockers = lines.flatMap(({ id }) => this.#findBlocker(id))
+    const dismissed = this.#dismissed.splice(0)
+    const scopes = new Set([
+      ...grants.flatMap((one) => one.scopes),
+      ...blockers.map(([, one]) => one.scope),
+    ])
+    const ramps = [...scopes]
+      .map((scope) => [scope, this.#ledger.measureRampMs(scope)] as const)
+      .filter(([, rampMs]) => rampMs > 0)
+    const urgentKeys = [...this.#urgentKeys]
+    if (urgentKeys.length > 0) this.#urgentKeys.clear()
+    return { isAccepted: true, grants, dismissed, blockers, ramps, urgentKeys }
+  }
+
+  /** Stops serving a shard that does not answer, and takes back what it has not fetched. */
+  dropLines(): void {
+    this.#needsFullReport = true
+    for (const line of this.#lines.values()) this.#queue.remove(line)
+    for (const { scopes, count } of this.#grants.values()) {
+      for (const scope of scopes) this.#ledger.giveBack(scope, count)
+    }
+    // The shard may have spent its permits. They keep their slots, but let the buckets fill again.
+    for (const [scope, { used }] of this.#uses) this.#setUse(scope, { used, unspent: 0 })
+    this.#lines.clear()
+    this.#grants.clear()
+    this.#dismissed = []
+  }
+
+  /** Drops the shard's lines, and also stops counting its attempts. */
+  forget(): void {
+    this.isUnknown = false
+    this.dropLines()
+    for (const scope of this.#uses.keys()) this.#setUse(scope, unused)
+  }
+
+  /** Lists the slots that the shard has reported, or has yet to fetch. */
+  listUses(): (readonly [LimitScope, number])[] {
+    const granted = [...this.#grants.values()].flatMap(({ scopes, count }) =>
+      scopes.map((scope) => [scope, count] as const),
+    )
+    return [...granted, ...Array.from(this.#uses, ([scope, { used }]) => [scope, used] as const)]
+  }
+
+  audit(): void {
+    for (const line of this.#lines.values()) this.#queue.auditLine(line)
+  }
+
+  #setUse(scope: LimitScope, { used, unspent }: ScopeUse): void {
+    const before = this.#uses.get(scope) ?? unused
+    if (used === 0) this.#uses.delete(scope)
+    else this.#uses.set(scope, { used, unspent })
+    this.#ledger.changeUse(scope, { used: used - before.used, unspent: unspent - before.unspent })
+  }
+
+  #setLine(report: LineReport): void {
+    const { id } = report
+    const before = this.#lines.get(id)
+    // The shard does not know yet of the permits that the answer to this report will bring.
+    const count = report.count - (this.#grants.get(id)?.count ?? 0)
+    if (count <= 0) this.#lines.delete(id)
+    else this.#lines.set(id, this.#queue.add({ ...report, count }, this, before?.servedMs ?? 0))
+    // The old line leaves last, so that its fairness key keeps its turn.
+    if (before !== undefined) this.#queue.remove(before)
+  }
+
+  #findBlocker(id: number): [number, Blocker][] {
+    for (const scope of this.#lines.get(id)?.scopes ?? []) {
+      const kind = this.#ledger.findBlockingLimit(scope)
+      if (kind === undefined) continue
+      return [[id, { scope, kind, waitMs: this.#ledger.measureWaitMs(scope) }]]
+    }
+    return []
+  }
+}

@@ -1,0 +1,397 @@
+// Sorts a leader's ready tasks in each step of leader-scheduler.ts. Those that may start are
+// granted to this node's executor or handed to a node that steals work. The others are held in
+// wait lists until there is room for them. `asOfMs` is the time that a majority of clocks has
+// reached, and `startedMs` is the monotonic time at which the step began.
+//   LEADER-2. An executor sees a task only after its grant is committed and applied here.
+
+import { assert } from '#base/assert'
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import {
+  contentBytes,
+  type Machine,
+  isTooLateToStart,
+  isWaitList,
+  namespaceOf,
+  type TaskRecord,
+} from '#machine'
+import { InheritedBacklog } from './inherited-backlog.ts'
+import { LaneFiller } from './lane-filler.ts'
+import type { Contender } from './slots/lane-turns.ts'
+import type { DispatchOptions } from './dispatch-options.ts'
+import { ArchiveWait } from './wait-lists/archive-wait.ts'
+import { HandshakeWaits } from './hosts/handshake-waits.ts'
+import type { ResourceQueues } from './hosts/resource-queues.ts'
+import { pauseCondition, StartConditions } from './pass/start-conditions.ts'
+import { SlotLanes } from './slots/slot-lanes.ts'
+import { WaitTimeouts } from './wait-lists/wait-timeouts.ts'
+import { Overflow } from './wait-lists/overflow.ts'
+import { mergePlans, createPlan, type WorkPlan } from './pass/work-plan.ts'
+
+/** The maximum number of leases that one log entry grants. */
+const grantsPerEntryMax = 256
+/**
+ * The maximum number of tasks that one step moves into or out of a wait list. It limits how long
+ * the step blocks the event loop.
+ */
+const holdsPerStepMax = 5_000
+/**
+ * Once `peakFrom` tasks are ready on a node, its leaders together move only this many in a step. A
+ * task of another queue needs several steps to start, so they must be short. Jobs are moved up to
+ * three times in a step.
+ */
+const holdsInPeakMax = { jobs: 256, others: 4_096 } as const
+const peakFrom = 16_384
+/** A step also stops taking ready tasks once their payloads add up to this. */
+const bytesPerStepMax = 16 << 20
+/**
+ * The size of a step's first batch of ready tasks. It is small because each task costs a read,
+ * which is wasted if no task may start.
+ */
+const firstBatchSize = 16
+/** The approximate size of one grant in an entry. */
+const grantBytes = 48
+
+/** What the planner needs from the scheduling loop. */
+interface Leader {
+  readonly advancer: { readonly earliestMs: number; noteHeld(task: TaskRecord): void }
+  readonly isActive: () => boolean
+  readonly canGrant: () => boolean
+  /** Called when a step plans grants for this node's executor. */
+  readonly onGrant: (startedMs: number) => void
+}
+
+export class GrantPlanner {
+  /** True if this step found ready tasks, but other shards had taken all executor slots. */
+  isWaitingItsTurn = false
+  #isPeak = false
+  /** The executor's slots that this shard has reserved for the entry that it is proposing. */
+  #slotCount = 0
+  readonly #options: DispatchOptions
+  readonly #leader: Leader
+  readonly #contender: Contender
+  /** The ready tasks line up for this node's slots, and for those of nodes that steal work. */
+  readonly #localLanes: SlotLanes
+  readonly #remoteLanes: SlotLanes
+  readonly #backlog: InheritedBacklog
+  readonly #lanes: LaneFiller
+  readonly #conditions: StartConditions
+  readonly #archiveWait: ArchiveWait
+  readonly #overflow: Overflow
+  readonly #handshakes: HandshakeWaits | undefined
+  readonly #waitTimeouts: WaitTimeouts
+  /** The resources that attempts occupy: hosts and concurrency keys. */
+  readonly #resources: readonly ResourceQueues[]
+
+  constructor(options: DispatchOptions, leader: Leader) {
+    this.#options = options
+    this.#leader = leader
+    const { clock, wakeAt, holds, limits, hosts, keys, archive } = options
+    const { isActive, canGrant } = leader
+    const machine = (): Machine => options.replica.machine
+    this.#contender = { machine, agingMsOf: this.#agingMsOf, canGrant }
+    this.#localLanes = new SlotLanes(this.#contender, options.slotTurns)
+    this.#remoteLanes = new SlotLanes(this.#contender)
+    this.#remoteLanes.join()
+    this.#backlog = new InheritedBacklog(machine, this.#localLanes)
+    const { background } = options.replica
+    this.#lanes = new LaneFiller({ background, machine, clock, wakeAt, isActive })
+    this.#resources = [hosts, keys]
+    this.#waitTimeouts = new WaitTimeouts({ machine, clock, wakeAt }, hosts)
+    const appliedIndex = (): number => machine().appliedIndex
+    const wakeIn = (ms: number): void => wakeAt(clock.wallMs() + ms)
+    this.#archiveWait = new ArchiveWait({ archive, appliedIndex, wakeIn })
+    this.#overflow = new Overflow(machine, limits.waiting)
+    this.#handshakes =
+      options.handshakes && new HandshakeWaits(options.handshakes, this.#contender, wakeIn)
+    this.#conditions = new StartConditions([
+      pauseCondition(holds),
+      this.#archiveWait,
+      this.#overflow,
+      ...this.#resources.map((queues) => queues.condition(machine)),
+      ...(this.#handshakes ? [this.#handshakes] : []),
+      limits.condition,
+    ])
+  }
+
+  lead(): void {
+    this.#localLanes.join()
+    this.#backlog.lead()
+    for (const queues of this.#resources) queues.lead(this.#contender)
+    const { limits, replica, session, hosts } = this.#options
+    session.onSuccess = (key, token) => hosts.noteSuccess(key, token)
+    replica.machine.setWeightOverrides((queue, key) => limits.view.weightOf(queue, key))
+  }
+
+  follow(): void {
+    this.#localLanes.leave()
+    this.#backlog.end()
+    const { limits, session } = this.#options
+    limits.follow()
+    this.#handshakes?.follow()
+    for (const queues of this.#resources) queues.follow(session)
+  }
+
+  /** True if tasks wait for a host or a concurrency key that may have room now. */
+  get waitsForResources(): boolean {
+    return this.#leader.isActive() && this.#resources.some((queues) => queues.mayRelease)
+  }
+
+  /** Must be called at the start of each step. */
+  begin(term: number): void {
+    const { machine } = this.#options.replica
+    for (const queues of this.#resources) queues.begin(machine, this.#backlog.readsMax)
+    this.#options.limits.begin(term)
+    this.#handshakes?.begin(this.#options.clock.monotonicMs())
+    this.isWaitingItsTurn = false
+  }
+
+  /** Must be called once the plan of a proposed entry has been settled. */
+  settle(): void {
+    this.#options.limits.permits?.settle()
+    this.#handshakes?.settleGrants()
+    for (const queues of this.#resources) queues.settleGrants(this.#options.replica.machine)
+  }
+
+  /** Moves the workers' due tasks to their lines. An inherited backlog is sorted only in steps. */
+  offerToWorkers(asOfMs: number): void {
+    if (this.#backlog.readsMax !== undefined) return
+    this.#lanes.fill(asOfMs)
+    this.#routeWorkerTasks(asOfMs)
+  }
+
+  /** Plans the grants for this node's executor, and expires tasks that are too late to start. */
+  planLocal(asOfMs: number, startedMs: number): WorkPlan | undefined {
+    this.#backlog.step(asOfMs)
+    const { machine } = this.#options.replica
+    if (asOfMs > machine.clockMs && startedMs < this.#leader.advancer.earliestMs) {
+      // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
+      this.#lanes.fill(machine.clockMs)
+      const mayRelease =
+        this.#resources.some((one) => one.hasWaitLists) ||
+        this.#archiveWait.isInUse ||
+        (this.#handshakes?.waitingCount ?? 0) > 0
+      if (machine.readyCount === 0 && !mayRelease) return undefined
+    }
+    this.#archiveWait.expire(asOfMs)
+    this.#releaseHeld()
+    this.#lanes.fill(asOfMs)
+    if (machine.readyCount === 0) return undefined
+    this.#routeWorkerTasks(asOfMs)
+    // If priorities compete, the first slots may belong to other shards, so look at all of them.
+    const isContested = machine.readyCount > 0 && this.#localLanes.begin(startedMs)
+    const wanted = isContested ? Infinity : machine.readyCount
+    const slots = this.#options.slots.reserve(Math.min(grantsPerEntryMax, wanted))
+    this.#slotCount += slots
+    this.isWaitingItsTurn = slots === 0
+    if (slots === 0) return undefined
+    const granted: TaskRecord[] = []
+    const expired: string[] = []
+    for (const task of this.#takeStartable(this.#localLanes, slots, asOfMs)) {
+      // This check must match the machine's. A task that the machine refuses
+      // to expire would come back here for ever.
+      if (isTooLateToStart(task, asOfMs, machine.level)) expired.push(task.key)
+      else granted.push(task)
+    }
+    // Older versions stored timers without marking those of worker tasks. Such tasks are only
+    // recognised when they are taken above, so route them now.
+    this.#routeWorkerTasks(asOfMs)
+    this.#releaseSlots(slots - granted.length)
+    return mergePlans([this.#planExpiry(expired), this.#planLeases(granted, startedMs)])
+  }
+
+  /** Plans the grants for the nodes that have asked to steal work. */
+  planRemote(asOfMs: number, startedMs: number): WorkPlan | undefined {
+    const { hosts, holds, stealing } = this.#options
+    const take = (count: number): TaskRecord[] => {
+      this.#remoteLanes.begin(startedMs)
+      const taken = this.#takeStartable(this.#remoteLanes, count, asOfMs)
+      hosts.markRemote(taken)
+      return taken
+    }
+    return stealing.plan(asOfMs, take, (task) => {
+      for (const queues of this.#resources) queues.carryOver(task)
+      hosts.markRemote([task])
+      const { queue, extra } = task.definition
+      return holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) === undefined
+    })
+  }
+
+  planWaitTimeouts(asOfMs: number): WorkPlan | undefined {
+    return this.#waitTimeouts.plan(asOfMs)
+  }
+
+  audit(isFull: boolean): void {
+    const { limits, replica } = this.#options
+    assert(this.#slotCount === 0, 'DISPATCH-2: a pass uses or returns the slots that it reserves')
+    replica.machine.auditDue(isFull)
+    limits.audit(isFull)
+    for (const queues of this.#resources) queues.audit(replica.machine, isFull)
+  }
+
+  /** Makes all due tasks ready again, and counts anew, as the leader of a new term would. */
+  rebuild(): void {
+    const { limits, replica, clock, wakeAt } = this.#options
+    this.follow()
+    this.#releaseSlots(this.#slotCount)
+    limits.reset()
+    for (const queues of this.#resources) queues.returnLostPermits()
+    replica.machine.rebuildDue()
+    this.lead()
+    wakeAt(clock.wallMs() + 1)
+  }
+
+  #releaseSlots(count: number): void {
+    this.#slotCount -= count
+    this.#options.slots.release(count)
+  }
+
+  #planExpiry(keys: readonly string[]): WorkPlan | undefined {
+    if (keys.length === 0) return undefined
+    return createPlan([{ type: 'ExpireTasks', keys }], (error) => {
+      if (error === undefined) return
+      for (const key of keys) this.#options.replica.machine.putBackReady(key)
+    })
+  }
+
+  #planLeases(tasks: readonly TaskRecord[], startedMs: number): WorkPlan | undefined {
+    if (tasks.length === 0) return undefined
+    const { session, replica } = this.#options
+    const { sessionId } = session
+    const keys = tasks.map((task) => task.key)
+    this.#leader.onGrant(startedMs)
+    const grant = commandToFields({ type: 'GrantLeases', sessionId, start: true, keys })
+    const settle: WorkPlan['settle'] = (error, [, outcome]) => {
+      const { machine } = replica
+      this.#releaseSlots(keys.length)
+      if (error !== undefined || outcome?.ok !== true) {
+        for (const key of keys) machine.putBackReady(key)
+        return
+      }
+      // Record the renewal only after the check above: a refused grant means that the session has
+      // expired.
+      session.recordRenewal(startedMs)
+      for (const position of outcome.granted ?? []) {
+        const task = machine.readTask(keys[position] ?? '')
+        if (task !== undefined) session.start(task, machine)
+      }
+    }
+    return { commands: [session.open(), grant], bytes: keys.length * grantBytes, settle }
+  }
+
+  #hold(task: TaskRecord, waitList: string): void {
+    const { limits, hosts, replica } = this.#options
+    // A task whose permit has lapsed comes from the head of its line, and returns there.
+    const joinsLine =
+      isWaitList(waitList, 'limit') && replica.machine.releasedFrom(task.key) !== waitList
+    const overflow = joinsLine ? this.#overflow.divert(task) : undefined
+    const needsHandshake = isWaitList(waitList, 'handshake')
+    const lacksConnection = (): boolean =>
+      needsHandshake || hosts.describeOpenBreaker(waitList) === ''
+    limits.hold(task, overflow ?? waitList, lacksConnection)
+    this.#leader.advancer.noteHeld(task)
+  }
+
+  /**
+   * Takes up to `slots` ready tasks that may start. Tasks that may not are moved to a wait list.
+   */
+  #takeStartable(laneSet: SlotLanes, slots: number, asOfMs: number): TaskRecord[] {
+    const { machine } = this.#options.replica
+    const taken: TaskRecord[] = []
+    const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
+    const { view, permits } = this.#options.limits
+    const pacer = view.namespaces.size > 0 ? permits?.pacer : undefined
+    pacer?.begin()
+    let batchSize = firstBatchSize
+    let examined = 0
+    let isExhausted = false
+    let bytes = 0
+    while (
+      taken.length < slots &&
+      this.#fitsStep('others', examined - taken.length, bytes) &&
+      !isOverBudget()
+    ) {
+      const count = Math.min(
+        batchSize,
+        slots - taken.length,
+        pacer?.countRoom(taken.length) ?? slots,
+      )
+      if (count <= 0) break
+      const some = laneSet.take(count, slots - taken.length, asOfMs)
+      isExhausted = some.length === 0
+      if (isExhausted) break
+      examined += some.length
+      batchSize *= 2
+      const behind: string[] = []
+      for (const task of some) {
+        bytes += contentBytes(task)
+        // A task released from a wait list has capacity reserved, and must not queue again.
+        if (isOverBudget() && !machine.wasReleased(task.key)) {
+          behind.push(task.key)
+          continue
+        }
+        this.#backlog.noteRead(task)
+        const waitList = this.#conditions.admit(task, asOfMs)
+        if (waitList === undefined) taken.push(task)
+        else {
+          this.#hold(task, waitList)
+          this.#waitTimeouts.note(task, waitList, asOfMs)
+        }
+      }
+      for (const key of behind.toReversed()) machine.putBackReady(key, asOfMs)
+    }
+    pacer?.end(taken.length)
+    // More tasks may be ready than one step examines, or other shards may not use their slots.
+    const hasMore = laneSet.end() || !isExhausted
+    if (hasMore && taken.length < slots)
+      this.#options.wakeAt(this.#options.clock.wallMs() + this.#options.hosts.restMs)
+    return taken
+  }
+
+  /** Moves tasks for workers to their wait lists, even while this node's executor is full. */
+  #routeWorkerTasks(asOfMs: number): void {
+    const { machine } = this.#options.replica
+    const { work, holds, clock } = this.#options
+    for (let count = 0, bytes = 0; this.#fitsStep('jobs', count, bytes); count += 1) {
+      const [task] = machine.takeWork(1, asOfMs)
+      if (task === undefined) return
+      bytes += contentBytes(task)
+      this.#backlog.noteRead(task)
+      const { queue, extra } = task.definition
+      const held =
+        holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
+        this.#archiveWait.waitListFor(task, asOfMs) ??
+        this.#overflow.divert(task)
+      this.#leader.advancer.noteHeld(task)
+      if (held === undefined) work.hold(task)
+      else this.#hold(task, held)
+      if (held !== undefined) this.#waitTimeouts.note(task, held, asOfMs)
+    }
+    this.#options.wakeAt(clock.wallMs() + 1)
+  }
+
+  readonly #agingMsOf = ({ key, definition }: TaskRecord): number =>
+    this.#options.agingMsOf(namespaceOf(key), definition.queue)
+
+  #releaseHeld(): void {
+    const { machine } = this.#options.replica
+    const { holds, clock } = this.#options
+    if (this.#conditions.release(machine, holdsPerStepMax)) this.#options.wakeAt(clock.wallMs() + 1)
+    if (holds.nextEndMs !== Number.POSITIVE_INFINITY && machine.waitLists('pause').length > 0) {
+      this.#options.wakeAt(holds.nextEndMs)
+    }
+    this.#handshakes?.release(holdsPerStepMax)
+    const tryInMs = Math.min(...this.#resources.map((one) => one.release(machine, holdsPerStepMax)))
+    if (tryInMs !== Number.POSITIVE_INFINITY)
+      this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
+  }
+
+  #fitsStep(kind: 'jobs' | 'others', heldCount: number, bytes: number): boolean {
+    const { machine } = this.#options.replica
+    const { shardCount } = this.#localLanes
+    const dueCount = machine.readyCount + machine.uncollectedCount()
+    if (dueCount > Math.min(holdsPerStepMax, peakFrom / shardCount)) this.#isPeak = true
+    else if (dueCount <= holdsInPeakMax.jobs / shardCount) this.#isPeak = false
+    const countMax = this.#isPeak ? holdsInPeakMax[kind] / shardCount : holdsPerStepMax
+    return heldCount < (this.#backlog.readsMax ?? countMax) && bytes < bytesPerStepMax
+  }
+}

@@ -1,0 +1,154 @@
+// Holds back one shard's webhooks to cold hosts while the node's queue of TLS handshakes is full
+// (delivery/handshake-backlog.ts). They all share one wait list, in which priorities, queues and
+// fairness keys keep their turns. With a list for each host, one tenant's 3,000 hosts would get
+// 3,000 turns for each turn of another tenant.
+//   REUSE-8. Only a task that needs a handshake waits for one, and beyond the queue it holds no
+//       lease or slot. It goes on when the queue has room, or as soon as its host is warm.
+
+import type { HandshakeBacklog } from '#engine/delivery/handshake-backlog'
+import { hostOfTask } from '#engine/shard/task-host'
+import { handshakeWaitList, idOf, isTooLateToStart, type TaskRecord } from '#machine'
+import { HostLanes, type HostTurns } from './host-lanes.ts'
+import type { Contender } from '../slots/lane-turns.ts'
+import type { StartCondition } from '../pass/start-conditions.ts'
+
+/** The queue gains room although no attempt ends, so a shard with waiting tasks polls it. */
+const recheckMs = 20
+/** All shards see the same room. The tasks of those that come too late are read in vain. */
+const releasedMax = 64
+
+/** The shards of a node share these. */
+export interface NodeHandshakes {
+  readonly backlog: HandshakeBacklog
+  readonly turns: HostTurns
+}
+
+interface ColdHost {
+  /** These tasks were put on the wait list. Some may have left it since. */
+  readonly keys: Set<string>
+  readonly wake: () => void
+}
+
+export class HandshakeWaits implements StartCondition {
+  readonly #backlog: HandshakeBacklog
+  readonly #shard: Contender
+  readonly #lanes: HostLanes
+  readonly #wakeIn: (ms: number) => void
+  readonly #hosts = new Map<string, ColdHost>()
+  /** The hosts that have become warm, and whose tasks have not all been released yet. */
+  readonly #warmed = new Set<ColdHost>()
+  /** The number of keys in `#hosts` at the last sweep, plus those added since. */
+  #keyCount = 0
+  /** The cold origins of the grants that are planned or proposed. */
+  readonly #planned: string[] = []
+  #nowMs = 0
+
+  constructor({ backlog, turns }: NodeHandshakes, shard: Contender, wakeIn: (ms: number) => void) {
+    this.#wakeIn = wakeIn
+    this.#backlog = backlog
+    this.#shard = shard
+    this.#lanes = new HostLanes(shard, turns)
+  }
+
+  get waitingCount(): number {
+    return this.#shard.machine().heldCount(handshakeWaitList)
+  }
+
+  /** Starts a scheduler step. */
+  begin(nowMs: number): void {
+    this.#nowMs = nowMs
+    this.#lanes.begin()
+  }
+
+  waitListFor(task: TaskRecord, asOfMs: number): string | undefined {
+    const origin = this.#findColdOrigin(task, asOfMs)
+    if (origin === undefined || this.#backlog.room > this.#countAhead(task)) return undefined
+    const host = this.#hosts.get(origin) ?? this.#addHost(origin)
+    host.keys.add(task.key)
+    this.#keyCount += 1
+    this.#backlog.waiters.add(origin, host.wake)
+    this.#lanes.join(handshakeWaitList, handshakeWaitList)
+    this.#wakeIn(recheckMs)
+    return handshakeWaitList
+  }
+
+  acquire(task: TaskRecord, asOfMs: number): void {
+    const origin = this.#findColdOrigin(task, asOfMs)
+    if (origin === undefined) return
+    this.#backlog.reserve(origin)
+    this.#planned.push(origin)
+  }
+
+  /** Called when the entry with the grants is settled. The executor counts those that started. */
+  settleGrants(): void {
+    for (const origin of this.#planned.splice(0)) this.#backlog.release(origin)
+  }
+
+  /** Releases about `limit` tasks at most. */
+  release(limit: number): void {
+    const machine = this.#shard.machine()
+    this.#releaseWarmed(limit)
+    if (this.#keyCount > 2 * this.waitingCount) this.#sweep()
+    if (this.waitingCount === 0) return this.#lanes.leave(handshakeWaitList)
+    this.#wakeIn(recheckMs)
+    const room = Math.min(this.#backlog.room, releasedMax)
+    // Released tasks of a low priority may wait long for a slot, and must not block urgent ones.
+    const count = Math.max(room - machine.releasedCount(handshakeWaitList), Math.min(room, 1))
+    this.#lanes.release(handshakeWaitList, handshakeWaitList, count, this.#nowMs)
+  }
+
+  /** Must be called when the leadership ends. Tasks that stay on the list leave it in turn. */
+  follow(): void {
+    this.settleGrants()
+    this.#lanes.leave(handshakeWaitList)
+    for (const { keys } of this.#hosts.values()) keys.clear()
+    this.#sweep()
+  }
+
+  /** Returns undefined if the task needs no handshake. */
+  #findColdOrigin(task: TaskRecord, asOfMs: number): string | undefined {
+    const origin = idOf(hostOfTask(task))
+    const { guarantee, retry } = task.definition
+    const isRepeatable = guarantee === 'AT_LEAST_ONCE' && retry.maxAttempts !== 1
+    if (!this.#backlog.needsHandshake(origin, isRepeatable, this.#nowMs)) return undefined
+    return isTooLateToStart(task, asOfMs, this.#shard.machine().level) ? undefined : origin
+  }
+
+  /** A task that has waited for its host or for a permit does not queue behind the others again. */
+  #countAhead({ key, definition: { priority } }: TaskRecord): number {
+    if (this.#shard.machine().wasReleased(key)) return 0
+    return this.#lanes.countAhead(handshakeWaitList, handshakeWaitList, priority, this.#nowMs)
+  }
+
+  #addHost(origin: string): ColdHost {
+    const host: ColdHost = { keys: new Set(), wake: () => this.#warmed.add(host) }
+    this.#hosts.set(origin, host)
+    return host
+  }
+
+  #releaseWarmed(limit: number): void {
+    const machine = this.#shard.machine()
+    let count = 0
+    for (const host of this.#warmed) {
+      for (const key of host.keys) {
+        if ((count += 1) > limit) return
+        host.keys.delete(key)
+        if (machine.heldAt(key) === handshakeWaitList) machine.releaseHeldTask(key)
+      }
+      this.#warmed.delete(host)
+    }
+  }
+
+  /** Forgets the tasks that have left the wait list. A dead host never becomes warm. */
+  #sweep(): void {
+    const machine = this.#shard.machine()
+    this.#keyCount = 0
+    for (const [origin, { keys, wake }] of this.#hosts) {
+      for (const key of keys) if (machine.heldAt(key) !== handshakeWaitList) keys.delete(key)
+      this.#keyCount += keys.size
+      if (keys.size > 0) continue
+      this.#hosts.delete(origin)
+      this.#backlog.waiters.delete(origin, wake)
+    }
+  }
+}

@@ -1,0 +1,533 @@
+// Holds due tasks back while their host or concurrency key cannot take more attempts. Each such
+// resource has a circuit breaker that hands out permits. A task holds its permit from the planning
+// of its grant until it succeeds or its lease ends, and a task that gets none is moved to the
+// resource's wait list. A shard's leader has one instance for hosts and one for concurrency keys;
+// the code says "host" for both.
+//   LIMIT-10. A task waits for its host in that host's own wait list, where it blocks no other
+//       task, and is released once, when the host has room for it.
+//   LIMIT-12. An attempt that its receiver has accepted for asynchronous processing no longer
+//       counts against the host.
+//   LIMIT-13. A throttling response also throttles the concurrency key, on all hosts.
+//   LIMIT-15. A task with a fairness key never overtakes tasks of its queue that wait for its host.
+//   LIMIT-31. A prompt success on this node makes room at its host at once, before its
+//       result is committed. Otherwise slow commits would leave the host's connections idle.
+
+import { assert } from '#base/assert'
+import { SlotMap } from '#base/slot-map'
+import type {
+  AttemptEnd,
+  CircuitBreakers,
+  HostPermit,
+  HostSignal,
+  HostWait,
+} from '#engine/delivery/circuit-breaker'
+import { hasFailedToConnect, toHostSignal } from '#engine/delivery/host-of'
+import type { PartitionLeaders } from '#engine/delivery/partitions'
+import { routeLimits } from '#engine/delivery/suspect-routes'
+import { listTaskRoutes, type TaskRoutes } from '#engine/delivery/task-routes'
+import { setBounded } from '#engine/kernel/caches'
+import { hostOfTask } from '#engine/shard/task-host'
+import {
+  type AttemptRecord,
+  type BreakerWaitList,
+  childKey,
+  buildDueExtra,
+  idOf,
+  isSnoozed,
+  isWaitList,
+  type Machine,
+  isTooLateToStart,
+  parseWaitList,
+  siblingKey,
+  type TaskRecord,
+  waitListKey,
+} from '#machine'
+import { HostLanes, type HostTurns } from './host-lanes.ts'
+import { HostReports } from './host-reports.ts'
+import { HostWaitLists } from './host-wait-lists.ts'
+import type { Contender } from '../slots/lane-turns.ts'
+import { ReceiverTracker } from './receiver-stats.ts'
+import type { StartCondition } from '../pass/start-conditions.ts'
+
+/** A resource that attempts occupy, and how an attempt's result reflects its health. */
+export interface LimitedResource {
+  readonly type: BreakerWaitList['type']
+  /** Returns the name of the task's circuit breaker, or '' if the task uses no such resource. */
+  readonly nameOf: (task: TaskRecord) => string
+  readonly signalOf: (attempt: AttemptRecord | undefined) => HostSignal
+}
+
+const hosts: LimitedResource = { type: 'host', nameOf: hostOfTask, signalOf: toHostSignal }
+
+/**
+ * A concurrency key is limited like a host, except that a missing response counts only against the
+ * host. A key has no fixed limit here: only throttling responses reduce its attempts.
+ */
+export const concurrencyKeys: LimitedResource = {
+  type: 'throttle',
+  nameOf: ({ key, definition: { queue, extra } }) => {
+    const concurrencyKey = extra?.concurrencyKey ?? ''
+    return concurrencyKey === '' ? '' : childKey(siblingKey(key, queue), concurrencyKey)
+  },
+  signalOf: (attempt) => {
+    const signal = toHostSignal(attempt)
+    return signal === 'SILENT' ? 'NONE' : signal
+  },
+}
+
+/** One scheduler step's budget for moving tasks to hosts' wait lists. Each move costs a read. */
+export const hostMovesPerStepMax = 32
+/**
+ * The budget charged for a move if the host will probably have room soon. Such moves are
+ * discouraged, because the task would only be read twice.
+ */
+const quickMoveWeight = 8
+/** A move costs one more for every this many responses that its host gave in the last second. */
+const answersPerWeight = 128
+/** The pause after a step that moved tasks of a fast host. An attempt that ends cuts it short. */
+const quickRestMs = 20
+
+const cachedListsMax = 256
+
+type FindLeaders = (host: string, topic: string) => PartitionLeaders | undefined
+
+interface RunningAttempts {
+  isExecuting(task: number, token: number): boolean
+}
+
+interface Permit {
+  readonly key: string
+  readonly permit: HostPermit
+  readonly task: number
+  /** A former leader has seen that the attempt is over. */
+  wasSwept?: boolean
+}
+
+type LeasedPermit = Permit & { readonly token: number }
+
+export class ResourceQueues {
+  private readonly of: LimitedResource
+  private readonly breakers: CircuitBreakers
+  private readonly monotonicMs: () => number
+  private readonly onRoom: () => void
+  /** The permits of grants that are planned or proposed, keyed by task key. */
+  private readonly planned = new SlotMap<string, Permit>()
+  private readonly leased = new SlotMap<string, LeasedPermit>()
+  /** All permits that the breakers have given to this shard, whether or not a task has them. */
+  readonly outstanding: Set<HostPermit> = new Set()
+  private hasReturnedTwice = false
+  /** The keys of the tasks in `leased` whose leases have changed since the last step. */
+  private changedKeys: string[] = []
+  /** The machines that report those changes. A replaced one must not be kept in memory. */
+  private readonly watched = new WeakSet<Machine>()
+  readonly receivers: ReceiverTracker = new ReceiverTracker()
+  readonly reports: HostReports
+  private readonly turns: HostTurns
+  private lists: HostWaitLists | undefined
+  private readonly findLeaders: FindLeaders | undefined
+  /** The cost of a move while a new leader sorts its backlog, and otherwise undefined. */
+  private sortingCost: number | undefined
+  private slowScanAtMs = 0
+  private moved = 0
+  private metQuick = false
+  /** Caches the last task's host between the check and the acquisition. */
+  private lastHost: { readonly task: TaskRecord; readonly host: string } | undefined
+  /** The wait list that each host's last task had. */
+  private readonly lastLists = new Map<string, { queue: string; waitList: string }>()
+
+  constructor(options: {
+    readonly breakers: CircuitBreakers
+    readonly monotonicMs: () => number
+    /** Called when an attempt has ended, so that tasks of any shard may have room now. */
+    readonly onRoom: () => void
+    /** The kind of resource to limit. The default is hosts. */
+    readonly of?: LimitedResource
+    /** The turns that the node's shards share. By default the shard has its own. */
+    readonly turns?: HostTurns
+    readonly findLeaders?: FindLeaders
+  }) {
+    this.findLeaders = options.findLeaders
+    this.turns = options.turns ?? new Map()
+    this.of = options.of ?? hosts
+    this.breakers = options.breakers
+    this.monotonicMs = options.monotonicMs
+    this.onRoom = options.onRoom
+    this.reports = new HostReports(this.breakers, this.receivers, this.monotonicMs)
+  }
+
+  /** Must be called when the leadership begins. */
+  lead(shard: Contender): void {
+    const lanes = new HostLanes(shard, this.turns)
+    this.lists ??= new HostWaitLists(this.breakers, lanes, this.findRoute.bind(this))
+    // Tasks may still wait where an earlier leadership has put them.
+    for (const waitList of shard.machine().waitLists(this.of.type)) {
+      const list = this.parseOwnWaitList(waitList)
+      if (list !== undefined) this.lists.wake(waitList, list.breaker, list.route ?? '')
+    }
+  }
+
+  /**
+   * Starts a scheduler step by releasing the permits of attempts that have ended, on any node. A
+   * new leader that sorts its backlog may move `sortedMax` tasks of slow hosts to wait lists.
+   */
+  begin(machine: Machine, sortedMax?: number): void {
+    this.lists?.lanes.begin()
+    this.sortingCost = sortedMax === undefined ? undefined : hostMovesPerStepMax / sortedMax
+    this.moved = 0
+    this.metQuick = false
+    this.settleAttempts(machine)
+  }
+
+  /** Removes the permits of the attempts that are over, without visiting the others (LIMIT-35). */
+  private takeEnded(machine: Machine): LeasedPermit[] {
+    if (!this.watched.has(machine)) {
+      // A snapshot replaces the machine, and may end any lease without a report.
+      this.watched.add(machine)
+      this.changedKeys = [...this.leased.keys()]
+      machine.addLeaseEndListener((key) => {
+        if (this.leased.has(key)) this.changedKeys.push(key)
+      })
+    }
+    const ended: LeasedPermit[] = []
+    for (const key of this.changedKeys.splice(0)) {
+      const leased = this.leased.get(key)
+      if (leased === undefined) continue
+      const { task, token } = leased
+      if (machine.leaseTokenOf(task) !== token || machine.isTakenOver(task)) {
+        this.leased.delete(key)
+        ended.push(leased)
+      }
+    }
+    return ended
+  }
+
+  private settleAttempts(machine: Machine): void {
+    const nowMs = this.monotonicMs()
+    const ended = this.takeEnded(machine)
+    for (const { key, permit, task, token } of ended) {
+      if (machine.leaseTokenOf(task) === token) {
+        // The receiver has responded and continues asynchronously (LIMIT-12).
+        this.leave(permit, 'ANSWERED', nowMs)
+        continue
+      }
+      const record = machine.readTask(key)
+      const attempt = record?.attempts.findLast((one) => one.token === token)
+      // A snoozed attempt leaves no record, but the host did respond.
+      const hasAnswered = attempt === undefined && record !== undefined && isSnoozed(record)
+      const signal = hasAnswered ? 'ANSWERED' : this.of.signalOf(attempt)
+      // The node itself aborts a schedule's run that a later occurrence replaces. Counting that as
+      // a failure would open the breaker of a healthy host, and delay all of its tasks.
+      const isReplacedRun = record?.origin !== undefined && record.extra?.isReplaced === true
+      const wasAborted = isReplacedRun && signal === 'SILENT'
+      const end = record && attempt && this.describeEnd(permit.host, record, attempt, signal)
+      this.leave(permit, wasAborted ? 'NONE' : signal, nowMs, end)
+      if (record && attempt && signal === 'ANSWERED')
+        this.noteResponse(permit.host, record, attempt, nowMs)
+    }
+    if (this.scanSlowAttempts(machine, nowMs) || ended.length > 0) this.onRoom()
+  }
+
+  private noteResponse(
+    host: string,
+    task: TaskRecord,
+    { outcome }: AttemptRecord,
+    nowMs: number,
+  ): void {
+    if (this.of !== hosts) return
+    const errors = this.breakers.routeErrors
+    if (outcome === 'FAILED_RETRYABLE') errors.recordError(host, this.listRoutes(task, host), nowMs)
+    else if (outcome === 'SUCCEEDED' && errors.has(host, nowMs))
+      errors.recordSuccess(host, this.listRoutes(task, host))
+  }
+
+  /** Reports the slow webhooks of full hosts (LIMIT-33), and returns whether there are any. */
+  private scanSlowAttempts(machine: Machine, nowMs: number): boolean {
+    if (this.of !== hosts || nowMs < this.slowScanAtMs) return false
+    this.slowScanAtMs = nowMs + routeLimits.slowMs / 2
+    const slow = this.leased.filter(
+      ({ permit }) =>
+        nowMs - permit.atMs >= routeLimits.slowMs && this.breakers.isFull(permit.host),
+    )
+    for (const { key, permit } of slow) {
+      const task = machine.readTask(key)
+      const routes = task && this.listRoutes(task, permit.host)
+      if (routes?.isBroker === false) this.breakers.noteSlowAttempt(permit, routes, nowMs)
+    }
+    return slow.length > 0
+  }
+
+  /** Makes room for another attempt, because this one has succeeded (LIMIT-31). */
+  noteSuccess(key: string, token: number): void {
+    const leased = this.leased.get(key)
+    const permit = leased?.token === token ? leased.permit : undefined
+    // A slow route would take its connections back before it is known to be slow (LIMIT-32).
+    if (permit && this.monotonicMs() - permit.atMs < routeLimits.slowMs) this.breakers.free(permit)
+  }
+
+  private hasSuspects(host: string): boolean {
+    return this.breakers.suspectsOf(host) !== undefined
+  }
+
+  /** Returns undefined for a prompt response from a healthy host, which needs no details. */
+  private describeEnd(
+    host: string,
+    task: TaskRecord,
+    attempt: AttemptRecord,
+    signal: HostSignal,
+  ): AttemptEnd | undefined {
+    const tookMs = attempt.endedAtMs - attempt.startedAtMs
+    if (signal === 'ANSWERED' && tookMs < routeLimits.slowMs && !this.hasSuspects(host))
+      return undefined
+    const retryAfterMs = attempt.details?.retryAfterMs ?? 0
+    if (this.of !== hosts) return { retryAfterMs }
+    // The attempt belongs to the routes that its task had before it.
+    const attempts = task.attempts.filter((one) => one !== attempt)
+    const routes = this.listRoutes({ ...task, attempts }, host)
+    // A broker connection can have many servers, of which only this destination's may be down.
+    if (hasFailedToConnect(attempt) && !routes.isBroker) return { retryAfterMs }
+    return { retryAfterMs, routes, tookMs, isTimeout: attempt.outcome === 'TIMED_OUT' }
+  }
+
+  private listRoutes(task: TaskRecord, host: string): TaskRoutes {
+    return listTaskRoutes(task, (topic) => this.findLeaders?.(host, topic))
+  }
+
+  /** Returns the suspect route that the task obeys, or ''. */
+  private findRoute(task: TaskRecord, host: string): string {
+    return this.breakers.suspectsOf(host)?.find(this.listRoutes(task, host)) ?? ''
+  }
+
+  /**
+   * Releases the permits when the leadership ends, and the next leader counts from zero. Attempts
+   * that hold this node's connections keep theirs. Otherwise its other shards would lease tasks
+   * that queue up behind them, and it would never learn which route has hung (LIMIT-33).
+   */
+  follow(session: RunningAttempts): void {
+    const dropped = this.leased.filter(
+      ({ task, token }) => this.of !== hosts || !session.isExecuting(task, token),
+    )
+    for (const one of [...dropped, ...this.planned.values()]) this.drop(one)
+    this.planned.clear()
+    this.lists?.clear()
+  }
+
+  /** A former leader waits only one sweep for a result to be recorded: the shard may be down. */
+  sweepAsFollower(machine: Machine | undefined, session: RunningAttempts): void {
+    if (machine !== undefined) this.settleAttempts(machine)
+    for (const one of this.leased.filter(({ task, token }) => !session.isExecuting(task, token))) {
+      if (one.wasSwept) this.drop(one)
+      one.wasSwept = true
+      this.onRoom()
+    }
+  }
+
+  private drop({ key, permit }: Permit): void {
+    if (this.leased.get(key)?.permit === permit) this.leased.delete(key)
+    this.leave(permit, 'NONE', this.monotonicMs())
+  }
+
+  private leave(permit: HostPermit, signal: HostSignal, nowMs: number, end?: AttemptEnd): void {
+    if (this.outstanding.delete(permit)) this.breakers.leave(permit, signal, nowMs, end)
+    else this.hasReturnedTwice = true
+  }
+
+  audit(machine: Machine, isFull: boolean): void {
+    const { leased, lists, of } = this
+    assert(!this.hasReturnedTwice, 'DISPATCH-2: a connection is returned once')
+    assert(leased.size === this.outstanding.size, 'DISPATCH-2: a lease holds each used connection')
+    assert(
+      machine.countWaitLists(of.type) <= (lists?.size ?? 0),
+      'DISPATCH-3: hosts know who waits',
+    )
+    lists?.audit(isFull ? machine.waitLists(of.type) : [])
+    if (!isFull) return
+    const changed = new Set(this.changedKeys)
+    const tokens = new Map(Array.from(machine.leases(), ({ key, token }) => [key, token]))
+    for (const { key, token } of leased.values()) {
+      const willEnd = tokens.get(key) === token || changed.has(key)
+      assert(willEnd, 'DISPATCH-2: the end of a lease frees its connection', () => key)
+    }
+  }
+
+  /** Frees the connections that no attempt holds. Call it after `follow`. */
+  returnLostPermits(): void {
+    for (const one of this.leased.filter(({ permit }) => !this.outstanding.has(permit)))
+      this.drop(one)
+    const lost = new Set(this.outstanding)
+    for (const { permit } of this.leased.values()) lost.delete(permit)
+    for (const permit of lost) this.leave(permit, 'NONE', this.monotonicMs())
+    this.changedKeys = [...this.leased.keys()]
+    this.hasReturnedTwice = false
+  }
+
+  /** Whether this step has used up its budget for moving tasks to wait lists. */
+  get isOverBudget(): boolean {
+    return this.moved >= hostMovesPerStepMax
+  }
+
+  /** The delay before the next step examines the remaining tasks. */
+  get restMs(): number {
+    return this.metQuick ? quickRestMs : 1
+  }
+
+  /**
+   * Returns the start condition that holds back tasks whose host is full, and takes a permit for
+   * each task that starts.
+   */
+  condition(machine: () => Machine): StartCondition {
+    return {
+      waitListFor: (task, asOfMs) => {
+        // A task that is too late to start makes no attempt, so it need not wait.
+        const host = isTooLateToStart(task, asOfMs, machine().level) ? '' : this.hostOf(task)
+        return host === '' ? undefined : this.findWaitList(task, host, machine())
+      },
+      acquire: (task, asOfMs) => {
+        if (!isTooLateToStart(task, asOfMs, machine().level)) this.acquire(task)
+      },
+    }
+  }
+
+  /** Returns the list on which the task must wait for its host, or undefined if it may start. */
+  private findWaitList(task: TaskRecord, host: string, ready: Machine): string | undefined {
+    const nowMs = this.monotonicMs()
+    const route = this.findRoute(task, host)
+    const waitList = this.waitListOf(task, host, route)
+    const target = this.breakers.findBottleneck(host, nowMs, route)
+    let room = this.breakers.roomAt(host, nowMs, route)
+    // Free capacity is reserved for tasks that have waited.
+    if (room >= 1 && !ready.wasReleased(task.key)) {
+      room -= ready.releasedCount(waitList)
+      room -= this.lists?.lanes.countAhead(waitList, target, task.definition.priority, nowMs) ?? 0
+    }
+    const hasRoom = room >= 1
+    if (hasRoom && !this.wouldOvertake(task, waitList, ready)) return undefined
+    // A blocked route will not have room soon, however fast the rest of its host is.
+    const weight = target === host ? this.computeMoveCost(host, nowMs) : 1
+    const isQuick = weight >= quickMoveWeight
+    this.metQuick ||= isQuick
+    this.moved += isQuick ? weight : (this.sortingCost ?? weight)
+    this.lists?.wake(waitList, host, route)
+    this.lists?.lanes.join(waitList, target)
+    return waitList
+  }
+
+  /** Releases waiting tasks, and returns the time until the next step is needed, or Infinity. */
+  release(machine: Machine, limit: number): number {
+    const inMs = this.lists?.release(machine, limit, this.monotonicMs()) ?? Infinity
+    const mayTurnSlow = this.of === hosts && this.leased.size > 0
+    return mayTurnSlow ? Math.min(inMs, routeLimits.slowMs / 2) : inMs
+  }
+
+  /**
+   * Returns whether a task with a fairness key would start ahead of tasks that wait for the same
+   * host. That would give its key more than its fair share (LIMIT-15).
+   */
+  private wouldOvertake(task: TaskRecord, waitList: string, ready: Machine): boolean {
+    const fairnessKey = buildDueExtra(task)?.fairnessKey ?? ''
+    if (fairnessKey === '' || ready.wasReleased(task.key)) return false
+    return ready.heldCount(waitList) > 0 || ready.releasedCount(waitList) > 0
+  }
+
+  /**
+   * Returns the budget that moving one of the host's tasks costs. The sooner a host will have room,
+   * the less is gained by setting its tasks aside to reach those behind them.
+   */
+  private computeMoveCost(host: string, nowMs: number): number {
+    if (this.breakers.isFresh(host, nowMs)) return quickMoveWeight
+    return 1 + Math.floor(this.breakers.countResponses(host, nowMs) / answersPerWeight)
+  }
+
+  private hostOf(task: TaskRecord): string {
+    if (this.lastHost?.task !== task) this.lastHost = { task, host: this.of.nameOf(task) }
+    return this.lastHost.host
+  }
+
+  private acquire(task: TaskRecord): void {
+    const host = this.hostOf(task)
+    if (host === '') return
+    const route = this.findRoute(task, host)
+    const permit = this.breakers.enter(host, this.monotonicMs(), route)
+    if (permit === undefined) return
+    this.outstanding.add(permit)
+    this.planned.set(task.key, { key: task.key, permit, task: task.number })
+  }
+
+  /** Keeps a running task's permit for the new lease that the planned entry grants (STEAL-6). */
+  carryOver({ key }: TaskRecord): void {
+    const leased = this.leased.get(key)
+    if (leased === undefined) return
+    this.leased.delete(key)
+    this.planned.set(key, leased)
+  }
+
+  /** Marks the permits of these tasks as used by another node, which has stolen the work. */
+  markRemote(tasks: readonly TaskRecord[]): void {
+    for (const { key } of tasks) {
+      const planned = this.planned.get(key)
+      if (planned !== undefined) this.breakers.markRemote(planned.permit)
+    }
+  }
+
+  /**
+   * Called when the entry with the grants was applied or has failed. Releases the permits of tasks
+   * that got no lease.
+   */
+  settleGrants(machine: Machine): void {
+    for (const { key, permit, task } of this.planned.values()) {
+      const token = machine.leaseTokenOf(task)
+      if (token === undefined) this.leave(permit, 'NONE', this.monotonicMs())
+      else this.leased.set(key, { key, permit, task, token })
+    }
+    this.planned.clear()
+  }
+
+  get hasWaitLists(): boolean {
+    return (this.lists?.size ?? 0) > 0
+  }
+
+  /** Whether a step could find room for waiting tasks now. */
+  get mayRelease(): boolean {
+    return this.lists?.hasAwake === true
+  }
+
+  /** Returns why tasks wait for a host. */
+  reasonAt(host: string, route?: string): HostWait['reason'] {
+    return this.breakers.explainWait(host, this.monotonicMs(), route)?.reason ?? 'BUSY'
+  }
+
+  /**
+   * Describes the host of a wait list if its circuit breaker is open. Returns '' if the breaker is
+   * closed, and undefined if the wait list is not a host's.
+   */
+  describeOpenBreaker(waitList: string): string | undefined {
+    const { breaker: host, route } = this.parseOwnWaitList(waitList) ?? {}
+    if (host === undefined) return undefined
+    const reason = this.breakers.openReason(host, route)
+    if (reason === undefined) return ''
+    return `${idOf(host)}, which ${reason === 'SILENT' ? 'did not answer' : 'had asked for less'}`
+  }
+
+  /** Parses a wait list's name. Returns undefined if it belongs to another kind of resource. */
+  private parseOwnWaitList(waitList: string): BreakerWaitList | undefined {
+    const list = isWaitList(waitList, this.of.type) ? parseWaitList(waitList) : undefined
+    return list && 'breaker' in list ? list : undefined
+  }
+
+  private waitListOf({ key, definition }: TaskRecord, name: string, route: string): string {
+    const { queue } = definition
+    if (route !== '') {
+      return waitListKey({ type: 'host', queue: siblingKey(key, queue), breaker: name, route })
+    }
+    // Reuse the last string, so that it is hashed once for many tasks. The namespace need not be
+    // compared, because `name` begins with it.
+    const last = this.lastLists.get(name)
+    if (last?.queue === queue) return last.waitList
+    const waitList = waitListKey({
+      type: this.of.type,
+      queue: siblingKey(key, queue),
+      breaker: name,
+    })
+    setBounded(this.lastLists, name, { queue, waitList }, cachedListsMax)
+    return waitList
+  }
+}

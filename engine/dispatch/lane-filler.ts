@@ -1,0 +1,41 @@
+// Moves due tasks from the leader's timing wheel into its ready lanes (the fair queues from which
+// leases are granted), in bounded batches. It runs as urgent upkeep, so a burst of a million tasks
+// is in the lanes within seconds, however rarely the scheduler runs. Otherwise an urgent task that
+// falls due just after the burst would have to wait for the burst to drain.
+
+import type { BackgroundScheduler } from '#engine/kernel/background/scheduler'
+import type { LeaderContext } from './pass/work-plan.ts'
+
+/** The number of timers moved in one batch, which takes about half a millisecond. */
+const collectMax = 500
+const collectMin = 32
+
+interface LaneFillerOptions extends Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'> {
+  readonly background: BackgroundScheduler
+  readonly isActive: () => boolean
+}
+
+export class LaneFiller {
+  private readonly options: LaneFillerOptions
+  private isFilling = false
+
+  constructor(options: LaneFillerOptions) {
+    this.options = options
+  }
+
+  /** Collects the tasks due at `asOfMs`, and schedules further batches if one is not enough. */
+  fill(asOfMs: number): void {
+    const { background, machine, clock, isActive, wakeAt } = this.options
+    // The scheduler calls this at every step. If a batch is already scheduled and enough tasks are
+    // ready, the step collects only a few, among which are those of any queue that has just joined.
+    const limit = this.isFilling && machine().readyCount >= collectMax ? collectMin : collectMax
+    if (machine().collectDue(limit, asOfMs) < collectMax || this.isFilling) return
+    this.isFilling = true
+    void background.nextUrgentSlice().then(() => {
+      this.isFilling = false
+      if (!isActive()) return
+      this.fill(machine().clockMs)
+      wakeAt(clock.wallMs() + 1)
+    })
+  }
+}

@@ -1,0 +1,63 @@
+// Start conditions are the checks that a due task must pass before the leader grants its lease. A
+// task that fails one is held in a named wait list until that condition releases it. To add a
+// reason to wait, add a type to machine/dispatch/wait-list.ts, and a condition to the list in
+// grant-planner.ts.
+//   LEADER-9. A task acquires tokens and permits only when no start condition holds it back.
+
+import type { Holds } from '#engine/catalog/active-pauses'
+import type { Machine, TaskRecord, WaitListType } from '#machine'
+
+export interface StartCondition {
+  /** The wait lists that each step asks `roomAt` about. Events release the others. */
+  readonly types?: readonly WaitListType[]
+  /** Returns the task's wait list, or undefined if the task may start. It acquires nothing. */
+  readonly waitListFor: (task: TaskRecord, asOfMs: number) => string | undefined
+  /** Acquires what the task needs to start. */
+  readonly acquire?: (task: TaskRecord, asOfMs: number) => void
+  /** Returns how many tasks may be released from one of this condition's wait lists now. */
+  readonly roomAt?: (waitList: string) => number
+}
+
+export class StartConditions {
+  private readonly conditions: readonly StartCondition[]
+
+  /** The conditions are checked in this order. */
+  constructor(conditions: readonly StartCondition[]) {
+    this.conditions = conditions
+  }
+
+  /**
+   * Returns the wait list of the first condition that the task fails. If it passes all, acquires
+   * what it needs to start and returns undefined.
+   */
+  admit(task: TaskRecord, asOfMs: number): string | undefined {
+    for (const condition of this.conditions) {
+      const waitList = condition.waitListFor(task, asOfMs)
+      if (waitList !== undefined) return waitList
+    }
+    for (const condition of this.conditions) condition.acquire?.(task, asOfMs)
+    return undefined
+  }
+
+  /** Releases up to `limit` tasks from each wait list. Returns whether more may have room. */
+  release(machine: Pick<Machine, 'waitLists' | 'releaseHeld'>, limit: number): boolean {
+    let hasMore = false
+    for (const condition of this.conditions) {
+      for (const waitList of condition.types?.flatMap((type) => machine.waitLists(type)) ?? []) {
+        const room = Math.min(Math.floor(condition.roomAt?.(waitList) ?? 0), limit)
+        if (room >= 1 && machine.releaseHeld(waitList, room) === room) hasMore = true
+      }
+    }
+    return hasMore
+  }
+}
+
+/** Creates the condition that holds back the tasks of paused namespaces, queues and keys. */
+export function pauseCondition(holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>): StartCondition {
+  return {
+    types: ['pause'],
+    waitListFor: ({ key, definition }) =>
+      holds.pausedScopeOf(key, definition.queue, definition.extra?.concurrencyKey),
+    roomAt: (waitList) => (holds.isHeld(waitList) ? 0 : Number.POSITIVE_INFINITY),
+  }
+}

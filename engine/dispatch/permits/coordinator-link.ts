@@ -1,0 +1,224 @@
+// Sends a shard's reports to one coordinator (permit-calls.ts). It remembers what the coordinator
+// knows, so that a report contains only the changes. After any failure it sends everything again.
+//   LIMIT-5. An answer counts only if it comes in time, within the same leadership of the shard,
+//       and not from an earlier coordinator than the last answer.
+
+import type { Clock, Timer } from '#base/clock'
+import type { LimitScope } from '../limits/limit-view.ts'
+import {
+  type LineReport,
+  type PermitAnswer,
+  type PermitReport,
+  permitLimits,
+} from '../limits/permit-calls.ts'
+import type { ScopeUses } from './scope-uses.ts'
+import { idleMs } from '../limits/token-bucket.ts'
+
+/** A heartbeat checks this many lines, and repeats those that another limit may hold by now. */
+const linesPerHeartbeat = 50
+
+/** A line that needs permits. */
+export interface Demand {
+  readonly id: number
+  /** True if the coordinator knows something else of the line than a report would say now. */
+  readonly hasChanged: boolean
+  describe(): LineReport
+  noteDismissed(): void
+  isBlockerCertain(nowMs: number): boolean
+}
+
+export interface CoordinatorLinkOptions {
+  readonly clock: Clock
+  readonly uses: ScopeUses
+  /** Adds the shard's identity and clock to a report, and sends it. */
+  readonly send: (report: Omit<PermitReport, 'shard' | 'term' | 'clockMs'>) => Promise<PermitAnswer>
+  readonly onAnswer: (answer: PermitAnswer) => void
+  /** Asks for a call of `report`. */
+  readonly wake: () => void
+}
+
+export class CoordinatorLink<D extends Demand> {
+  /** The lines that wait at the coordinator, or are about to. */
+  readonly demands: Map<number, D> = new Map()
+  /** The lines that may have changed since they were last reported. */
+  readonly changed: Set<D> = new Set()
+  readonly refunds: Map<LimitScope, number> = new Map()
+  readonly unclaimed: Set<string> = new Set()
+  readonly uses: ScopeUses
+  unspentCount = 0
+  roundTripMs = 0
+  /** When the last accepted report was sent. It has told the coordinator of the unspent permits. */
+  confirmedMs: number = -Infinity
+  /** Set this to send a report even if nothing has changed. */
+  isReportDue = false
+  needsFullReport = true
+  isSending = false
+  readonly #options: CoordinatorLinkOptions
+  #knownUnspentCount = 0
+  /** When each scope's slow start began, and when the coordinator last said so. */
+  readonly #ramps = new Map<LimitScope, { readonly fromMs: number; readonly toldMs: number }>()
+  /** The callers that wait for the answer to a line's next report. */
+  readonly #askers = new Map<D, (() => void)[]>()
+  /** The lines that are sent again even if they have not changed. */
+  readonly #repeated = new Set<D>()
+  #sequence = 0
+  #coordinatorTerm = 0
+  /** When the oldest report without an answer was sent. */
+  #waitsSinceMs = Infinity
+  #isStopped = false
+  #heartbeat: Timer | undefined
+
+  constructor(options: CoordinatorLinkOptions) {
+    this.#options = options
+    this.uses = options.uses
+  }
+
+  /** Whether an answer or a heartbeat will lead to another report. */
+  get isAwake(): boolean {
+    return this.isSending || this.#heartbeat !== undefined
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#heartbeat?.cancel()
+  }
+
+  /** Resolves when the line's next report is answered, or at once if the coordinator is away. */
+  async ask(demand: D): Promise<void> {
+    if (this.#options.clock.monotonicMs() - this.#waitsSinceMs > permitLimits.askMs) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#askers.set(demand, [...(this.#askers.get(demand) ?? []), resolve])
+    await promise
+  }
+
+  repeat(demand: D): void {
+    this.#repeated.add(demand)
+  }
+
+  /** Sends a report if there is something to say. */
+  report(): void {
+    if (this.isSending) return
+    const isFull = this.needsFullReport
+    if (isFull) for (const demand of this.demands.values()) this.repeat(demand)
+    const changes = this.uses.takeChanges(isFull)
+    const lines = this.#takeChangedLines()
+    const count = changes.length + this.refunds.size + lines.length + this.unclaimed.size
+    const hasSpent = this.#knownUnspentCount - this.unspentCount > permitLimits.unspentMax / 4
+    if (count === 0 && !isFull && !this.isReportDue && !hasSpent) return
+    const askers = [...this.#askers]
+    this.#sequence += 1
+    const report = {
+      sequence: this.#sequence,
+      isFull,
+      uses: changes,
+      refunds: [...this.refunds],
+      lines,
+      unclaimed: [...this.unclaimed],
+      unspentCount: this.unspentCount,
+      ramps: isFull ? this.#listRamps() : [],
+    }
+    for (const sent of [this.#askers, this.refunds, this.unclaimed]) sent.clear()
+    this.#knownUnspentCount = this.unspentCount
+    this.needsFullReport = false
+    this.isReportDue = false
+    void this.#send(report).then(() => {
+      for (const [, resolvers] of askers) for (const resolve of resolvers) resolve()
+    })
+  }
+
+  async #send(report: Parameters<CoordinatorLinkOptions['send']>[0]): Promise<void> {
+    const { clock, send, wake } = this.#options
+    const sentMs = clock.monotonicMs()
+    this.isSending = true
+    this.#waitsSinceMs = Math.min(this.#waitsSinceMs, sentMs)
+    const answer = await send(report).catch(() => undefined)
+    if (this.#isStopped) return
+    const tookMs = clock.monotonicMs() - sentMs
+    const isValid = answer?.isAccepted === true && answer.term >= this.#coordinatorTerm
+    const resume = (): void => {
+      this.isSending = false
+      wake()
+    }
+    if (!isValid || tookMs > permitLimits.timeoutMs) {
+      this.needsFullReport = true
+      if (report.isFull) clock.after(permitLimits.retryMs, resume)
+      else resume()
+      return
+    }
+    this.roundTripMs = tookMs
+    this.confirmedMs = sentMs
+    if (answer.dismissed.length > 0) this.#noteDismissed(answer.dismissed, report.lines)
+    this.#takeAnswer(answer)
+    resume()
+  }
+
+  /** The coordinator dismisses before it reads a report's lines, so it has those again. */
+  #noteDismissed(ids: readonly number[], reported: readonly LineReport[]): void {
+    const queued = new Set(reported.map(({ id }) => id))
+    for (const id of ids) if (!queued.has(id)) this.demands.get(id)?.noteDismissed()
+  }
+
+  #takeAnswer(answer: PermitAnswer): void {
+    const { clock, onAnswer } = this.#options
+    const toldMs = clock.monotonicMs()
+    this.#coordinatorTerm = answer.term
+    this.#waitsSinceMs = Infinity
+    for (const { scopes, count } of answer.grants) {
+      this.#knownUnspentCount += count
+      this.uses.noteGranted(scopes, count)
+    }
+    for (const [scope, ms] of answer.ramps) this.#ramps.set(scope, { fromMs: toldMs - ms, toldMs })
+    onAnswer(answer)
+    if (this.demands.size + this.uses.knownCount === 0) return
+    this.#heartbeat ??= clock.after(permitLimits.heartbeatMs, () => this.#beat())
+  }
+
+  #beat(): void {
+    this.#heartbeat = undefined
+    this.isReportDue = true
+    this.#forgetOldRamps()
+    const nowMs = this.#options.clock.monotonicMs()
+    let leftCount = Math.min(linesPerHeartbeat, this.demands.size)
+    for (const [id, demand] of this.demands) {
+      if (leftCount === 0) break
+      leftCount -= 1
+      // One line is always repeated. That keeps the slow start of a shared rate known (LIMIT-14),
+      // and corrects answers that the coordinator gave before it had learnt of a changed limit.
+      if (leftCount === 0 || !demand.isBlockerCertain(nowMs)) this.repeat(demand)
+      this.demands.delete(id)
+      this.demands.set(id, demand)
+    }
+    this.#options.wake()
+  }
+
+  /**
+   * The lines for which a worker is waiting go first. Those that are only sent again go last, or a
+   * new customer would wait behind all blocked ones whenever a limit or the coordinator changes.
+   */
+  #takeChangedLines(): LineReport[] {
+    const taken = new Set(this.#askers.keys())
+    for (const demand of this.changed) {
+      if (taken.size >= permitLimits.linesPerReportMax) break
+      this.changed.delete(demand)
+      if (demand.hasChanged) taken.add(demand)
+    }
+    for (const demand of this.#repeated) {
+      if (taken.size >= permitLimits.linesPerReportMax) break
+      this.#repeated.delete(demand)
+      if (this.demands.has(demand.id)) taken.add(demand)
+    }
+    return [...taken].map((demand) => demand.describe())
+  }
+
+  #listRamps(): PermitReport['ramps'] {
+    const nowMs = this.#options.clock.monotonicMs()
+    this.#forgetOldRamps()
+    return [...this.#ramps].map(([scope, { fromMs }]) => [scope, nowMs - fromMs])
+  }
+
+  /** A scope that has not been heard of for long may have gone idle. */
+  #forgetOldRamps(): void {
+    const oldestMs = this.#options.clock.monotonicMs() - idleMs
+    for (const [scope, { toldMs }] of this.#ramps) if (toldMs < oldestMs) this.#ramps.delete(scope)
+  }
+}

@@ -1,0 +1,270 @@
+// One shard's two roles in rate and concurrency limits, which begin and end with its leadership. It
+// needs permits for its own tasks (permits.ts), and it may be the home of some namespaces, whose
+// permits it hands out (coordinator.ts).
+//
+// Until an upgrade to 0.8.0 is finalized, a home's leader may not know permits. Each shard then
+// coordinates only itself, within its part of each limit (allowance-client.ts).
+
+import type { RaftGroupId } from '#base/brand'
+import type { Clock } from '#base/clock'
+import {
+  isTooLateToStart,
+  isWaitList,
+  type Machine,
+  siblingKey,
+  type TaskRecord,
+  waitListKey,
+} from '#machine'
+import { shardOf } from '#proto'
+import { type TaskLine, type WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
+import {
+  type Allowance,
+  type AllowanceRequest,
+  AllowanceServer,
+  allowanceLimits,
+} from '../old-peers/allowance-server.ts'
+import type { BucketStore } from '../coordinator/bucket-store.ts'
+import { Coordinator, type CoordinatorOptions, refusal } from '../coordinator/coordinator.ts'
+import { hasOnlyKeyLimit, type LimitView } from '../limits/limit-view.ts'
+import { type PermitAnswer, type PermitReport, permitLimits } from '../limits/permit-calls.ts'
+import { Permits } from './permits.ts'
+import type { StartCondition } from '../pass/start-conditions.ts'
+
+/** The calls that shards make to each other for their limits. */
+export interface LimitCalls {
+  permits: { readonly request: PermitReport; readonly answer: PermitAnswer }
+  /** Asks a shard to call `permits` at the shard `home`. */
+  requestReport: { readonly request: { readonly home: RaftGroupId }; readonly answer: object }
+  /** The answer has one allowance for each requested scope, in order. */
+  allowances: {
+    readonly request: AllowanceRequest
+    readonly answer: { readonly allowances: readonly Allowance[] }
+  }
+}
+
+export interface ShardLimitsOptions {
+  readonly shard: RaftGroupId
+  readonly shardCount: () => number
+  readonly view: LimitView
+  /** Returns false after a restart, until `view` has all limits that were set before. */
+  readonly isViewCurrent: () => boolean
+  /** Returns whether all nodes know permits. */
+  readonly allowsPermits: () => boolean
+  readonly agingMsOf: (namespace: string, queue: string) => number
+  readonly clock: Clock
+  readonly machine: () => Machine
+  /** Runs the leader scheduler soon. */
+  readonly pump: () => void
+  readonly buckets?: BucketStore
+  readonly onGiveUp?: CoordinatorOptions['onGiveUp']
+  readonly call: <N extends keyof LimitCalls>(
+    shard: RaftGroupId,
+    name: N,
+    request: LimitCalls[N]['request'],
+    timeoutMs: number,
+  ) => Promise<LimitCalls[N]['answer']>
+}
+
+/** A shard that cannot be reached in this time loses its place to the others. */
+const callShardTimeoutMs = 500
+
+/** How many tasks follow one that got a permit, and then found a pause or a failing host. */
+const followersMax = 100
+/** While more tasks of a queue wait with permits, a task that goes to ask gives them its turn. */
+const permitHoldersMax = 128
+
+interface Leadership {
+  readonly term: number
+  readonly sinceMs: number
+  readonly allowsPermits: boolean
+  readonly permits: Permits
+  readonly allowances: AllowanceServer
+  coordinator?: Coordinator
+}
+
+export class ShardLimits {
+  readonly waiting: WaitingTasks
+  readonly view: LimitView
+  readonly #options: ShardLimitsOptions
+  #leadership: Leadership | undefined
+  #firstSequence = 0
+
+  constructor(options: ShardLimitsOptions) {
+    const { view, machine, agingMsOf } = options
+    this.#options = options
+    this.view = view
+    this.waiting = new WaitingTasks({ machine, agingMsOf, weightOf: view.weightOf.bind(view) })
+    this.waiting.listen((line) => this.permits?.noteChange(line))
+  }
+
+  /** This is undefined unless the shard leads, and knows its leases and their limits. */
+  get permits(): Permits | undefined {
+    return this.#leadership?.permits
+  }
+
+  /** Called before each step of a leader that has applied all earlier entries. */
+  begin(term: number): void {
+    const current = this.#leadership
+    const allowsPermits = this.#options.allowsPermits()
+    if (current?.term === term && current.allowsPermits === allowsPermits) {
+      current.permits.planReports()
+      current.coordinator?.announceRefill()
+      return
+    }
+    this.follow()
+    this.waiting.followMachine()
+    if (this.#options.isViewCurrent()) this.#lead(term, allowsPermits)
+  }
+
+  follow(): void {
+    this.#leadership?.permits.stop()
+    this.#leadership?.coordinator?.stop()
+    this.#leadership = undefined
+  }
+
+  audit(isFull: boolean): void {
+    this.waiting.audit(isFull, (line) => this.permits?.auditLine(line))
+    this.permits?.audit(isFull)
+    this.#leadership?.coordinator?.audit(isFull)
+  }
+
+  /** Prepares to lead again within the same term. Call it after `follow`. */
+  reset(): void {
+    this.waiting.reset()
+    // Coordinators ignore a report unless its number is the highest of its term.
+    this.#firstSequence += 2 ** 32
+  }
+
+  /** Called when the catalog has changed, since a limit may have been raised. */
+  resourcesChanged(): void {
+    this.#leadership?.coordinator?.serve()
+  }
+
+  /** Returns whether a task that is reserved for a worker cannot start without a new permit. */
+  needsPermit({ key, line }: WaitingTask): boolean {
+    const scopes = this.view.scopesOfLine(line)
+    return scopes.length > 0 && this.permits?.has(key, scopes) !== true
+  }
+
+  /** A task that is too late to start needs no permit, because it makes no attempt. */
+  readonly condition: StartCondition = {
+    waitListFor: (task, asOfMs) => {
+      const scopes = this.view.scopesOfTask(task)
+      if (scopes.length === 0 || isTooLateToStart(task, asOfMs, this.#options.machine().level))
+        return undefined
+      if (this.permits?.has(task.key, scopes) === true) return undefined
+      return waitListKey({ type: 'limit', scope: siblingKey(task.key, task.definition.queue) })
+    },
+    acquire: (task, asOfMs) => {
+      if (isTooLateToStart(task, asOfMs, this.#options.machine().level))
+        this.permits?.release(task.key)
+      else this.permits?.spend(task.key)
+    },
+  }
+
+  /** Moves a taken task to a wait list. `isHostBusy` tells whether it only lacks a connection. */
+  hold(task: TaskRecord, waitList: string, isHostBusy: () => boolean): void {
+    const { key } = task
+    const line = this.permits?.findLine(key)
+    // Such a task keeps its permit and its place. If it had to ask again for each free
+    // connection, a task without limits would always take that connection meanwhile.
+    const keepsPermit = line !== undefined && isHostBusy()
+    if (!keepsPermit) this.permits?.release(key)
+    if (isWaitList(waitList, 'limit')) return this.#holdInLine(task, waitList)
+    // A paced task has had its turn at the host, and lost the connection while it asked. Its
+    // permit would expire if it had to wait for the turns of thousands of keys again.
+    const place = line?.isEmpty === true && this.#isPaced(line) ? 'apart' : 'byAge'
+    this.#options.machine().holdReady(key, waitList, keepsPermit ? place : undefined)
+    if (line === undefined || keepsPermit) return
+    // The rest of the line is held back too, and should not need a permit each to find that out.
+    for (let i = 0; i < followersMax; i += 1) this.waiting.releaseFirst(line)
+  }
+
+  #holdInLine(task: TaskRecord, waitList: string): void {
+    const machine = this.#options.machine()
+    const from = machine.releasedFrom(task.key)
+    this.waiting.hold(task, waitList)
+    const line = this.waiting.find(task.key)?.line
+    if (line?.memberCount !== 1 || !this.#isPaced(line)) return
+    this.permits?.pacer.noteNewLine()
+    // Tasks come to ask from their queue, from schedules and from hosts' wait lists, which all have
+    // turns. Those that return with permits share a single turn, so they would pile up.
+    if (machine.releasedCount(waitList) > permitHoldersMax)
+      machine.passTurn(waitList, line.priority, from)
+  }
+
+  /** Returns whether only the line's own key limits it (LIMIT-34). */
+  #isPaced(line: TaskLine): boolean {
+    return hasOnlyKeyLimit(line, this.view.scopesOfLine(line))
+  }
+
+  answerReport(report: PermitReport): Promise<PermitAnswer> {
+    return this.#startCoordinator()?.answer(report) ?? Promise.resolve(refusal)
+  }
+
+  /** A shard that still spends allowances must not tell the new coordinator that it has none. */
+  reportTo(home: RaftGroupId): void {
+    const isHome = this.#leadership?.allowsPermits === true || home === this.#options.shard
+    if (isHome) this.permits?.reportTo(home)
+  }
+
+  answerAllowances(request: AllowanceRequest): Allowance[] {
+    const leadership = this.#leadership
+    return leadership?.allowsPermits === false ? leadership.allowances.answer(request) : []
+  }
+
+  #lead(term: number, allowsPermits: boolean): void {
+    const { shard, shardCount, view, clock, machine, pump, call } = this.#options
+    const homes = new Map<string, RaftGroupId>()
+    const homeOf = (namespace: string): RaftGroupId => {
+      if (!allowsPermits) return shard
+      const home = homes.get(namespace) ?? findHome(namespace, shardCount())
+      homes.set(namespace, home)
+      return home
+    }
+    const permits = new Permits({
+      shard,
+      term,
+      view,
+      clock,
+      pump,
+      homeOf,
+      machine: machine(),
+      waiting: this.waiting,
+      firstSequence: this.#firstSequence,
+      send: (home, report) => call(home, 'permits', report, permitLimits.timeoutMs),
+    })
+    const allowances = new AllowanceServer(view, clock)
+    this.#leadership = { term, sinceMs: clock.monotonicMs(), allowsPermits, permits, allowances }
+  }
+
+  /** The first report starts the coordinator. A new leader of a home sends one itself. */
+  #startCoordinator(): Coordinator | undefined {
+    const leadership = this.#leadership
+    if (leadership === undefined || leadership.coordinator) return leadership?.coordinator
+    const { shard, shardCount, view, clock, call } = this.#options
+    const { term, sinceMs, allowsPermits } = leadership
+    const all = Array.from({ length: shardCount() }, (_, at) => (at + 1) as RaftGroupId)
+    const allowances = {
+      homeOf: (scope: string) => findHome(scope, shardCount()),
+      request: async (home: RaftGroupId, asks: AllowanceRequest['asks']) =>
+        (await call(home, 'allowances', { shard, asks }, allowanceLimits.timeoutMs)).allowances,
+    }
+    leadership.coordinator = new Coordinator({
+      view,
+      clock,
+      term,
+      sinceMs,
+      onGiveUp: this.#options.onGiveUp,
+      callShard: (other) => call(other, 'requestReport', { home: shard }, callShardTimeoutMs),
+      ...(allowsPermits
+        ? { shards: all, buckets: this.#options.buckets }
+        : { shards: [shard], allowances }),
+    })
+    return leadership.coordinator
+  }
+}
+
+export function findHome(name: string, shardCount: number): RaftGroupId {
+  return shardOf('', name, shardCount) as RaftGroupId
+}

@@ -1,0 +1,96 @@
+// Delays an at-most-once task that a client has just changed until continuous backup has archived
+// the change. A restore uses a task's due time to decide whether it may already have run, and it
+// knows only the archived due time. If the task were moved to an earlier time and run before that
+// change is archived, a restored cluster would run it again.
+//   ARCHIVE-11. An AT_MOST_ONCE task that was changed starts only once the archive has that change,
+//       or `archiveWaitMsMax` after the change.
+
+import { type TaskRecord, waitListKey, type WaitListType } from '#machine'
+import type { StartCondition } from '../pass/start-conditions.ts'
+
+/**
+ * The longest wait, even if the backup location is unreachable. It equals the maximum lag that
+ * continuous backup promises.
+ */
+export const archiveWaitMsMax = 10_000
+/** Tasks that were changed within the same time slot of this length share a wait list. */
+const slotMs = 250
+const recheckMs = 50
+
+export interface ShardArchive {
+  /** Whether `backup.continuous` is set. */
+  isOn(): boolean
+  /**
+   * Returns whether the shard's log is archived up to `index`. If not, asks for an early upload.
+   */
+  demand(index: number): boolean
+}
+
+export interface ArchiveWaitOptions {
+  readonly archive: ShardArchive
+  readonly appliedIndex: () => number
+  readonly wakeIn: (ms: number) => void
+}
+
+interface Slot {
+  readonly untilMs: number
+  /** The log index that must be archived. It covers all changes that led to `versions`. */
+  index: number
+  /** The version of each waiting task, keyed by task key. */
+  readonly versions: Map<string, number>
+}
+
+export class ArchiveWait implements StartCondition {
+  readonly types: readonly WaitListType[] = ['archive']
+  private readonly options: ArchiveWaitOptions
+  /** The slots, keyed by wait list. A new leader has none, so it checks each waiting task again. */
+  private readonly slots = new Map<string, Slot>()
+
+  constructor(options: ArchiveWaitOptions) {
+    this.options = options
+  }
+
+  get isInUse(): boolean {
+    return this.slots.size > 0
+  }
+
+  /** Drops the slots whose longest wait is over. Called before each scheduler step. */
+  expire(asOfMs: number): void {
+    for (const [name, { untilMs }] of this.slots) if (untilMs <= asOfMs) this.slots.delete(name)
+  }
+
+  waitListFor(task: TaskRecord, asOfMs: number): string | undefined {
+    const { archive, appliedIndex } = this.options
+    if (!mayRunAheadOfArchive(task) || !archive.isOn()) return undefined
+    const untilMs = task.updatedAtMs - (task.updatedAtMs % slotMs) + archiveWaitMsMax
+    // A change dated far in the future was stamped by a leader with a wrong clock, so do not wait
+    // for it.
+    if (untilMs <= asOfMs || task.updatedAtMs > asOfMs + archiveWaitMsMax) return undefined
+    const name = waitListKey({ type: 'archive', untilMs })
+    const slot = this.slots.get(name) ?? { untilMs, index: 0, versions: new Map() }
+    this.slots.set(name, slot)
+    if (slot.versions.get(task.key) !== task.version) {
+      slot.versions.set(task.key, task.version)
+      slot.index = appliedIndex()
+    }
+    return this.roomAt(name) > 0 ? undefined : name
+  }
+
+  roomAt(waitList: string): number {
+    const { archive, wakeIn } = this.options
+    const slot = this.slots.get(waitList)
+    if (slot === undefined || !archive.isOn() || archive.demand(slot.index)) return Infinity
+    wakeIn(recheckMs)
+    return 0
+  }
+}
+
+/**
+ * Returns whether an at-most-once task may run earlier than the archive suggests. That applies to
+ * an edited task, and to a manual run for a future occurrence, which a restored schedule would run
+ * again.
+ */
+function mayRunAheadOfArchive({ definition, version, origin, createdAtMs }: TaskRecord): boolean {
+  if (definition.guarantee !== 'AT_MOST_ONCE') return false
+  return version > 1 || (origin?.run?.source === 'MANUAL' && origin.nominalMs > createdAtMs)
+}

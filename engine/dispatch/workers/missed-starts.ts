@@ -1,0 +1,89 @@
+// Tracks the start deadlines and maximum ages of tasks that wait for pull workers, and proposes to
+// end those that no worker took in time. The state machine checks each task again when the entry is
+// applied.
+
+import { commandToFields } from '#engine/shard/codec/command-codec'
+import {
+  computeLatestStartMs,
+  isTooLateToStart,
+  type DueRow,
+  type TaskRecord,
+  TimingWheel,
+} from '#machine'
+import { itemBytes, type LeaderContext, type WorkPlan } from '../pass/work-plan.ts'
+
+/** Minimum time between two scans for missed start deadlines. */
+export const scanIntervalMs = 250
+/** The maximum number of tasks that one log entry expires. */
+export const missedPerEntryMax = 256
+/** Tasks that no longer wait are forgotten at this count, and then whenever it has doubled. */
+const sweepFrom = 4_096
+
+export class MissedStarts {
+  private readonly options: Pick<LeaderContext, 'machine' | 'clock' | 'wakeAt'>
+  /** Each timer fires just after a deadline on the shard clock. */
+  private readonly deadlines = new TimingWheel()
+  private scanAtMs = 0
+  private sweepAt = sweepFrom
+
+  constructor(options: MissedStarts['options']) {
+    this.options = options
+  }
+
+  note(task: TaskRecord): void {
+    const machine = this.options.machine()
+    const deadlineMs = computeLatestStartMs(task, machine.level)
+    if (deadlineMs === Infinity) return
+    // Nearly every retry has a deadline that is days away, and finds a worker long before it.
+    if (this.deadlines.size >= this.sweepAt) {
+      this.deadlines.sweep(({ key }) => machine.heldAt(key) === undefined)
+      this.sweepAt = Math.max(sweepFrom, 2 * this.deadlines.size)
+    }
+    this.setDeadline(task.key, deadlineMs, task.number)
+  }
+
+  plan(asOfMs: number): WorkPlan | undefined {
+    const { clock, wakeAt } = this.options
+    const nowMs = clock.monotonicMs()
+    if (this.deadlines.size === 0 || nowMs < this.scanAtMs) return undefined
+    this.scanAtMs = nowMs + scanIntervalMs
+    const keys = this.scan(asOfMs)
+    const nextMs = this.deadlines.nextDueMs()
+    if (nextMs !== undefined) {
+      wakeAt(clock.wallMs() + Math.max(scanIntervalMs, nextMs - asOfMs))
+    }
+    if (keys.length === 0) return undefined
+    return {
+      commands: [commandToFields({ type: 'ExpireTasks', keys })],
+      bytes: keys.length * itemBytes,
+      settle: (error) => {
+        if (error === undefined) return
+        for (const key of keys) this.setDeadline(key, asOfMs - 1)
+      },
+    }
+  }
+
+  private setDeadline(key: string, deadlineMs: number, number = 0): void {
+    this.deadlines.insert({ dueMs: deadlineMs + 1, number, kind: 'FIRE', priority: 0, key })
+  }
+
+  private scan(asOfMs: number): string[] {
+    const machine = this.options.machine()
+    const keys = new Set<string>()
+    const loading: DueRow[] = []
+    while (keys.size + loading.length < missedPerEntryMax) {
+      const row = this.deadlines.pop(asOfMs)
+      if (row === undefined) break
+      // A task that has left its wait list is noted again if it returns.
+      if (machine.heldAt(row.key) === undefined) continue
+      if (machine.ahead.requestIfOnDisk(row.key)) {
+        loading.push(row)
+        continue
+      }
+      const task = machine.readTask(row.key)
+      if (task !== undefined && isTooLateToStart(task, asOfMs, machine.level)) keys.add(row.key)
+    }
+    for (const row of loading) this.deadlines.insert(row)
+    return [...keys]
+  }
+}

@@ -1,0 +1,124 @@
+// Reserves the waiting tasks that one lease call of a gateway asks for. The gateway has compared
+// the offers of all shards, so its orders say which priority and fairness key each task comes from.
+
+import type { Holds } from '#engine/catalog/active-pauses'
+import { isTooLateToStart, joinKey, type Machine, type RecordLoader, type Turns } from '#machine'
+import type { ShardLimits } from '../permits/shard-limits.ts'
+import type { MissedStarts } from './missed-starts.ts'
+import { unreadableLimits, type UnreadableTasks } from './unreadable-tasks.ts'
+import type { LineHead, LineSet } from '../lines/line-set.ts'
+import type { TaskLine, WaitingTask } from '../lines/waiting-tasks.ts'
+import { type Interest, tasksPerLeaseMax, type WorkOrder, type WorkPick } from './work-calls.ts'
+import { itemBytes } from '../pass/work-plan.ts'
+
+/** The maximum number of tasks examined for one call, including those that cannot start. */
+const looksMax = 1_000
+
+export interface TaskPickerOptions {
+  readonly machine: Machine
+  readonly rows?: RecordLoader | undefined
+  readonly limits: Pick<ShardLimits, 'waiting' | 'permits'>
+  readonly holds: Pick<Holds, 'pausedScopeOf'>
+  readonly starts: Pick<MissedStarts, 'note'>
+  readonly unreadable: UnreadableTasks
+  /** The shard's own turns, for the gateways before 0.8.0, which leave the choice to it. */
+  readonly turns: Turns
+  readonly asOfMs: number
+  /** The approximate size limit for the tasks in the response. The last task may exceed it. */
+  readonly bytesMax: number
+}
+
+export class TaskPicker {
+  /** The sessions that were refused a task, because it is kept for workers of another version. */
+  readonly passedOver: number[] = []
+  readonly #options: TaskPickerOptions
+  #kept: WaitingTask[] = []
+  #lookCount = 0
+  #taskCount = 0
+  #bytes = 0
+
+  constructor(options: TaskPickerOptions) {
+    this.#options = options
+  }
+
+  /** True if the call has reached one of its limits, so that more tasks may be waiting. */
+  get isCut(): boolean {
+    const isFull = this.#taskCount >= tasksPerLeaseMax || this.#bytes >= this.#options.bytesMax
+    return isFull || this.#lookCount >= looksMax
+  }
+
+  reserve(order: WorkOrder): WaitingTask[] {
+    const picks = order.picks ?? Array.from({ length: order.count }, () => undefined)
+    const tasks = picks.flatMap((pick) => this.#reserveOne(order, pick) ?? [])
+    if (this.#kept.length > 0) this.passedOver.push(order.sessionId)
+    for (const task of this.#kept.splice(0)) this.#options.limits.waiting.putBack(task)
+    return tasks
+  }
+
+  #reserveOne(order: WorkOrder, pick: WorkPick | undefined): WaitingTask | undefined {
+    const { machine, limits, holds, unreadable, asOfMs } = this.#options
+    for (; !this.isCut; this.#lookCount += 1) {
+      const head = pick === undefined ? this.#chooseHead(order) : this.#findHead(order, pick)
+      // Each handler's set keeps its own turns, and the key may have an older task in another.
+      const isByTurn = pick !== undefined && head?.turnMs !== undefined
+      const oldest = isByTurn ? this.#findHead(order, { ...pick, key: head.key }) : head
+      const task = oldest?.line.tasks.first()
+      if (task === undefined) return undefined
+      // A record that is on disk is loaded once its task is reserved, and checked before the grant.
+      const isOnDisk = this.#options.rows?.wouldBlock('task', task.key) === true
+      const record = isOnDisk ? undefined : machine.readTask(task.key)
+      if (record === undefined ? !isOnDisk : isTooLateToStart(record, asOfMs, machine.level)) {
+        // The task stays on its wait list until MissedStarts ends it.
+        if (record !== undefined) this.#options.starts.note(record)
+        limits.waiting.remove(task.id)
+        continue
+      }
+      const paused = holds.pausedScopeOf(task.key, task.line.queueId, task.line.concurrencyKey)
+      if (paused !== undefined) {
+        if (machine.takeTask(task.key, asOfMs)) machine.holdReady(task.key, paused)
+        continue
+      }
+      // If the offered task is gone, another shard may have an older one than this shard's next.
+      const offeredMs = pick?.dueMs ?? Infinity
+      if (task.dueMs > offeredMs && limits.waiting.wasWithdrawn(offeredMs)) return undefined
+      if (task.bytes > (pick?.bytesMax ?? Infinity)) return undefined
+      limits.waiting.reserve(task, head?.line)
+      const mayPass = this.#kept.length < unreadableLimits.passedOverMax
+      if (mayPass && record && unreadable.isKeptFrom(order.version, record, asOfMs)) {
+        this.#kept.push(task)
+        continue
+      }
+      limits.permits?.claim(task)
+      this.#taskCount += 1
+      this.#bytes += task.bytes + itemBytes
+      return task
+    }
+    return undefined
+  }
+
+  #findHead({ interests }: WorkOrder, pick: WorkPick): LineHead<TaskLine> | undefined {
+    const { interest, priority, key } = pick
+    return this.#findLineSets(interests.slice(interest, interest + 1))
+      .flatMap((lineSet) => lineSet.findHead(priority, key, 0) ?? [])
+      .sort((a, b) => (a.turnMs ?? a.dueMs) - (b.turnMs ?? b.dueMs) || numberOf(a) - numberOf(b))[0]
+  }
+
+  #chooseHead({ interests }: WorkOrder): LineHead<TaskLine> | undefined {
+    const { turns, asOfMs } = this.#options
+    const heads = this.#findLineSets(interests).flatMap((lineSet) => lineSet.listHeads(asOfMs))
+    const head = turns.choose(heads)
+    if (head !== undefined) turns.charge(head, heads)
+    return head
+  }
+
+  #findLineSets(interests: readonly Interest[]): LineSet<TaskLine>[] {
+    return interests.flatMap(({ namespace, queue, handlers }) =>
+      this.#options.limits.waiting.findLineSets(joinKey(namespace, queue), handlers),
+    )
+  }
+}
+
+/** Tasks are numbered in the order of their creation. */
+function numberOf({ line }: LineHead<TaskLine>): number {
+  return line.tasks.first()?.number ?? 0
+}
