@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { nextTurn, FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec } from '#proto'
 import { type ClusterPause, readClusterPause, putClusterPause } from './cluster-pause.ts'
-import { clusterScope, Holds } from './active-pauses.ts'
+import { clusterScope, ActivePauses } from './active-pauses.ts'
 import { SoloTable } from './testing/solo-table.ts'
 
 function put(store: SoloTable, kind: 'namespace' | 'queue', key: string, message: object): void {
@@ -18,46 +18,46 @@ function put(store: SoloTable, kind: 'namespace' | 'queue', key: string, message
 
 test('a namespace holds all of its tasks back, a queue its own, and others none', () => {
   const store = new SoloTable()
-  const holds = new Holds({ table: () => store.table }, new FrozenClock())
-  assert.equal(holds.pausedScopeOf('n/t', 'mail'), undefined)
+  const pauses = new ActivePauses({ table: () => store.table }, new FrozenClock())
+  assert.equal(pauses.pausedScopeOf('n/t', 'mail'), undefined)
   put(store, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })
-  assert.equal(holds.pausedScopeOf('n/t', 'mail'), 'n/mail')
-  assert.equal(holds.pausedScopeOf('n/t', 'default'), undefined)
-  assert.equal(holds.pausedScopeOf('nn/t', 'mail'), undefined)
+  assert.equal(pauses.pausedScopeOf('n/t', 'mail'), 'n/mail')
+  assert.equal(pauses.pausedScopeOf('n/t', 'default'), undefined)
+  assert.equal(pauses.pausedScopeOf('nn/t', 'mail'), undefined)
   put(store, 'namespace', 'n', { paused: true })
-  assert.equal(holds.pausedScopeOf('n/t', 'default'), 'n/')
-  assert.equal(holds.pausedScopeOf('n/t', 'mail'), 'n/')
-  assert.equal(holds.pausedScopeOf('nn/t', 'default'), undefined)
-  assert.ok(holds.isHeld('n/') && holds.isHeld('n/mail') && !holds.isHeld('nn/'))
+  assert.equal(pauses.pausedScopeOf('n/t', 'default'), 'n/')
+  assert.equal(pauses.pausedScopeOf('n/t', 'mail'), 'n/')
+  assert.equal(pauses.pausedScopeOf('nn/t', 'default'), undefined)
+  assert.ok(pauses.isPaused('n/') && pauses.isPaused('n/mail') && !pauses.isPaused('nn/'))
   put(store, 'namespace', 'n', { paused: false })
-  assert.equal(holds.pausedScopeOf('n/t', 'default'), undefined)
-  assert.equal(holds.pausedScopeOf('n/t', 'mail'), 'n/mail')
+  assert.equal(pauses.pausedScopeOf('n/t', 'default'), undefined)
+  assert.equal(pauses.pausedScopeOf('n/t', 'mail'), 'n/mail')
 })
 
 test('a pause ends at its end time, without a catalog change', () => {
   const store = new SoloTable()
   const clock = new FrozenClock()
-  const holds = new Holds({ table: () => store.table }, clock)
+  const pauses = new ActivePauses({ table: () => store.table }, clock)
   const endMs = clock.wallMs() + 5_000
   const until = { seconds: String(Math.floor(endMs / 1_000)), nanos: 0 }
   put(store, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: { until } })
-  assert.equal(holds.nextEndMs, endMs)
+  assert.equal(pauses.nextEndMs, endMs)
   clock.pass(4_999)
-  assert.ok(holds.isHeld('n/mail'))
+  assert.ok(pauses.isPaused('n/mail'))
   clock.pass(1)
-  assert.ok(!holds.isHeld('n/mail'))
-  assert.equal(holds.nextEndMs, Number.POSITIVE_INFINITY)
+  assert.ok(!pauses.isPaused('n/mail'))
+  assert.equal(pauses.nextEndMs, Number.POSITIVE_INFINITY)
 })
 
 test('a node that was away starts nothing until it has heard whether the cluster is paused', () => {
   const store = new SoloTable()
   let isCurrent = false
   const source = { table: () => store.table, isCurrent: () => isCurrent }
-  const holds = new Holds(source, new FrozenClock())
-  assert.deepEqual([holds.pausedScopeOf('n/t', 'x'), holds.isHeld(clusterScope)], ['/', true])
+  const pauses = new ActivePauses(source, new FrozenClock())
+  assert.deepEqual([pauses.pausedScopeOf('n/t', 'x'), pauses.isPaused(clusterScope)], ['/', true])
   isCurrent = true
   assert.deepEqual(
-    [holds.pausedScopeOf('n/t', 'x'), holds.isHeld(clusterScope)],
+    [pauses.pausedScopeOf('n/t', 'x'), pauses.isPaused(clusterScope)],
     [undefined, false],
   )
 })
@@ -72,28 +72,28 @@ function pauseCluster(store: SoloTable, untilMs: number, resumedMs: number): voi
 test('a paused cluster holds everything back, until its end or until it is resumed', () => {
   const store = new SoloTable()
   const clock = new FrozenClock()
-  const holds = new Holds({ table: () => store.table }, clock)
+  const pauses = new ActivePauses({ table: () => store.table }, clock)
   put(store, 'queue', 'n/mail', { state: 'QUEUE_STATE_PAUSED', pause: {} })
-  assert.equal(holds.clusterResumedMs, 0)
+  assert.equal(pauses.clusterResumedMs, 0)
   const endMs = clock.wallMs() + 5_000
   pauseCluster(store, endMs, 0)
   assert.deepEqual(
-    [holds.pausedScopeOf('n/t', 'x'), holds.pausedScopeOf('m/t', 'mail')],
+    [pauses.pausedScopeOf('n/t', 'x'), pauses.pausedScopeOf('m/t', 'mail')],
     ['/', '/'],
   )
-  assert.deepEqual([holds.isHeld(clusterScope), holds.nextEndMs], [true, endMs])
+  assert.deepEqual([pauses.isPaused(clusterScope), pauses.nextEndMs], [true, endMs])
   clock.pass(5_000)
   assert.deepEqual(
-    [holds.pausedScopeOf('n/t', 'x'), holds.pausedScopeOf('n/t', 'mail')],
+    [pauses.pausedScopeOf('n/t', 'x'), pauses.pausedScopeOf('n/t', 'mail')],
     [undefined, 'n/mail'],
   )
-  assert.equal(holds.clusterResumedMs, endMs)
+  assert.equal(pauses.clusterResumedMs, endMs)
   pauseCluster(store, 0, 0)
-  assert.deepEqual([holds.isHeld(clusterScope), holds.clusterResumedMs], [true, 0])
+  assert.deepEqual([pauses.isPaused(clusterScope), pauses.clusterResumedMs], [true, 0])
   // The cluster is resumed by a node whose clock is ahead.
   const resumedMs = clock.wallMs() + 60_000
   pauseCluster(store, 0, resumedMs)
-  assert.deepEqual([holds.isHeld(clusterScope), holds.clusterResumedMs], [false, resumedMs])
+  assert.deepEqual([pauses.isPaused(clusterScope), pauses.clusterResumedMs], [false, resumedMs])
 })
 
 test('an unknown queue is held until it arrives, or turns out to be deleted (LIMIT-19)', async () => {
@@ -102,17 +102,17 @@ test('an unknown queue is held until it arrives, or turns out to be deleted (LIM
   const refresh = async (): Promise<void> => {
     if (!hasLeader) throw new Error('the metadata group has no leader')
   }
-  const holds = new Holds({ table: () => store.table, refresh }, new FrozenClock())
+  const pauses = new ActivePauses({ table: () => store.table, refresh }, new FrozenClock())
   const queues = ['default', 'new', 'deleted']
-  const findScopes = () => queues.map((queue) => holds.pausedScopeOf('n/t', queue))
+  const findScopes = () => queues.map((queue) => pauses.pausedScopeOf('n/t', queue))
   assert.deepEqual(findScopes(), [undefined, 'n/new', 'n/deleted'])
   await nextTurn()
-  assert.ok(holds.isHeld('n/new'), 'a failed refresh releases nothing')
+  assert.ok(pauses.isPaused('n/new'), 'a failed refresh releases nothing')
   await nextTurn()
   put(store, 'queue', 'n/new', {})
   hasLeader = true
-  assert.deepEqual([holds.isHeld('n/new'), holds.isHeld('n/deleted')], [false, true])
+  assert.deepEqual([pauses.isPaused('n/new'), pauses.isPaused('n/deleted')], [false, true])
   await nextTurn()
-  assert.equal(holds.isHeld('n/deleted'), false)
+  assert.equal(pauses.isPaused('n/deleted'), false)
   assert.deepEqual(findScopes(), [undefined, undefined, undefined])
 })

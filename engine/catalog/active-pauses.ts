@@ -1,4 +1,4 @@
-// Tracks which pauses ("holds") are in force, for the cluster, namespaces, queues and concurrency
+// Tracks which pauses are in force, for the cluster, namespaces, queues and concurrency
 // keys. A pause keeps due tasks from starting, and does not affect running attempts. The set is
 // rebuilt when the replicated resources change or a timed pause ends.
 
@@ -18,7 +18,7 @@ export type PausedScope = string
 /** The scope of a cluster-wide pause. It is unique, because a namespace's name is never empty. */
 export const clusterScope: PausedScope = '/'
 
-export class Holds {
+export class ActivePauses {
   private readonly table: () => ResourceReader
   /**
    * Returns whether this node's metadata has caught up. Until then the cluster counts as paused,
@@ -64,7 +64,7 @@ export class Holds {
     return scopes.has(ofKey) ? ofKey : undefined
   }
 
-  isHeld(scope: PausedScope): boolean {
+  isPaused(scope: PausedScope): boolean {
     if (this.unknownQueues?.isHeld(scope) === true) return true
     return this.getPausedScopes().has(scope) || (scope === clusterScope && !this.isCurrent())
   }

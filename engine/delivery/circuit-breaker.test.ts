@@ -4,7 +4,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '#fast-check'
-import { CircuitBreakers, hostLimits, type HostPermit, type HostSignal } from './circuit-breaker.ts'
+import {
+  CircuitBreakers,
+  hostLimits,
+  type HostAdmission,
+  type HostSignal,
+} from './circuit-breaker.ts'
 import { circuitLimits } from './circuit.ts'
 
 const concurrency = 512
@@ -14,9 +19,9 @@ function breakers(): CircuitBreakers {
   return new CircuitBreakers({ concurrency, perHostMax })
 }
 
-/** Acquires as many permits as the host allows, up to `max`. */
-function fill(all: CircuitBreakers, host: string, nowMs: number, max = Infinity): HostPermit[] {
-  const passes: HostPermit[] = []
+/** Acquires as many admissions as the host allows, up to `max`. */
+function fill(all: CircuitBreakers, host: string, nowMs: number, max = Infinity): HostAdmission[] {
+  const passes: HostAdmission[] = []
   while (passes.length < max) {
     const pass = all.enter(host, nowMs)
     if (pass === undefined) return passes
@@ -51,10 +56,11 @@ test('however many hosts hang, another one finds room (LIMIT-7)', () => {
 
 test('a freed permit gives its capacity back once, and its signal still counts', () => {
   const all = breakers()
-  const permits = fill(all, 'h', 0)
-  for (const permit of permits.filter((_, at) => at % 2 === 0)) all.free(permit)
+  const admissions = fill(all, 'h', 0)
+  for (const admission of admissions.filter((_, at) => at % 2 === 0)) all.free(admission)
   assert.equal(fill(all, 'h', 0).length, perHostMax / 2)
-  for (const permit of permits) all.leave(permit, permit.isFreed ? 'ANSWERED' : 'SILENT', 1)
+  for (const admission of admissions)
+    all.leave(admission, admission.isFreed ? 'ANSWERED' : 'SILENT', 1)
   assert.equal(all.openReason('h'), undefined)
   assert.equal(all.roomAt('h', 5_000), perHostMax / 2)
 })
@@ -63,8 +69,8 @@ test('throttling halves the real concurrency, although successes were freed firs
   for (const replacedCount of [0, perHostMax - 1]) {
     const all = breakers()
     const [throttled, ...others] = fill(all, 'h', 0)
-    for (const permit of others) all.free(permit)
-    for (const permit of fill(all, 'h', 0, replacedCount)) all.free(permit)
+    for (const admission of others) all.free(admission)
+    for (const admission of fill(all, 'h', 0, replacedCount)) all.free(admission)
     all.leave(defined(throttled), 'THROTTLED', 1)
     assert.equal(all.roomAt('h', 1), perHostMax / 2)
   }
@@ -73,7 +79,7 @@ test('throttling halves the real concurrency, although successes were freed firs
 test('one that answers fast soon has all there is; one that is slow never (LIMIT-6)', () => {
   const inFlightAfter = (latencyMs: number): number => {
     const all = breakers()
-    const underWay: { pass: HostPermit; endMs: number }[] = []
+    const underWay: { pass: HostAdmission; endMs: number }[] = []
     for (let nowMs = 0; nowMs < 5_000; nowMs += 5) {
       while (underWay[0] !== undefined && underWay[0].endMs <= nowMs) {
         all.leave(defined(underWay.shift()).pass, 'ANSWERED', nowMs)
@@ -212,7 +218,7 @@ test('whatever happened: what is under way has its bounds, and every host is tri
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const all = breakers()
-      const underWay = new Map<string, HostPermit[]>()
+      const underWay = new Map<string, HostAdmission[]>()
       let nowMs = 0
       let count = 0
       for (const { host, enters, leaves, sign, askedMs, passMs } of steps) {

@@ -50,8 +50,8 @@ export interface HostWait {
   readonly sinceMs?: number
 }
 
-/** The permit of an admitted attempt; pass it to `leave` exactly once. */
-export interface HostPermit {
+/** Stands for an admitted attempt. Give it to `leave` exactly once. */
+export interface HostAdmission {
   readonly host: string
   readonly atMs: number
   /** The attempt probes a half-open breaker. */
@@ -138,24 +138,24 @@ export class CircuitBreakers {
   }
 
   /**
-   * Admits an attempt and returns its permit, or returns undefined if the host has no capacity now.
-   * Here and below, `route` is the suspect route that the task obeys, if there is one.
+   * Admits an attempt and returns its admission, or returns undefined if the host has no capacity
+   * now. Here and below, `route` is the suspect route that the task obeys, if there is one.
    */
-  enter(name: string, nowMs: number, route = ''): HostPermit | undefined {
+  enter(name: string, nowMs: number, route = ''): HostAdmission | undefined {
     const known = this.hosts.get(name)
     if (this.computeRoom(name, known, nowMs, route) < 1) return undefined
     const host = known ?? this.addHost(name, nowMs)
-    if (host.permitCount === 0) {
+    if (host.admissionCount === 0) {
       host.busySinceMs = nowMs
       host.peakInFlight = 0
     }
-    host.permitCount += 1
+    host.admissionCount += 1
     host.inFlight += 1
     host.peakInFlight = Math.max(host.peakInFlight, host.inFlight)
     this.inFlight += 1
     const circuit = findCircuit(host, route)
     circuit.inFlight += 1
-    circuit.permitCount += 1
+    circuit.admissionCount += 1
     const isProbe = circuit.open !== undefined
     if (isProbe) circuit.beginProbe(nowMs)
     if (isProbe && circuit === host.circuit) this.probes += 1
@@ -166,9 +166,9 @@ export class CircuitBreakers {
    * Records that another node runs the attempt. It still counts for its host, but no longer uses
    * this node's capacity.
    */
-  markRemote(permit: HostPermit): void {
-    if (permit.isElsewhere) return
-    permit.isElsewhere = true
+  markRemote(admission: HostAdmission): void {
+    if (admission.isElsewhere) return
+    admission.isElsewhere = true
     this.inFlight -= 1
   }
 
@@ -176,14 +176,14 @@ export class CircuitBreakers {
    * Frees the capacity of an attempt that has ended. Its signal follows with `leave`: if successes
    * were counted sooner than failures, scattered failures would look consecutive.
    */
-  free(permit: HostPermit): void {
-    const host = this.hosts.get(permit.host)
-    if (host === undefined || permit.isFreed) return
-    permit.isFreed = true
-    this.waiters.wake(permit.host)
+  free(admission: HostAdmission): void {
+    const host = this.hosts.get(admission.host)
+    if (host === undefined || admission.isFreed) return
+    admission.isFreed = true
+    this.waiters.wake(admission.host)
     host.inFlight -= 1
-    permit.circuit.inFlight -= 1
-    if (!permit.isElsewhere) this.inFlight -= 1
+    admission.circuit.inFlight -= 1
+    if (!admission.isElsewhere) this.inFlight -= 1
   }
 
   /** Returns whether the host's attempts occupy all of its connections. */
@@ -193,18 +193,18 @@ export class CircuitBreakers {
   }
 
   /** Makes the route of a running attempt slow. Its end could be many minutes away. */
-  noteSlowAttempt(permit: HostPermit, routes: TaskRoutes, nowMs: number): void {
-    const host = this.hosts.get(permit.host)
-    if (host === undefined || permit.isFreed || permit.isProbe) return
-    const suspects = (host.routes ??= new SuspectRoutes(permit.host, host.circuit, this.recent))
+  noteSlowAttempt(admission: HostAdmission, routes: TaskRoutes, nowMs: number): void {
+    const host = this.hosts.get(admission.host)
+    if (host === undefined || admission.isFreed || admission.isProbe) return
+    const suspects = (host.routes ??= new SuspectRoutes(admission.host, host.circuit, this.recent))
     const route = suspects.blame(routes, 'SLOW', nowMs)
-    suspects.recordDuration(route, nowMs - permit.atMs, nowMs)
-    permit.circuit.inFlight -= 1
-    permit.circuit.permitCount -= 1
-    permit.circuit = suspects.circuitOf(route)
-    permit.circuit.inFlight += 1
-    permit.circuit.permitCount += 1
-    this.waiters.wake(permit.host)
+    suspects.recordDuration(route, nowMs - admission.atMs, nowMs)
+    admission.circuit.inFlight -= 1
+    admission.circuit.admissionCount -= 1
+    admission.circuit = suspects.circuitOf(route)
+    admission.circuit.inFlight += 1
+    admission.circuit.admissionCount += 1
+    this.waiters.wake(admission.host)
   }
 
   /** Returns how many spare connections the host may use now (LIMIT-33). */
@@ -323,20 +323,20 @@ export class CircuitBreakers {
     return found
   }
 
-  /** Releases a permit when its attempt has ended, or with the signal NONE if it never started. */
-  leave(permit: HostPermit, signal: HostSignal, nowMs: number, end?: AttemptEnd): void {
-    const host = this.hosts.get(permit.host)
+  /** Ends an admission. The signal is NONE if its attempt never started. */
+  leave(admission: HostAdmission, signal: HostSignal, nowMs: number, end?: AttemptEnd): void {
+    const host = this.hosts.get(admission.host)
     assert(
-      host !== undefined && host.permitCount > 0,
+      host !== undefined && host.admissionCount > 0,
       'an attempt enters before it leaves',
-      () => permit,
+      () => admission,
     )
-    this.free(permit)
-    this.waiters.wake(permit.host)
-    host.permitCount -= 1
-    const { circuit, isProbe } = permit
-    circuit.permitCount -= 1
-    if (isProbe) circuit.endProbe(permit.atMs)
+    this.free(admission)
+    this.waiters.wake(admission.host)
+    host.admissionCount -= 1
+    const { circuit, isProbe } = admission
+    circuit.admissionCount -= 1
+    if (isProbe) circuit.endProbe(admission.atMs)
     if (isProbe && circuit === host.circuit) this.probes -= 1
     if (signal === 'NONE') return
     sweepRoutes(host, nowMs)
@@ -344,31 +344,38 @@ export class CircuitBreakers {
     host.isUnreachable = signal === 'SILENT' && end?.routes === undefined
     // Even a throttling response shows that the host is back. Only its route may still be failing.
     if (wasDown && signal !== 'SILENT') host.circuit.recordResponse(true, 0)
-    if (signal === 'ANSWERED') return this.recordResponse(host, permit, nowMs, end)
+    if (signal === 'ANSWERED') return this.recordResponse(host, admission, nowMs, end)
     const { retryAfterMs = 0 } = end ?? {}
     // The attempts that ran beside this one may have been freed or replaced before its signal came.
-    const concurrency = Math.min(circuit.permitCount + 1, host.peakInFlight)
-    const failure = { reason: signal, startedMs: permit.atMs, isProbe, retryAfterMs, concurrency }
-    for (const blamed of this.blame(host, permit, nowMs, end)) blamed.recordFailure(failure, nowMs)
+    const concurrency = Math.min(circuit.admissionCount + 1, host.peakInFlight)
+    const failure = {
+      reason: signal,
+      startedMs: admission.atMs,
+      isProbe,
+      retryAfterMs,
+      concurrency,
+    }
+    for (const blamed of this.blame(host, admission, nowMs, end))
+      blamed.recordFailure(failure, nowMs)
   }
 
-  /** Compares the counters with the permits that all of the node's shards have. */
-  audit(permits: readonly HostPermit[]): void {
-    const localCount = permits.filter((one) => !one.isFreed && !one.isElsewhere).length
+  /** Compares the counters with the admissions that all of the node's shards have. */
+  audit(admissions: readonly HostAdmission[]): void {
+    const localCount = admissions.filter((one) => !one.isFreed && !one.isElsewhere).length
     assert(localCount === this.inFlight, 'DISPATCH-2: the node counts its attempts')
-    for (const [name, own] of Map.groupBy(permits, ({ host }) => host)) {
-      const { permitCount, inFlight } = this.hosts.get(name) ?? {}
+    for (const [name, own] of Map.groupBy(admissions, ({ host }) => host)) {
+      const { admissionCount, inFlight } = this.hosts.get(name) ?? {}
       const isRight =
-        permitCount === own.length && inFlight === own.filter((one) => !one.isFreed).length
+        admissionCount === own.length && inFlight === own.filter((one) => !one.isFreed).length
       assert(isRight, 'DISPATCH-2: a host counts its attempts', () => name)
     }
   }
 
   /** Returns the circuits that a failure counts against. */
-  private blame(host: Host, permit: HostPermit, nowMs: number, end?: AttemptEnd): Circuit[] {
+  private blame(host: Host, admission: HostAdmission, nowMs: number, end?: AttemptEnd): Circuit[] {
     if (end?.routes === undefined) return [host.circuit]
     const { routes, isTimeout, tookMs = 0 } = end
-    const suspects = (host.routes ??= new SuspectRoutes(permit.host, host.circuit, this.recent))
+    const suspects = (host.routes ??= new SuspectRoutes(admission.host, host.circuit, this.recent))
     const route = suspects.blame(routes, 'FAILED', nowMs)
     const retries = isTimeout ? suspects.separateRetries(route, nowMs) : undefined
     const names = retries === undefined ? [route] : [route, retries]
@@ -376,27 +383,32 @@ export class CircuitBreakers {
     return names.map((name) => suspects.circuitOf(name))
   }
 
-  private recordResponse(host: Host, permit: HostPermit, nowMs: number, end?: AttemptEnd): void {
+  private recordResponse(
+    host: Host,
+    admission: HostAdmission,
+    nowMs: number,
+    end?: AttemptEnd,
+  ): void {
     advanceWindow(host, nowMs)
     host.answered += 1
     const count = host.answered + host.answeredBefore
-    permit.circuit.recordResponse(permit.isProbe, count)
+    admission.circuit.recordResponse(admission.isProbe, count)
     if (end?.routes === undefined) return
     const { routes, tookMs = 0 } = end
-    const suspects = (host.routes ??= new SuspectRoutes(permit.host, host.circuit, this.recent))
+    const suspects = (host.routes ??= new SuspectRoutes(admission.host, host.circuit, this.recent))
     const isSlow = tookMs >= routeLimits.slowMs
     const route = isSlow ? suspects.blame(routes, 'SLOW', nowMs) : suspects.find(routes)
     suspects.recordDuration(route, tookMs, nowMs)
     if (route === '') host.othersAnsweredMs = nowMs
     // The route may have become suspect while the attempt ran.
     const own = suspects.circuitOf(route)
-    if (own !== permit.circuit) own.recordResponse(false, count)
+    if (own !== admission.circuit) own.recordResponse(false, count)
     // An answered retry shows that its route is back, even while that route's own probe hangs.
     if (route.endsWith(retriesSuffix)) {
       suspects.circuitOf(route.slice(0, -retriesSuffix.length)).recordResponse(false, count)
     }
     // The wider circuits may have no tasks left that could close them by a probe of their own.
-    const dueByMs = permit.isProbe ? nowMs : nowMs - circuitLimits.pauseMsMax
+    const dueByMs = admission.isProbe ? nowMs : nowMs - circuitLimits.pauseMsMax
     for (const name of [...routes.names, '']) {
       const wider = suspects.circuitOf(name)
       if (wider.open !== undefined && wider.nextProbeMs <= dueByMs)
@@ -443,11 +455,11 @@ export class CircuitBreakers {
     return host
   }
 
-  /** Evicts idle hosts with a closed breaker; if that is not enough, all without permits. */
+  /** Evicts idle hosts with a closed breaker; if that is not enough, all without admissions. */
   private evictHosts(nowMs: number): void {
     const drop = (isIt: (host: Host) => boolean): void => {
       for (const [name, host] of this.hosts) {
-        if (host.permitCount === 0 && isIt(host)) this.hosts.delete(name)
+        if (host.admissionCount === 0 && isIt(host)) this.hosts.delete(name)
       }
     }
     drop((host) => !host.circuit.open && !host.routes && countRecentResponses(host, nowMs) === 0)

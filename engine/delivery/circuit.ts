@@ -51,7 +51,7 @@ export interface CircuitFailure {
 export class Circuit {
   inFlight = 0
   /** The attempts in flight, plus those that have ended and whose signal is still to come. */
-  permitCount = 0
+  admissionCount = 0
   failures = 0
   /** It is undefined while the circuit is closed. */
   open: OpenState | undefined = undefined

@@ -8,8 +8,8 @@ const windowMs = 500
 export interface Host {
   inFlight: number
   /** The attempts in flight, plus those that were freed and have not left yet. */
-  permitCount: number
-  /** When `permitCount` last rose from zero. */
+  admissionCount: number
+  /** When `admissionCount` last rose from zero. */
   busySinceMs: number
   /** The most attempts that have been in flight since then. */
   peakInFlight: number
@@ -32,7 +32,7 @@ export interface Host {
 export function createHost(nowMs: number): Host {
   return {
     inFlight: 0,
-    permitCount: 0,
+    admissionCount: 0,
     busySinceMs: nowMs,
     peakInFlight: 0,
     windowFromMs: nowMs,

@@ -23,10 +23,10 @@ function throttle(pathOf: (at: number) => string) {
   let sentCount = 0
   for (let at = 0; at < 1_000; at += 1) {
     const routes = toRoutes(pathOf(at), `t${at}`)
-    const permit = all.enter('h', at, find(routes))
-    if (permit === undefined) continue
+    const admission = all.enter('h', at, find(routes))
+    if (admission === undefined) continue
     sentCount += 1
-    all.leave(permit, 'THROTTLED', at, { routes, retryAfterMs: 60_000 })
+    all.leave(admission, 'THROTTLED', at, { routes, retryAfterMs: 60_000 })
   }
   const roomAt = (path: string): number => all.roomAt('h', 1_000, find(toRoutes(path)))
   return { all, sentCount, roomAt }

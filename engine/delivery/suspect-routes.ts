@@ -144,7 +144,7 @@ export class SuspectRoutes {
     if (nowMs - this.#sweptAtMs < sweepMs) return
     this.#sweptAtMs = nowMs
     for (const [name, { circuit, neededAtMs, slowUntilMs }] of this.#routes) {
-      const isProbing = circuit.open !== undefined && circuit.permitCount > 0
+      const isProbing = circuit.open !== undefined && circuit.admissionCount > 0
       const untilMs = Math.max(neededAtMs, circuit.nextProbeMs) + routeLimits.memoryMs
       if (!isProbing && nowMs > Math.max(untilMs, slowUntilMs)) this.#routes.delete(name)
     }

@@ -1,7 +1,7 @@
 // The parts with which a shard's leader decides which due tasks start.
 
 import type { Clock } from '#base/clock'
-import type { Holds } from '#engine/catalog/active-pauses'
+import type { ActivePauses } from '#engine/catalog/active-pauses'
 import type { Slots } from '#engine/kernel/load/dispatch-window'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { ExecutorSession } from './executors/executor-session.ts'
@@ -26,7 +26,7 @@ export interface DispatchOptions {
   /** Hands due tasks to other nodes with free slots. */
   readonly stealing: WorkStealingSource
   /** The pauses in force. */
-  readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld' | 'nextEndMs' | 'stopsSchedules'>
+  readonly pauses: Pick<ActivePauses, 'pausedScopeOf' | 'isPaused' | 'nextEndMs' | 'stopsSchedules'>
   /** Rate and concurrency limits. */
   readonly limits: ShardLimits
   /** The hosts' connection limits and circuit breakers. */

@@ -1,7 +1,7 @@
-// Sorts a leader's ready tasks in each step of leader-scheduler.ts. Those that may start are
-// granted to this node's executor or handed to a node that steals work. The others are held in
+// Sorts a leader's ready tasks in each pass of leader-scheduler.ts. Those that may start are
+// granted to this node's executor or handed to a node that steals work. The others are parked on
 // wait lists until there is room for them. `asOfMs` is the time that a majority of clocks has
-// reached, and `startedMs` is the monotonic time at which the step began.
+// reached, and `startedMs` is the monotonic time at which the pass began.
 //   LEADER-2. An executor sees a task only after its grant is committed and applied here.
 
 import { assert } from '#base/assert'
@@ -30,21 +30,21 @@ import { mergePlans, createPlan, type WorkPlan } from './pass/work-plan.ts'
 /** The maximum number of leases that one log entry grants. */
 const grantsPerEntryMax = 256
 /**
- * The maximum number of tasks that one step moves into or out of a wait list. It limits how long
- * the step blocks the event loop.
+ * The maximum number of tasks that one pass moves into or out of a wait list. It limits how long
+ * the pass blocks the event loop.
  */
-const holdsPerStepMax = 5_000
+const parkedPerPassMax = 5_000
 /**
- * Once `peakFrom` tasks are ready on a node, its leaders together move only this many in a step. A
- * task of another queue needs several steps to start, so they must be short. Jobs are moved up to
- * three times in a step.
+ * Once `largeBacklogFrom` tasks are ready on a node, its leaders together move only this many in a
+ * pass. A task of another queue needs several passes to start, so they must be short. Jobs are
+ * moved up to three times in a pass.
  */
-const holdsInPeakMax = { jobs: 256, others: 4_096 } as const
-const peakFrom = 16_384
-/** A step also stops taking ready tasks once their payloads add up to this. */
-const bytesPerStepMax = 16 << 20
+const parkedInBacklogMax = { jobs: 256, others: 4_096 } as const
+const largeBacklogFrom = 16_384
+/** A pass also stops taking ready tasks once their payloads add up to this. */
+const bytesPerPassMax = 16 << 20
 /**
- * The size of a step's first batch of ready tasks. It is small because each task costs a read,
+ * The size of a pass's first batch of ready tasks. It is small because each task costs a read,
  * which is wasted if no task may start.
  */
 const firstBatchSize = 16
@@ -53,17 +53,17 @@ const grantBytes = 48
 
 /** What the planner needs from the scheduling loop. */
 interface Leader {
-  readonly advancer: { readonly earliestMs: number; noteHeld(task: TaskRecord): void }
+  readonly advancer: { readonly earliestMs: number; noteParked(task: TaskRecord): void }
   readonly isActive: () => boolean
   readonly canGrant: () => boolean
-  /** Called when a step plans grants for this node's executor. */
+  /** Called when a pass plans grants for this node's executor. */
   readonly onGrant: (startedMs: number) => void
 }
 
 export class GrantPlanner {
-  /** True if this step found ready tasks, but other shards had taken all executor slots. */
+  /** True if this pass found ready tasks, but other shards had taken all executor slots. */
   isWaitingItsTurn = false
-  #isPeak = false
+  #hasLargeBacklog = false
   /** The executor's slots that this shard has reserved for the entry that it is proposing. */
   #slotCount = 0
   readonly #options: DispatchOptions
@@ -85,7 +85,7 @@ export class GrantPlanner {
   constructor(options: DispatchOptions, leader: Leader) {
     this.#options = options
     this.#leader = leader
-    const { clock, wakeAt, holds, limits, hosts, keys, archive } = options
+    const { clock, wakeAt, pauses, limits, hosts, keys, archive } = options
     const { isActive, canGrant } = leader
     const machine = (): Machine => options.replica.machine
     this.#contender = { machine, agingMsOf: this.#agingMsOf, canGrant }
@@ -104,7 +104,7 @@ export class GrantPlanner {
     this.#handshakes =
       options.handshakes && new HandshakeWaits(options.handshakes, this.#contender, wakeIn)
     this.#conditions = new StartConditions([
-      pauseCondition(holds),
+      pauseCondition(pauses),
       this.#archiveWait,
       this.#overflow,
       ...this.#resources.map((queues) => queues.condition(machine)),
@@ -136,7 +136,7 @@ export class GrantPlanner {
     return this.#leader.isActive() && this.#resources.some((queues) => queues.mayRelease)
   }
 
-  /** Must be called at the start of each step. */
+  /** Must be called at the start of each pass. */
   begin(term: number): void {
     const { machine } = this.#options.replica
     for (const queues of this.#resources) queues.begin(machine, this.#backlog.readsMax)
@@ -152,7 +152,7 @@ export class GrantPlanner {
     for (const queues of this.#resources) queues.settleGrants(this.#options.replica.machine)
   }
 
-  /** Moves the workers' due tasks to their lines. An inherited backlog is sorted only in steps. */
+  /** Moves the workers' due tasks to their lines. An inherited backlog is sorted only in passes. */
   offerToWorkers(asOfMs: number): void {
     if (this.#backlog.readsMax !== undefined) return
     this.#lanes.fill(asOfMs)
@@ -161,7 +161,7 @@ export class GrantPlanner {
 
   /** Plans the grants for this node's executor, and expires tasks that are too late to start. */
   planLocal(asOfMs: number, startedMs: number): WorkPlan | undefined {
-    this.#backlog.step(asOfMs)
+    this.#backlog.beginPass(asOfMs)
     const { machine } = this.#options.replica
     if (asOfMs > machine.clockMs && startedMs < this.#leader.advancer.earliestMs) {
       // So soon after the last advance, an entry is worthwhile only if tasks are ready already.
@@ -173,7 +173,7 @@ export class GrantPlanner {
       if (machine.readyCount === 0 && !mayRelease) return undefined
     }
     this.#archiveWait.expire(asOfMs)
-    this.#releaseHeld()
+    this.#releaseParked()
     this.#lanes.fill(asOfMs)
     if (machine.readyCount === 0) return undefined
     this.#routeWorkerTasks(asOfMs)
@@ -201,7 +201,7 @@ export class GrantPlanner {
 
   /** Plans the grants for the nodes that have asked to steal work. */
   planRemote(asOfMs: number, startedMs: number): WorkPlan | undefined {
-    const { hosts, holds, stealing } = this.#options
+    const { hosts, pauses, stealing } = this.#options
     const take = (count: number): TaskRecord[] => {
       this.#remoteLanes.begin(startedMs)
       const taken = this.#takeStartable(this.#remoteLanes, count, asOfMs)
@@ -212,7 +212,7 @@ export class GrantPlanner {
       for (const queues of this.#resources) queues.carryOver(task)
       hosts.markRemote([task])
       const { queue, extra } = task.definition
-      return holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) === undefined
+      return pauses.pausedScopeOf(task.key, queue, extra?.concurrencyKey) === undefined
     })
   }
 
@@ -234,7 +234,7 @@ export class GrantPlanner {
     this.follow()
     this.#releaseSlots(this.#slotCount)
     limits.reset()
-    for (const queues of this.#resources) queues.returnLostPermits()
+    for (const queues of this.#resources) queues.returnLostAdmissions()
     replica.machine.rebuildDue()
     this.lead()
     wakeAt(clock.wallMs() + 1)
@@ -278,7 +278,7 @@ export class GrantPlanner {
     return { commands: [session.open(), grant], bytes: keys.length * grantBytes, settle }
   }
 
-  #hold(task: TaskRecord, waitList: string): void {
+  #park(task: TaskRecord, waitList: string): void {
     const { limits, hosts, replica } = this.#options
     // A task whose permit has lapsed comes from the head of its line, and returns there.
     const joinsLine =
@@ -287,8 +287,8 @@ export class GrantPlanner {
     const needsHandshake = isWaitList(waitList, 'handshake')
     const lacksConnection = (): boolean =>
       needsHandshake || hosts.describeOpenBreaker(waitList) === ''
-    limits.hold(task, overflow ?? waitList, lacksConnection)
-    this.#leader.advancer.noteHeld(task)
+    limits.park(task, overflow ?? waitList, lacksConnection)
+    this.#leader.advancer.noteParked(task)
   }
 
   /**
@@ -299,21 +299,21 @@ export class GrantPlanner {
     const taken: TaskRecord[] = []
     const isOverBudget = (): boolean => this.#options.hosts.isOverBudget
     const { view, permits } = this.#options.limits
-    const pacer = view.namespaces.size > 0 ? permits?.pacer : undefined
-    pacer?.begin()
+    const requestWindow = view.namespaces.size > 0 ? permits?.requestWindow : undefined
+    requestWindow?.begin()
     let batchSize = firstBatchSize
     let examined = 0
     let isExhausted = false
     let bytes = 0
     while (
       taken.length < slots &&
-      this.#fitsStep('others', examined - taken.length, bytes) &&
+      this.#fitsPass('others', examined - taken.length, bytes) &&
       !isOverBudget()
     ) {
       const count = Math.min(
         batchSize,
         slots - taken.length,
-        pacer?.countRoom(taken.length) ?? slots,
+        requestWindow?.remaining(taken.length) ?? slots,
       )
       if (count <= 0) break
       const some = laneSet.take(count, slots - taken.length, asOfMs)
@@ -333,14 +333,14 @@ export class GrantPlanner {
         const waitList = this.#conditions.admit(task, asOfMs)
         if (waitList === undefined) taken.push(task)
         else {
-          this.#hold(task, waitList)
+          this.#park(task, waitList)
           this.#waitTimeouts.note(task, waitList, asOfMs)
         }
       }
       for (const key of behind.toReversed()) machine.putBackReady(key, asOfMs)
     }
-    pacer?.end(taken.length)
-    // More tasks may be ready than one step examines, or other shards may not use their slots.
+    requestWindow?.end(taken.length)
+    // More tasks may be ready than one pass examines, or other shards may not use their slots.
     const hasMore = laneSet.end() || !isExhausted
     if (hasMore && taken.length < slots)
       this.#options.wakeAt(this.#options.clock.wallMs() + this.#options.hosts.restMs)
@@ -350,21 +350,21 @@ export class GrantPlanner {
   /** Moves tasks for workers to their wait lists, even while this node's executor is full. */
   #routeWorkerTasks(asOfMs: number): void {
     const { machine } = this.#options.replica
-    const { work, holds, clock } = this.#options
-    for (let count = 0, bytes = 0; this.#fitsStep('jobs', count, bytes); count += 1) {
+    const { work, pauses, clock } = this.#options
+    for (let count = 0, bytes = 0; this.#fitsPass('jobs', count, bytes); count += 1) {
       const [task] = machine.takeWork(1, asOfMs)
       if (task === undefined) return
       bytes += contentBytes(task)
       this.#backlog.noteRead(task)
       const { queue, extra } = task.definition
-      const held =
-        holds.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
+      const waitList =
+        pauses.pausedScopeOf(task.key, queue, extra?.concurrencyKey) ??
         this.#archiveWait.waitListFor(task, asOfMs) ??
         this.#overflow.divert(task)
-      this.#leader.advancer.noteHeld(task)
-      if (held === undefined) work.hold(task)
-      else this.#hold(task, held)
-      if (held !== undefined) this.#waitTimeouts.note(task, held, asOfMs)
+      this.#leader.advancer.noteParked(task)
+      if (waitList === undefined) work.park(task)
+      else this.#park(task, waitList)
+      if (waitList !== undefined) this.#waitTimeouts.note(task, waitList, asOfMs)
     }
     this.#options.wakeAt(clock.wallMs() + 1)
   }
@@ -372,26 +372,32 @@ export class GrantPlanner {
   readonly #agingMsOf = ({ key, definition }: TaskRecord): number =>
     this.#options.agingMsOf(namespaceOf(key), definition.queue)
 
-  #releaseHeld(): void {
+  #releaseParked(): void {
     const { machine } = this.#options.replica
-    const { holds, clock } = this.#options
-    if (this.#conditions.release(machine, holdsPerStepMax)) this.#options.wakeAt(clock.wallMs() + 1)
-    if (holds.nextEndMs !== Number.POSITIVE_INFINITY && machine.waitLists('pause').length > 0) {
-      this.#options.wakeAt(holds.nextEndMs)
+    const { pauses, clock } = this.#options
+    if (this.#conditions.release(machine, parkedPerPassMax))
+      this.#options.wakeAt(clock.wallMs() + 1)
+    if (pauses.nextEndMs !== Number.POSITIVE_INFINITY && machine.waitLists('pause').length > 0) {
+      this.#options.wakeAt(pauses.nextEndMs)
     }
-    this.#handshakes?.release(holdsPerStepMax)
-    const tryInMs = Math.min(...this.#resources.map((one) => one.release(machine, holdsPerStepMax)))
+    this.#handshakes?.release(parkedPerPassMax)
+    const tryInMs = Math.min(
+      ...this.#resources.map((one) => one.release(machine, parkedPerPassMax)),
+    )
     if (tryInMs !== Number.POSITIVE_INFINITY)
       this.#options.wakeAt(clock.wallMs() + Math.ceil(tryInMs))
   }
 
-  #fitsStep(kind: 'jobs' | 'others', heldCount: number, bytes: number): boolean {
+  #fitsPass(kind: 'jobs' | 'others', parkedCount: number, bytes: number): boolean {
     const { machine } = this.#options.replica
     const { shardCount } = this.#localLanes
     const dueCount = machine.readyCount + machine.uncollectedCount()
-    if (dueCount > Math.min(holdsPerStepMax, peakFrom / shardCount)) this.#isPeak = true
-    else if (dueCount <= holdsInPeakMax.jobs / shardCount) this.#isPeak = false
-    const countMax = this.#isPeak ? holdsInPeakMax[kind] / shardCount : holdsPerStepMax
-    return heldCount < (this.#backlog.readsMax ?? countMax) && bytes < bytesPerStepMax
+    if (dueCount > Math.min(parkedPerPassMax, largeBacklogFrom / shardCount))
+      this.#hasLargeBacklog = true
+    else if (dueCount <= parkedInBacklogMax.jobs / shardCount) this.#hasLargeBacklog = false
+    const countMax = this.#hasLargeBacklog
+      ? parkedInBacklogMax[kind] / shardCount
+      : parkedPerPassMax
+    return parkedCount < (this.#backlog.readsMax ?? countMax) && bytes < bytesPerPassMax
   }
 }

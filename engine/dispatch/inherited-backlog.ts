@@ -1,25 +1,25 @@
-// Lets new tasks pass the backlog that a new leader inherits. Wait lists are not replicated, so the
-// leader finds all due tasks in the lanes, and has to read each to learn what it waits for. That
-// takes seconds for a large backlog. Meanwhile, a task that falls due is moved ahead, unless the
-// backlog is known to hold its "kind": tasks with the same queue, host and priority.
-//   LEADER-30. A new task passes inherited tasks of its kind only if none of them has been read.
+// Lets new tasks overtake the backlog that a new leader inherits. Wait lists are not replicated, so
+// the leader finds all due tasks in the lanes, and has to read each to learn what it waits for.
+// That takes seconds for a large backlog. Meanwhile, a task that falls due is moved ahead, unless
+// the backlog is known to hold its "kind": tasks with the same queue, host and priority.
+//   LEADER-30. A new task overtakes inherited tasks of its kind only if none of them has been read.
 
 import { hostOfTask } from '#engine/shard/task-host'
 import { laneOf, type Machine, siblingKey, type TaskRecord } from '#machine'
 
-/** The number of inherited tasks that all leaders on a node read in one step. */
-const readsPerStepMax = 512
-/** The number of timers that those leaders queue in one step, which takes about as long. */
-const timersPerStepMax = 16_384
-/** Nothing passes in a lane before this many of its tasks were read. */
+/** The number of inherited tasks that all leaders on a node read in one pass. */
+const readsPerPassMax = 512
+/** The number of timers that those leaders queue in one pass, which takes about as long. */
+const timersPerPassMax = 16_384
+/** Nothing overtakes in a lane before this many of its tasks were read. */
 const sampleSize = 64
-/** A shard with more due timers than this takes many steps to queue them. */
+/** A shard with more due timers than this takes many passes to queue them. */
 const manyTimers = 4_096
 /**
- * Those steps are shortened to these shares, so that peers do not find the node slow, and so that
+ * Those passes are shortened to these shares, so that peers do not find the node slow, and so that
  * the shards which are still loading get most of the CPU.
  */
-const shortSteps = { usual: 1 / 4, besideLoad: 1 / 16 } as const
+const shortPasses = { usual: 1 / 4, besideLoad: 1 / 16 } as const
 /** Under a lasting overload the backlog never empties, so the work ends after this many tasks. */
 const newTasksMax = 100_000
 
@@ -39,8 +39,8 @@ interface Sorting {
   checkedCount: number
   /** Whether all due timers have been loaded and queued. New tasks are found only then. */
   isCollected: boolean
-  /** The share of a full step that the shard takes until then. */
-  stepShare: number
+  /** The share of a full pass that the shard takes until then. */
+  passShare: number
 }
 
 export class InheritedBacklog {
@@ -54,12 +54,12 @@ export class InheritedBacklog {
     this.#led = led
   }
 
-  /** This shard's part of `readsPerStepMax`, or undefined if it is not sorting a backlog. */
+  /** This shard's part of `readsPerPassMax`, or undefined if it is not sorting a backlog. */
   get readsMax(): number | undefined {
     if (this.#sorting === undefined) return undefined
-    // Long steps would slow down the loading of timers, which needs many turns of the event loop.
-    if (!this.#sorting.isCollected) return sampleSize * this.#sorting.stepShare
-    return Math.max(sampleSize, Math.floor(readsPerStepMax / this.#led.shardCount))
+    // Long passes would slow down the loading of timers, which needs many turns of the event loop.
+    if (!this.#sorting.isCollected) return sampleSize * this.#sorting.passShare
+    return Math.max(sampleSize, Math.floor(readsPerPassMax / this.#led.shardCount))
   }
 
   lead(): void {
@@ -80,17 +80,17 @@ export class InheritedBacklog {
     kinds.add(formatKind(task))
   }
 
-  /** Moves new tasks ahead. It must be called in each step, before any task is collected. */
-  step(asOfMs: number): void {
+  /** Moves new tasks ahead. It must be called in each pass, before any task is collected. */
+  beginPass(asOfMs: number): void {
     if (this.#isNewLeader) this.#begin()
     const sorting = this.#sorting
     if (sorting === undefined) return
     const machine = this.#machine()
     // After a restart, the backlog's timers may still be on their way from the disk.
     if (machine.loadedUntilMs <= sorting.untilMs) return
-    if (machine.uncollectedCount() <= manyTimers) sorting.stepShare = 1
-    else sorting.stepShare = this.#led.isAnyLoading ? shortSteps.besideLoad : shortSteps.usual
-    const timersMax = Math.ceil((sorting.stepShare * timersPerStepMax) / this.#led.shardCount)
+    if (machine.uncollectedCount() <= manyTimers) sorting.passShare = 1
+    else sorting.passShare = this.#led.isAnyLoading ? shortPasses.besideLoad : shortPasses.usual
+    const timersMax = Math.ceil((sorting.passShare * timersPerPassMax) / this.#led.shardCount)
     sorting.isCollected = machine.collectDue(timersMax, asOfMs) < timersMax
     const isLoaded = !machine.paging.timers.isLoadingBacklog
     const isSorted = isLoaded && sorting.isCollected && machine.readyCount < sampleSize
@@ -113,7 +113,7 @@ export class InheritedBacklog {
       newKeys,
       checkedCount: 0,
       isCollected: false,
-      stepShare: 1,
+      passShare: 1,
     }
     this.#machine().setCollectListener((key, dueMs) => {
       if (dueMs > untilMs) newKeys.push(key)

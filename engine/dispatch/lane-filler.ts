@@ -26,8 +26,8 @@ export class LaneFiller {
   /** Collects the tasks due at `asOfMs`, and schedules further batches if one is not enough. */
   fill(asOfMs: number): void {
     const { background, machine, clock, isActive, wakeAt } = this.options
-    // The scheduler calls this at every step. If a batch is already scheduled and enough tasks are
-    // ready, the step collects only a few, among which are those of any queue that has just joined.
+    // The scheduler calls this at every pass. If a batch is already scheduled and enough tasks are
+    // ready, the pass collects only a few, among which are those of any queue that has just joined.
     const limit = this.isFilling && machine().readyCount >= collectMax ? collectMin : collectMax
     if (machine().collectDue(limit, asOfMs) < collectMax || this.isFilling) return
     this.isFilling = true

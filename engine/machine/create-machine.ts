@@ -314,7 +314,7 @@ class ShardMachine implements Machine {
   }
 
   setUnholdListener(listener: (id: number) => void): void {
-    this.#state.ready.onUnhold = listener
+    this.#state.ready.onUnpark = listener
   }
 
   heldAt(key: string): string | undefined {
@@ -325,16 +325,16 @@ class ShardMachine implements Machine {
     return findTaskAhead(this.#state, task)
   }
 
-  passTurn(waitList: string, priority: number, from: string): void {
-    this.#state.ready.passTurn(waitList, priority, from)
+  prioritizePermitHolder(waitList: string, priority: number, from: string): void {
+    this.#state.ready.prioritizePermitHolder(waitList, priority, from)
   }
 
   waitLists(type?: WaitListType): string[] {
     return this.#state.ready.waitLists(type)
   }
 
-  heldCount(waitList: string, queue?: string): number {
-    return this.#state.ready.heldCount(waitList, queue)
+  parkedCount(waitList: string, queue?: string): number {
+    return this.#state.ready.parkedCount(waitList, queue)
   }
 
   releasedCount(waitList: string): number {
@@ -381,8 +381,8 @@ class ShardMachine implements Machine {
     return this.#state.ready.countWaitLists(type)
   }
 
-  listHeld(waitList: string): string[] {
-    return this.#state.ready.listHeld(waitList)
+  listParked(waitList: string): string[] {
+    return this.#state.ready.listParked(waitList)
   }
 
   takeChanges(): ChangeSet {

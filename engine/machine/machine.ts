@@ -268,10 +268,10 @@ export interface Machine {
    * Lets one task of this priority that was released from the wait list go next. The task that
    * gives up its turn was released from the wait list `from`, which is '' if it has not waited.
    */
-  passTurn(waitList: string, priority: number, from: string): void
+  prioritizePermitHolder(waitList: string, priority: number, from: string): void
   waitLists(type?: WaitListType): string[]
   /** Counts the tasks on a wait list, optionally only those of one `namespace/queue`. */
-  heldCount(waitList: string, queue?: string): number
+  parkedCount(waitList: string, queue?: string): number
   /** Counts the tasks that were released from the wait list and are still in the ready lanes. */
   releasedCount(waitList: string): number
   /** Whether a taken task had been released from a wait list. */
@@ -293,7 +293,7 @@ export interface Machine {
   auditDue(isFull: boolean): void
   rebuildDue(): void
   countWaitLists(type: WaitListType): number
-  listHeld(waitList: string): string[]
+  listParked(waitList: string): string[]
 
   // ---- Flushing changes to disk.
   takeChanges(): ChangeSet

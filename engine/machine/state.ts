@@ -246,7 +246,7 @@ export function changeTask(
   else if (timer !== was) state.ready.leave(task.key)
   // If the task was held back on a wait list, the change may have removed the reason. Requeue it,
   // so that the leader decides again.
-  else if (state.ready.unhold(task.key)) enqueueTask(state.ready, task)
+  else if (state.ready.unpark(task.key)) enqueueTask(state.ready, task)
   if (timer !== was) {
     state.order.remove(was)
     setTimer(state, task, timer)

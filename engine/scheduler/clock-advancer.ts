@@ -24,10 +24,10 @@ import { mergePlans, createPlan, type WorkPlan } from '#engine/dispatch/pass/wor
 export const advanceIntervalMs = 3
 /**
  * A task on a wait list needs an advance only to be shown as READY. That advance waits this long
- * for a worker's lease, whose entry would carry it, and happens about once in `heldIntervalMs`.
+ * for a worker's lease, whose entry would carry it, and happens about once in `parkedIntervalMs`.
  */
-const heldWaitMs = 25
-const heldIntervalMs = 100
+const parkedWaitMs = 25
+const parkedIntervalMs = 100
 
 /** This bounds the work of applying one entry, and the rows that are loaded for it. */
 const removalsPerEntryMax = 256
@@ -40,9 +40,9 @@ export class ClockAdvancer {
   /** The longest TTL among the sessions found in the machine in this term. */
   #inheritedTtlMs = 0
   /** The latest due time in the wait lists: the clock must reach it even if nothing starts. */
-  #heldDueMs = 0
-  /** The due time of the first held task that the clock has not reached. */
-  #firstHeldDueMs = 0
+  #parkedDueMs = 0
+  /** The due time of the first parked task that the clock has not reached. */
+  #firstParkedDueMs = 0
   /**
    * Tracks jumps of the shard clock (LEADER-5). It is undefined until the first advance of this
    * term, which always spares the sessions.
@@ -57,7 +57,7 @@ export class ClockAdvancer {
 
   lead(): void {
     this.#jumps = undefined
-    this.#heldDueMs = 0
+    this.#parkedDueMs = 0
     this.#inheritedTtlMs = 0
   }
 
@@ -79,14 +79,14 @@ export class ClockAdvancer {
   }
 
   /** Must be called for each task that is moved to a wait list. */
-  noteHeld(task: TaskRecord): void {
+  noteParked(task: TaskRecord): void {
     const { clockMs } = this.#options.replica.machine
-    if (this.#heldDueMs <= clockMs) this.#firstHeldDueMs = task.nextAttemptAtMs
-    this.#heldDueMs = Math.max(this.#heldDueMs, task.nextAttemptAtMs)
+    if (this.#parkedDueMs <= clockMs) this.#firstParkedDueMs = task.nextAttemptAtMs
+    this.#parkedDueMs = Math.max(this.#parkedDueMs, task.nextAttemptAtMs)
   }
 
   /**
-   * Adds a clock advance to the plan if one is needed, and otherwise schedules the next step. The
+   * Adds a clock advance to the plan if one is needed, and otherwise schedules the next pass. The
    * clock advances when something is due, and ahead of any other command: a session's TTL counts
    * from the shard clock, which must therefore be current (LEADER-4).
    */
@@ -173,21 +173,24 @@ export class ClockAdvancer {
   #nextDueMs(withRemovals: boolean): number | undefined {
     const { machine } = this.#options.replica
     const timerMs = machine.nextDueMs(withRemovals)
-    if (this.#heldDueMs <= machine.clockMs) return timerMs
+    if (this.#parkedDueMs <= machine.clockMs) return timerMs
     // A test clock may stand still, so that a later time would never come.
     const canWait = this.#options.clock.expect === undefined
-    return Math.min(timerMs ?? Infinity, canWait ? this.#chooseHeldAdvanceMs() : this.#heldDueMs)
+    return Math.min(
+      timerMs ?? Infinity,
+      canWait ? this.#chooseParkedAdvanceMs() : this.#parkedDueMs,
+    )
   }
 
   /**
-   * While tasks keep coming, all shards choose the same multiples of `heldIntervalMs`, so that
+   * While tasks keep coming, all shards choose the same multiples of `parkedIntervalMs`, so that
    * their advances share one log write instead of delaying the producer one after another.
    */
-  #chooseHeldAdvanceMs(): number {
+  #chooseParkedAdvanceMs(): number {
     const { clockMs } = this.#options.replica.machine
-    const earliestMs = Math.max(this.#firstHeldDueMs, clockMs) + heldWaitMs
-    const wasIdle = earliestMs > clockMs + 2 * heldIntervalMs
-    return wasIdle ? earliestMs : Math.ceil(earliestMs / heldIntervalMs) * heldIntervalMs
+    const earliestMs = Math.max(this.#firstParkedDueMs, clockMs) + parkedWaitMs
+    const wasIdle = earliestMs > clockMs + 2 * parkedIntervalMs
+    return wasIdle ? earliestMs : Math.ceil(earliestMs / parkedIntervalMs) * parkedIntervalMs
   }
 
   /** The longest session TTL. */

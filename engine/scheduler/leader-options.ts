@@ -24,8 +24,8 @@ export interface LeaderSchedulerOptions extends DispatchOptions, AuditOptions {
   /** Returns the cluster's feature level. */
   readonly clusterLevel: () => number
   /**
-   * A longer gap between two scheduler steps is treated as a stall of the leader, which does not
+   * A longer gap between two scheduler passes is treated as a stall of the leader, which does not
    * count against sessions (LEADER-11).
    */
-  readonly stepGapMsMax: number
+  readonly passGapMsMax: number
 }

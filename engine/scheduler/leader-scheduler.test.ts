@@ -21,7 +21,7 @@ import {
 async function createAndStart(fixture: Fixture, key: string): Promise<void> {
   await create(fixture, key)
   const before = fixture.started.length
-  fixture.scheduler.pump()
+  fixture.scheduler.runPass()
   await until(() => fixture.started.length > before)
 }
 
@@ -65,7 +65,7 @@ const leasesIn = ({ replica }: Fixture): number => replica.machine.leasesOf(ownS
 /** Lets the leader advance the shard's clock to the current time. */
 async function moveClock(fixture: Fixture): Promise<void> {
   const { clock, scheduler, replica } = fixture
-  scheduler.pump()
+  scheduler.runPass()
   await until(() => replica.machine.clockMs === clock.wallMs())
 }
 
@@ -88,7 +88,7 @@ test('sessions that were renewed by a clock that stood keep their life (LEADER-5
   clock.wall -= 10_000
   clock.pass((2 * ttlMs) / 3)
   const before = proposed()
-  scheduler.pump()
+  scheduler.runPass()
   await until(() => proposed() > before)
   await someTurns()
   clock.wall += 10_000
@@ -108,7 +108,7 @@ test('a new leader spares the sessions, also when its first entry is dropped (LE
   const before = proposed()
   const other = create(fixture, 'default/b')
   await until(() => proposed() === before + 1)
-  scheduler.pump()
+  scheduler.runPass()
   clock.pass(6_000)
   log.letThrough()
   await other
@@ -128,7 +128,7 @@ test('a task whose grant was dropped is granted again, and its slots are free', 
   const before = proposed()
   const other = create(fixture, 'default/b')
   await until(() => proposed() === before + 1)
-  scheduler.pump()
+  scheduler.runPass()
   assert.equal(taken(), 1)
   clock.pass(6_000)
   log.letThrough()
@@ -136,7 +136,7 @@ test('a task whose grant was dropped is granted again, and its slots are free', 
   await until(() => taken() <= 0)
   assert.equal(taken(), 0, 'what was reserved is free, once (S-14)')
   assert.equal(started.length, 0)
-  scheduler.pump()
+  scheduler.runPass()
   assert.equal(taken(), 2, 'both are being granted')
   await until(() => started.length === 2)
   assert.equal(taken(), 0)
@@ -149,7 +149,7 @@ test('a grant that comes true after it was given up goes back, and is made again
   await create(fixture, 'default/a')
   log.hold()
   const before = proposed()
-  scheduler.pump()
+  scheduler.runPass()
   await until(() => proposed() > before)
   clock.pass(6_000)
   await until(() => taken() <= 0)
@@ -157,11 +157,11 @@ test('a grant that comes true after it was given up goes back, and is made again
   await until(() => replica.machine.leasesOf(ownSession).length === 1)
   const [lost] = replica.machine.leasesOf(ownSession)
   assert.equal(started.length, 0, 'nobody runs under that lease')
-  scheduler.pump()
+  scheduler.runPass()
   await allApplied(fixture)
   assert.deepEqual(replica.machine.leasesOf(ownSession), [])
   clock.pass(60_000)
-  scheduler.pump()
+  scheduler.runPass()
   await until(() => started.length === 1)
   assert.ok((started[0]?.token ?? 0) > (lost?.token ?? 0))
 })
@@ -192,12 +192,12 @@ test('a leader does nothing before an entry of its own term is applied (PITFALL-
   const before = proposed()
   scheduler.lead(replica.appliedTerm + 1)
   assert.equal(scheduler.active, false)
-  scheduler.pump()
+  scheduler.runPass()
   scheduler.sweep()
   await someTurns()
   assert.equal(proposed(), before)
   scheduler.lead(replica.appliedTerm)
-  scheduler.pump()
+  scheduler.runPass()
   await until(() => started.length === 1)
 })
 
@@ -214,13 +214,13 @@ test('a new leader closes the sessions of processes that are gone, and no others
   fixture.current = undefined
   scheduler.lead(replica.appliedTerm)
   clock.pass(10)
-  scheduler.pump()
+  scheduler.runPass()
   await someTurns()
   assert.deepEqual(sessions(), [ownSession - 1, ownSession, ownSession + 1])
 
   fixture.current = ownSession
   scheduler.sessionsChanged()
-  scheduler.pump()
+  scheduler.runPass()
   await until(() => sessions().length < 3)
   assert.deepEqual(sessions(), [ownSession, ownSession + 1], 'a newer one is not gone')
   assert.equal(replica.machine.leasesOf(ownSession).length, 1)
@@ -230,15 +230,15 @@ test('a new leader closes the sessions of processes that are gone, and no others
 test('what a pause holds back is handed out when it is over, in its order', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, started, taken } = fixture
-  fixture.heldQueue = 'default'
+  fixture.pausedQueue = 'default'
   for (const key of ['default/a', 'default/b']) await create(fixture, key)
-  scheduler.pump()
+  scheduler.runPass()
   await someTurns()
   assert.deepEqual([started.length, taken()], [0, 0])
-  fixture.heldQueue = ''
+  fixture.pausedQueue = ''
   await until(() => {
-    // The entry of the step before may still be on its way.
-    scheduler.pump()
+    // The entry of the pass before may still be on its way.
+    scheduler.runPass()
     return started.length === 2
   })
   assert.deepEqual(
@@ -266,7 +266,7 @@ test('each fairness key gets its share, also where a limit holds the queue back'
   const first = (count: number): string[] => started.slice(0, count).map(({ taskId }) => taskId)
   fixture.setLimit({ maxDispatchesPerSecond: 1_000, maxBurstSize: 2 })
   while (started.length < 20) {
-    scheduler.pump()
+    scheduler.runPass()
     await someTurns()
     clock.pass(100)
   }
@@ -289,12 +289,12 @@ test('a new task queues behind those that wait for a limit', async (t) => {
   for (const [at, id] of ids.entries()) {
     await create(fixture, `default/${id}`)
     if (at < 14) continue
-    scheduler.pump()
+    scheduler.runPass()
     await someTurns()
     clock.pass(40)
   }
   while (started.length < ids.length) {
-    scheduler.pump()
+    scheduler.runPass()
     await someTurns()
     clock.pass(40)
   }
@@ -307,12 +307,12 @@ test('a new task queues behind those that wait for a limit', async (t) => {
 test('what is due is READY though it may not start: the clock comes so far', async (t) => {
   const fixture = await startScheduler(t)
   const { scheduler, clock, replica, started } = fixture
-  fixture.heldQueue = 'default'
+  fixture.pausedQueue = 'default'
   const fireAtMs = clock.wallMs() + 50
   const definition = { ...anyDefinition, fireAtMs, spec }
   await propose(fixture, { type: 'CreateTask', key: 'default/a', definition, requestHash: 0 })
   clock.pass(100)
-  scheduler.pump()
+  scheduler.runPass()
   await until(() => replica.machine.clockMs >= fireAtMs)
   const task = replica.machine.readTask('default/a')
   assert.ok(task !== undefined)
@@ -320,7 +320,7 @@ test('what is due is READY though it may not start: the clock comes so far', asy
   const proposed = fixture.proposed()
   for (let turn = 0; turn < 20; turn += 1) {
     clock.pass(10)
-    scheduler.pump()
+    scheduler.runPass()
     await someTurns()
   }
   assert.deepEqual([started.length, fixture.proposed()], [0, proposed], 'once is enough')
@@ -333,7 +333,7 @@ test('a limit holds tasks back, and lets one start when another ends', async (t)
   for (const key of ['default/a', 'default/b', 'default/c']) await create(fixture, key)
   const pumped = async (): Promise<void> => {
     for (let turn = 0; turn < 20; turn += 1) {
-      scheduler.pump()
+      scheduler.runPass()
       await someTurns()
       clock.pass(100)
     }

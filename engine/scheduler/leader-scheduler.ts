@@ -1,11 +1,11 @@
 // The scheduling loop of a shard's leader. It advances the shard's replicated clock
 // (clock-advancer.ts), grants leases on due tasks (grant-planner.ts) and records their results.
-// Each step (`pump`) plans one log entry. Only one such entry per shard is in flight at a time, and
-// work that accumulates meanwhile shares the next one.
+// Each pass (`runPass`) plans one log entry. Only one such entry per shard is in flight at a time,
+// and work that accumulates meanwhile shares the next one.
 //
 // The "machine" is the shard's replicated state machine. The "approved time" is the time that a
 // majority of the voters' clocks has reached. An executor holds its leases under one session with a
-// TTL. In this folder, `asOfMs` is the approved time of a step. The planned entry advances the
+// TTL. In this folder, `asOfMs` is the approved time of a pass. The planned entry advances the
 // shard clock to it, unless that clock has run ahead because most clocks were wrong (PRESENT-2).
 //   LEADER-1. The scheduler holds no durable state: it only proposes, and the machine decides.
 
@@ -28,8 +28,8 @@ const afterRefusalMs = 20
 /** The node's other shards leave no room for a shard whose entry takes longer than this. */
 const stuckAfterMs = 500
 
-/** One step queues at most this many of the tasks that have waited for the present. */
-const putAsidePerStepMax = 500
+/** One pass queues at most this many of the tasks that have waited for the present. */
+const putAsidePerPassMax = 500
 
 /** The approximate size of an entry without its commands. */
 const entryBytes = 64
@@ -58,9 +58,9 @@ export class LeaderScheduler {
 
   constructor(options: LeaderSchedulerOptions) {
     this.options = options
-    const { clock, warn, schedules: cache, holds, hosts, allowsOwedRuns } = options
+    const { clock, warn, schedules: cache, pauses, hosts, allowsOwedRuns } = options
     const machine = (): Machine => options.replica.machine
-    this.stalls = new StallWatch(options.stepGapMsMax)
+    this.stalls = new StallWatch(options.passGapMsMax)
     this.advancer = new ClockAdvancer(options, this.stalls)
     this.grants = new GrantPlanner(options, {
       advancer: this.advancer,
@@ -72,7 +72,7 @@ export class LeaderScheduler {
       },
     })
     this.auditor = new Auditor(this.grants, options)
-    this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns, holds })
+    this.schedules = new ScheduleDriver({ machine, clock, cache, warn, allowsOwedRuns, pauses })
     options.replica.listen({
       applied: (_entry, summary) => {
         if (!this.leading) return
@@ -132,15 +132,15 @@ export class LeaderScheduler {
    */
   serveWorkers(): void {
     const { work, replica, clocks, handle } = this.options
-    if (!this.active || !work.hasStepped) return
+    if (!this.active || !work.hasHadPass) return
     const nowMs = clocks.approvedMs(handle.voters.map(nodeOf))
     if (nowMs === undefined) return
     this.grants.offerToWorkers(nowMs)
-    if (work.hasCalls && replica.machine.readyCount === 0) this.pump()
+    if (work.hasCalls && replica.machine.readyCount === 0) this.runPass()
   }
 
   /** Plans and proposes the next entry. It is cheap when there is nothing to do. */
-  pump(): void {
+  runPass(): void {
     if (!this.active || this.inFlight !== undefined) return
     // Clients can go on creating tasks as long as no entry of ours waits ahead of theirs.
     if (this.options.replica.isSearchingTimers) return
@@ -174,7 +174,7 @@ export class LeaderScheduler {
       plan.settle(error, outcomes)
       this.grants.settle()
       this.audit()
-      // An applied entry triggers the next step by itself. After an error, wait briefly, because an
+      // An applied entry triggers the next pass by itself. After an error, wait briefly, because an
       // immediate retry would be refused again.
       if (error !== undefined) this.options.wakeAt(this.options.clock.wallMs() + afterRefusalMs)
     })
@@ -197,21 +197,25 @@ export class LeaderScheduler {
 
   /**
    * Detects a stall of this leader, and then postpones the workers' timeouts. The monotonic clock
-   * must be read after `nowMs` was, since the process may also stall within a step.
+   * must be read after `nowMs` was, since the process may also stall within a pass.
    */
   private watchForStall(nowMs: number): void {
     const { clock, replica, work } = this.options
     const { clockMs, appliedIndex } = replica.machine
-    const hasStalled = this.stalls.step(clock.monotonicMs(), Math.max(nowMs, clockMs), appliedIndex)
+    const hasStalled = this.stalls.beginPass(
+      clock.monotonicMs(),
+      Math.max(nowMs, clockMs),
+      appliedIndex,
+    )
     if (hasStalled) work.postponeTimeouts()
   }
 
   private planDue(asOfMs: number, startedMs: number): WorkPlan | undefined {
-    const { replica, work, clusterLevel, holds, clock, wakeAt } = this.options
-    const putAsideMs = replica.machine.collectPutAside(putAsidePerStepMax, asOfMs)
+    const { replica, work, clusterLevel, pauses, clock, wakeAt } = this.options
+    const putAsideMs = replica.machine.collectPutAside(putAsidePerPassMax, asOfMs)
     if (putAsideMs !== undefined) wakeAt(clock.wallMs() + putAsideMs - asOfMs)
     const grants = this.grants.planLocal(asOfMs, startedMs)
-    const occurrences = holds.stopsSchedules ? undefined : this.planOccurrences(asOfMs, startedMs)
+    const occurrences = pauses.stopsSchedules ? undefined : this.planOccurrences(asOfMs, startedMs)
     const elsewhere = this.grants.planRemote(asOfMs, startedMs)
     return mergePlans([
       grants,
@@ -263,14 +267,14 @@ export class LeaderScheduler {
     return createPlan(closings)
   }
 
-  /** Called when a node has restarted, so that the next step releases its old process's leases. */
+  /** Called when a node has restarted, so that the next pass releases its old process's leases. */
   sessionsChanged(): void {
     this.reconcile = true
   }
 
   /**
    * Called periodically. A leader releases leases whose grant was applied but never confirmed, and
-   * a former leader the permits of its last attempts.
+   * a former leader the admissions of its last attempts.
    */
   sweep(): void {
     const { handle, hosts, replica, session } = this.options
@@ -280,7 +284,7 @@ export class LeaderScheduler {
       return hosts.sweepAsFollower(isInstalling ? undefined : replica.machine, session)
     }
     if (session.hasIdleLease(replica.machine)) this.reconcile = true
-    this.pump()
+    this.runPass()
   }
 
   private planReport(nowMs: number | undefined): WorkPlan | undefined {

@@ -14,7 +14,7 @@ import { readTaskOrBufferedRun, type RecordReader } from '#machine'
 import type { RaftGroupHandle } from '#raft/host'
 import type { ShardLimits } from '#engine/dispatch/permits/shard-limits'
 import type { Proposer } from './proposer.ts'
-import { findHoldWithDetails, findHold, type WaitReasons } from './reports/wait-reason.ts'
+import { explainWaitReason, findWaitReason, type WaitSources } from './reports/wait-reason.ts'
 import type {
   AnswerOf,
   ReadRequest,
@@ -40,7 +40,7 @@ import { ShardQueries, type ShardQueriesOptions } from './shard-queries.ts'
 /** Lookups are refused while this many wait for the disk, since log entries queue behind them. */
 const loadingKeysMax = 1_000
 
-const noReasons: WaitReasons = {
+const noReasons: WaitSources = {
   limitWaitOf: () => undefined,
   limitWaits: () => [],
   throttledUntilMs: () => 0,
@@ -54,7 +54,7 @@ interface LocalShardOptions extends ShardQueriesOptions {
   readonly limiter?: ShardLimits
   readonly stealing?: WorkStealingSource
   /** Explains why tasks wait. By default the reasons are unknown. */
-  readonly reasons?: WaitReasons
+  readonly reasons?: WaitSources
   readonly producerWait?: ProducerWait
   /** Called with the number of tasks that a client's committed write has asked to create. */
   readonly onCreations?: (count: number) => void
@@ -65,7 +65,7 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
   readonly handle: RaftGroupHandle
   readonly replica: ShardReplica
   readonly queries: ShardQueries
-  readonly reasons: WaitReasons
+  readonly reasons: WaitSources
   private readonly options: LocalShardOptions
   private readonly waits: TaskWaits
   private readonly gate: ReadGate
@@ -123,7 +123,7 @@ export class LocalShard implements Omit<ShardHandlers, keyof ShardQueries> {
     const { machine } = this.replica
     const tasks = readTaskViews(machine, request.tasks, request.dedupeKeys)
     const areReserved = request.dedupeKeys?.map((key) => machine.readReservation(key) !== undefined)
-    const describe = request.explains === true ? findHoldWithDetails : findHold
+    const describe = request.explains === true ? explainWaitReason : findWaitReason
     return {
       outcomes: [],
       tasks,

@@ -48,17 +48,17 @@ test('a burst without a free slot is collected, and costs no entries', async (t)
   clock.pass(100)
   const before = core.lastIndex
   // The burst is recognised immediately, and is then queued in batches 25 ms apart instead of in
-  // every scheduler step.
+  // every scheduler pass.
   const beganMs = clock.monotonicMs()
   for (let step = 0; step < 20; step += 1) {
-    scheduler.pump()
+    scheduler.runPass()
     await until(() => scheduler.isSettled)
   }
   assert.equal(machine.readyCount + machine.uncollectedCount(), taskCount)
   const turns = 3 + (clock.monotonicMs() - beganMs) / 25
   assert.ok(machine.readyCount <= 500 * turns, `${machine.readyCount} in ${turns} turns`)
   await until(() => {
-    if (isWoken) scheduler.pump()
+    if (isWoken) scheduler.runPass()
     isWoken = false
     return machine.readyCount === taskCount && scheduler.isSettled
   })

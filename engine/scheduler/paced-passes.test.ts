@@ -11,7 +11,7 @@ import { type Fixture, spec, startScheduler } from './testing/solo-scheduler.ts'
 /** Returns whether it proposed an entry. */
 async function step({ scheduler }: Fixture): Promise<boolean> {
   await until(() => scheduler.isSettled)
-  scheduler.pump()
+  scheduler.runPass()
   const hasProposed = !scheduler.isSettled
   await until(() => scheduler.isSettled)
   return hasProposed

@@ -20,7 +20,7 @@ import type { QueueKeys, QueueKeysQuery } from '#engine/shard/stats/queue-keys'
 import type { QueueStatsQuery, ShardQueueStats } from './reports/queue-stats.ts'
 import type { RetainedRequest, RetainedTasks } from '#engine/shard/stats/retained-tasks'
 import type { ConditionsQuery, ShardConditions } from './reports/shard-conditions.ts'
-import type { TaskHold } from './reports/wait-reason.ts'
+import type { WaitReason } from './reports/wait-reason.ts'
 import type { StealAnswer, StealRequest } from '#engine/dispatch/executors/steal-calls'
 import type {
   AwaitWorkAnswer,
@@ -100,7 +100,7 @@ export interface WriteAnswer {
    */
   readonly areReserved?: readonly boolean[]
   /** The reason why each task waits. It is set only for a read on the leader. */
-  readonly holds?: readonly (TaskHold | undefined)[]
+  readonly holds?: readonly (WaitReason | undefined)[]
 }
 
 export interface ReadRequest extends Consistency {

@@ -41,10 +41,10 @@ import {
   type ShardConditions,
 } from './reports/shard-conditions.ts'
 import {
-  countHeldByReason,
+  countParkedByReason,
   receiversWithLimits,
-  type HoldReason,
-  type WaitReasons,
+  type BlockReason,
+  type WaitSources,
 } from './reports/wait-reason.ts'
 import type {
   AnswerOf,
@@ -61,7 +61,7 @@ export interface DueNow {
   readonly queues: ReadonlyMap<string, DueOfQueue>
   /** False while a backlog is still being counted, so that `queues` may be too low. */
   readonly isWhole: boolean
-  readonly held: ReadonlyMap<HoldReason, number>
+  readonly held: ReadonlyMap<BlockReason, number>
 }
 
 export interface ShardQueriesOptions {
@@ -85,14 +85,14 @@ export class ShardQueries {
   readonly #handle: RaftGroupHandle
   readonly #replica: ShardReplica
   readonly #gate: ReadGate
-  readonly #reasons: WaitReasons
+  readonly #reasons: WaitSources
   readonly #dueCounter: DueCounter
   readonly #conditionReader: ConditionReader
   readonly #forecaster: ShardForecaster
   readonly #scheduleIndex: ScheduleIndex
   readonly #retainedScan: RetainedScan | undefined
 
-  constructor(options: ShardQueriesOptions, gate: ReadGate, reasons: WaitReasons) {
+  constructor(options: ShardQueriesOptions, gate: ReadGate, reasons: WaitSources) {
     const { handle, replica, clock, bounds } = options
     this.#options = options
     this.#handle = handle
@@ -180,7 +180,7 @@ export class ShardQueries {
   async dueNow(waitMs: number): Promise<DueNow> {
     const source = this.#source
     const isWhole = await this.#dueCounter.catchUpWithin(source, waitMs)
-    const held = countHeldByReason(source.machine, this.#reasons)
+    const held = countParkedByReason(source.machine, this.#reasons)
     return { queues: source.machine.dueCounts.readAll(), isWhole, held }
   }
 

@@ -16,16 +16,16 @@ import {
 } from './testing/solo-scheduler.ts'
 
 const key = 'default/a'
-const stepGapMsMax = 1_000
+const passGapMsMax = 1_000
 
 async function step({ scheduler }: Fixture): Promise<void> {
-  scheduler.pump()
+  scheduler.runPass()
   await until(() => scheduler.isSettled)
 }
 
 /** Starts a shard with one attempt in flight. */
 async function startAttempt(t: TestContext): Promise<Fixture> {
-  const fixture = await startScheduler(t, { stepGapMsMax, clusterLevel: () => latestLevel })
+  const fixture = await startScheduler(t, { passGapMsMax, clusterLevel: () => latestLevel })
   await create(fixture, key)
   await step(fixture)
   assert.equal(fixture.started.length, 1)
@@ -63,8 +63,8 @@ test('LEADER-11: the time after a stall counts against a silent session again', 
 })
 
 test('LEADER-11: an election is a stall, and so is a series of refused entries', () => {
-  const watch = new StallWatch(stepGapMsMax)
-  const stepAt = (ms: number): boolean => watch.step(ms, ms, 1)
+  const watch = new StallWatch(passGapMsMax)
+  const stepAt = (ms: number): boolean => watch.beginPass(ms, ms, 1)
   assert.deepEqual([0, 600, 1_200].map(stepAt), [true, false, false])
   const whileRefused = [1_800, 2_400].map((ms) => {
     watch.noteFailure()
@@ -87,7 +87,7 @@ test('LEASE-9: a success in hand wins against the retry of a lease that was lost
 
 test('LEASE-9: a success that is refused is sent once more, and completes a paused task', async (t) => {
   const fixture = await startAttempt(t)
-  fixture.heldQueue = 'default'
+  fixture.pausedQueue = 'default'
   await propose(fixture, { type: 'CloseSession', sessionId: ownSession })
   fixture.succeed(0)
   await step(fixture)

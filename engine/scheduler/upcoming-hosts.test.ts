@@ -41,7 +41,7 @@ function setUp(stored: readonly Command[], idleConnectionsMax = 10_000) {
   const urls: string[] = []
   const observer = new UpcomingHosts({
     idleConnectionsMax,
-    holds: { pausedScopeOf: (_, queue) => (queue === 'paused' ? queue : undefined) },
+    pauses: { pausedScopeOf: (_, queue) => (queue === 'paused' ? queue : undefined) },
     targets: { refusalOf: ({ url }) => (url === 'https://gone/' ? 'disabled' : undefined) },
     connections: { poolOf: () => ({ ownLimit: undefined, latencyMs: undefined, spareMax: 0 }) },
     connectAhead: (all) => urls.push(...all.map(({ webhook }) => webhook.url)),

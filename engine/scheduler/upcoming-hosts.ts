@@ -6,7 +6,7 @@
 //   REUSE-7. To join others of its host, a task passes only tasks with its own due time, priority
 //       and fairness key.
 
-import type { Holds } from '#engine/catalog/active-pauses'
+import type { ActivePauses } from '#engine/catalog/active-pauses'
 import type { ExpectedWebhook } from '#engine/delivery/attempt'
 import type { HostConnections } from '#engine/delivery/host-connections'
 import { reuseLimits } from '#engine/delivery/webhook/reuse-policy'
@@ -31,7 +31,7 @@ const tasksPerHostMax = 64
 
 interface Options {
   readonly idleConnectionsMax: number
-  readonly holds: Pick<Holds, 'pausedScopeOf'>
+  readonly pauses: Pick<ActivePauses, 'pausedScopeOf'>
   readonly targets: Pick<TargetGuard, 'refusalOf'>
   readonly connections: Pick<HostConnections, 'poolOf'>
   readonly connectAhead: (webhooks: readonly ExpectedWebhook[]) => void
@@ -134,12 +134,12 @@ export class UpcomingHosts {
 
   /** Reads the records again, since they may have been cancelled or changed (REUSE-6). */
   #findWebhook({ name, tasks }: Host, second: number): ExpectedWebhook | undefined {
-    const { holds, targets, connections } = this.#options
+    const { pauses, targets, connections } = this.#options
     for (const { machine, timer, key } of tasks) {
       const definition = toSecond(timer) === second ? readDefinition(machine, timer) : undefined
       if (definition === undefined || hostOfTask({ key, definition }) !== name) continue
       const { queue, extra, spec, attemptTimeoutMs: timeoutMs } = definition
-      if (holds.pausedScopeOf(key, queue, extra?.concurrencyKey) !== undefined) continue
+      if (pauses.pausedScopeOf(key, queue, extra?.concurrencyKey) !== undefined) continue
       const namespace = namespaceOf(key)
       const webhook = readTarget(spec)
       if (!webhook || targets.refusalOf({ namespace, ...webhook }) !== undefined) continue

@@ -1,5 +1,5 @@
 // Builds a leader scheduler for a single-replica shard. A test passes the parts that it examines.
-// The others are real too, but limit nothing. No timers are set, so the test calls `pump`.
+// The others are real too, but limit nothing. No timers are set, so the test calls `runPass`.
 
 import assert from 'node:assert/strict'
 import { CircuitBreakers } from '#engine/delivery/circuit-breaker'
@@ -17,20 +17,20 @@ import { soloNode } from './solo-raft-group.ts'
 type OwnParts = Partial<LeaderSchedulerOptions> &
   Pick<LeaderSchedulerOptions, 'handle' | 'replica' | 'proposer' | 'clock' | 'session' | 'slots'>
 
-export const noPauses: LeaderSchedulerOptions['holds'] = {
+export const noPauses: LeaderSchedulerOptions['pauses'] = {
   stopsSchedules: false,
   pausedScopeOf: () => undefined,
-  isHeld: () => false,
+  isPaused: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,
 }
 
 export function buildSoloLeader(own: OwnParts): LeaderScheduler {
-  const { handle, replica, clock, holds = noPauses, limits = createSoloLimits(own) } = own
+  const { handle, replica, clock, pauses = noPauses, limits = createSoloLimits(own) } = own
   const context = {
     handle,
     clock,
     machine: () => replica.machine,
-    pump: () => {},
+    requestPass: () => {},
     wakeAt: () => {},
   }
   const createQueueOptions = () => ({
@@ -39,7 +39,7 @@ export function buildSoloLeader(own: OwnParts): LeaderScheduler {
     onRoom: () => {},
   })
   return new LeaderScheduler({
-    holds,
+    pauses,
     limits,
     clocks: new ClockQuorum(soloNode, clock),
     slotTurns: new LaneTurns(),
@@ -47,14 +47,14 @@ export function buildSoloLeader(own: OwnParts): LeaderScheduler {
     currentSession: () => own.session.sessionId,
     schedules: new ScheduleCache(plainSources),
     allowsOwedRuns: () => true,
-    work: own.work ?? new WorkerMatcher({ ...context, holds, limits, random: () => 0 }),
+    work: own.work ?? new WorkerMatcher({ ...context, pauses, limits, random: () => 0 }),
     stealing: new WorkStealingSource({ ...context, isFull: () => false }),
     hosts: new ResourceQueues(createQueueOptions()),
     keys: new ResourceQueues({ ...createQueueOptions(), of: concurrencyKeys }),
     archive: { isOn: () => false, demand: () => true },
     agingMsOf: () => 60_000,
     clusterLevel: () => 0,
-    stepGapMsMax: Infinity,
+    passGapMsMax: Infinity,
     warn: () => {},
     onMismatch: (message) => assert.fail(message),
     wakeAt: () => {},

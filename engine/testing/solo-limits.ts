@@ -22,7 +22,7 @@ export function createSoloLimits(
     agingMsOf: () => 60_000,
     clock,
     machine: () => replica.machine,
-    pump: () => {},
+    requestPass: () => {},
     call: async (shard, name, request) =>
       (name === 'permits'
         ? limits.answerReport(request as PermitReport)

@@ -26,22 +26,22 @@ export async function startSoloMatcher(
   t: TestContext,
   {
     room = 10,
-    stepGapMsMax = Infinity,
+    passGapMsMax = Infinity,
     level = Infinity,
-  }: { readonly level?: number; readonly room?: number; readonly stepGapMsMax?: number } = {},
+  }: { readonly level?: number; readonly room?: number; readonly passGapMsMax?: number } = {},
 ): Promise<SoloMatcher> {
   const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, store } = shard
   const machine = (): typeof replica.machine => replica.machine
-  const pump = (): void => void setImmediate(() => scheduler.pump())
+  const requestPass = (): void => void setImmediate(() => scheduler.runPass())
   const limits = createSoloLimits(shard)
   const matcher = new WorkerMatcher({
     handle,
     machine,
     clock,
-    holds: noPauses,
+    pauses: noPauses,
     limits,
-    pump,
+    requestPass,
     random: () => 0,
     wakeAt: () => {},
   })
@@ -75,10 +75,10 @@ export async function startSoloMatcher(
     work: matcher,
     limits,
     slots,
-    stepGapMsMax,
+    passGapMsMax,
     clusterLevel: () => level,
   })
-  replica.bind(handle, pump)
+  replica.bind(handle, requestPass)
   scheduler.lead(replica.appliedTerm)
   const local = new LocalShard({ handle, replica, proposer, store, clock, work: matcher })
   return { ...shard, matcher, scheduler, local }

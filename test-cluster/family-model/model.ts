@@ -199,7 +199,7 @@ export class Model {
     if (task.dueMs > this.nowMs) return false
     const latestMs = task.dueMs + (task.options.startDeadlineMs || Infinity)
     if (task.state === 'PENDING' && this.nowMs > latestMs) this.end(task, 'EXPIRED')
-    if (!task.isIdle || this.isOutOfTurn(task)) return false
+    if (!task.isIdle || this.isBlockedByOrder(task)) return false
     task.state = 'RUNNING'
     task.isHeld = true
     task.hasEarlierSuccess = false
@@ -380,7 +380,7 @@ export class Model {
     digest.jitterMs = 0
   }
 
-  private isOutOfTurn(task: Task): boolean {
+  private isBlockedByOrder(task: Task): boolean {
     const { orderingKey } = task.options
     if (orderingKey === undefined) return false
     const all = this.tasks.filter(({ options }) => options.orderingKey === orderingKey)

@@ -57,7 +57,7 @@ export class LimitRig {
     })
     assert.ok(this.table.apply({ changes, requestHash: 0, atMs: 1 }).ok)
     for (const shard of this.shards) shard.limits.resourcesChanged()
-    for (const shard of this.shards) shard.pump()
+    for (const shard of this.shards) shard.requestPass()
   }
 
   /** Creates due webhooks on random shards. */
@@ -147,7 +147,7 @@ class RigShard {
       agingMsOf: () => 60_000,
       clock: this.clock,
       machine: () => this.machine,
-      pump: () => this.pump(),
+      requestPass: () => this.requestPass(),
       call: this.#call,
       buckets: this.buckets,
     })
@@ -159,7 +159,7 @@ class RigShard {
   apply(command: Command): void {
     const entry = { index: this.machine.appliedIndex + 1, term: this.#term }
     assert.ok(this.machine.apply(entry, { atMs: epochMs, commands: [command] })[0]?.ok)
-    this.pump()
+    this.requestPass()
   }
 
   /** Deposes the leader. The next one begins after this time. */
@@ -169,11 +169,11 @@ class RigShard {
     this.clock.after(afterMs, () => {
       this.#isLeader = true
       this.#term += 1
-      this.pump()
+      this.requestPass()
     })
   }
 
-  pump(): void {
+  requestPass(): void {
     if (!this.#isStepping) this.clock.soon(() => this.#step())
     this.#isStepping = true
   }
@@ -189,7 +189,7 @@ class RigShard {
     for (const task of this.hasSlots ? machine.takeReady(10_000) : []) {
       const waitList = new StartConditions([limits.condition]).admit(task, epochMs)
       if (waitList === undefined) keys.push(task.key)
-      else limits.hold(task, waitList, () => false)
+      else limits.park(task, waitList, () => false)
     }
     if (keys.length === 0) return
     this.#isStepping = true

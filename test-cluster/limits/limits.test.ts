@@ -44,7 +44,7 @@ for (const mode of ['permits', 'allowances', 'finalizing']) {
       for (const shard of mode === 'finalizing' ? rig.shards : [])
         rig.queue.at(rig.prng.range(8_000, 9_000), () => {
           shard.allowsPermits = true
-          shard.pump()
+          shard.requestPass()
         })
       // The concurrency binds while attempts are long, and the rate once they are short.
       await Object.assign(rig, { faultPercent: 3, runMs: 2_000 }).pass(30_000)
@@ -84,7 +84,7 @@ for (const mode of ['permits', 'allowances']) {
     rig.setLimits({ queue: rate(20) })
     rig.createTasks(200, undefined, rig.shards.slice(0, 1))
     for (const hasSlots of [true, false, true]) {
-      for (const shard of rig.shards) Object.assign(shard, { hasSlots }).pump()
+      for (const shard of rig.shards) Object.assign(shard, { hasSlots }).requestPass()
       await rig.pass(1_500)
     }
     assertCount(rig.starts, 57, 72)

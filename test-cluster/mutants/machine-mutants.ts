@@ -233,7 +233,7 @@ export const machineMutants: readonly Mutant[] = [
     id: 'begins-out-of-turn',
     rule: 'ORDER-7',
     file: 'engine/machine/attempts/grants.ts',
-    find: '  if (isOutOfTurn(state, task, state.clockMs)) return false\n',
+    find: '  if (isBlockedByOrder(state, task, state.clockMs)) return false\n',
     replace: '',
     effect: 'two payments of one account are sent at the same time',
   },

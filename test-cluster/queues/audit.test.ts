@@ -19,7 +19,8 @@ const damages: Record<string, Damage> = {
     local.replica.machine.takeTask(key, Infinity)
   },
   'a due task is queued': ({ local }, key) => local.replica.machine.paging.dequeue(key),
-  'only a taken key is held': ({ local }, key) => local.replica.machine.holdReady(key, 'default/'),
+  'only a taken key is parked': ({ local }, key) =>
+    local.replica.machine.holdReady(key, 'default/'),
   'a task that needs a worker or a permit is in a line': ({ limits: { waiting } }, key) => {
     waiting.remove(defined(waiting.find(key), 'the task waits').id)
   },

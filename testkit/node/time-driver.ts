@@ -88,7 +88,7 @@ export class TimeDriver {
       workers.keepAlive(nextMs - nowMs)
       onMove(nextMs)
       clock.moveTo(nextMs)
-      await this.settle(loadLimits.stepMs)
+      await this.settle(loadLimits.passIntervalMs)
     }
     await this.settle(maintenanceMs)
   }

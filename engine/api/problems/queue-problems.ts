@@ -2,7 +2,7 @@
 // missing or stuck workers, and late tasks.
 
 import { durationMs } from '#engine/kernel/wire-time'
-import type { HoldReason } from '#engine/scheduler/reports/wait-reason'
+import type { BlockReason } from '#engine/scheduler/reports/wait-reason'
 import { joinKey } from '#machine'
 import { lateDefaultMs } from '../forecast/prediction.ts'
 import type { ListedWorker } from '../workers/list-workers.ts'
@@ -146,7 +146,7 @@ export function findMissingWorkers(queue: QueueTotals, scene: ProblemInputs): Pr
   ]
 }
 
-const holdWords: Readonly<Partial<Record<HoldReason, string>>> = {
+const holdWords: Readonly<Partial<Record<BlockReason, string>>> = {
   QUEUE_RATE: "the queue's rate limit",
   QUEUE_CONCURRENCY: "the queue's concurrency limit",
   KEY_RATE: "a key's rate limit",
@@ -207,7 +207,7 @@ export function findLateTasks(queue: QueueTotals, scene: ProblemInputs): Problem
 }
 
 function chooseRemedyForHolds({ limitedBy, handlers }: QueueTotals): string {
-  const isReceiver = (reason: HoldReason): boolean =>
+  const isReceiver = (reason: BlockReason): boolean =>
     reason === 'CIRCUIT_OPEN' || reason === 'HOST_THROTTLED'
   return limitedBy.size > 0 && handlers.size === 0 && [...limitedBy].every(isReceiver)
     ? 'Fix the receiver, or give it more capacity.'

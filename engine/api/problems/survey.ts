@@ -17,7 +17,7 @@ import type {
   QueueDetails,
   ShardConditions,
 } from '#engine/scheduler/reports/shard-conditions'
-import type { HoldReason } from '#engine/scheduler/reports/wait-reason'
+import type { BlockReason } from '#engine/scheduler/reports/wait-reason'
 import { joinKey, type QualifiedName, splitKey } from '#machine'
 import type { ShardContext } from '../request/context.ts'
 import { onEveryShard } from '../request/shard-calls.ts'
@@ -42,7 +42,7 @@ export class QueueTotals {
   firstRetryMs: number | undefined
   deadSample: FailureSample | undefined
   retryingSample: FailureSample | undefined
-  readonly limitedBy = new Set<HoldReason>()
+  readonly limitedBy = new Set<BlockReason>()
   /** The number of due tasks that wait for a worker, for each handler name. */
   readonly handlers = new Map<string, number>()
   readonly paused: PausedGroup[] = []

@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { Holds } from '#engine/catalog/active-pauses'
+import { ActivePauses } from '#engine/catalog/active-pauses'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
 import { FrozenClock } from '#engine/testing/solo-raft-group'
 import { apiCodec, type MessageOutputs } from '#proto'
@@ -149,7 +149,7 @@ test('a task with a paused key says so; its queue goes with its keys', async (t)
 test('what is held: a namespace, a queue, a key of one queue; each until its end', () => {
   const store = new SoloTable()
   const clock = new FrozenClock()
-  const holds = new Holds({ table: () => store.table }, clock)
+  const pauses = new ActivePauses({ table: () => store.table }, clock)
   const nowMs = clock.wallMs()
   const put = (kind: 'queue' | 'key', key: string, value: Uint8Array): void => {
     store.table.apply({
@@ -162,14 +162,14 @@ test('what is held: a namespace, a queue, a key of one queue; each until its end
   put('key', 'shop/mail/a', apiCodec('Key').encode({ key: 'a', pause: { reason: '' } }))
   put('key', 'shop/mail/b', apiCodec('Key').encode({ key: 'b', pause: { until } }))
   put('key', 'shop/mail/c', apiCodec('Key').encode({ key: 'c', weight: 7 }))
-  assert.equal(holds.pausedScopeOf('shop/t', 'mail', 'a'), 'shop/mail/a')
-  assert.equal(holds.pausedScopeOf('shop/t', 'mail', 'b'), 'shop/mail/b')
-  assert.equal(holds.nextEndMs, nowMs + 10_000)
+  assert.equal(pauses.pausedScopeOf('shop/t', 'mail', 'a'), 'shop/mail/a')
+  assert.equal(pauses.pausedScopeOf('shop/t', 'mail', 'b'), 'shop/mail/b')
+  assert.equal(pauses.nextEndMs, nowMs + 10_000)
   for (const key of ['c', undefined])
-    assert.equal(holds.pausedScopeOf('shop/t', 'mail', key), undefined)
-  assert.equal(holds.pausedScopeOf('shop/t', 'other', 'a'), undefined)
+    assert.equal(pauses.pausedScopeOf('shop/t', 'mail', key), undefined)
+  assert.equal(pauses.pausedScopeOf('shop/t', 'other', 'a'), undefined)
   clock.pass(10_000)
-  assert.equal(holds.isHeld('shop/mail/b'), false)
+  assert.equal(pauses.isPaused('shop/mail/b'), false)
   put('queue', 'shop/mail', apiCodec('Queue').encode({ state: 'QUEUE_STATE_PAUSED' }))
-  assert.equal(holds.pausedScopeOf('shop/t', 'mail', 'a'), 'shop/mail', 'the queue holds them all')
+  assert.equal(pauses.pausedScopeOf('shop/t', 'mail', 'a'), 'shop/mail', 'the queue holds them all')
 })

@@ -5,7 +5,7 @@
 import type { TestContext } from 'node:test'
 import type { NodeId } from '#base/brand'
 import { createPrng } from '#base/prng'
-import { Holds } from '#engine/catalog/active-pauses'
+import { ActivePauses } from '#engine/catalog/active-pauses'
 import { decodeOperation, type OperationMessage } from '#engine/catalog/operation-record'
 import { ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
@@ -117,7 +117,7 @@ export class ScheduleFixture {
       machine: () => shard.replica.machine,
       clock,
       cache: new ScheduleCache({ calendars, random }),
-      holds: new Holds({ table: () => store.table }, clock),
+      pauses: new ActivePauses({ table: () => store.table }, clock),
       allowsOwedRuns: () => this.allowsNewFields,
       warn: (message) => this.warnings.push(message),
     })

@@ -68,7 +68,7 @@ async function start(t: TestContext, options: Parameters<typeof startSoloMatcher
     clock.pass(ms)
     const nowMs = clock.wallMs()
     await until(() => {
-      scheduler.pump()
+      scheduler.runPass()
       return replica.machine.clockMs >= nowMs && scheduler.isSettled
     })
   }
@@ -350,7 +350,7 @@ test('LEASE-9: a bulk redrive misses a dead letter that succeeds late, even in a
 })
 
 test('LEADER-11: a result that a stall has held up wins against its timeout', async (t) => {
-  const shard = await start(t, { stepGapMsMax: 1_000 })
+  const shard = await start(t, { passGapMsMax: 1_000 })
   await createWork(shard, 'a', { attemptTimeoutMs: 5_000, guarantee: 'AT_MOST_ONCE' })
   const report = await shard.lease()
   await shard.pass(60_000)

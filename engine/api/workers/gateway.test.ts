@@ -149,7 +149,7 @@ test('an attempt times out by the time that has passed, not by a clock that was 
   assert.equal(task().state, 'CLAIMED')
   clock.pass(anyDefinition.attemptTimeoutMs + 1)
   worker.lastMessageAtMs = clock.monotonicMs()
-  fixture.scheduler.pump()
+  fixture.scheduler.runPass()
   await until(() => sent.some(({ revocation }) => revocation !== undefined))
   assert.equal(sent.at(-1)?.revocation?.reason, 'REVOCATION_REASON_TIMED_OUT')
   await until(() => task().attempts.at(-1)?.outcome === 'TIMED_OUT')

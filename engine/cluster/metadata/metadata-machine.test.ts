@@ -8,7 +8,7 @@ import { Packr } from 'msgpackr'
 import { AuditService } from '#engine/api/audit/audit-service'
 import { EventService } from '#engine/api/events/event-service'
 import { readClusterPause, type PauseInfo, putClusterPause } from '#engine/catalog/cluster-pause'
-import { Holds } from '#engine/catalog/active-pauses'
+import { ActivePauses } from '#engine/catalog/active-pauses'
 import type { ResourceChange } from '#engine/catalog/resource-table'
 import { auditKeptDaysDefault } from '#engine/kernel/config'
 import { createTicker } from '#engine/testing/job-ticker'
@@ -302,8 +302,8 @@ test('an entry is what every version reads: a note without health leaves them', 
 test('a pause that arrives in a snapshot reaches the readers that cache the table', async (t) => {
   const leader = await open(t)
   const { machine, clock } = await open(t)
-  const holds = new Holds({ table: () => machine.resources }, clock)
-  assert.equal(holds.isHeld('default/mail'), false)
+  const pauses = new ActivePauses({ table: () => machine.resources }, clock)
+  assert.equal(pauses.isPaused('default/mail'), false)
   await leader.client.propose(put('mail', 'QUEUE_STATE_PAUSED', 'absent'), call.timeoutMs)
   const cut = await leader.machine.cutSnapshot()
   assert.ok(cut !== undefined)
@@ -311,5 +311,5 @@ test('a pause that arrives in a snapshot reaches the readers that cache the tabl
   await machine.stageSnapshot({ meta, term: meta.term, name: 'a', first: 0, chunks: cut.chunks(0) })
   await cut.close()
   await machine.installSnapshot(meta)
-  assert.equal(holds.isHeld('default/mail'), true)
+  assert.equal(pauses.isPaused('default/mail'), true)
 })

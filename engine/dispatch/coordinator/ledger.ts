@@ -21,7 +21,7 @@ const sweepFrom = 1_000
 /** Above this count, idle buckets that are stored are forgotten too, and read when needed. */
 const cachedMax = 10_000
 /** Each new scope checks this many others, so that unused ones leave faster than new ones come. */
-const sweepStep = 3
+const sweptPerScope = 3
 /** At most this many changed buckets are stored with one answer, beside those of its permits. */
 const changesPerWriteMax = 1_000
 
@@ -328,7 +328,7 @@ export class Ledger {
   }
 
   #sweep(): void {
-    for (let count = 0; count < sweepStep; count += 1) {
+    for (let count = 0; count < sweptPerScope; count += 1) {
       this.#sweepCursor ??= this.#balances.values()
       const balance = this.#sweepCursor.next().value
       if (balance === undefined) this.#sweepCursor = undefined

@@ -15,7 +15,7 @@ export class WaitReports {
   private readonly clock: Clock
   private readonly calls: CallQueue<WorkPlan & { reject: (error: SchedulerError) => void }>
 
-  constructor(options: Pick<LeaderContext, 'handle' | 'clock' | 'pump'>) {
+  constructor(options: Pick<LeaderContext, 'handle' | 'clock' | 'requestPass'>) {
     this.clock = options.clock
     this.calls = new CallQueue(options)
   }

@@ -51,10 +51,10 @@ export class HandshakeWaits implements StartCondition {
   }
 
   get waitingCount(): number {
-    return this.#shard.machine().heldCount(handshakeWaitList)
+    return this.#shard.machine().parkedCount(handshakeWaitList)
   }
 
-  /** Starts a scheduler step. */
+  /** Starts a scheduler pass. */
   begin(nowMs: number): void {
     this.#nowMs = nowMs
     this.#lanes.begin()

@@ -1,6 +1,6 @@
-// Keeps one shard's wait lists for hosts in step with those of the node's other shards, so that a
+// Lets one shard's wait lists for hosts compete with those of the node's other shards, so that a
 // host's free connections go to the most urgent tasks of any shard (TURN-5). Without this, a shard
-// would always take back the permits that its own attempts have just freed.
+// would always take back the admissions that its own attempts have just freed.
 
 import { type Contender, LaneTurns, type LaneSet } from '../slots/lane-turns.ts'
 
@@ -18,9 +18,9 @@ export class HostLanes {
   readonly #turns: HostTurns
   /** This shard's lane sets, keyed by wait list. */
   readonly #places = new Map<string, Place>()
-  /** The number of tasks that this step has released for each target, from any queue. */
+  /** The number of tasks that this pass has released for each target, from any queue. */
   readonly #released = new Map<string, number>()
-  /** Each target's last result of `countAhead` in this step. Its tasks are mostly alike. */
+  /** Each target's last result of `countAhead` in this pass. Its tasks are mostly alike. */
   readonly #ahead = new Map<string, { waitList: string; priority: number; count: number }>()
 
   constructor(shard: Contender, turns: HostTurns) {
@@ -28,7 +28,7 @@ export class HostLanes {
     this.#turns = turns
   }
 
-  /** Starts a scheduler step. */
+  /** Starts a scheduler pass. */
   begin(): void {
     if (this.#ahead.size > 0) this.#ahead.clear()
     if (this.#released.size > 0) this.#released.clear()
@@ -68,7 +68,7 @@ export class HostLanes {
     for (const lane of lanes) machine.releaseHeld(waitList, 1, lane)
     turns.endTurn(laneSet, lanes, nowMs)
     this.#released.set(target, before + lanes.length)
-    return before + lanes.length < room && machine.heldCount(waitList) > 0
+    return before + lanes.length < room && machine.parkedCount(waitList) > 0
   }
 
   leave(waitList: string): void {

@@ -34,7 +34,9 @@ export class HostReports {
       const { reason, untilMs, sinceMs } = wait
       const nextTryMs = untilMs === 0 ? 0 : wallMs + Math.ceil(untilMs - nowMs)
       const openedMs = sinceMs === undefined ? 0 : wallMs - Math.ceil(nowMs - sinceMs)
-      return [{ host, reason, nextTryMs, waiting: machine.heldCount(waitList), sinceMs: openedMs }]
+      return [
+        { host, reason, nextTryMs, waiting: machine.parkedCount(waitList), sinceMs: openedMs },
+      ]
     })
     return mergeHostDelays(delays)
   }
@@ -56,7 +58,7 @@ export class HostReports {
       const { breaker: host, route = '' } = list
       const isSlow = this.#breakers.isSlowerThanRest(host, nowMs, route)
       const slowRoutes = isSlow ? [describeRoute(route)].filter((name) => name !== '') : []
-      const waitingCount = machine.heldCount(waitList)
+      const waitingCount = machine.parkedCount(waitList)
       return [{ ...emptyReceiverStats(idOf(host)), waitingCount, slowRoutes }]
     })
     const open = new Map(this.#breakers.openHosts(nowMs).map(({ host, wait }) => [host, wait]))

@@ -1,6 +1,6 @@
 // Releases the tasks that wait for hosts in one shard. A wait list whose host has no room sleeps
 // until an attempt to that host ends, or until time may have made room.
-//   LIMIT-36. A step visits only the wait lists that are awake, so blocked hosts do not slow it.
+//   LIMIT-36. A pass visits only the wait lists that are awake, so blocked hosts do not slow it.
 
 import { assert } from '#base/assert'
 import { Heap, type HeapItem } from '#base/heap'
@@ -8,8 +8,8 @@ import type { CircuitBreakers } from '#engine/delivery/circuit-breaker'
 import type { Machine, TaskRecord } from '#machine'
 import type { HostLanes } from './host-lanes.ts'
 
-/** The most tasks that a step releases from a wait list because they now belong on another. */
-const refiledPerStepMax = 128
+/** The most tasks that a pass releases from a wait list because they now belong on another. */
+const refiledPerPassMax = 128
 /**
  * A host also gains room when its throttling wears off, its limit is raised or the node becomes
  * less busy. Suspect routes must hear more often that tasks still wait for them.
@@ -71,13 +71,13 @@ export class HostWaitLists {
 
   /**
    * Releases up to `limit` tasks from each wait list, as far as the hosts have room for them.
-   * Returns the time until the next step is needed if no attempt ends, which may be Infinity.
+   * Returns the time until the next pass is needed if no attempt ends, which may be Infinity.
    */
   release(machine: Machine, limit: number, nowMs: number): number {
     while (this.#nextWakeMs <= nowMs) this.#asleep.first()?.wake()
     let inMs = Infinity
     for (const list of this.#awake) {
-      if (machine.heldCount(list.waitList) === 0) this.#remove(list)
+      if (machine.parkedCount(list.waitList) === 0) this.#remove(list)
       else if (this.#releaseFrom(list, machine, limit, nowMs)) inMs = retryMs
     }
     return Math.min(inMs, this.#nextWakeMs - nowMs)
@@ -118,7 +118,7 @@ export class HostWaitLists {
   #refile({ waitList, host, route }: HostList, machine: Machine): boolean {
     let hasRefiled = false
     for (const lane of machine.lanesInUse(waitList)) {
-      for (let count = machine.releasedCount(waitList); count < refiledPerStepMax; count += 1) {
+      for (let count = machine.releasedCount(waitList); count < refiledPerPassMax; count += 1) {
         const task = machine.peekLane(lane, waitList)
         if (task === undefined || this.#findRoute(task, host) === route) break
         machine.releaseHeld(waitList, 1, lane)
@@ -132,7 +132,7 @@ export class HostWaitLists {
     const { host, route } = list
     const isSuspect = this.#breakers.suspectsOf(host) !== undefined
     const periodMs = isSuspect ? recheckMs.suspect : recheckMs.plain
-    // Rounding lets the lists share one step.
+    // Rounding lets the lists share one pass.
     const recheckAtMs = (Math.floor(nowMs / periodMs) + 1) * periodMs
     const probeAtMs = this.#breakers.explainWait(host, nowMs, route)?.untilMs ?? 0
     if (probeAtMs <= nowMs) list.wakeAtMs = recheckAtMs

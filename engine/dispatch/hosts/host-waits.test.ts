@@ -16,7 +16,7 @@ import { buildSoloLeader } from '#engine/testing/solo-leader'
 import type { TaskDefinition, TaskRecord } from '#machine'
 import { ExecutorSession } from '../executors/executor-session.ts'
 import type { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
-import { concurrencyKeys, hostMovesPerStepMax, ResourceQueues } from './resource-queues.ts'
+import { concurrencyKeys, hostMovesPerPassMax, ResourceQueues } from './resource-queues.ts'
 
 const concurrency = 64
 const perHostMax = 4
@@ -123,12 +123,12 @@ async function create(
 const ids = (host: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${host}-${String(i).padStart(4, '0')}`)
 
-/** Steps until nothing happens any more. */
+/** Runs passes until nothing happens any more. */
 async function settle({ scheduler, startedCount, replica, clock }: Fixture): Promise<void> {
   for (let still = 0; still < 5; still += 1) {
     const before = `${startedCount()} ${replica.machine.readyCount}`
     clock.pass(5)
-    scheduler.pump()
+    scheduler.runPass()
     for (let turn = 0; turn < 10; turn += 1) await nextTurn()
     // An entry may be waiting for the disk, which can take any number of turns.
     const isSame = `${startedCount()} ${replica.machine.readyCount}` === before
@@ -328,10 +328,10 @@ test('one step moves a bounded number of tasks aside', async (t) => {
   const fixture = await startHosts(t)
   const { scheduler, replica } = fixture
   await create(fixture, ids('h', 1_000))
-  scheduler.pump()
-  const held = replica.machine.waitLists().map((place) => replica.machine.heldCount(place))
+  scheduler.runPass()
+  const held = replica.machine.waitLists().map((place) => replica.machine.parkedCount(place))
   const moved = held.reduce((sum, count) => sum + count, 0)
-  assert.ok(moved > 0 && moved <= hostMovesPerStepMax + concurrency, `${moved}`)
+  assert.ok(moved > 0 && moved <= hostMovesPerPassMax + concurrency, `${moved}`)
 })
 
 const noBytes = new Uint8Array(0)
@@ -357,13 +357,13 @@ test('fairness keys keep their shares at a busy host (LIMIT-15)', async (t) => {
   const { clock, scheduler, replica } = fixture
   const step = async (): Promise<void> => {
     clock.pass(5)
-    scheduler.pump()
+    scheduler.runPass()
     for (let turn = 0; turn < 20; turn += 1) await nextTurn()
   }
   // The host answers once all of the small set and part of the large set are in wait lists.
   const aside = (): number => {
     const { machine } = replica
-    return machine.waitLists().reduce((sum, place) => sum + machine.heldCount(place), 0)
+    return machine.waitLists().reduce((sum, place) => sum + machine.parkedCount(place), 0)
   }
   while (aside() < 3 * few.length) await step()
   const order: string[] = []
@@ -425,7 +425,7 @@ test('only a success makes room before its result is committed (LIMIT-31)', asyn
   end(fixture, 'bad', 'TIMED_OUT')
   // One entry carries both the results and the next grants.
   fixture.clock.pass(5)
-  fixture.scheduler.pump()
+  fixture.scheduler.runPass()
   while (!fixture.scheduler.isSettled) await nextTurn()
   assert.deepEqual(underWay(fixture, 'good'), ids('good', 2 * perHostMax).slice(perHostMax))
   assert.deepEqual(underWay(fixture, 'bad'), [])
@@ -435,7 +435,7 @@ test('a wait list sleeps until an attempt to its host ends (LIMIT-36)', async (t
   const fixture = await startHosts(t)
   await create(fixture, [...ids('a', 20), ...ids('b', 20)])
   await settle(fixture)
-  fixture.scheduler.pump()
+  fixture.scheduler.runPass()
   assert.equal(fixture.scheduler.waitsForResources, false)
   end(fixture, 'a', 'SUCCEEDED')
   assert.equal(fixture.scheduler.waitsForResources, true)

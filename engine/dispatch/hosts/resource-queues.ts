@@ -1,8 +1,8 @@
 // Holds due tasks back while their host or concurrency key cannot take more attempts. Each such
-// resource has a circuit breaker that hands out permits. A task holds its permit from the planning
-// of its grant until it succeeds or its lease ends, and a task that gets none is moved to the
-// resource's wait list. A shard's leader has one instance for hosts and one for concurrency keys;
-// the code says "host" for both.
+// resource has a circuit breaker that hands out admissions. A task holds its admission from the
+// planning of its grant until it succeeds or its lease ends, and a task that gets none is moved to
+// the resource's wait list. A shard's leader has one instance for hosts and one for concurrency
+// keys; the code says "host" for both.
 //   LIMIT-10. A task waits for its host in that host's own wait list, where it blocks no other
 //       task, and is released once, when the host has room for it.
 //   LIMIT-12. An attempt that its receiver has accepted for asynchronous processing no longer
@@ -17,7 +17,7 @@ import { SlotMap } from '#base/slot-map'
 import type {
   AttemptEnd,
   CircuitBreakers,
-  HostPermit,
+  HostAdmission,
   HostSignal,
   HostWait,
 } from '#engine/delivery/circuit-breaker'
@@ -75,8 +75,8 @@ export const concurrencyKeys: LimitedResource = {
   },
 }
 
-/** One scheduler step's budget for moving tasks to hosts' wait lists. Each move costs a read. */
-export const hostMovesPerStepMax = 32
+/** One scheduler pass's budget for moving tasks to hosts' wait lists. Each move costs a read. */
+export const hostMovesPerPassMax = 32
 /**
  * The budget charged for a move if the host will probably have room soon. Such moves are
  * discouraged, because the task would only be read twice.
@@ -84,7 +84,7 @@ export const hostMovesPerStepMax = 32
 const quickMoveWeight = 8
 /** A move costs one more for every this many responses that its host gave in the last second. */
 const answersPerWeight = 128
-/** The pause after a step that moved tasks of a fast host. An attempt that ends cuts it short. */
+/** The pause after a pass that moved tasks of a fast host. An attempt that ends cuts it short. */
 const quickRestMs = 20
 
 const cachedListsMax = 256
@@ -95,28 +95,28 @@ interface RunningAttempts {
   isExecuting(task: number, token: number): boolean
 }
 
-interface Permit {
+interface Admission {
   readonly key: string
-  readonly permit: HostPermit
+  readonly admission: HostAdmission
   readonly task: number
   /** A former leader has seen that the attempt is over. */
   wasSwept?: boolean
 }
 
-type LeasedPermit = Permit & { readonly token: number }
+type LeasedAdmission = Admission & { readonly token: number }
 
 export class ResourceQueues {
   private readonly of: LimitedResource
   private readonly breakers: CircuitBreakers
   private readonly monotonicMs: () => number
   private readonly onRoom: () => void
-  /** The permits of grants that are planned or proposed, keyed by task key. */
-  private readonly planned = new SlotMap<string, Permit>()
-  private readonly leased = new SlotMap<string, LeasedPermit>()
-  /** All permits that the breakers have given to this shard, whether or not a task has them. */
-  readonly outstanding: Set<HostPermit> = new Set()
+  /** The admissions of grants that are planned or proposed, keyed by task key. */
+  private readonly planned = new SlotMap<string, Admission>()
+  private readonly leased = new SlotMap<string, LeasedAdmission>()
+  /** All admissions that the breakers have given to this shard, whether or not a task has them. */
+  readonly outstanding: Set<HostAdmission> = new Set()
   private hasReturnedTwice = false
-  /** The keys of the tasks in `leased` whose leases have changed since the last step. */
+  /** The keys of the tasks in `leased` whose leases have changed since the last pass. */
   private changedKeys: string[] = []
   /** The machines that report those changes. A replaced one must not be kept in memory. */
   private readonly watched = new WeakSet<Machine>()
@@ -167,19 +167,19 @@ export class ResourceQueues {
   }
 
   /**
-   * Starts a scheduler step by releasing the permits of attempts that have ended, on any node. A
+   * Starts a scheduler pass by releasing the admissions of attempts that have ended, on any node. A
    * new leader that sorts its backlog may move `sortedMax` tasks of slow hosts to wait lists.
    */
   begin(machine: Machine, sortedMax?: number): void {
     this.lists?.lanes.begin()
-    this.sortingCost = sortedMax === undefined ? undefined : hostMovesPerStepMax / sortedMax
+    this.sortingCost = sortedMax === undefined ? undefined : hostMovesPerPassMax / sortedMax
     this.moved = 0
     this.metQuick = false
     this.settleAttempts(machine)
   }
 
-  /** Removes the permits of the attempts that are over, without visiting the others (LIMIT-35). */
-  private takeEnded(machine: Machine): LeasedPermit[] {
+  /** Removes the admissions of ended attempts, without visiting the others (LIMIT-35). */
+  private takeEnded(machine: Machine): LeasedAdmission[] {
     if (!this.watched.has(machine)) {
       // A snapshot replaces the machine, and may end any lease without a report.
       this.watched.add(machine)
@@ -188,7 +188,7 @@ export class ResourceQueues {
         if (this.leased.has(key)) this.changedKeys.push(key)
       })
     }
-    const ended: LeasedPermit[] = []
+    const ended: LeasedAdmission[] = []
     for (const key of this.changedKeys.splice(0)) {
       const leased = this.leased.get(key)
       if (leased === undefined) continue
@@ -204,10 +204,10 @@ export class ResourceQueues {
   private settleAttempts(machine: Machine): void {
     const nowMs = this.monotonicMs()
     const ended = this.takeEnded(machine)
-    for (const { key, permit, task, token } of ended) {
+    for (const { key, admission, task, token } of ended) {
       if (machine.leaseTokenOf(task) === token) {
         // The receiver has responded and continues asynchronously (LIMIT-12).
-        this.leave(permit, 'ANSWERED', nowMs)
+        this.leave(admission, 'ANSWERED', nowMs)
         continue
       }
       const record = machine.readTask(key)
@@ -219,10 +219,10 @@ export class ResourceQueues {
       // a failure would open the breaker of a healthy host, and delay all of its tasks.
       const isReplacedRun = record?.origin !== undefined && record.extra?.isReplaced === true
       const wasAborted = isReplacedRun && signal === 'SILENT'
-      const end = record && attempt && this.describeEnd(permit.host, record, attempt, signal)
-      this.leave(permit, wasAborted ? 'NONE' : signal, nowMs, end)
+      const end = record && attempt && this.describeEnd(admission.host, record, attempt, signal)
+      this.leave(admission, wasAborted ? 'NONE' : signal, nowMs, end)
       if (record && attempt && signal === 'ANSWERED')
-        this.noteResponse(permit.host, record, attempt, nowMs)
+        this.noteResponse(admission.host, record, attempt, nowMs)
     }
     if (this.scanSlowAttempts(machine, nowMs) || ended.length > 0) this.onRoom()
   }
@@ -245,13 +245,13 @@ export class ResourceQueues {
     if (this.of !== hosts || nowMs < this.slowScanAtMs) return false
     this.slowScanAtMs = nowMs + routeLimits.slowMs / 2
     const slow = this.leased.filter(
-      ({ permit }) =>
-        nowMs - permit.atMs >= routeLimits.slowMs && this.breakers.isFull(permit.host),
+      ({ admission }) =>
+        nowMs - admission.atMs >= routeLimits.slowMs && this.breakers.isFull(admission.host),
     )
-    for (const { key, permit } of slow) {
+    for (const { key, admission } of slow) {
       const task = machine.readTask(key)
-      const routes = task && this.listRoutes(task, permit.host)
-      if (routes?.isBroker === false) this.breakers.noteSlowAttempt(permit, routes, nowMs)
+      const routes = task && this.listRoutes(task, admission.host)
+      if (routes?.isBroker === false) this.breakers.noteSlowAttempt(admission, routes, nowMs)
     }
     return slow.length > 0
   }
@@ -259,9 +259,10 @@ export class ResourceQueues {
   /** Makes room for another attempt, because this one has succeeded (LIMIT-31). */
   noteSuccess(key: string, token: number): void {
     const leased = this.leased.get(key)
-    const permit = leased?.token === token ? leased.permit : undefined
+    const admission = leased?.token === token ? leased.admission : undefined
     // A slow route would take its connections back before it is known to be slow (LIMIT-32).
-    if (permit && this.monotonicMs() - permit.atMs < routeLimits.slowMs) this.breakers.free(permit)
+    if (admission && this.monotonicMs() - admission.atMs < routeLimits.slowMs)
+      this.breakers.free(admission)
   }
 
   private hasSuspects(host: string): boolean {
@@ -298,9 +299,9 @@ export class ResourceQueues {
   }
 
   /**
-   * Releases the permits when the leadership ends, and the next leader counts from zero. Attempts
-   * that hold this node's connections keep theirs. Otherwise its other shards would lease tasks
-   * that queue up behind them, and it would never learn which route has hung (LIMIT-33).
+   * Releases the admissions when the leadership ends, and the next leader counts from zero.
+   * Attempts that hold this node's connections keep theirs. Otherwise its other shards would lease
+   * tasks that queue up behind them, and it would never learn which route has hung (LIMIT-33).
    */
   follow(session: RunningAttempts): void {
     const dropped = this.leased.filter(
@@ -321,13 +322,18 @@ export class ResourceQueues {
     }
   }
 
-  private drop({ key, permit }: Permit): void {
-    if (this.leased.get(key)?.permit === permit) this.leased.delete(key)
-    this.leave(permit, 'NONE', this.monotonicMs())
+  private drop({ key, admission }: Admission): void {
+    if (this.leased.get(key)?.admission === admission) this.leased.delete(key)
+    this.leave(admission, 'NONE', this.monotonicMs())
   }
 
-  private leave(permit: HostPermit, signal: HostSignal, nowMs: number, end?: AttemptEnd): void {
-    if (this.outstanding.delete(permit)) this.breakers.leave(permit, signal, nowMs, end)
+  private leave(
+    admission: HostAdmission,
+    signal: HostSignal,
+    nowMs: number,
+    end?: AttemptEnd,
+  ): void {
+    if (this.outstanding.delete(admission)) this.breakers.leave(admission, signal, nowMs, end)
     else this.hasReturnedTwice = true
   }
 
@@ -350,29 +356,29 @@ export class ResourceQueues {
   }
 
   /** Frees the connections that no attempt holds. Call it after `follow`. */
-  returnLostPermits(): void {
-    for (const one of this.leased.filter(({ permit }) => !this.outstanding.has(permit)))
+  returnLostAdmissions(): void {
+    for (const one of this.leased.filter(({ admission }) => !this.outstanding.has(admission)))
       this.drop(one)
     const lost = new Set(this.outstanding)
-    for (const { permit } of this.leased.values()) lost.delete(permit)
-    for (const permit of lost) this.leave(permit, 'NONE', this.monotonicMs())
+    for (const { admission } of this.leased.values()) lost.delete(admission)
+    for (const admission of lost) this.leave(admission, 'NONE', this.monotonicMs())
     this.changedKeys = [...this.leased.keys()]
     this.hasReturnedTwice = false
   }
 
-  /** Whether this step has used up its budget for moving tasks to wait lists. */
+  /** Whether this pass has used up its budget for moving tasks to wait lists. */
   get isOverBudget(): boolean {
-    return this.moved >= hostMovesPerStepMax
+    return this.moved >= hostMovesPerPassMax
   }
 
-  /** The delay before the next step examines the remaining tasks. */
+  /** The delay before the next pass examines the remaining tasks. */
   get restMs(): number {
     return this.metQuick ? quickRestMs : 1
   }
 
   /**
-   * Returns the start condition that holds back tasks whose host is full, and takes a permit for
-   * each task that starts.
+   * Returns the start condition that holds back tasks whose host is full, and takes an admission
+   * for each task that starts.
    */
   condition(machine: () => Machine): StartCondition {
     return {
@@ -411,7 +417,7 @@ export class ResourceQueues {
     return waitList
   }
 
-  /** Releases waiting tasks, and returns the time until the next step is needed, or Infinity. */
+  /** Releases waiting tasks, and returns the time until the next pass is needed, or Infinity. */
   release(machine: Machine, limit: number): number {
     const inMs = this.lists?.release(machine, limit, this.monotonicMs()) ?? Infinity
     const mayTurnSlow = this.of === hosts && this.leased.size > 0
@@ -425,7 +431,7 @@ export class ResourceQueues {
   private wouldOvertake(task: TaskRecord, waitList: string, ready: Machine): boolean {
     const fairnessKey = buildDueExtra(task)?.fairnessKey ?? ''
     if (fairnessKey === '' || ready.wasReleased(task.key)) return false
-    return ready.heldCount(waitList) > 0 || ready.releasedCount(waitList) > 0
+    return ready.parkedCount(waitList) > 0 || ready.releasedCount(waitList) > 0
   }
 
   /**
@@ -446,13 +452,13 @@ export class ResourceQueues {
     const host = this.hostOf(task)
     if (host === '') return
     const route = this.findRoute(task, host)
-    const permit = this.breakers.enter(host, this.monotonicMs(), route)
-    if (permit === undefined) return
-    this.outstanding.add(permit)
-    this.planned.set(task.key, { key: task.key, permit, task: task.number })
+    const admission = this.breakers.enter(host, this.monotonicMs(), route)
+    if (admission === undefined) return
+    this.outstanding.add(admission)
+    this.planned.set(task.key, { key: task.key, admission, task: task.number })
   }
 
-  /** Keeps a running task's permit for the new lease that the planned entry grants (STEAL-6). */
+  /** Keeps a running task's admission for the new lease that the planned entry grants (STEAL-6). */
   carryOver({ key }: TaskRecord): void {
     const leased = this.leased.get(key)
     if (leased === undefined) return
@@ -460,23 +466,23 @@ export class ResourceQueues {
     this.planned.set(key, leased)
   }
 
-  /** Marks the permits of these tasks as used by another node, which has stolen the work. */
+  /** Marks the admissions of these tasks as used by another node, which has stolen the work. */
   markRemote(tasks: readonly TaskRecord[]): void {
     for (const { key } of tasks) {
       const planned = this.planned.get(key)
-      if (planned !== undefined) this.breakers.markRemote(planned.permit)
+      if (planned !== undefined) this.breakers.markRemote(planned.admission)
     }
   }
 
   /**
-   * Called when the entry with the grants was applied or has failed. Releases the permits of tasks
-   * that got no lease.
+   * Called when the entry with the grants was applied or has failed. Releases the admissions of
+   * tasks that got no lease.
    */
   settleGrants(machine: Machine): void {
-    for (const { key, permit, task } of this.planned.values()) {
+    for (const { key, admission, task } of this.planned.values()) {
       const token = machine.leaseTokenOf(task)
-      if (token === undefined) this.leave(permit, 'NONE', this.monotonicMs())
-      else this.leased.set(key, { key, permit, task, token })
+      if (token === undefined) this.leave(admission, 'NONE', this.monotonicMs())
+      else this.leased.set(key, { key, admission, task, token })
     }
     this.planned.clear()
   }
@@ -485,7 +491,7 @@ export class ResourceQueues {
     return (this.lists?.size ?? 0) > 0
   }
 
-  /** Whether a step could find room for waiting tasks now. */
+  /** Whether a pass could find room for waiting tasks now. */
   get mayRelease(): boolean {
     return this.lists?.hasAwake === true
   }

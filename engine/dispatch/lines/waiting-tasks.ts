@@ -217,7 +217,7 @@ export class WaitingTasks {
   }
 
   /** Moves a task that the leader has taken to a wait list, and to its place in its line. */
-  hold(task: TaskRecord, waitList: string): void {
+  park(task: TaskRecord, waitList: string): void {
     const { key, number, nextAttemptAtMs: dueMs, definition } = task
     const { queue, priority, extra } = definition
     const { fairnessKey, weight = 1 } = buildDueExtra(task) ?? {}
@@ -296,7 +296,7 @@ export class WaitingTasks {
     assert(listCount > 0 || this.#lines.size === 0, 'DISPATCH-1: a line lies within a wait list')
     if (!isFull) return
     const keys = [...machine.waitLists('work'), ...machine.waitLists('limit')].flatMap((list) =>
-      machine.listHeld(list),
+      machine.listParked(list),
     )
     const byLine = Map.groupBy(keys, (key) => this.find(key)?.line)
     for (const key of byLine.get(undefined) ?? []) {

@@ -14,7 +14,7 @@ export interface PendingCall<Request, Answer> {
 }
 
 export class CallQueue<Call extends { readonly reject: (error: SchedulerError) => void }> {
-  private readonly options: Pick<LeaderContext, 'handle' | 'clock' | 'pump'>
+  private readonly options: Pick<LeaderContext, 'handle' | 'clock' | 'requestPass'>
   private readonly waiting: { readonly call: Call; readonly timer: Timer }[] = []
 
   constructor(options: CallQueue<Call>['options']) {
@@ -26,7 +26,7 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
   }
 
   add(call: Call, timeoutMs: number): void {
-    const { handle, clock, pump } = this.options
+    const { handle, clock, requestPass } = this.options
     if (!handle.isLeader) return call.reject(buildRedirectError(handle))
     const expire = (): void => {
       this.drop((other) => other === call, `shard ${handle.id} did not process the call in time`)
@@ -34,7 +34,7 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
     this.waiting.push({ call, timer: clock.after(Math.max(0, timeoutMs), expire) })
     // A call may have used up its time while its records were read.
     if (timeoutMs < 0) expire()
-    else pump()
+    else requestPass()
   }
 
   /** Removes a call, by default the oldest. The caller must answer it. */
@@ -60,7 +60,7 @@ export class CallQueue<Call extends { readonly reject: (error: SchedulerError) =
       bytesLeft -= plan.bytes
       plans.push(plan)
     }
-    if (this.size > 0) this.options.pump()
+    if (this.size > 0) this.options.requestPass()
     return plans
   }
 

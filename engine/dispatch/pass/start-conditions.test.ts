@@ -34,11 +34,11 @@ test('LEADER-9: a task held back by a later condition acquires nothing from an e
 
 test('a pause is over also for a namespace or a key whose name looks like another kind', () => {
   const paused = new Set<string>()
-  const holds = {
+  const pauses = {
     pausedScopeOf: () => undefined,
-    isHeld: (waitList: string) => paused.has(waitList),
+    isPaused: (waitList: string) => paused.has(waitList),
   }
-  const conditions = new StartConditions([pauseCondition(holds)])
+  const conditions = new StartConditions([pauseCondition(pauses)])
   const ready = new ReadyLanes()
   const lists = {
     waitLists: ready.waitLists.bind(ready),

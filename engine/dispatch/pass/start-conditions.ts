@@ -1,14 +1,14 @@
 // Start conditions are the checks that a due task must pass before the leader grants its lease. A
-// task that fails one is held in a named wait list until that condition releases it. To add a
+// task that fails one is parked on a wait list until that condition releases it. To add a
 // reason to wait, add a type to machine/dispatch/wait-list.ts, and a condition to the list in
 // grant-planner.ts.
 //   LEADER-9. A task acquires tokens and permits only when no start condition holds it back.
 
-import type { Holds } from '#engine/catalog/active-pauses'
+import type { ActivePauses } from '#engine/catalog/active-pauses'
 import type { Machine, TaskRecord, WaitListType } from '#machine'
 
 export interface StartCondition {
-  /** The wait lists that each step asks `roomAt` about. Events release the others. */
+  /** The wait lists that each pass asks `roomAt` about. Events release the others. */
   readonly types?: readonly WaitListType[]
   /** Returns the task's wait list, or undefined if the task may start. It acquires nothing. */
   readonly waitListFor: (task: TaskRecord, asOfMs: number) => string | undefined
@@ -53,11 +53,13 @@ export class StartConditions {
 }
 
 /** Creates the condition that holds back the tasks of paused namespaces, queues and keys. */
-export function pauseCondition(holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>): StartCondition {
+export function pauseCondition(
+  pauses: Pick<ActivePauses, 'pausedScopeOf' | 'isPaused'>,
+): StartCondition {
   return {
     types: ['pause'],
     waitListFor: ({ key, definition }) =>
-      holds.pausedScopeOf(key, definition.queue, definition.extra?.concurrencyKey),
-    roomAt: (waitList) => (holds.isHeld(waitList) ? 0 : Number.POSITIVE_INFINITY),
+      pauses.pausedScopeOf(key, definition.queue, definition.extra?.concurrencyKey),
+    roomAt: (waitList) => (pauses.isPaused(waitList) ? 0 : Number.POSITIVE_INFINITY),
   }
 }

@@ -1,16 +1,16 @@
-// Tests the order of a step. A failure means that one shard takes the whole dispatch window again
+// Tests the order of a pass. A failure means that one shard takes the whole dispatch window again
 // and again, while the tasks of the others wait.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nextTurn, systemClock } from '#base/clock'
-import { turnMsMax, WakeupScheduler } from './wakeup-scheduler.ts'
+import { yieldAfterMs, WakeupScheduler } from './wakeup-scheduler.ts'
 
 test('the shard that has waited longest goes first', async () => {
   const wakeups = new WakeupScheduler(systemClock, assert.ifError)
   const order: number[] = []
   for (const grantedAtMs of [2, 3, 1]) {
-    wakeups.soon({ grantedAtMs, pump: () => void order.push(grantedAtMs) })
+    wakeups.soon({ grantedAtMs, runPass: () => void order.push(grantedAtMs) })
   }
   await nextTurn(systemClock)
   assert.deepEqual(order, [1, 2, 3])
@@ -23,8 +23,8 @@ test('a long run yields, and reaches every shard before it repeats one', async (
   const order: number[] = []
   const shards = [1, 2, 3, 4].map((grantedAtMs) => ({
     grantedAtMs,
-    pump() {
-      nowMs += turnMsMax / 2
+    runPass() {
+      nowMs += yieldAfterMs / 2
       if (order.push(grantedAtMs) === 1) wakeups.soon(this)
     },
   }))

@@ -1,4 +1,4 @@
-// Runs ("pumps") the leader schedulers of all shards from one loop, when something has changed or a
+// Runs the leader schedulers of all shards from one loop, when something has changed or a
 // task is due. Node's timers fire up to 1 ms early and overflow at 2^31 ms, so a scheduler rechecks
 // the clock when it wakes, and no sleep is longer than `sleepMaxMs`.
 
@@ -7,16 +7,16 @@ import type { Clock, Timer } from '#base/clock'
 export const sleepMaxMs = 1_000
 /**
  * A run that has taken this long continues in the next turn of the event loop. Each shard bounds
- * its own step, but dozens of steps in a row would keep the node from answering its peers.
+ * its own pass, but dozens of passes in a row would keep the node from answering its peers.
  */
-export const turnMsMax = 50
+export const yieldAfterMs = 50
 
-export interface Pumped {
+export interface Scheduler {
   /** The monotonic time at which the scheduler last took executor slots. */
   readonly grantedAtMs: number
   /** False if the replica is not the leader, so that the scheduler has nothing to do. */
   readonly active?: boolean
-  pump(): void
+  runPass(): void
   /** Does the part of a run for which workers are waiting. */
   serveWorkers?(): void
 }
@@ -24,16 +24,16 @@ export interface Pumped {
 export class WakeupScheduler {
   private readonly clock: Clock
   private readonly onError: (error: unknown) => void
-  private readonly due = new Set<Pumped>()
-  /** The schedulers that the current run has yet to pump, in order. */
-  private readonly remaining = new Set<Pumped>()
-  private readonly hurried = new Set<Pumped>()
+  private readonly due = new Set<Scheduler>()
+  /** The schedulers that the current run has yet to visit, in order. */
+  private readonly remaining = new Set<Scheduler>()
+  private readonly hurried = new Set<Scheduler>()
   /** The timer of each sleeping scheduler, with the monotonic time at which it fires. */
-  private readonly alarms = new Map<Pumped, { readonly atMs: number; readonly timer: Timer }>()
+  private readonly alarms = new Map<Scheduler, { readonly atMs: number; readonly timer: Timer }>()
   private scheduled = false
   /** The earliest monotonic time of the next run. */
   private nextMs = Number.NEGATIVE_INFINITY
-  private endStep = (): number => 0
+  private endPass = (): number => 0
   private stopped = false
 
   constructor(clock: Clock, onError: (error: unknown) => void) {
@@ -41,25 +41,25 @@ export class WakeupScheduler {
     this.onError = onError
   }
 
-  remove(pumped: Pumped): void {
-    this.alarms.get(pumped)?.timer.cancel()
-    this.alarms.delete(pumped)
-    this.due.delete(pumped)
-    this.remaining.delete(pumped)
+  remove(scheduler: Scheduler): void {
+    this.alarms.get(scheduler)?.timer.cancel()
+    this.alarms.delete(scheduler)
+    this.due.delete(scheduler)
+    this.remaining.delete(scheduler)
   }
 
-  /** `endStep` is called after each run, and returns the time from its start to the next. */
-  paceBy(endStep: () => number): void {
-    this.endStep = endStep
+  /** `endPass` is called after each run, and returns the time from its start to the next. */
+  paceBy(endPass: () => number): void {
+    this.endPass = endPass
   }
 
   /**
    * Lets a scheduler serve its workers in the next turn of the event loop. A worker's slot is idle
    * while it waits, so its calls form batches only while the previous entry is being committed.
    */
-  hurry(pumped: Pumped): void {
+  hurry(scheduler: Scheduler): void {
     if (this.hurried.size === 0) this.clock.soon(this.serveWorkers)
-    this.hurried.add(pumped)
+    this.hurried.add(scheduler)
   }
 
   private readonly serveWorkers = (): void => {
@@ -67,15 +67,15 @@ export class WakeupScheduler {
     this.hurried.clear()
     if (this.stopped) return
     try {
-      for (const pumped of hurried) pumped.serveWorkers?.()
+      for (const scheduler of hurried) scheduler.serveWorkers?.()
     } catch (error) {
       this.onError(error)
     }
   }
 
   /** Schedules a run of one scheduler. Several calls before that run are merged. */
-  soon(pumped: Pumped): void {
-    this.due.add(pumped)
+  soon(scheduler: Scheduler): void {
+    this.due.add(scheduler)
     if (!this.scheduled && !this.stopped) this.schedule()
   }
 
@@ -87,19 +87,19 @@ export class WakeupScheduler {
   }
 
   /** Runs a scheduler at `wallMs`, or earlier. It must then ask again for any later time. */
-  wakeAt(pumped: Pumped, wallMs: number): void {
+  wakeAt(scheduler: Scheduler, wallMs: number): void {
     if (this.stopped) return
     this.clock.expect?.(wallMs)
     const delayMs = Math.min(Math.max(1, Math.ceil(wallMs - this.clock.wallMs())), sleepMaxMs)
     const atMs = this.clock.monotonicMs() + delayMs
-    const alarm = this.alarms.get(pumped)
+    const alarm = this.alarms.get(scheduler)
     if (alarm !== undefined && alarm.atMs <= atMs) return
     alarm?.timer.cancel()
     const timer = this.clock.after(delayMs, () => {
-      this.alarms.delete(pumped)
-      if (pumped.active !== false) this.soon(pumped)
+      this.alarms.delete(scheduler)
+      if (scheduler.active !== false) this.soon(scheduler)
     })
-    this.alarms.set(pumped, { atMs, timer })
+    this.alarms.set(scheduler, { atMs, timer })
   }
 
   stop(): void {
@@ -111,25 +111,25 @@ export class WakeupScheduler {
     // Run the shard that has waited longest first. When slots are scarce it takes them all, and is
     // last in the next run.
     const due = [...this.due].sort((a, b) => a.grantedAtMs - b.grantedAtMs)
-    for (const pumped of due) this.remaining.add(pumped)
+    for (const scheduler of due) this.remaining.add(scheduler)
     this.due.clear()
     this.continueRun(this.clock.monotonicMs())
   }
 
   private continueRun(beganMs: number): void {
     if (this.stopped) return
-    const untilMs = this.clock.monotonicMs() + turnMsMax
+    const untilMs = this.clock.monotonicMs() + yieldAfterMs
     try {
-      for (const pumped of this.remaining) {
+      for (const scheduler of this.remaining) {
         if (this.clock.monotonicMs() >= untilMs)
           return this.clock.soon(() => this.continueRun(beganMs))
-        this.remaining.delete(pumped)
-        pumped.pump()
+        this.remaining.delete(scheduler)
+        scheduler.runPass()
       }
     } catch (error) {
       this.onError(error)
     }
-    this.nextMs = beganMs + this.endStep()
+    this.nextMs = beganMs + this.endPass()
     this.scheduled = false
     if (this.due.size > 0) this.schedule()
   }

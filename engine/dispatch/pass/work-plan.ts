@@ -15,7 +15,7 @@ export interface LeaderContext {
   readonly machine: () => Machine
   readonly clock: Clock
   /** Runs the leader scheduler soon. */
-  readonly pump: () => void
+  readonly requestPass: () => void
   /** Runs the leader scheduler at this time. */
   readonly wakeAt: (wallMs: number) => void
 }

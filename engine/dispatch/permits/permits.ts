@@ -14,7 +14,7 @@ import type { RaftGroupId } from '#base/brand'
 import { type Clock, type Timer, waitAtMost } from '#base/clock'
 import { isWaiting, type Machine, namespaceOf, type TaskRecord, waitListKey } from '#machine'
 import type { TaskLine, WaitingTask, WaitingTasks } from '../lines/waiting-tasks.ts'
-import { AskPacer } from './permit-request-window.ts'
+import { PermitRequestWindow } from './permit-request-window.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import { LineDemand, type Permit } from './line-demand.ts'
 import {
@@ -41,8 +41,12 @@ import { type WaitCount, WaitCounts } from './wait-counts.ts'
 const expiryCheckMs = 25
 /** A lease that is given back within this time gets its whole tokens back. */
 const fullRefundMs = 250
-/** On a saturated node, each of sixteen shards gets a turn within this time. */
-const turnMsMax = 5_000
+/**
+ * A shard stops renewing the permits of a priority that has started nothing for this long. Lower
+ * values make a saturated node request the same permits again. Higher ones let a stuck shard keep a
+ * customer's slot from other nodes.
+ */
+const permitRenewalIdleMsMax = 5_000
 
 export interface PermitsOptions {
   readonly shard: RaftGroupId
@@ -56,7 +60,7 @@ export interface PermitsOptions {
   readonly homeOf: (namespace: string) => RaftGroupId
   readonly send: (home: RaftGroupId, report: PermitReport) => Promise<PermitAnswer>
   /** Runs the leader scheduler soon. */
-  readonly pump: () => void
+  readonly requestPass: () => void
 }
 
 /** Some tasks of one line that a limit holds back. */
@@ -70,7 +74,7 @@ type Link = CoordinatorLink<LineDemand>
 
 /** An instance serves one leadership of the shard. */
 export class Permits {
-  readonly pacer: AskPacer = new AskPacer()
+  readonly requestWindow: PermitRequestWindow = new PermitRequestWindow()
   readonly #options: PermitsOptions
   readonly #links = new Map<RaftGroupId, Link>()
   readonly #demands = new Map<TaskLine, LineDemand>()
@@ -301,7 +305,7 @@ export class Permits {
   }
 
   #takeAnswer(link: Link, { grants, dismissed, blockers, urgentKeys = [] }: PermitAnswer): void {
-    this.pacer.noteAnswer()
+    this.requestWindow.noteAnswer()
     for (const grant of grants) this.#takeGrant(link, grant)
     if (urgentKeys.length > 0) this.#stopRenewals(new Map(urgentKeys))
     for (const [id, blocker] of blockers) {
@@ -347,13 +351,13 @@ export class Permits {
 
   /** Makes one webhook or message of the line ready for each of its permits. */
   #releaseOffered({ line, offered }: LineDemand): void {
-    const { waiting, pump } = this.#options
+    const { waiting, requestPass } = this.#options
     for (const permit of offered.splice(0, line.tasks.size)) {
       const key = waiting.releaseFirst(line)
       if (key === undefined) this.#giveBack(permit)
       else this.#assign(permit, key)
     }
-    pump()
+    requestPass()
   }
 
   /** Returns whether the permit is valid, after renewing it if that is needed (LIMIT-37). */
@@ -363,7 +367,7 @@ export class Permits {
     if (key === undefined || nowMs >= renewableUntilMs) return false
     // If such tasks have stopped starting here, another node or priority may need the permit.
     const spentAtMs = this.#spentAtMs[demand.line.priority] ?? -Infinity
-    if (nowMs - spentAtMs > turnMsMax) return false
+    if (nowMs - spentAtMs > permitRenewalIdleMsMax) return false
     const { machine } = this.#options
     const task = machine.heldAt(key) === undefined ? machine.readTask(key) : undefined
     if (task === undefined || !isWaiting(task) || task.nextAttemptAtMs > machine.clockMs)
@@ -413,7 +417,7 @@ export class Permits {
     if (task === undefined) return
     const isForWorker = task.definition.extra?.handler !== undefined
     if (isForWorker) machine.putBackReady(key)
-    else waiting.hold(task, waitListKey({ type: 'limit', scope: queue }))
+    else waiting.park(task, waitListKey({ type: 'limit', scope: queue }))
   }
 
   /** Queues a refused line. A limit that is not its key's would refuse its whole set too. */

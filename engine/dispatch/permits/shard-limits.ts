@@ -54,7 +54,7 @@ export interface ShardLimitsOptions {
   readonly clock: Clock
   readonly machine: () => Machine
   /** Runs the leader scheduler soon. */
-  readonly pump: () => void
+  readonly requestPass: () => void
   readonly buckets?: BucketStore
   readonly onGiveUp?: CoordinatorOptions['onGiveUp']
   readonly call: <N extends keyof LimitCalls>(
@@ -70,7 +70,12 @@ const callShardTimeoutMs = 500
 
 /** How many tasks follow one that got a permit, and then found a pause or a failing host. */
 const followersMax = 100
-/** While more tasks of a queue wait with permits, a task that goes to ask gives them its turn. */
+/**
+ * Tasks that come back with a permit share one place in the ready lane's rotation, while tasks
+ * without one have a place for each host. With a hundred busy hosts, permits would be requested far
+ * faster than they are used, and would expire. So while more permits than this are unused, each new
+ * request also lets one permit holder start.
+ */
 const permitHoldersMax = 128
 
 interface Leadership {
@@ -102,7 +107,7 @@ export class ShardLimits {
     return this.#leadership?.permits
   }
 
-  /** Called before each step of a leader that has applied all earlier entries. */
+  /** Called before each pass of a leader that has applied all earlier entries. */
   begin(term: number): void {
     const current = this.#leadership
     const allowsPermits = this.#options.allowsPermits()
@@ -163,38 +168,36 @@ export class ShardLimits {
   }
 
   /** Moves a taken task to a wait list. `isHostBusy` tells whether it only lacks a connection. */
-  hold(task: TaskRecord, waitList: string, isHostBusy: () => boolean): void {
+  park(task: TaskRecord, waitList: string, isHostBusy: () => boolean): void {
     const { key } = task
     const line = this.permits?.findLine(key)
     // Such a task keeps its permit and its place. If it had to ask again for each free
     // connection, a task without limits would always take that connection meanwhile.
     const keepsPermit = line !== undefined && isHostBusy()
     if (!keepsPermit) this.permits?.release(key)
-    if (isWaitList(waitList, 'limit')) return this.#holdInLine(task, waitList)
-    // A paced task has had its turn at the host, and lost the connection while it asked. Its
+    if (isWaitList(waitList, 'limit')) return this.#parkInLine(task, waitList)
+    // A task of a limited key had its turn at the host, and lost the connection while it asked. Its
     // permit would expire if it had to wait for the turns of thousands of keys again.
-    const place = line?.isEmpty === true && this.#isPaced(line) ? 'apart' : 'byAge'
+    const place = line?.isEmpty === true && this.#usesRequestWindow(line) ? 'apart' : 'byAge'
     this.#options.machine().holdReady(key, waitList, keepsPermit ? place : undefined)
     if (line === undefined || keepsPermit) return
     // The rest of the line is held back too, and should not need a permit each to find that out.
     for (let i = 0; i < followersMax; i += 1) this.waiting.releaseFirst(line)
   }
 
-  #holdInLine(task: TaskRecord, waitList: string): void {
+  #parkInLine(task: TaskRecord, waitList: string): void {
     const machine = this.#options.machine()
     const from = machine.releasedFrom(task.key)
-    this.waiting.hold(task, waitList)
+    this.waiting.park(task, waitList)
     const line = this.waiting.find(task.key)?.line
-    if (line?.memberCount !== 1 || !this.#isPaced(line)) return
-    this.permits?.pacer.noteNewLine()
-    // Tasks come to ask from their queue, from schedules and from hosts' wait lists, which all have
-    // turns. Those that return with permits share a single turn, so they would pile up.
+    if (line?.memberCount !== 1 || !this.#usesRequestWindow(line)) return
+    this.permits?.requestWindow.noteNewLine()
     if (machine.releasedCount(waitList) > permitHoldersMax)
-      machine.passTurn(waitList, line.priority, from)
+      machine.prioritizePermitHolder(waitList, line.priority, from)
   }
 
   /** Returns whether only the line's own key limits it (LIMIT-34). */
-  #isPaced(line: TaskLine): boolean {
+  #usesRequestWindow(line: TaskLine): boolean {
     return hasOnlyKeyLimit(line, this.view.scopesOfLine(line))
   }
 
@@ -214,7 +217,7 @@ export class ShardLimits {
   }
 
   #lead(term: number, allowsPermits: boolean): void {
-    const { shard, shardCount, view, clock, machine, pump, call } = this.#options
+    const { shard, shardCount, view, clock, machine, requestPass, call } = this.#options
     const homes = new Map<string, RaftGroupId>()
     const homeOf = (namespace: string): RaftGroupId => {
       if (!allowsPermits) return shard
@@ -227,7 +230,7 @@ export class ShardLimits {
       term,
       view,
       clock,
-      pump,
+      requestPass,
       homeOf,
       machine: machine(),
       waiting: this.waiting,

@@ -116,7 +116,7 @@ export class LaneTurns {
     let count = 0
     for (const laneSet of this.laneSets) {
       const sinceMs = laneSet.sinceMs.get(lane) ?? Infinity
-      // The lane sets of one shard are served in the same step, so they can take strict turns.
+      // The lane sets of one shard are served in the same pass, so they can take strict turns.
       const isDue = laneSet.shard === own?.shard || nowMs - sinceMs >= patienceMs
       if (isDue && sinceMs < ownMs) count += sizeOf(laneSet, lane)
     }

@@ -14,7 +14,7 @@ const burstMs = 100
  * The scheduler waits until about this many attempts may start, because a small batch costs nearly
  * as much as a large one.
  */
-const startsPerStep = 200
+const startsPerPass = 200
 
 export class SlowStart {
   private readonly clock: Clock
@@ -74,12 +74,12 @@ export class SlowStart {
   }
 
   /**
-   * Called after a step of the scheduler loop. Returns the milliseconds to wait before the next
-   * step, or 0 if nothing was held back.
+   * Called after a pass of the scheduler loop. Returns the milliseconds to wait before the next
+   * pass, or 0 if nothing was held back.
    */
-  endStep(): number {
+  endPass(): number {
     const { isHeld } = this
     this.isHeld = false
-    return isHeld ? Math.min(burstMs, (startsPerStep * 1_000) / this.rate) : 0
+    return isHeld ? Math.min(burstMs, (startsPerPass * 1_000) / this.rate) : 0
   }
 }

@@ -54,7 +54,7 @@ export class ArchiveWait implements StartCondition {
     return this.slots.size > 0
   }
 
-  /** Drops the slots whose longest wait is over. Called before each scheduler step. */
+  /** Drops the slots whose longest wait is over. Called before each scheduler pass. */
   expire(asOfMs: number): void {
     for (const [name, { untilMs }] of this.slots) if (untilMs <= asOfMs) this.slots.delete(name)
   }

@@ -7,7 +7,7 @@ import { type Machine, parseWaitList, qualifyQueue, type TaskRecord, waitListKey
 import type { StartCondition } from '../pass/start-conditions.ts'
 import { formatLineScope, type WaitingTasks } from '../lines/waiting-tasks.ts'
 
-/** The node counts its lines only at each tick, so a step must not add many. */
+/** The node counts its lines only at each tick, so a pass must not add many. */
 const releasedMax = 64
 
 export class Overflow implements StartCondition {
@@ -35,7 +35,7 @@ export class Overflow implements StartCondition {
     const waitList = waitListKey({ type: 'overflow', scope })
     if (machine.releasedFrom(key) === waitList) return undefined
     // A task must not pass the earlier ones of its line, which may be on the list.
-    const isInUse = machine.heldCount(waitList) + machine.releasedCount(waitList) > 0
+    const isInUse = machine.parkedCount(waitList) + machine.releasedCount(waitList) > 0
     return isInUse || this.#countFreeLines(scope) <= 0 ? waitList : undefined
   }
 

@@ -1,7 +1,7 @@
 // Reserves the waiting tasks that one lease call of a gateway asks for. The gateway has compared
 // the offers of all shards, so its orders say which priority and fairness key each task comes from.
 
-import type { Holds } from '#engine/catalog/active-pauses'
+import type { ActivePauses } from '#engine/catalog/active-pauses'
 import { isTooLateToStart, joinKey, type Machine, type RecordLoader, type Turns } from '#machine'
 import type { ShardLimits } from '../permits/shard-limits.ts'
 import type { MissedStarts } from './missed-starts.ts'
@@ -18,7 +18,7 @@ export interface TaskPickerOptions {
   readonly machine: Machine
   readonly rows?: RecordLoader | undefined
   readonly limits: Pick<ShardLimits, 'waiting' | 'permits'>
-  readonly holds: Pick<Holds, 'pausedScopeOf'>
+  readonly pauses: Pick<ActivePauses, 'pausedScopeOf'>
   readonly starts: Pick<MissedStarts, 'note'>
   readonly unreadable: UnreadableTasks
   /** The shard's own turns, for the gateways before 0.8.0, which leave the choice to it. */
@@ -56,7 +56,7 @@ export class TaskPicker {
   }
 
   #reserveOne(order: WorkOrder, pick: WorkPick | undefined): WaitingTask | undefined {
-    const { machine, limits, holds, unreadable, asOfMs } = this.#options
+    const { machine, limits, pauses, unreadable, asOfMs } = this.#options
     for (; !this.isCut; this.#lookCount += 1) {
       const head = pick === undefined ? this.#chooseHead(order) : this.#findHead(order, pick)
       // Each handler's set keeps its own turns, and the key may have an older task in another.
@@ -73,7 +73,7 @@ export class TaskPicker {
         limits.waiting.remove(task.id)
         continue
       }
-      const paused = holds.pausedScopeOf(task.key, task.line.queueId, task.line.concurrencyKey)
+      const paused = pauses.pausedScopeOf(task.key, task.line.queueId, task.line.concurrencyKey)
       if (paused !== undefined) {
         if (machine.takeTask(task.key, asOfMs)) machine.holdReady(task.key, paused)
         continue

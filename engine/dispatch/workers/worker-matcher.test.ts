@@ -103,7 +103,7 @@ test('a worker that puts a task off may have its attempts reset', async (t) => {
   await createWork(shard, 'a', { retry })
   const again = async (): Promise<TaskRecord> => {
     clock.pass(5_000)
-    scheduler.pump()
+    scheduler.runPass()
     await matcher.await({ interests, leases: [], after: undefined, waitMs: 5_000 })
     return await leased(shard, 'a')
   }

@@ -4,7 +4,7 @@
 // scheduler's next log entry. Nothing in this file is durable: a new leader starts empty.
 //   LEADER-6. A gateway sees a task only after its grant is committed and applied here (LEADER-2).
 
-import type { Holds } from '#engine/catalog/active-pauses'
+import type { ActivePauses } from '#engine/catalog/active-pauses'
 import { overloaded } from '#engine/kernel/errors'
 import { commandToFields } from '#engine/shard/codec/command-codec'
 import type { RowCache } from '#engine/shard/row-cache'
@@ -53,18 +53,18 @@ import { planTouch } from './worker-updates.ts'
 export const workLimits = {
   /** The approximate size limit for the tasks in one response. The last task may exceed it. */
   answerBytesMax: 4 << 20,
-  /** The maximum number of tasks that one step moves aside behind those that it finds held back. */
-  holdsPerStepMax: 1_000,
+  /** The maximum number of tasks that one pass parks behind those that it finds held back. */
+  parkedPerPassMax: 1_000,
   /** The maximum number of calls that wait for an entry. Beyond it, gateways are refused. */
   callsWaitingMax: 10_000,
   /** The approximate size limit for the reports in one log entry. */
   reportBytesPerEntryMax: 1 << 20,
-  /** A poll fails if it needs a step of the scheduler, and that does not come in this time. */
-  stepWaitMsMax: 2_000,
+  /** A poll fails if it needs a pass of the scheduler, and that does not come in this time. */
+  passWaitMsMax: 2_000,
 } as const
 
 export interface WorkerMatcherOptions extends LeaderContext {
-  readonly holds: Pick<Holds, 'pausedScopeOf' | 'isHeld'>
+  readonly pauses: Pick<ActivePauses, 'pausedScopeOf' | 'isPaused'>
   readonly limits: ShardLimits
   readonly rows?: () => RowCache
   /**
@@ -90,12 +90,12 @@ export class WorkerMatcher {
   private readonly options: WorkerMatcherOptions
   private readonly leases: CallQueue<LeaseCall>
   private readonly touches: CallQueue<TouchCall>
-  /** The calls that wait until the next step has sorted the due tasks into their lines. */
-  private readonly steps: CallQueue<PendingCall<undefined, void>>
+  /** The calls that wait until the next pass has sorted the due tasks into their lines. */
+  private readonly passWaiters: CallQueue<PendingCall<undefined, void>>
   private readonly turns = new Turns()
-  /** The approved time of the last step, or 0 before the first step of this leadership. */
+  /** The approved time of the last pass, or 0 before the first pass of this leadership. */
   private asOfMs = 0
-  private holdsLeft = 0
+  private parksLeft = 0
   private readonly starts: MissedStarts
   private readonly timeouts: AttemptTimeouts
   private readonly conditions: StartConditions
@@ -110,25 +110,25 @@ export class WorkerMatcher {
     this.options = options
     this.leases = new CallQueue(options)
     this.touches = new CallQueue(options)
-    this.steps = new CallQueue(options)
+    this.passWaiters = new CallQueue(options)
     this.announcer = new WorkAnnouncer(options)
     this.starts = new MissedStarts(options)
     this.timeouts = new AttemptTimeouts(options)
     this.unreadable = new UnreadableTasks((key) => this.options.machine().readTask(key))
-    const { holds, limits, keys, machine } = options
+    const { pauses, limits, keys, machine } = options
     const ofKeys = keys === undefined ? [] : [keys.condition(machine)]
-    this.conditions = new StartConditions([pauseCondition(holds), ...ofKeys, limits.condition])
+    this.conditions = new StartConditions([pauseCondition(pauses), ...ofKeys, limits.condition])
   }
 
   // ---- called by the leader scheduler
 
-  /** True once the scheduler has taken a step in this leadership. */
-  get hasStepped(): boolean {
+  /** True once the scheduler has run a pass in this leadership. */
+  get hasHadPass(): boolean {
     return this.asOfMs !== 0
   }
 
   get hasCalls(): boolean {
-    return this.leases.size + this.touches.size + this.steps.size > 0
+    return this.leases.size + this.touches.size + this.passWaiters.size > 0
   }
 
   get isAwaited(): boolean {
@@ -153,18 +153,18 @@ export class WorkerMatcher {
   follow(): void {
     this.leases.follow()
     this.touches.follow()
-    this.steps.follow()
+    this.passWaiters.follow()
     this.asOfMs = 0
     this.unreadable.clear()
     this.announcer.finishPolls()
   }
 
   /** Lets a due task wait for a worker. Its limits are checked later, when a worker wants it. */
-  hold(task: TaskRecord): void {
+  park(task: TaskRecord): void {
     const { queue, priority, extra } = task.definition
     const list = { queue: siblingKey(task.key, queue), handler: extra?.handler ?? '', priority }
     this.starts.note(task)
-    this.options.limits.waiting.hold(task, waitListKey({ type: 'work', ...list }))
+    this.options.limits.waiting.park(task, waitListKey({ type: 'work', ...list }))
   }
 
   /** Notifies gateways that these sessions have lost leases. */
@@ -174,7 +174,7 @@ export class WorkerMatcher {
 
   plan(asOfMs: number): WorkPlan | undefined {
     this.asOfMs = asOfMs
-    if (this.steps.size > 0) for (const { resolve } of this.steps.takeAll()) resolve()
+    if (this.passWaiters.size > 0) for (const { resolve } of this.passWaiters.takeAll()) resolve()
     const missed = this.starts.plan(asOfMs)
     const touches = this.touches.plan(workLimits.reportBytesPerEntryMax, (call) =>
       this.planTouch(call, asOfMs),
@@ -186,13 +186,13 @@ export class WorkerMatcher {
   // ---- called by gateways
 
   async lease(request: LeaseWorkRequest, timeoutMs: number): Promise<LeaseWorkAnswer> {
-    const { machine, limits, holds } = this.options
+    const { machine, limits, pauses } = this.options
     const { announcer, unreadable, turns } = this
     const { orders, interests = [] } = request
     if (this.asOfMs === 0 || orders.some(({ picks }) => picks === undefined))
-      await this.enqueue(this.steps, undefined, timeoutMs)
+      await this.enqueue(this.passWaiters, undefined, timeoutMs)
     const bytesMax = Math.min(request.bytesMax ?? Infinity, workLimits.answerBytesMax)
-    const parts = { machine: machine(), limits, holds, unreadable, turns, starts: this.starts }
+    const parts = { machine: machine(), limits, pauses, unreadable, turns, starts: this.starts }
     const rows = this.options.rows?.()
     const picker = new TaskPicker({ ...parts, rows, asOfMs: this.asOfMs, bytesMax })
     announcer.isPassingOver = true
@@ -232,7 +232,7 @@ export class WorkerMatcher {
     const { handle } = this.options
     if (!handle.isLeader) throw buildRedirectError(handle)
     if (this.asOfMs === 0 || request.waitMs === 0)
-      await this.enqueue(this.steps, undefined, workLimits.stepWaitMsMax)
+      await this.enqueue(this.passWaiters, undefined, workLimits.passWaitMsMax)
     return await this.announcer.await(request)
   }
 
@@ -285,7 +285,7 @@ export class WorkerMatcher {
 
   private planLeases(asOfMs: number): WorkPlan[] {
     if (this.leases.size === 0) return []
-    this.holdsLeft = workLimits.holdsPerStepMax
+    this.parksLeft = workLimits.parkedPerPassMax
     return this.leases.plan(tasksPerLeaseMax * itemBytes, (call) => this.planLease(call, asOfMs))
   }
 
@@ -332,14 +332,14 @@ export class WorkerMatcher {
     const { waiting, permits } = this.options.limits
     const machine = this.options.machine()
     const task = waiting.find(key) === reserved ? machine.takeTask(key, asOfMs) : undefined
-    if (task !== undefined && isTooLateToStart(task, asOfMs, machine.level)) this.hold(task)
+    if (task !== undefined && isTooLateToStart(task, asOfMs, machine.level)) this.park(task)
     else if (task !== undefined) {
       const waitList = this.conditions.admit(task, asOfMs)
       if (waitList === undefined) return task
-      if (isWaitList(waitList, 'limit')) this.hold(task)
+      if (isWaitList(waitList, 'limit')) this.park(task)
       else {
         machine.holdReady(key, waitList)
-        this.holdLine(line, waitList, asOfMs)
+        this.parkLine(line, waitList, asOfMs)
       }
     }
     permits?.release(key)
@@ -347,10 +347,10 @@ export class WorkerMatcher {
   }
 
   /** A pause or a throttled key applies to a whole line, so no worker need try its other tasks. */
-  private holdLine(line: TaskLine, waitList: string, asOfMs: number): void {
+  private parkLine(line: TaskLine, waitList: string, asOfMs: number): void {
     const machine = this.options.machine()
-    for (let next = line.tasks.first(); next && this.holdsLeft > 0; next = line.tasks.first()) {
-      this.holdsLeft -= 1
+    for (let next = line.tasks.first(); next && this.parksLeft > 0; next = line.tasks.first()) {
+      this.parksLeft -= 1
       if (machine.takeTask(next.key, asOfMs)) machine.holdReady(next.key, waitList)
     }
   }

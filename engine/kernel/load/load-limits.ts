@@ -5,7 +5,7 @@ export const loadLimits = {
   busy: 0.45,
   /** The dispatch window aims at this. A fuller thread would mostly add queueing for calls. */
   windowAim: 0.53,
-  /** Steps grow apart beyond this utilization, and producers are slowed only near it. */
+  /** Passes grow apart beyond this utilization, and producers are slowed only near it. */
   saturated: 0.7,
   /** From this utilization on, slow writes are blamed on the thread, and not on the disk. */
   blamed: 0.8,
@@ -22,15 +22,15 @@ export const loadLimits = {
   calmMs: 10_000,
 
   /**
-   * The time between two steps of the schedulers. It lets the tasks of all shards share one log
+   * The time between two passes of the schedulers. It lets the tasks of all shards share one log
    * write. Without it, at 1,000 tasks a second, each cost two writes and 1,900 µs of CPU.
    */
-  stepMs: 5,
-  /** Steps are at least this far apart in a peak, because larger entries cost less per task. */
-  peakStepMs: 15,
-  /** The longest step. A batch also leaves the dispatch window after it, committed or not. */
+  passIntervalMs: 5,
+  /** Passes are at least this far apart in a peak, because larger entries cost less per task. */
+  peakPassIntervalMs: 15,
+  /** The longest interval. A batch also leaves the dispatch window after it, committed or not. */
   batchMsMax: 250,
-  /** The most by which the dispatch window, a step or the producers' wait grows at once. */
+  /** The most by which the dispatch window, that interval or the producers' wait grows at once. */
   growth: 1.5,
 
   /** A slice of upkeep should take about this long. */

@@ -78,10 +78,12 @@ test('PEAK-8: upkeep rises gradually after a peak, unless the flushes are near t
 })
 
 test('steps grow apart while a peak saturates the thread', () => {
-  const { stepMs, peakStepMs, batchMsMax } = loadLimits
-  const steps = [0.3, 0.6, 1].map((utilization) => measure({ seconds: 20, utilization }).stepMs)
-  assert.deepEqual(steps, [stepMs, peakStepMs, batchMsMax])
-  assert.equal(measure({ seconds: 20, createdBatches: 16 }).stepMs, 50, 'PEAK-4')
+  const { passIntervalMs, peakPassIntervalMs, batchMsMax } = loadLimits
+  const steps = [0.3, 0.6, 1].map(
+    (utilization) => measure({ seconds: 20, utilization }).passIntervalMs,
+  )
+  assert.deepEqual(steps, [passIntervalMs, peakPassIntervalMs, batchMsMax])
+  assert.equal(measure({ seconds: 20, createdBatches: 16 }).passIntervalMs, 50, 'PEAK-4')
 })
 
 test('PEAK-5: removals stop in a peak, and keep pace with finishing tasks if it lasts', () => {

@@ -47,8 +47,8 @@ export class LoadMeter {
     time: 0,
   }
   isPeak = false
-  /** The time between two steps of the schedulers. In a peak it grows until calls have room. */
-  stepMs: number = loadLimits.stepMs
+  /** The time between two passes of the schedulers. In a peak it grows until calls have room. */
+  passIntervalMs: number = loadLimits.passIntervalMs
   readonly #clock: Clock
   #sampledAtMs: number
   #calmAtMs = Number.NEGATIVE_INFINITY
@@ -92,9 +92,9 @@ export class LoadMeter {
     this.debts.flushes = Math.min(1, flushes)
     this.debts.entries = Math.min(1, entries)
     if (!this.#isCalm && this.utilization >= saturated) this.#overloadedUntilMs = nowMs + calmMs
-    this.stepMs = this.isPeak
-      ? this.#scaleStep(utilization, createdBatches / elapsedMs)
-      : loadLimits.stepMs
+    this.passIntervalMs = this.isPeak
+      ? this.#scalePassInterval(utilization, createdBatches / elapsedMs)
+      : loadLimits.passIntervalMs
   }
 
   /**
@@ -114,12 +114,12 @@ export class LoadMeter {
     this.#cpu = { atMs: nowMs, usedMs }
   }
 
-  #scaleStep(utilization: number, createdBatchesPerMs: number): number {
-    const { peakStepMs, batchMsMax, saturated, growth } = loadLimits
+  #scalePassInterval(utilization: number, createdBatchesPerMs: number): number {
+    const { peakPassIntervalMs, batchMsMax, saturated, growth } = loadLimits
     const excess = Math.max(-1, (utilization - saturated) / (1 - saturated))
-    // Each batch that clients create brings a step of its own (PEAK-4).
+    // Each batch that clients create brings a pass of its own (PEAK-4).
     const longestMs = 1 / (1 / batchMsMax + createdBatchesPerMs)
-    return Math.max(Math.min(this.stepMs * growth ** excess, longestMs), peakStepMs)
+    return Math.max(Math.min(this.passIntervalMs * growth ** excess, longestMs), peakPassIntervalMs)
   }
 
   /** How near the postponed work is to any of its bounds, from 0 to 1. */

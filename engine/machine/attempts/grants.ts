@@ -12,7 +12,7 @@ import { isRuleActive } from '../level.ts'
 import { limits } from '../limits.ts'
 import { failIfInDoubt, noteIfSleptThroughLostPeriod } from '../tasks/lost-period.ts'
 import { cancelIfFailureIsOver } from '../tasks/outdated-failures.ts'
-import { isOutOfTurn } from '../dispatch/ordering-waits.ts'
+import { isBlockedByOrder } from '../dispatch/ordering-waits.ts'
 import { requeue } from '../dispatch/queue-assignment.ts'
 import type { SessionRecord, TaskRecord } from '../records/records.ts'
 import { findLiveSession } from './sessions.ts'
@@ -59,7 +59,7 @@ function tryGrant(
     expireTask(state, task)
     return false
   }
-  if (isOutOfTurn(state, task, state.clockMs)) return false
+  if (isBlockedByOrder(state, task, state.clockMs)) return false
   const token = state.appliedIndex
   const lastToken = task.attempts.at(-1)?.token ?? 0
   // The task's previous attempt was granted and ended within this same entry. A second grant would

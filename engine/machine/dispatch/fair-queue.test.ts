@@ -37,12 +37,12 @@ test('a queue with many keys gets as much as one with one, and as tasks that nam
 test('a passed turn goes to a released task, and lapses once there is none', () => {
   const lanes = new ReadyLanes()
   const release = (key: string): void => {
-    lanes.park(key, 'limit|n/q', { lane: 0, share: noShare })
+    lanes.addParked(key, 'limit|n/q', { lane: 0, share: noShare })
     lanes.releaseKey(key)
   }
   for (const key of ['a', 'b', 'c']) lanes.add(key, 0, share('n/q', ''))
   for (const key of ['x', 'y']) release(key)
-  for (let at = 0; at < 3; at += 1) lanes.passTurn('limit|n/q', 0)
+  for (let at = 0; at < 3; at += 1) lanes.prioritizePermitHolder('limit|n/q', 0)
   assert.deepEqual([lanes.peek(0), lanes.take(0), lanes.take(0)], ['x', 'x', 'y'])
   release('z')
   assert.deepEqual([lanes.take(0), lanes.take(0), lanes.take(0)], ['a', 'z', 'b'])

@@ -12,8 +12,8 @@
 import { assert } from '#base/assert'
 import { isKnownStale } from '../timers/clock.ts'
 import type { DueRow } from '../machine.ts'
-import { enqueueInOrder, holdForTurn, isOutOfTurn } from './ordering-waits.ts'
-import { enqueue, enqueueTask, computeHeldPosition, requeue } from './queue-assignment.ts'
+import { enqueueInOrder, holdForTurn, isBlockedByOrder } from './ordering-waits.ts'
+import { enqueue, enqueueTask, computeParkedPosition, requeue } from './queue-assignment.ts'
 import type { TaskRecord } from '../records/records.ts'
 import type { ScheduleRecord } from '../records/schedule-records.ts'
 import type { State } from '../state.ts'
@@ -160,7 +160,7 @@ function takeFromLane(
       // A stale timer with the task's old priority or target put it into the wrong lane.
       state.ready.forget(key)
       enqueueTask(state.ready, task)
-    } else if (isOutOfTurn(state, task, asOfMs)) {
+    } else if (isBlockedByOrder(state, task, asOfMs)) {
       holdForTurn(state, task)
     } else {
       taken.push(task)
@@ -225,23 +225,23 @@ export function holdReady(
 ): void {
   const task = state.tasks.read(key)
   if (task === undefined) return state.ready.forget(key)
-  const position = computeHeldPosition(task)
+  const position = computeParkedPosition(task)
   if (place === 'apart') {
     const share = { ...position.share, among: buildApartGroupName(position.share.among) }
-    return state.ready.hold(key, waitList, { ...position, share })
+    return state.ready.park(key, waitList, { ...position, share })
   }
   const first = place === 'byAge' ? peekLane(state, position.lane, waitList) : undefined
   const isFirst =
     first !== undefined &&
     (task.nextAttemptAtMs - first.nextAttemptAtMs || task.number - first.number) < 0
-  state.ready.hold(key, waitList, isFirst ? { ...position, isFirst } : position)
+  state.ready.park(key, waitList, isFirst ? { ...position, isFirst } : position)
 }
 
 export function takeTask(state: State, key: string, asOfMs: number): TaskRecord | undefined {
   if (!state.ready.takeKey(key)) return undefined
   const task = state.tasks.read(key)
   if (task === undefined || !mayStart(state, task, asOfMs)) dropHint(state, key, task, asOfMs)
-  else if (isOutOfTurn(state, task, asOfMs)) holdForTurn(state, task)
+  else if (isBlockedByOrder(state, task, asOfMs)) holdForTurn(state, task)
   else return task
   return undefined
 }
@@ -330,9 +330,9 @@ export function audit(state: State, isFull: boolean): void {
   state.ready.checkInvariants()
   const [lost] = listLostTasks(state)
   assert(lost === undefined, 'DISPATCH-1: a due task is queued', () => lost?.key)
-  for (const key of state.ready.listHeld(orderWaitList)) {
+  for (const key of state.ready.listParked(orderWaitList)) {
     const task = state.tasks.readMemory(key)
-    const isBlocked = task === undefined || isOutOfTurn(state, task, state.order.lastDueMs)
+    const isBlocked = task === undefined || isBlockedByOrder(state, task, state.order.lastDueMs)
     assert(
       isBlocked,
       'DISPATCH-3: a task waits for its ordering key only behind another',

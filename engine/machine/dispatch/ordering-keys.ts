@@ -41,7 +41,7 @@ export class Order {
   remove(row: DueRow): void {
     const id = this.#find(row)
     if (id === noId) return
-    const keyId = this.#orderingKeys.find(row.extra?.turn?.among ?? '')
+    const keyId = this.#orderingKeys.find(row.extra?.turn?.orderingKey ?? '')
     const root = this.#sets.remove(this.#roots.get(keyId), id)
     this.#roots.set(keyId, root)
     if (root === noId) this.#orderingKeys.delete(keyId)
@@ -75,8 +75,8 @@ export class Order {
   }
 
   /** Returns the key of the first task that waits ahead of this one. */
-  findAhead({ among, atMs }: Turn, number: number, clockMs: number): string | undefined {
-    for (const id of this.#list(among)) {
+  findAhead({ orderingKey, atMs }: Turn, number: number, clockMs: number): string | undefined {
+    for (const id of this.#list(orderingKey)) {
       if (this.#sets.compare(id, atMs, number) >= 0) return undefined
       if (this.#blocksOthers(id, clockMs)) return this.#taskKeys.get(id)
     }
@@ -84,8 +84,8 @@ export class Order {
   }
 
   /** Lists the keys of the waiting tasks in order, up to the first that blocks those behind it. */
-  *listUnblocked(among: string, clockMs: number): Generator<string> {
-    for (const id of this.#list(among)) {
+  *listUnblocked(orderingKey: string, clockMs: number): Generator<string> {
+    for (const id of this.#list(orderingKey)) {
       yield defined(this.#taskKeys.get(id), 'a listed task has a key')
       if (this.#blocksOthers(id, clockMs)) return
     }
@@ -96,23 +96,23 @@ export class Order {
     return this.#isBetween.get(id) === 1 || this.#dueMs.get(id) <= clockMs
   }
 
-  *#list(among: string): Generator<number> {
-    const root = this.#rootOf(among)
+  *#list(orderingKey: string): Generator<number> {
+    const root = this.#rootOf(orderingKey)
     for (let id = this.#sets.first(root); id !== noId; id = this.#sets.next(root, id)) yield id
   }
 
-  #rootOf(among: string): number {
-    return this.#roots.get(this.#orderingKeys.find(among))
+  #rootOf(orderingKey: string): number {
+    return this.#roots.get(this.#orderingKeys.find(orderingKey))
   }
 
   #find({ extra, number }: DueRow): number {
     if (extra?.turn === undefined) return noId
-    const id = this.#sets.findFrom(this.#rootOf(extra.turn.among), extra.turn.atMs, number)
+    const id = this.#sets.findFrom(this.#rootOf(extra.turn.orderingKey), extra.turn.atMs, number)
     return this.#sets.numbers.get(id) === number ? id : noId
   }
 
-  #insert({ key, number }: DueRow, { among, atMs }: Turn): number {
-    const [id, keyId] = [this.#ids.take(), this.#orderingKeys.add(among)]
+  #insert({ key, number }: DueRow, { orderingKey, atMs }: Turn): number {
+    const [id, keyId] = [this.#ids.take(), this.#orderingKeys.add(orderingKey)]
     this.#taskKeys.set(id, key)
     this.#sets.times.set(id, atMs)
     this.#sets.numbers.set(id, number)

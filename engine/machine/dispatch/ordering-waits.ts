@@ -5,7 +5,7 @@
 import type { LeaseIndex } from '../attempts/leases.ts'
 import type { DueRow } from '../machine.ts'
 import type { Order } from './ordering-keys.ts'
-import { buildShare, enqueue, computeHeldPosition } from './queue-assignment.ts'
+import { buildShare, enqueue, computeParkedPosition } from './queue-assignment.ts'
 import type { ReadyLanes } from './ready.ts'
 import type { TaskRecord } from '../records/records.ts'
 import { buildDueExtra, timerOfTask } from '../tasks/task-rules.ts'
@@ -41,19 +41,21 @@ export function restoreHolder(state: QueueState, task: TaskRecord): void {
  * A grant is checked against the shard clock, even if that is ahead of `asOfMs`. A leader that
  * judged otherwise would propose the refused grant again and again.
  */
-export function isOutOfTurn(state: QueueState, task: TaskRecord, asOfMs: number): boolean {
+export function isBlockedByOrder(state: QueueState, task: TaskRecord, asOfMs: number): boolean {
   if (task.definition.extra?.orderingKey === undefined) return false
   const turn = buildDueExtra(task)?.turn
   if (turn === undefined) return false
   const clockMs = Math.max(asOfMs, state.clockMs)
-  return state.leases.countAt(turn.among) > 0 || state.order.isBehind(turn, task.number, clockMs)
+  return (
+    state.leases.countAt(turn.orderingKey) > 0 || state.order.isBehind(turn, task.number, clockMs)
+  )
 }
 
 /** Returns the key of the task that blocks this one, so that users can be shown why it waits. */
 export function findTaskAhead(state: QueueState, task: TaskRecord): string | undefined {
   const turn = buildDueExtra(task)?.turn
   if (turn === undefined) return undefined
-  const underWay = state.leases.firstAt(turn.among)
+  const underWay = state.leases.firstAt(turn.orderingKey)
   return underWay ?? state.order.findAhead(turn, task.number, state.clockMs)
 }
 
@@ -71,10 +73,10 @@ export function enqueueInOrder(
   }
   // The timer is stale: the task has a different timer now, or none.
   if (!state.order.has(row)) return
-  const isFree = state.leases.countAt(turn.among) === 0
+  const isFree = state.leases.countAt(turn.orderingKey) === 0
   if (isFree && !state.order.isBehind(turn, row.number, asOfMs)) enqueue(state.ready, row, queue)
   else {
-    state.ready.park(row.key, orderWaitList, {
+    state.ready.addParked(row.key, orderWaitList, {
       lane: row.priority,
       share: buildShare(queue, row.extra),
     })
@@ -84,7 +86,7 @@ export function enqueueInOrder(
 
 /** Parks a task that the leader took from the ready queue and then found to be blocked. */
 export function holdForTurn(state: QueueState, task: TaskRecord): void {
-  state.ready.hold(task.key, orderWaitList, computeHeldPosition(task))
+  state.ready.park(task.key, orderWaitList, computeParkedPosition(task))
   state.order.lastDueMs = Math.max(state.order.lastDueMs, task.nextAttemptAtMs)
 }
 
@@ -92,9 +94,9 @@ export function holdForTurn(state: QueueState, task: TaskRecord): void {
  * Wakes the next task of the ordering key `among` if it may start now. Call this after any task
  * with that key has changed.
  */
-export function wakeNext(state: QueueState, among: string | undefined): void {
-  if (among === undefined || state.leases.countAt(among) > 0) return
-  for (const key of state.order.listUnblocked(among, state.clockMs)) {
+export function wakeNext(state: QueueState, orderingKey: string | undefined): void {
+  if (orderingKey === undefined || state.leases.countAt(orderingKey) > 0) return
+  for (const key of state.order.listUnblocked(orderingKey, state.clockMs)) {
     if (state.ready.waitListOf(key) === orderWaitList) return state.ready.releaseKey(key)
   }
 }

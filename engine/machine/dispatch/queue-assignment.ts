@@ -13,16 +13,16 @@ export function enqueue(ready: ReadyLanes, row: DueRow, among: string): void {
 }
 
 export function enqueueTask(ready: ReadyLanes, task: TaskRecord): void {
-  ready.add(task.key, laneOf(task.definition), computeHeldPosition(task).share)
+  ready.add(task.key, laneOf(task.definition), computeParkedPosition(task).share)
 }
 
 /** Puts a task that the leader had taken back ahead of the others with its fairness key. */
 export function requeue(ready: ReadyLanes, task: TaskRecord): void {
-  ready.putBack(task.key, laneOf(task.definition), computeHeldPosition(task).share)
+  ready.putBack(task.key, laneOf(task.definition), computeParkedPosition(task).share)
 }
 
 /** Computes a task's position on a wait list, where jobs too have a lane for each priority. */
-export function computeHeldPosition(task: TaskRecord): QueuePosition {
+export function computeParkedPosition(task: TaskRecord): QueuePosition {
   const { key, definition } = task
   const share = buildShare(qualifyQueue(key, definition.queue), buildDueExtra(task))
   return { lane: definition.priority, share, home: laneOf(definition) }

@@ -1,14 +1,15 @@
 // Queues the keys of all due tasks, in about 90 bytes each. A lane is the fair queue of one
 // priority. A key is "ready" while it waits in a ready lane, "taken" while the leader is deciding
-// on it or proposing its lease, and "held" while it is on a wait list. A wait list has lanes of its
-// own, and contains the tasks that one pause, limit or missing worker holds back.
+// on it or proposing its lease, and "parked" while it is on a wait list. A wait list has lanes of
+// its own, and contains the tasks that one pause, limit or missing worker holds back.
 //
 // Keys are only hints, so the caller checks each taken key against its record. A Raft follower
 // never takes keys. They leave its lanes when their grant is applied.
-//   READY-1. A key is in at most one of the sets ready, taken and held.
-//   READY-2. Every ready or held key has an entry in a lane.
+//   READY-1. A key is in at most one of the sets ready, taken and parked.
+//   READY-2. Every ready or parked key has an entry in a lane.
 //   READY-3. A key that leaves the lanes leaves nothing behind.
-//   READY-4. A held key is on one wait list, and returns when it is released or its record changes.
+//   READY-4. A parked key is on one wait list, and returns when it is released or its record
+//       changes.
 
 import { assert, defined } from '#base/assert'
 import { noId, NumberColumn } from '#base/compact/columns'
@@ -27,7 +28,7 @@ import {
 export interface QueuePosition {
   readonly lane: number
   readonly share: Share
-  /** The ready lane to which a held key returns. It defaults to `lane`. */
+  /** The ready lane to which a parked key returns. It defaults to `lane`. */
   readonly home?: number
   /** Whether the key goes ahead of the others with its fairness key. */
   readonly isFirst?: boolean
@@ -37,7 +38,7 @@ export interface QueuePosition {
 const promotedShare: Share = { among: '', key: 'promoted', weight: 1 }
 
 export class ReadyLanes {
-  /** Each ready or held key has an id. It gets a new one whenever it moves. */
+  /** Each ready or parked key has an id. It gets a new one whenever it moves. */
   readonly ids: KeyTable = new KeyTable()
   readonly storage: LaneStorage = new LaneStorage()
   /** The number of ready keys. */
@@ -49,13 +50,13 @@ export class ReadyLanes {
   readonly #taken = new Map<string, string>()
   readonly #waitLists = new Map<string, Lanes>()
   readonly #namesByType: Partial<Record<WaitListType, Set<string>>> = {}
-  /** The `home` lane of each held key. */
+  /** The `home` lane of each parked key. */
   readonly #homes = new NumberColumn()
-  #heldCount = 0
-  /** A key that was held without being taken first. The next audit reports it. */
+  #parkedCount = 0
+  /** A key that was parked without being taken first. The next audit reports it. */
   #strayKey: string | undefined
   /** Called with the id of each key that leaves a wait list. */
-  onUnhold: (id: number) => void = () => {}
+  onUnpark: (id: number) => void = () => {}
   /** Called for each task's timer that is taken from the timing wheel. */
   onCollect: ((key: string, dueMs: number) => void) | undefined
 
@@ -63,7 +64,7 @@ export class ReadyLanes {
     return this.ids.find(key) !== noId || this.#taken.has(key)
   }
 
-  /** Adds a key to a ready lane, unless it is already ready, taken or held. */
+  /** Adds a key to a ready lane, unless it is already ready, taken or parked. */
   add(key: string, lane: number, share: Share = noShare, isFirst = false): void {
     if (this.has(key)) return
     this.#lanes.queue(lane).add(this.ids.add(key), share, isFirst)
@@ -134,13 +135,13 @@ export class ReadyLanes {
   }
 
   /** Moves a taken key to the wait list `name`. */
-  hold(key: string, name: string, { lane, share, home = lane, isFirst }: QueuePosition): void {
+  park(key: string, name: string, { lane, share, home = lane, isFirst }: QueuePosition): void {
     const origin = this.releasedFrom(key)
     if (!this.#taken.delete(key)) {
       this.#strayKey = key
       this.leave(key)
     }
-    this.#heldCount += 1
+    this.#parkedCount += 1
     let waitList = this.#waitLists.get(name)
     if (waitList === undefined) {
       waitList = new Lanes(name, this.storage)
@@ -151,18 +152,18 @@ export class ReadyLanes {
     // Keep the origin, so that the key still counts as released when a worker pulls it.
     const among = atWork && origin !== '' ? buildReleasedGroupName(origin) : share.among
     // Jobs take their turns in their lines.
-    const heldAs = atWork ? { ...noShare, among } : share
+    const parkedAs = atWork ? { ...noShare, among } : share
     const id = this.ids.add(key)
     // A key that returns to the same wait list has waited longest, so it goes first.
-    waitList.queue(lane).add(id, heldAs, isFirst || origin === name)
+    waitList.queue(lane).add(id, parkedAs, isFirst || origin === name)
     this.#homes.set(id, home)
   }
 
   /** Puts a key that is not queued yet directly on a wait list. */
-  park(key: string, name: string, position: QueuePosition): void {
+  addParked(key: string, name: string, position: QueuePosition): void {
     if (this.has(key)) return
     this.#taken.set(key, '')
-    this.hold(key, name, position)
+    this.park(key, name, position)
   }
 
   /** The wait list that holds a key, if any. */
@@ -179,7 +180,7 @@ export class ReadyLanes {
     return this.#namesOf(type).size
   }
 
-  listHeld(waitList: string): string[] {
+  listParked(waitList: string): string[] {
     return (this.#waitLists.get(waitList)?.listAll() ?? []).map((id) => this.ids.keyOf(id))
   }
 
@@ -190,10 +191,10 @@ export class ReadyLanes {
   /**
    * Counts the keys on a wait list, optionally only those of the group `among` (`namespace/queue`).
    */
-  heldCount(waitList: string, among?: string): number {
-    const held = this.#waitLists.get(waitList)
-    if (held === undefined || among === undefined) return held?.size ?? 0
-    return held.sizeOf(among) + held.sizeOf(buildApartGroupName(among))
+  parkedCount(waitList: string, among?: string): number {
+    const parked = this.#waitLists.get(waitList)
+    if (parked === undefined || among === undefined) return parked?.size ?? 0
+    return parked.sizeOf(among) + parked.sizeOf(buildApartGroupName(among))
   }
 
   /** Counts the keys that were released from a wait list and are still in the ready lanes. */
@@ -206,7 +207,7 @@ export class ReadyLanes {
    * that of a host's wait list, another queue gets one too. Otherwise a queue with a hundred busy
    * hosts would start a hundred tasks for each task of the others.
    */
-  passTurn(waitList: string, lane: number, from = ''): void {
+  prioritizePermitHolder(waitList: string, lane: number, from = ''): void {
     const ready = this.#lanes.queue(lane)
     const group = buildReleasedGroupName(waitList)
     if (isWaitList(from, 'host')) ready.addExtraTurnBeside(parseQueueOfGroup(group))
@@ -223,7 +224,7 @@ export class ReadyLanes {
     return limit
   }
 
-  /** Moves a key from its wait list to the ready lanes, if it is held. */
+  /** Moves a key from its wait list to the ready lanes, if it is parked. */
   releaseKey(key: string): void {
     const waitList = this.waitListOf(key)
     if (waitList === undefined) return
@@ -235,7 +236,7 @@ export class ReadyLanes {
     this.add(key, home, { among, key: name, weight })
   }
 
-  /** Takes a held or ready key; returns whether it was either. */
+  /** Takes a parked or ready key; returns whether it was either. */
   takeKey(key: string): boolean {
     const id = this.ids.find(key)
     if (id === noId) return false
@@ -245,10 +246,10 @@ export class ReadyLanes {
   }
 
   /** Removes a key from its wait list; returns whether it was on one. */
-  unhold(key: string): boolean {
-    const isHeld = this.waitListOf(key) !== undefined
-    if (isHeld) this.leave(key)
-    return isHeld
+  unpark(key: string): boolean {
+    const isParked = this.waitListOf(key) !== undefined
+    if (isParked) this.leave(key)
+    return isParked
   }
 
   /** Dequeues a key that will be added again, perhaps to another lane. A taken key stays taken. */
@@ -263,7 +264,7 @@ export class ReadyLanes {
     this.leave(key)
   }
 
-  /** Moves all held keys to the front of their ready lanes, and returns the taken keys. */
+  /** Moves all parked keys to the front of their ready lanes, and returns the taken keys. */
   reset(): string[] {
     for (const waitList of this.#waitLists.values()) {
       for (const id of waitList.listAll().reverse()) {
@@ -273,15 +274,19 @@ export class ReadyLanes {
       }
     }
     this.size = this.#lanes.size
-    this.#heldCount = 0
+    this.#parkedCount = 0
     this.#strayKey = undefined
     return [...this.#taken.keys()].reverse()
   }
 
   audit(): void {
-    assert(this.#strayKey === undefined, 'READY-1: only a taken key is held', () => this.#strayKey)
+    assert(
+      this.#strayKey === undefined,
+      'READY-1: only a taken key is parked',
+      () => this.#strayKey,
+    )
     assert(this.#taken.size === 0, 'DISPATCH-1: a pass leases or returns the tasks that it takes')
-    assert(this.size + this.#heldCount === this.ids.size, 'DISPATCH-1: a key is ready or held')
+    assert(this.size + this.#parkedCount === this.ids.size, 'DISPATCH-1: a key is ready or parked')
   }
 
   checkInvariants(): void {
@@ -296,7 +301,7 @@ export class ReadyLanes {
       assert(waitList.size > 0, 'READY-4: an empty wait list is removed', () => name)
       count += waitList.size
     }
-    assert(count === this.ids.size, 'READY-3: only a ready or held key has an id')
+    assert(count === this.ids.size, 'READY-3: only a ready or parked key has an id')
   }
 
   #lanesOf(name: string): Lanes | undefined {
@@ -315,12 +320,12 @@ export class ReadyLanes {
     this.ids.delete(id)
     if (lane.waitList === '') this.size -= 1
     else {
-      this.#heldCount -= 1
-      if (lane.size === 0 && this.heldCount(lane.waitList) === 0) {
+      this.#parkedCount -= 1
+      if (lane.size === 0 && this.parkedCount(lane.waitList) === 0) {
         this.#waitLists.delete(lane.waitList)
         this.#namesOf(waitListTypeOf(lane.waitList)).delete(lane.waitList)
       }
-      this.onUnhold(id)
+      this.onUnpark(id)
     }
     return place
   }

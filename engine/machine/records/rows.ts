@@ -45,7 +45,7 @@ export interface DueExtra {
 /** A task's position among the tasks with the same ordering key. */
 export interface Turn {
   /** The ordering key, qualified by its namespace and queue. */
-  readonly among: string
+  readonly orderingKey: string
   /** The sort key: the task's `fireAtMs`, which retries do not change. */
   readonly atMs: number
   /**

@@ -264,9 +264,10 @@ export function buildDueExtra(task: TaskRecord): DueExtra | undefined {
   if (extra === undefined) return undefined
   const { fairness, concurrencyKey = '' } = extra
   const { key: fairnessKey, weight } = fairness ?? { key: concurrencyKey, weight: 1 }
-  const among = qualifyOrderingKey(task)
-  if (among === undefined) return fairnessKey === '' ? undefined : { queue, fairnessKey, weight }
-  const turn = { among, atMs, isBetween: task.state === 'RETRYING' }
+  const orderingKey = qualifyOrderingKey(task)
+  if (orderingKey === undefined)
+    return fairnessKey === '' ? undefined : { queue, fairnessKey, weight }
+  const turn = { orderingKey, atMs, isBetween: task.state === 'RETRYING' }
   return { queue, fairnessKey, weight, turn }
 }
 
@@ -348,6 +349,6 @@ function isSameExtra(a: DueExtra | undefined, b: DueExtra | undefined): boolean 
   if (a.queue !== b.queue || a.fairnessKey !== b.fairnessKey || a.weight !== b.weight) return false
   const [own, other] = [a.turn, b.turn]
   if (own === undefined || other === undefined) return own === other
-  if (own.among !== other.among || own.atMs !== other.atMs) return false
+  if (own.orderingKey !== other.orderingKey || own.atMs !== other.atMs) return false
   return own.isBetween === other.isBetween
 }

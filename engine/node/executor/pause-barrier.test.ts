@@ -30,7 +30,7 @@ test('PAUSE-1, PAUSE-2, PAUSE-3: a node confirms a pause only when it is on disk
   const pass = (): Promise<unknown> => pauseBarrier(node, 60_000).then(() => done.push('passed'))
   await createWork(shard, 'a')
   log.hold()
-  scheduler.pump()
+  scheduler.runPass()
   assert.ok(!scheduler.isSettled, 'its clock moves')
   const planned = pass()
   await turns()

@@ -38,7 +38,7 @@ const spec = encodeSpec({
 const unheld = {
   stopsSchedules: false,
   pausedScopeOf: () => undefined,
-  isHeld: () => false,
+  isPaused: () => false,
   nextEndMs: Number.POSITIVE_INFINITY,
 }
 const success: AttemptReport = {
@@ -107,12 +107,12 @@ async function start(t: TestContext): Promise<Fixture> {
   const shard = await startSoloShard(t)
   const { clock, handle, replica, proposer, store } = shard
   const own = new HeldExecutor(0)
-  const pump = (): void => void setImmediate(() => scheduler.pump())
+  const requestPass = (): void => void setImmediate(() => scheduler.runPass())
   const stealing = new WorkStealingSource({
     handle,
     machine: () => replica.machine,
     clock,
-    pump,
+    requestPass,
     isFull: () => own.room <= 0,
   })
   const scheduler: LeaderScheduler = buildSoloLeader({
@@ -121,7 +121,7 @@ async function start(t: TestContext): Promise<Fixture> {
     proposer,
     clock,
     stealing,
-    holds: unheld,
+    pauses: unheld,
     session: new ExecutorSession({
       group: soloRaftGroup,
       sessionId: leaderSession,
@@ -135,7 +135,7 @@ async function start(t: TestContext): Promise<Fixture> {
     slots: { reserve: (wanted) => Math.min(wanted, own.room), release: () => {} },
     currentSession: (node) => (node === soloNode ? leaderSession : otherSession),
   })
-  replica.bind(handle, pump)
+  replica.bind(handle, requestPass)
   scheduler.lead(replica.appliedTerm)
   const local = new LocalShard({ handle, replica, proposer, store, clock, stealing })
   const router = new Router({
@@ -283,7 +283,7 @@ test('LEADER-10: the backoff of a remote failure starts at its report', async (t
 
 test('a queued report is refused when its deadline passes or the leader steps down', async (t) => {
   const { handle, clock } = await startSoloShard(t)
-  const reports = new WaitReports({ handle, clock, pump: () => {} })
+  const reports = new WaitReports({ handle, clock, requestPass: () => {} })
   const told = (deadlineMs: number): Promise<string | undefined> =>
     new Promise((resolve) =>
       reports.propose([], { bytes: 1, deadlineMs }, (error) => resolve(error?.code)),
@@ -478,7 +478,7 @@ function sourceOf(
     machine: () => replica.machine,
     clock,
     isFull: () => isFull,
-    pump: () => {},
+    requestPass: () => {},
   })
   const order = async (nodeId: number, count: number): Promise<number | string> => {
     const session = { sessionId: nodeId + 4, nodeId, ttlMs, isInDoubt: false }

@@ -2,7 +2,7 @@
 // gauges of the tasks in the shards that this node leads.
 
 import { nextTurn } from '#base/clock'
-import { Holds } from '#engine/catalog/active-pauses'
+import { ActivePauses } from '#engine/catalog/active-pauses'
 import { ResourceView } from '#engine/catalog/resource-view'
 import type { DueNow } from '#engine/scheduler/shard-queries'
 import {
@@ -44,9 +44,9 @@ export async function addQueueMetrics(page: MetricsPage, node: NodeParts): Promi
   const series = node.shards.counters.series(existing, node.clock.monotonicMs())
   addCounters(page, series)
   addStored(page, node, [...series.keys()])
-  const holds = new Holds({ table: () => node.resources.table }, node.quorumBoundedClock)
+  const pauses = new ActivePauses({ table: () => node.resources.table }, node.quorumBoundedClock)
   const isPaused = (name: string): boolean =>
-    holds.pausedScopeOf(name, splitKey(name).id) !== undefined
+    pauses.pausedScopeOf(name, splitKey(name).id) !== undefined
   const due = await addDue(page, node, isPaused)
   page.gauge(
     'schedd_queue_paused',

@@ -1,9 +1,9 @@
 // Connects one replica to its Raft group, to its leader scheduler, and to what all shards share.
-// The scheduler is driven from here: each entry that a leader applies calls `pump`, which asks the
-// node's dispatch loop for a step.
+// The scheduler is driven from here: each entry that a leader applies calls `requestPass`, which
+// asks the node's dispatch loop for a pass.
 
 import { nodeOf } from '#base/brand'
-import type { Holds } from '#engine/catalog/active-pauses'
+import type { ActivePauses } from '#engine/catalog/active-pauses'
 import type { ResourceView } from '#engine/catalog/resource-view'
 import { RetentionCounts } from '#engine/catalog/retention-counts'
 import type { NodeHistory } from '#engine/shard/history/node-history'
@@ -12,7 +12,7 @@ import { LeaderScheduler } from '#engine/scheduler/leader-scheduler'
 import { LocalShard } from '#engine/scheduler/local-shard'
 import { Proposer } from '#engine/scheduler/proposer'
 import { type ScheduleCache, createTimeSources } from '#engine/scheduler/schedules/schedule-times'
-import { chooseStepGapMsMax } from '#engine/scheduler/stall-watch'
+import { choosePassGapMsMax } from '#engine/scheduler/stall-watch'
 import { WorkStealingSource } from '#engine/dispatch/executors/work-stealing'
 import { WorkerMatcher, type WorkerMatcherOptions } from '#engine/dispatch/workers/worker-matcher'
 import type { ShardReplica } from '#engine/shard/replica'
@@ -38,7 +38,7 @@ interface SharedParts {
   readonly executing: NodeExecutor
   readonly leases: LeaseUpkeep
   readonly limits: NodeLimits
-  readonly holds: Holds
+  readonly pauses: ActivePauses
   readonly queues: ResourceView
   readonly schedules: ScheduleCache
   readonly slotTurns: LaneTurns
@@ -59,7 +59,7 @@ export function assembleShard(
   const { node, dispatch } = shared
   const { clock, store } = node
   const raftGroup = replica.group
-  const pump = (): void => dispatch.wake(scheduler)
+  const requestPass = (): void => dispatch.wake(scheduler)
   const wakeAt = (wallMs: number): void => node.wakeups.wakeAt(scheduler, wallMs)
   const countTerm = shared.counters.watch(replica)
   const handle = node.host.addRaftGroup({
@@ -79,14 +79,14 @@ export function assembleShard(
       else scheduler.follow()
       node.emit({ type: 'leader', group: raftGroup, leading, term })
       if (leading) node.metadata.recordLeader(raftGroup, term)
-      pump()
+      requestPass()
     },
   })
   const proposer = createProposer(shared, handle, replica)
   const session = shared.executing.sessionWith(raftGroup)
-  const limits = shared.limits.createShardLimits(raftGroup, replica, proposer, pump)
+  const limits = shared.limits.createShardLimits(raftGroup, replica, proposer, requestPass)
   const { hosts, keys } = shared.limits.createResourceQueues(raftGroup)
-  const sources = createWorkSources(shared, handle, replica, { pump, wakeAt, limits, keys })
+  const sources = createWorkSources(shared, handle, replica, { requestPass, wakeAt, limits, keys })
   const scheduler = new LeaderScheduler({
     ...sources,
     handle,
@@ -99,7 +99,7 @@ export function assembleShard(
     slotTurns: shared.slotTurns,
     scheduleSteps: dispatch.scheduleWindow.createSlots(),
     currentSession: (peer) => node.peers.sessionOf(peer),
-    holds: shared.holds,
+    pauses: shared.pauses,
     limits,
     hosts,
     keys,
@@ -107,7 +107,7 @@ export function assembleShard(
     archive: node.archiver.ofRaftGroup(raftGroup),
     agingMsOf: shared.agingMsOf,
     clusterLevel: node.level,
-    stepGapMsMax: chooseStepGapMsMax(clock),
+    passGapMsMax: choosePassGapMsMax(clock),
     schedules: shared.schedules,
     allowsOwedRuns: () => node.allows('owedRuns'),
     warn: node.warn,
@@ -118,7 +118,7 @@ export function assembleShard(
     },
     wakeAt,
   })
-  replica.bind(handle, () => scheduler.active && pump())
+  replica.bind(handle, () => scheduler.active && requestPass())
   listenTo(shared, replica, handle, sources.work)
   const local = new LocalShard({
     handle,
@@ -136,7 +136,7 @@ export function assembleShard(
     hostRateOf: (host) => shared.limits.connections.estimateRateMax(host),
     nodeId: node.self,
     bounds: new RetentionCounts(shared.queues),
-    reasons: shared.limits.createWaitReasons(replica, limits, hosts),
+    reasons: shared.limits.createWaitSources(replica, limits, hosts),
   })
   return { local, scheduler, session, limits, ...sources }
 }
@@ -197,7 +197,7 @@ function createWorkSources(
   shared: SharedParts,
   handle: RaftGroupHandle,
   replica: ShardReplica,
-  of: Pick<WorkerMatcherOptions, 'pump' | 'wakeAt' | 'limits' | 'keys'>,
+  of: Pick<WorkerMatcherOptions, 'requestPass' | 'wakeAt' | 'limits' | 'keys'>,
 ): { readonly work: WorkerMatcher; readonly stealing: WorkStealingSource } {
   const { clock } = shared.node
   const machine = (): ShardReplica['machine'] => replica.machine
@@ -205,12 +205,18 @@ function createWorkSources(
     handle,
     machine,
     clock,
-    holds: shared.holds,
+    pauses: shared.pauses,
     rows: () => replica.rows,
     random: shared.jitter,
     ...of,
   })
   const isFull = (): boolean => shared.executing.room <= 0
-  const stealing = new WorkStealingSource({ handle, machine, clock, isFull, pump: of.pump })
+  const stealing = new WorkStealingSource({
+    handle,
+    machine,
+    clock,
+    isFull,
+    requestPass: of.requestPass,
+  })
   return { work, stealing }
 }

@@ -1,6 +1,6 @@
-// Decides when a node's leader schedulers take a step, and how much each may start in it. Events
-// such as an applied entry or a free slot arrive here, and wakeup-scheduler.ts then calls `pump`.
-// This file also connects the load control (kernel/load/) to the shards.
+// Decides when a node's leader schedulers run a pass, and how much each may start in it. Events
+// such as an applied entry or a free slot arrive here, and wakeup-scheduler.ts then calls
+// `runPass`. This file also connects the load control (kernel/load/) to the shards.
 
 import type { Clock } from '#base/clock'
 import type { BackgroundJob } from '#engine/kernel/background/scheduler'
@@ -58,9 +58,9 @@ export class DispatchLoop {
     })
     this.producerWait = new ProducerWait(load)
     wakeups.paceBy(() => {
-      const waitMs = slowStart.endStep()
+      const waitMs = slowStart.endPass()
       if (waitMs > 0) this.onSlotFree()
-      return Math.max(waitMs, load.stepMs)
+      return Math.max(waitMs, load.passIntervalMs)
     })
   }
 

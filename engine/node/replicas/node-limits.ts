@@ -2,7 +2,7 @@
 // the connections to hosts, and the circuit breakers. Each shard's access to them is created here.
 
 import type { RaftGroupId } from '#base/brand'
-import { CircuitBreakers, type HostPermit } from '#engine/delivery/circuit-breaker'
+import { CircuitBreakers, type HostAdmission } from '#engine/delivery/circuit-breaker'
 import { HostConnections } from '#engine/delivery/host-connections'
 import type { Proposer } from '#engine/scheduler/proposer'
 import { BucketStore } from '#engine/dispatch/coordinator/bucket-store'
@@ -11,7 +11,7 @@ import type { LaneTurns } from '#engine/dispatch/slots/lane-turns'
 import { LimitView } from '#engine/dispatch/limits/limit-view'
 import { ShardLimits } from '#engine/dispatch/permits/shard-limits'
 import { concurrencyKeys, ResourceQueues } from '#engine/dispatch/hosts/resource-queues'
-import type { WaitReasons } from '#engine/scheduler/reports/wait-reason'
+import type { WaitSources } from '#engine/scheduler/reports/wait-reason'
 import type { ShardReplica } from '#engine/shard/replica'
 import type { NodeContext } from './node-context.ts'
 
@@ -32,8 +32,11 @@ export class NodeLimits {
     perHostMax: Infinity,
   })
   readonly #hostTurns = new Map<string, LaneTurns>()
-  /** The permits that each shard has from the two kinds of breakers. */
-  readonly #permits = new Map<RaftGroupId, Record<'hosts' | 'keys', ReadonlySet<HostPermit>>>()
+  /** The admissions that each shard has from the two kinds of breakers. */
+  readonly #admissions = new Map<
+    RaftGroupId,
+    Record<'hosts' | 'keys', ReadonlySet<HostAdmission>>
+  >()
   readonly #options: NodeContext
   readonly #shards: ShardCallbacks
 
@@ -73,7 +76,7 @@ export class NodeLimits {
     raftGroup: RaftGroupId,
     replica: ShardReplica,
     proposer: Proposer,
-    pump: () => void,
+    requestPass: () => void,
   ): ShardLimits {
     const options = this.#options
     const { clock } = options
@@ -91,7 +94,7 @@ export class NodeLimits {
         machine: () => replica.machine,
         proposer,
       }),
-      pump,
+      requestPass,
       onGiveUp: (shard) =>
         options.warn('a shard is silent, so its attempts no longer count towards limits', {
           shard,
@@ -117,21 +120,24 @@ export class NodeLimits {
       }),
       keys: new ResourceQueues({ ...options, breakers: this.#keyBreakers, of: concurrencyKeys }),
     }
-    this.#permits.set(raftGroup, { hosts: queues.hosts.outstanding, keys: queues.keys.outstanding })
+    this.#admissions.set(raftGroup, {
+      hosts: queues.hosts.outstanding,
+      keys: queues.keys.outstanding,
+    })
     return queues
   }
 
   audit(): void {
-    const shards = [...this.#permits.values()]
+    const shards = [...this.#admissions.values()]
     this.hostBreakers.audit(shards.flatMap(({ hosts }) => [...hosts]))
     this.#keyBreakers.audit(shards.flatMap(({ keys }) => [...keys]))
   }
 
-  createWaitReasons(
+  createWaitSources(
     replica: ShardReplica,
     limits: ShardLimits,
     hosts: ResourceQueues,
-  ): WaitReasons {
+  ): WaitSources {
     return {
       throttledUntilMs: (key) => {
         const nowMs = this.#options.clock.monotonicMs()

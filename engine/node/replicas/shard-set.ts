@@ -3,7 +3,7 @@
 
 import type { RaftGroupId, LogIndex, NodeId, Term } from '#base/brand'
 import { DisabledTargets } from '#engine/catalog/disabled-targets'
-import { Holds } from '#engine/catalog/active-pauses'
+import { ActivePauses } from '#engine/catalog/active-pauses'
 import type { ResourceReader } from '#engine/catalog/resource-store'
 import { type QueueMessage, ResourceView } from '#engine/catalog/resource-view'
 import { drainOf, type Topology } from '#engine/cluster/metadata/topology'
@@ -56,7 +56,7 @@ export class ShardSet {
   readonly locals = new Map<RaftGroupId, LocalShard>()
   readonly shards = new Map<RaftGroupId, RunningShard>()
   readonly node: NodeContext
-  readonly holds: Holds
+  readonly pauses: ActivePauses
   readonly schedules: ScheduleCache
   readonly prefetcher: Prefetcher
   readonly limits: NodeLimits
@@ -89,17 +89,17 @@ export class ShardSet {
     // The table is read lazily, because the metadata group starts later.
     const table = (): ResourceReader => node.resources.table
     const refresh = (timeoutMs: number): Promise<void> => node.resources.refresh(timeoutMs)
-    const holds = new Holds(
+    const pauses = new ActivePauses(
       { table, refresh, isCurrent: () => node.metadata.isCurrent },
       quorumBoundedClock,
     )
-    this.holds = holds
+    this.pauses = pauses
     const view = (): ResourceView => new ResourceView(node.resources)
     this.schedules = new ScheduleCache(createTimeSources(view, node.environment.random))
     const targets = new DisabledTargets({ store: () => node.resources, clock, warn: node.warn })
     const upcoming = this.createUpcomingHosts(targets)
     this.prefetcher = createPrefetcher(node, this.locals, this.schedules, upcoming)
-    const slowStart = new SlowStart(quorumBoundedClock, () => holds.clusterResumedMs)
+    const slowStart = new SlowStart(quorumBoundedClock, () => pauses.clusterResumedMs)
     this.slowStart = slowStart
     const session = {
       sessionId: node.sessionId,
@@ -170,12 +170,12 @@ export class ShardSet {
   }
 
   private createUpcomingHosts(targets: DisabledTargets): UpcomingHosts | undefined {
-    const { node, holds, limits } = this
+    const { node, pauses, limits } = this
     const idleConnectionsMax = node.environment.idleConnectionsMax?.()
     if (idleConnectionsMax === undefined) return undefined
     return new UpcomingHosts({
       idleConnectionsMax,
-      holds,
+      pauses,
       targets,
       connections: limits.connections,
       connectAhead: (webhooks) => {

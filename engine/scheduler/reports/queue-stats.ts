@@ -11,7 +11,7 @@ import {
   parseWorkerWaitLists,
 } from '#machine'
 import { type HostDelay, mergeHostDelays } from '#engine/dispatch/hosts/host-delays'
-import { type HoldReason, toHoldReason, toLimitReason, type WaitReasons } from './wait-reason.ts'
+import { type BlockReason, toBlockReason, toLimitReason, type WaitSources } from './wait-reason.ts'
 
 export interface QueueStatsQuery {
   readonly namespace: string
@@ -30,7 +30,7 @@ export interface ShardQueueStats {
   readonly oldestDueMs: number
   readonly rates: QueueRates
   /** Why due tasks are held back, such as a pause, a limit, a host or an ordering key. */
-  readonly limitedBy: readonly HoldReason[]
+  readonly limitedBy: readonly BlockReason[]
   /** Handlers of the due tasks that wait for a worker. */
   readonly handlersWaiting: readonly string[]
   readonly hostDelays: readonly HostDelay[]
@@ -39,7 +39,7 @@ export interface ShardQueueStats {
 export function computeShardQueueStats(
   machine: Machine,
   { namespace, queue }: QueueStatsQuery,
-  known: { readonly rates: QueueRates; readonly reasons: WaitReasons },
+  known: { readonly rates: QueueRates; readonly reasons: WaitSources },
 ): ShardQueueStats {
   const { pending, retrying, oldestMs } = machine.dueCounts.read(joinKey(namespace, queue))
   const forWorkers = parseWorkerWaitLists(machine.waitLists()).filter(
@@ -62,11 +62,11 @@ export function computeShardQueueStats(
  * Lists the reasons why the queue's due tasks are held back. It omits NO_WORKER, because a shard
  * does not know whether workers are connected.
  */
-export function limitedBy(machine: Machine, queue: string, reasons: WaitReasons): HoldReason[] {
+export function limitedBy(machine: Machine, queue: string, reasons: WaitSources): BlockReason[] {
   const found = new Set(reasons.limitWaits(queue).map(toLimitReason))
   for (const waitList of machine.waitLists()) {
-    if (isWaitList(waitList, 'work') || machine.heldCount(waitList, queue) === 0) continue
-    const reason = toHoldReason(waitList, reasons)
+    if (isWaitList(waitList, 'work') || machine.parkedCount(waitList, queue) === 0) continue
+    const reason = toBlockReason(waitList, reasons)
     if (reason !== undefined) found.add(reason)
   }
   return [...found]
@@ -85,7 +85,7 @@ export interface QueueNumbers {
   readonly failedPerSecond: number
   readonly delayP50Ms: number | undefined
   readonly delayP99Ms: number | undefined
-  readonly limitedBy: readonly HoldReason[]
+  readonly limitedBy: readonly BlockReason[]
   readonly handlersWaiting: readonly string[]
   readonly hostDelays: readonly HostDelay[]
 }

@@ -34,7 +34,7 @@ import {
   type ScheduleGroup,
   ScheduleTroubles,
 } from '#engine/shard/stats/schedule-troubles'
-import type { HoldReason, WaitReasons } from './wait-reason.ts'
+import type { BlockReason, WaitSources } from './wait-reason.ts'
 
 export const conditionLimits = {
   /** How long each request waits for a new leader's first scan of its schedules and missed runs. */
@@ -98,14 +98,14 @@ export type QueueRow = readonly [
 export interface QueueDetails extends QueueSamples {
   readonly queue: string
   readonly dueCount: number
-  readonly limitedBy: readonly HoldReason[]
+  readonly limitedBy: readonly BlockReason[]
   /** The number of due tasks that wait for a worker, for each handler. */
   readonly handlers: readonly (readonly [handler: string, count: number])[]
 }
 
 interface ConditionSource extends TaskSource {
   readonly rates: QueueRateTracker
-  readonly reasons: WaitReasons
+  readonly reasons: WaitSources
   readonly written: () => Promise<void>
 }
 
@@ -278,7 +278,7 @@ function countWaitingByHandler(machine: Machine): Map<string, [string, number][]
   for (const { key, queue, handler } of parseWorkerWaitLists(machine.waitLists())) {
     const handlers = found.get(queue) ?? []
     found.set(queue, handlers)
-    handlers.push([handler, machine.heldCount(key)])
+    handlers.push([handler, machine.parkedCount(key)])
   }
   return found
 }

@@ -1,5 +1,5 @@
 // Explains why a due task has not started. The shard's leader keeps such tasks in wait lists, one
-// for each pause, limit, host and so on, and the reason (a "hold") is derived from the list's name.
+// for each pause, limit, host and so on, and the reason is derived from the list's name.
 
 import { clusterScope } from '#engine/catalog/active-pauses'
 import type { HostWait } from '#engine/delivery/circuit-breaker'
@@ -20,13 +20,13 @@ import type { WaitCount } from '#engine/dispatch/permits/wait-counts'
 import type { ReceiverStats } from '#engine/dispatch/hosts/receiver-stats'
 
 type Unprefixed<Name> = Name extends `BLOCK_REASON_${infer Reason}` ? Reason : never
-type BlockReason = Unprefixed<MessageOutputs['Task']['blockedBy'][number]>
+type ApiReason = Unprefixed<MessageOutputs['Task']['blockedBy'][number]>
 
 /** The API's block reasons that have a wait list. */
-export type HoldReason = Exclude<BlockReason, 'UNSPECIFIED' | 'CAPACITY' | 'OVERLAP'>
+export type BlockReason = Exclude<ApiReason, 'UNSPECIFIED' | 'CAPACITY' | 'OVERLAP'>
 
 /** The state of limits and circuit breakers, which only the leader knows. */
-export interface WaitReasons {
+export interface WaitSources {
   /** Returns the rate or concurrency limit that holds back the task with this key, if any. */
   readonly limitWaitOf: (key: string) => LimitWait | undefined
   /** Counts the tasks that such limits hold back, optionally in one `namespace/queue`. */
@@ -46,20 +46,20 @@ export interface WaitReasons {
   ) => readonly ReceiverStats[]
 }
 
-export function receiversWithLimits(reasons: WaitReasons, namespace: string): ReceiverStats[] {
+export function receiversWithLimits(reasons: WaitSources, namespace: string): ReceiverStats[] {
   return reasons.receiversOf(namespace).map((stats) => ({
     ...stats,
     connectionsMax: reasons.connectionsAt?.(joinKey(namespace, stats.host))?.limit ?? 0,
   }))
 }
 
-export const hostReasons: Readonly<Record<HostWait['reason'], HoldReason>> = {
+export const hostReasons: Readonly<Record<HostWait['reason'], BlockReason>> = {
   SILENT: 'CIRCUIT_OPEN',
   THROTTLED: 'HOST_THROTTLED',
   BUSY: 'HOST_BUSY',
 }
 
-export function toLimitReason({ type, kind }: Pick<WaitCount, 'type' | 'kind'>): HoldReason {
+export function toLimitReason({ type, kind }: Pick<WaitCount, 'type' | 'kind'>): BlockReason {
   if (type === 'NAMESPACE') return type
   return kind === 'concurrency' ? `${type}_CONCURRENCY` : `${type}_RATE`
 }
@@ -68,7 +68,7 @@ export function toLimitReason({ type, kind }: Pick<WaitCount, 'type' | 'kind'>):
  * Returns undefined for the tasks that wait for permits, whose reasons differ from line to line.
  * It does so too for those that only wait for the node's own capacity.
  */
-export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason | undefined {
+export function toBlockReason(waitList: string, reasons: WaitSources): BlockReason | undefined {
   const list = parseWaitList(waitList)
   switch (list.type) {
     case 'order':
@@ -95,12 +95,16 @@ export function toHoldReason(waitList: string, reasons: WaitReasons): HoldReason
 }
 
 /** Counts the due tasks that are held back, by reason. */
-export function countHeldByReason(machine: Machine, reasons: WaitReasons): Map<HoldReason, number> {
-  const found = new Map<HoldReason, number>()
-  const add = (reason: HoldReason | undefined, count: number): void => {
+export function countParkedByReason(
+  machine: Machine,
+  reasons: WaitSources,
+): Map<BlockReason, number> {
+  const found = new Map<BlockReason, number>()
+  const add = (reason: BlockReason | undefined, count: number): void => {
     if (reason !== undefined) found.set(reason, (found.get(reason) ?? 0) + count)
   }
-  for (const list of machine.waitLists()) add(toHoldReason(list, reasons), machine.heldCount(list))
+  for (const list of machine.waitLists())
+    add(toBlockReason(list, reasons), machine.parkedCount(list))
   for (const wait of reasons.limitWaits()) {
     add(toLimitReason(wait), wait.count)
     // Tasks for workers stay on their wait list while a limit holds them back.
@@ -109,17 +113,16 @@ export function countHeldByReason(machine: Machine, reasons: WaitReasons): Map<H
   return found
 }
 
-function findReason(machine: Machine, key: string, reasons: WaitReasons): HoldReason | undefined {
+function findReason(machine: Machine, key: string, reasons: WaitSources): BlockReason | undefined {
   const limit = reasons.limitWaitOf(key)
   if (limit !== undefined) return toLimitReason(limit)
   const waitList = machine.heldAt(key)
-  return waitList === undefined ? undefined : toHoldReason(waitList, reasons)
+  return waitList === undefined ? undefined : toBlockReason(waitList, reasons)
 }
 
-/** Classifies `namespace/`, `namespace/queue`, `namespace/queue/key` and `namespace//host`. */
 /** The reason why one due task waits. It is sent between nodes. */
-export interface TaskHold {
-  readonly reason: HoldReason
+export interface WaitReason {
+  readonly reason: BlockReason
   /** The task that must finish first, if the reason is ORDERING. */
   readonly ahead?: TaskAhead | undefined
   /** The host that the task waits for. */
@@ -138,11 +141,11 @@ export interface TaskAhead {
 /**
  * Returns why a task is held back, or undefined if it is not due or only needs an executor slot.
  */
-export function findHold(
+export function findWaitReason(
   machine: Machine,
   task: TaskRecord,
-  reasons: WaitReasons,
-): TaskHold | undefined {
+  reasons: WaitSources,
+): WaitReason | undefined {
   if (machine.stateOf(task) !== 'READY') return undefined
   const reason = findReason(machine, task.key, reasons)
   // Check the host even for a task in no wait list, because most of a busy host's backlog has not
@@ -155,18 +158,18 @@ export function findHold(
   return reason && { reason }
 }
 
-/** Returns the result of `findHold`, with details that cost further reads. */
-export function findHoldWithDetails(
+/** Returns the result of `findWaitReason`, with details that cost further reads. */
+export function explainWaitReason(
   machine: Machine,
   task: TaskRecord,
-  reasons: WaitReasons,
-): TaskHold | undefined {
-  const hold = findHold(machine, task, reasons)
-  if (hold?.reason === 'ORDERING') return { ...hold, ahead: findTaskAhead(machine, task) }
+  reasons: WaitSources,
+): WaitReason | undefined {
+  const wait = findWaitReason(machine, task, reasons)
+  if (wait?.reason === 'ORDERING') return { ...wait, ahead: findTaskAhead(machine, task) }
   const list = parseWaitList(machine.heldAt(task.key) ?? '')
-  if (hold === undefined || list.type !== 'host') return hold
+  if (wait === undefined || list.type !== 'host') return wait
   return {
-    ...hold,
+    ...wait,
     host: reasons.hostDelaysOf(list.queue).find(({ host }) => host === list.breaker),
   }
 }

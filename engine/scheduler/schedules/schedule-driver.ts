@@ -5,7 +5,7 @@
 //       It is logged, set aside for a while and retried.
 
 import type { Clock } from '#base/clock'
-import type { Holds } from '#engine/catalog/active-pauses'
+import type { ActivePauses } from '#engine/catalog/active-pauses'
 import { setBounded } from '#engine/kernel/caches'
 import { type CommandFields, commandToFields } from '#engine/shard/codec/command-codec'
 import { lifeOf, type Machine, type ScheduleRecord } from '#machine'
@@ -42,7 +42,7 @@ export interface ScheduleDriverOptions {
   readonly cache: ScheduleCache
   readonly allowsOwedRuns: () => boolean
   /** The pauses in force. Without them, nothing counts as paused. */
-  readonly holds?: Pick<Holds, 'pausedScopeOf'>
+  readonly pauses?: Pick<ActivePauses, 'pausedScopeOf'>
   readonly warn: (message: string, fields: Readonly<Record<string, unknown>>) => void
 }
 
@@ -106,7 +106,7 @@ export class ScheduleDriver {
   private isHeld({ key, template, life }: ScheduleRecord): boolean {
     if (life?.policy.catchup !== 'ALL') return false
     const { queue, extra } = template
-    return this.options.holds?.pausedScopeOf(key, queue, extra?.concurrencyKey) !== undefined
+    return this.options.pauses?.pausedScopeOf(key, queue, extra?.concurrencyKey) !== undefined
   }
 
   /** Plans a step. If that throws, sets the schedule aside and returns undefined (SCHEDULE-8). */

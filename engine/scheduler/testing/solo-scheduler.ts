@@ -1,5 +1,5 @@
 // A test fixture: a single-replica shard with its leader scheduler and a fake executor. The test
-// runs each step of the scheduler itself, by calling `pump`.
+// runs each pass of the scheduler itself, by calling `runPass`.
 
 import type { TestContext } from 'node:test'
 import { SoloTable } from '#engine/catalog/testing/solo-table'
@@ -40,7 +40,7 @@ export interface Fixture extends SoloShard {
   /** The session that the scheduler takes to be the current one of any node's process. */
   current: number | undefined
   /** The name of a queue that counts as paused, or '' for none. */
-  heldQueue: string
+  pausedQueue: string
   /** Sets the limit of the default queue. */
   readonly setLimit: (limit: MessageInputs['RateLimit']) => void
 }
@@ -83,10 +83,10 @@ export async function startScheduler(
     clock,
     slots: { reserve, release },
     currentSession: () => fixture.current,
-    holds: {
+    pauses: {
       stopsSchedules: false,
-      pausedScopeOf: (_, queue) => (queue === fixture.heldQueue ? queue : undefined),
-      isHeld: (place) => place === fixture.heldQueue,
+      pausedScopeOf: (_, queue) => (queue === fixture.pausedQueue ? queue : undefined),
+      isPaused: (place) => place === fixture.pausedQueue,
       nextEndMs: Number.POSITIVE_INFINITY,
     },
     limits: createSoloLimits(shard, catalog),
@@ -101,7 +101,7 @@ export async function startScheduler(
     started,
     succeed: (position) => ends[position]?.(success),
     current: ownSession,
-    heldQueue: '',
+    pausedQueue: '',
     setLimit: (rateLimit) => {
       const [kind, key] = ['queue', 'default/default'] as const
       const value = apiCodec('Queue').encode({ rateLimit, slowStart: { seconds: '0' } })
@@ -111,7 +111,7 @@ export async function startScheduler(
   }
   t.after(() => scheduler.follow())
   scheduler.lead(replica.appliedTerm)
-  scheduler.pump()
+  scheduler.runPass()
   return fixture
 }
 

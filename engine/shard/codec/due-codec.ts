@@ -14,7 +14,9 @@ export const dueExtra = recordLayout<DueExtra>(4, {
   queue: text,
   fairnessKey: text,
   weight: number,
-  turn: optional(recordLayout(3, { among: text, atMs: number, isBetween: flag }), { since: 0 }),
+  turn: optional(recordLayout(3, { orderingKey: text, atMs: number, isBetween: flag }), {
+    since: 0,
+  }),
 })
 
 export function encodeDueValue({ kind, priority, key, extra }: DueRow): Uint8Array {

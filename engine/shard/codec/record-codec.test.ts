@@ -151,7 +151,7 @@ test('a row of the due index is read as it was written: time and number from its
     key: name,
   }
   const shared = { queue: name, fairnessKey: name, weight: fc.nat(100) }
-  const turn = record({ among: name, atMs: fc.nat(2 ** 31 - 1), isBetween: fc.boolean() })
+  const turn = record({ orderingKey: name, atMs: fc.nat(2 ** 31 - 1), isBetween: fc.boolean() })
   const rows: fc.Arbitrary<DueRow> = fc.oneof(
     record(plain),
     record({ ...plain, extra: record(shared) }),

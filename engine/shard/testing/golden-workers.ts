@@ -57,7 +57,7 @@ const orderedDue: DueRow = {
     queue: 'mail',
     fairnessKey: '',
     weight: 1,
-    turn: { among: 'default/mail\naccount 7', atMs: 1, isBetween: true },
+    turn: { orderingKey: 'default/mail\naccount 7', atMs: 1, isBetween: true },
   },
 }
 

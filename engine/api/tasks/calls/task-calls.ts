@@ -6,7 +6,7 @@ import { type ErrorCode, SchedulerError } from '#engine/kernel/errors'
 import { invalid, Violations } from '#engine/kernel/violations'
 import type { Output, WireTask } from '#engine/kernel/wire-types'
 import type { ReadRequest, WriteAnswer } from '#engine/scheduler/shard-calls'
-import type { TaskHold } from '#engine/scheduler/reports/wait-reason'
+import type { WaitReason } from '#engine/scheduler/reports/wait-reason'
 import { formatEtag, executorName, inFlightToWire, taskToWire } from '#engine/shard/task-output'
 import { type Command, idOf, type Outcome, type TaskRecord } from '#machine'
 import { apiLimits, statusObject, wholeMessage } from '#proto'
@@ -45,7 +45,7 @@ export interface FoundTask {
   readonly clockMs: number
 }
 
-export type ReadTask = Located & FoundTask & { readonly hold: TaskHold | undefined }
+export type ReadTask = Located & FoundTask & { readonly hold: WaitReason | undefined }
 
 export interface WrittenTask extends Omit<FoundTask, 'task'> {
   readonly key: string

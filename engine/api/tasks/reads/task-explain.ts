@@ -9,10 +9,10 @@ import { timestampMs, toTimestamp } from '#engine/kernel/wire-time'
 import type { Output } from '#engine/kernel/wire-types'
 import type { HostDelay } from '#engine/dispatch/hosts/host-delays'
 import {
-  type HoldReason,
+  type BlockReason,
   hostReasons,
   type TaskAhead,
-  type TaskHold,
+  type WaitReason,
 } from '#engine/scheduler/reports/wait-reason'
 import { executorName, visibleState } from '#engine/shard/task-output'
 import {
@@ -93,7 +93,7 @@ export interface TaskCircumstances {
   readonly presentMs: number
   readonly pause: Paused | undefined
   /** The reason why the task is held back, according to the shard's leader. */
-  readonly hold: TaskHold | undefined
+  readonly hold: WaitReason | undefined
   /** The connected workers, if the task waits for one. */
   readonly workers?: readonly WorkerInterests[]
 }
@@ -102,7 +102,7 @@ export interface TaskCircumstances {
 export function blockReason(
   task: TaskRecord,
   moment: TaskCircumstances,
-): HoldReason | 'CAPACITY' | undefined {
+): BlockReason | 'CAPACITY' | undefined {
   const { clockMs, pause, hold } = moment
   if (visibleState(task, clockMs) !== 'READY') return undefined
   if (pause !== undefined)
